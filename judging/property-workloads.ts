@@ -1,10 +1,12 @@
 /** What Jepsen's other checkers judge, by the names of their workloads; see checkers/properties. */
 import type { Checker } from '../checkers/checker.ts';
+import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts';
 import { bank } from '../checkers/properties/bank.ts';
 import { causal } from '../checkers/properties/causal.ts';
 import { counter } from '../checkers/properties/counter.ts';
 import { classicCheckers } from '../checkers/properties/index.ts';
 import { lockOwnership } from '../checkers/properties/lock-ownership.ts';
+import { staleMsMax } from '../protocol/services/cache.ts';
 import type { JudgedWorkload } from './judge.ts';
 import { fsOf } from './ops.ts';
 import type { PropertyOptions } from './options.ts';
@@ -221,6 +223,21 @@ const classics: readonly Classic[] = [
     summary: 'Each read returns a prefix of the file, with all records that were acknowledged before.',
     fs: ['append', 'read'],
     property: 'prefixes of one file',
+  },
+  {
+    name: 'cache',
+    checker: 'bounded-staleness',
+    create: () => boundedStaleness({ staleMsMax }),
+    summary: `No read returns what was overwritten more than ${staleMsMax / 1000} s before.`,
+    fs: ['read', 'write'],
+    property: 'bounded staleness',
+  },
+  {
+    name: 'processed-once',
+    checker: 'processed-once',
+    summary: 'Transactions of a group of consumers process no message twice, and leave none out.',
+    fs: ['send', 'poll', 'txn', 'assign', 'subscribe'],
+    property: 'messages processed once',
   },
   {
     name: 'availability',

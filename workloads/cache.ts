@@ -3,7 +3,7 @@
  * Values are distinct, so that each read tells how old it is.
  */
 import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts';
-import { each } from '../harness/combinators.ts';
+import { each, phases, sleep } from '../harness/combinators.ts';
 import type { Context, OpDraft } from '../harness/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { staleMsMax } from '../protocol/services/cache.ts';
@@ -35,7 +35,8 @@ export const cacheWorkload: Workload = {
         { f: 'write', generator: each((context) => write(context, keyCount + context.stream(stream).below(keyCount))) },
         { f: 'read', generator: each((context) => read(context.stream(stream).below(keyCount))) },
       ],
-      finalReads: finalReads(spec, { range: () => [0, keyCount], read }),
+      // By then the last write must show too.
+      finalReads: phases(sleep(staleMsMax + 1), finalReads(spec, { range: () => [0, keyCount], read })),
       checkers: [boundedStaleness({ staleMsMax })],
     };
   },

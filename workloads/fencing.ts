@@ -1,6 +1,6 @@
 /**
  * Clients that guard resources by locks which are lost when their holder is not heard of. Whoever holds a lock writes to a
- * resource that checks sequencers; or, every other time, acts on one that checks nothing, where only a lease stands behind
+ * resource that checks sequencers; or, as often, acts on one that checks nothing, where only a lease stands behind
  * it. It goes on until it is told that the lock is lost: so writes of former holders come late, as they do in earnest.
  */
 import { exclusionByLease, exclusionBySequencer } from '../checkers/properties/lock-exclusion.ts';
@@ -32,10 +32,13 @@ function turns(sequencer?: number): Generator {
   };
 }
 
+/** For about half of all holds, also where sequencers grow in even steps. */
+const isFenced = (sequencer: number): boolean => Math.imul(sequencer, 0x9e3779b1) >= 0;
+
 function draft(context: Context, client: string, sequencer: number | undefined): OpDraft {
   if (sequencer === undefined) return { f: 'acquire', value: { client } };
   const isDone = context.stream(stream).chance(1, opsPerHold);
-  return { f: isDone ? 'release' : sequencer % 2 === 0 ? 'store' : 'use', value: { client, sequencer } };
+  return { f: isDone ? 'release' : isFenced(sequencer) ? 'store' : 'use', value: { client, sequencer } };
 }
 
 function afterwards(sequencer: number | undefined, { f, type, value, error }: Op): number | undefined {
@@ -57,6 +60,7 @@ export const fencingWorkload: Workload = {
   name: 'fencing',
   summary: 'Resources guarded by locks that are lost with their lease: one checks sequencers, the other nothing.',
   service: 'fencing',
+  keepsToNode: true,
   judgesAnyOps: true,
   create: () => ({
     generator: eachThread(turns()),

@@ -24,8 +24,8 @@ const latestMax = 100;
 /** A job that runs is read again after so long. */
 const againNs = 200_000_000;
 
-/** The jobs of a run, numbered from 1. */
-const jobsOf = runMemory(() => ({ count: 0, ended: new Set<Value>() }));
+/** The jobs of a run, numbered from 1, and the names of those that probes have submitted. */
+const jobsOf = runMemory(() => ({ count: 0, ended: new Set<Value>(), probes: [] as Value[] }));
 
 function job(context: Context): Value {
   const random = context.stream(stream);
@@ -65,14 +65,16 @@ function noting(generator: Generator): Generator {
 }
 
 /** The share of one client, of all jobs that are to be read in the end. */
-function shareOf(context: Context, thread: number, concurrency: number): readonly number[] {
-  const { count, ended } = jobsOf(context);
+function shareOf(context: Context, thread: number, concurrency: number): readonly Value[] {
+  const { count, ended, probes } = jobsOf(context);
   const all = Array.from({ length: count }, (_, i) => count - i);
-  return all.filter((key, i) => i < latestMax || !ended.has(key)).filter((_, i) => i % concurrency === thread);
+  return [...all.filter((key, i) => i < latestMax || !ended.has(key)), ...probes].filter(
+    (_, i) => i % concurrency === thread,
+  );
 }
 
 /** One client reads its share, one after the other, and again what still runs, or was not answered. */
-function finalReads(concurrency: number, keys?: readonly number[], notBeforeNs = 0): Generator {
+function finalReads(concurrency: number, keys?: readonly Value[], notBeforeNs = 0): Generator {
   return {
     op(context) {
       if (context.freeCount === 0) return ['pending', this];
@@ -84,7 +86,7 @@ function finalReads(concurrency: number, keys?: readonly number[], notBeforeNs =
     },
     update(_context, op) {
       if (keys === undefined || op.f !== 'result' || op.type === 'invoke' || hasEnded(op)) return this;
-      return finalReads(concurrency, [...keys, op.key as number], op.time + againNs);
+      return finalReads(concurrency, [...keys, op.key as Value], op.time + againNs);
     },
   };
 }
@@ -103,6 +105,9 @@ export const jobsWorkload: Workload = {
       { f: 'submit', generator: each((context) => ({ f: 'submit', key: probeKey(context), value: job(context) })) },
       { f: 'result', generator: each((context) => ({ f: 'result', key: probeKey(context), value: null })) },
     ],
+    watch(context, { f, type, key }) {
+      if (f === 'submit' && type === 'ok' && typeof key === 'string') jobsOf(context).probes.push(key);
+    },
     finalReads: eachThread(finalReads(spec.concurrency)),
     checkers: [exactlyOnceResult],
   }),

@@ -12,6 +12,7 @@
  *
  * A job may fail, if all are told so, and it stays so. Of a submission that crashed nobody knows whether it was accepted;
  * where a job is seen that no acknowledged one explains, one of those is held to have been, if its input fits.
+ * Where all jobs fail that are submitted after the heal, the verdict is unknown.
  */
 import type { History } from '../../history/history.ts';
 import { fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../history/value.ts';
@@ -26,7 +27,6 @@ import {
   judgeObjects,
   type ObjectCalls,
   type ObjectVerdict,
-  objectChecker,
   unexpectedInput,
   unexpectedResult,
 } from './object-checker.ts';
@@ -52,10 +52,19 @@ const runsMsMax = 10_000;
  *
  * Linear in the ops, but that each submission which crashed is looked at for each job that no other explains.
  */
-export const checkExactlyOnceResult = (history: History): Judged<ExactlyOnceResultVerdict> =>
-  judgeObjects(history, judge);
+export function checkExactlyOnceResult(history: History): Judged<ExactlyOnceResultVerdict> {
+  const recovery = lineOfPhase(history, 'recovery') ?? history.length;
+  const ofLateJobs = new Set<JobState>();
+  const verdict = judgeObjects(history, (job) => {
+    const own = judge(job);
+    if (job.calls.invocation[0]! > recovery) ofLateJobs.add(own.state);
+    return own;
+  });
+  if (verdict.valid !== true || !ofLateJobs.has('failed') || ofLateJobs.has('done')) return verdict;
+  return { ...verdict, valid: 'unknown', reason: 'all jobs failed that were submitted after the end of all faults' };
+}
 
-export const exactlyOnceResult: Checker = objectChecker('exactly-once-result', judge);
+export const exactlyOnceResult: Checker = { name: 'exactly-once-result', check: checkExactlyOnceResult };
 
 interface Read {
   readonly call: number;

@@ -11,6 +11,7 @@ import { eventualCounter } from './eventual-counter.ts';
 import { exactlyOnceResult } from './exactly-once-result.ts';
 import { growingCounters } from './growing-counters.ts';
 import { kafka } from './kafka/kafka.ts';
+import { processedOnce } from './kafka/processed-once.ts';
 import { exclusionByLease, exclusionBySequencer } from './lock-exclusion.ts';
 import { lockOwnership } from './lock-ownership.ts';
 import { longFork } from './long-fork.ts';
@@ -42,6 +43,7 @@ export const classicCheckers: ReadonlyMap<string, Checker> = new Map(
     causalReverse,
     writeSkew,
     kafka(),
+    processedOnce,
     lockOwnership(),
     exclusionBySequencer,
     exclusionByLease,

@@ -56,7 +56,7 @@ describe('exclusion by sequencer', () => {
     expect(bySequencer(stored(0, 1, 2, 1), stored(1, 3, 3, 2)).reason).toContain('two writes were version 2');
     expect(bySequencer(acquired(0, 1), acquired(1, 1)).reason).toContain('sequencer-twice');
     expect(bySequencer(acquired(0, 2), acquired(1, 1)).reason).toContain('lesser-sequencer');
-    expect(bySequencer(acquired(0, 1), acquired(0, 1)).valid).toBe(true);
+    expect(bySequencer(acquired(0, 1), acquired(0, 1), stored(0, 1, 1, null)).valid).toBe(true);
   });
 
   test('counts what the resource refused', () => {
@@ -65,7 +65,7 @@ describe('exclusion by sequencer', () => {
     ];
     const refusedWith = (error: string) =>
       checkExclusionBySequencer(History.from([...ops.slice(0, -1), { ...ops.at(-1)!, error }]));
-    expect(refusedWith('precondition-failed')).toMatchObject({ valid: true, storeCount: 0, refusedCount: 1 });
+    expect(refusedWith('precondition-failed')).toMatchObject({ valid: 'unknown', storeCount: 0, refusedCount: 1 });
     expect(refusedWith('temporarily-unavailable')).toMatchObject({ refusedCount: 0 });
   });
 });
@@ -155,8 +155,9 @@ describe('on generated histories', () => {
         const isWrong = misgiven || disordered;
         tally[isWrong ? 'stale' : 'fresh']++;
         if (former) tally.former++;
-        expect(checkExclusionBySequencer(history).valid).toBe(!isWrong);
-        expect(checkExclusionByLease(history).valid).toBe(!former);
+        const unlessUntested = (f: string) => ok.some((op) => op.f === f) || 'unknown';
+        expect(checkExclusionBySequencer(history).valid).toBe(!isWrong && unlessUntested('store'));
+        expect(checkExclusionByLease(history).valid).toBe(!former && unlessUntested('use'));
       }),
       { numRuns },
     );

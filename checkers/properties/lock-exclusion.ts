@@ -11,6 +11,7 @@
  * act; and `release`. The key is the lock.
  */
 import { failCode, type History, okCode } from '../../history/history.ts';
+import { isUnsupported } from '../../history/refusal.ts';
 import { fieldOf, formatValue, nameOf, type Value, valueKey } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { momentOf } from '../moments.ts';
@@ -23,6 +24,7 @@ import {
   Unjudgeable,
   unknownCall,
 } from './object-checker.ts';
+import { lineOfHeal } from './phases.ts';
 
 export interface SequencerVerdict extends ObjectVerdict {
   /** Acquires that returned. */
@@ -118,7 +120,9 @@ function judgeSequencers(history: History): SequencerVerdict {
     if (nameOf(history.error(completion)) === 'precondition-failed') refusedCount++;
   }
   return {
-    ...conclusion(findings.reason(['stale-write', 'lost-write', 'sequencer-twice', 'lesser-sequencer'])),
+    ...conclusion(findings.reason(['stale-write', 'lost-write', 'sequencer-twice', 'lesser-sequencer']), {
+      untested: untestedOf(history, 'store'),
+    }),
     acquireCount,
     storeCount,
     refusedCount,
@@ -224,7 +228,25 @@ function judgeLeases(history: History): LeaseVerdict {
       if (sequencer > lock.greatest.sequencer) lock.greatest = { sequencer, line };
     },
   });
-  return { ...conclusion(findings.reason(['former-holder'])), acquireCount, useCount, findings: findings.told };
+  return {
+    ...conclusion(findings.reason(['former-holder']), { untested: untestedOf(history, 'use') }),
+    acquireCount,
+    useCount,
+    findings: findings.told,
+  };
+}
+
+/** Where no holder has acted, none can have been in another's way. */
+function untestedOf(history: History, f: 'store' | 'use'): string | undefined {
+  const heal = lineOfHeal(history);
+  const hasCounted = (line: number): boolean => {
+    const completion = history.completionOf(line);
+    if (line > heal || completion < 0 || history.f(line) !== f) return false;
+    return history.types[completion] === okCode || isUnsupported(history.error(completion));
+  };
+  return [...history.clientInvocations()].some(hasCounted)
+    ? undefined
+    : `no ${f} by a holder succeeded, so nothing was tested`;
 }
 
 function whole(history: History, line: number, field: string): number {

@@ -55,11 +55,18 @@ export function checkStats(history: History, { mustSucceed = false }: StatsOptio
   const tallies = new Map<string, Tally>();
   const { fIds, types, pairs, times } = history;
   const tallyOf: Tally[] = [];
+  const heal = lineOfHeal(history);
   for (const line of history.clientInvocations()) {
     const f = fIds[line]!;
     let tally = tallyOf[f];
     if (tally === undefined) {
-      tally = { counts: { invoke: 0, ok: 0, fail: 0, info: 0, refused: 0 }, latencies: [], unsupported: 0 };
+      tally = {
+        counts: { invoke: 0, ok: 0, fail: 0, info: 0, refused: 0 },
+        latencies: [],
+        unsupported: 0,
+        underLoad: 0,
+        okUnderLoad: 0,
+      };
       tallyOf[f] = tally;
       tallies.set(history.f(line), tally);
     }
@@ -67,6 +74,8 @@ export function checkStats(history: History, { mustSucceed = false }: StatsOptio
     const outcome = outcomeOf(completion < 0 ? infoCode : types[completion]!);
     tally.counts.invoke++;
     tally.counts[outcome]++;
+    if (line < heal) tally.underLoad++;
+    if (line < heal && outcome === 'ok') tally.okUnderLoad++;
     total.invoke++;
     total[outcome]++;
     if (outcome === 'fail' && isRefusal(history.error(completion))) {
@@ -87,6 +96,9 @@ interface Tally {
   readonly counts: { -readonly [Name in keyof Counts]: number };
   readonly latencies: number[];
   unsupported: number;
+  /** Invoked before the heal, and of these ok. */
+  underLoad: number;
+  okUnderLoad: number;
 }
 
 const outcomeOf = (type: number): 'ok' | 'fail' | 'info' =>
@@ -106,8 +118,14 @@ function reasonOf(
   const never = [...tallies].filter(
     ([, tally]) => tally.counts.ok === 0 && tally.counts.invoke >= triesMin && !isAnswered(tally),
   );
-  if (never.length === 0) return undefined;
-  return never.map(([f, { counts }]) => `no ${f} succeeded (${counts.invoke} invoked)`).join(', ');
+  if (never.length > 0)
+    return never.map(([f, { counts }]) => `no ${f} succeeded (${counts.invoke} invoked)`).join(', ');
+  // The probes of recovery make up for nothing: they have keys of their own.
+  const late = [...tallies].filter(
+    ([, tally]) => tally.okUnderLoad === 0 && tally.underLoad >= triesMin && !isAnswered(tally),
+  );
+  if (mustSucceed || late.length === 0) return undefined;
+  return late.map(([f, { underLoad }]) => `no ${f} succeeded before the heal (${underLoad} invoked)`).join(', ');
 }
 
 /** `, most often "connection-refused"`; empty where no completion has an error. */

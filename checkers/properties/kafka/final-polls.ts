@@ -8,7 +8,7 @@ import { entriesOf, type Value } from '../../../history/value.ts';
 import { momentOf } from '../../moments.ts';
 import type { Findings } from '../findings.ts';
 import { lineOfPhase } from '../phases.ts';
-import { type Accesses, keyName, type LogOp, type LogOps, linesOf, NONE, OK } from './log-ops.ts';
+import { type Accesses, CRASHED, keyName, type LogOp, type LogOps, linesOf, NONE, OK } from './log-ops.ts';
 
 const patienceNs = 5e9;
 
@@ -81,6 +81,8 @@ export function judgeFinalPolls(
     const waitedNs = (polls: readonly LogOp[]): number =>
       polls.length === 0 ? 0 : history.times[polls.at(-1)!.invocation]! - history.times[polls[0]!.invocation]!;
     const empty = all
+      // The successor of one that crashed may have got it.
+      .filter(({ inVain }) => !isSeen || inVain.at(-1)?.ends !== CRASHED)
       .map(({ inVain }) => inVain.filter(({ ends }) => ends === OK))
       .find((polls) => waitedNs(polls) >= patienceNs);
     if (empty !== undefined) {
@@ -89,7 +91,7 @@ export function judgeFinalPolls(
         lines: [...linesOf(last.op), ...linesOf(poll)],
         sentence: `${told(last)}, but after the end of all faults the log ended before it: process ${poll.process} polled for it for ${Math.floor(waitedNs(empty) / 1e9)} s, last ${momentOf(history, poll.completion)}.`,
       }));
-    } else if (!isSeen && all.length > 0 && all.every(({ inVain }) => inVain.length > 0)) unseen.push(key);
+    } else if (!isSeen && all.length > 0) unseen.push(key);
   }
   return unseen;
 }
