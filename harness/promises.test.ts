@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { expectedOutcome, isStatedLimit, reasonsNeverPromised } from './promises.ts';
+import { expectedOutcome, isStatedLimit, promisesWithin, reasonsNeverPromised } from './promises.ts';
 
 const promises = [
   { property: 'linearizable', under: ['partition', 'kill'] },
@@ -63,4 +63,14 @@ describe('the expected outcome', () => {
     expect(expectedOutcome(null, promises, violated, ['kill'])).toBe(null);
     expect(expectedOutcome(null, promises, { linearizable: { valid: 'unknown' } }, ['drift'])).toBe(null);
   });
+});
+
+test('damage by a schedule is a stated limit only where it hits more than a minority', () => {
+  const system = { standsDamage: true, promises: [{ property: 'linearizable', under: 'all' }] };
+  const isLimit = (...faults) => {
+    const spec = { nodes: 3, nemesis: [], options: {}, timeLimitMs: 9000, schedule: { faults } };
+    return isStatedLimit(promisesWithin(system, {}, spec), 'linearizable', ['misdirect']);
+  };
+  expect(isLimit('at 1 s misdirect n2', 'at 2 s misdirect n2')).toBe(false);
+  expect(isLimit('at 1 s misdirect n2', 'at 2 s misdirect n3')).toBe(true);
 });

@@ -2,6 +2,7 @@
 import type { Verdict } from '../checkers/checker.ts';
 import type { Guarantee, NodeSystem } from '../protocol/system.ts';
 import { durabilityFaults, faultNames } from './fault.ts';
+import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { budgetOf, type TestSpec } from './spec.ts';
 
 /** All but those that no node can notice. */
@@ -23,7 +24,7 @@ export function isStatedLimit(promises: readonly Guarantee[], property: string, 
 
 /**
  * The promises of a system under the options and the faults of a spec. Where it stands damage to disks, what holds under all faults holds
- * under these too, as long as the damage keeps to the budget; a schedule of the user's own knows none.
+ * under these too, as long as the damage keeps to the budget.
  */
 export function promisesWithin(
   system: NodeSystem,
@@ -31,8 +32,14 @@ export function promisesWithin(
   spec: TestSpec,
 ): readonly Guarantee[] {
   const promises = system.promisesWith?.(options) ?? system.promises;
-  if (!system.standsDamage || budgetOf(spec) === 'none' || spec.schedule !== undefined) return promises;
+  if (!system.standsDamage || budgetOf(spec) === 'none' || !keepsToMinority(spec)) return promises;
   return promises.map((promise) => (promise.under === 'all' ? { ...promise, under: noticedFaults } : promise));
+}
+
+/** Whether a schedule, if there is one, damages the disks of a minority at most. Nemeses beside it would choose another. */
+function keepsToMinority(spec: TestSpec): boolean {
+  const damaged = new Set(scheduledFaults(spec)?.damaged);
+  return damaged.size === 0 || (spec.nemesis.length === 0 && damaged.size * 2 < spec.nodes);
 }
 
 /** In words, why what was violated need never have held; nothing of what holds under some faults. */

@@ -1,7 +1,7 @@
 /** The faults of a schedule as a nemesis: each at its time, and in the end what undoes them. */
 import type { AskedNemesis } from '../../checkers/properties/faults.ts';
 import { nothing } from '../combinators.ts';
-import { beginsFault, type FaultName } from '../fault.ts';
+import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
 import type { Context, Emission, Generator, OpDraft } from '../generator.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../spec.ts';
 import { injection, undoAll, undoing } from '../undo-all.ts';
@@ -22,6 +22,8 @@ export interface ScheduledFaults {
   readonly asked: readonly AskedNemesis[];
   /** What nodes are upgraded to. */
   readonly versions: readonly string[];
+  /** Nodes of which it loses or changes what was synced. */
+  readonly damaged: readonly string[];
 }
 
 /**
@@ -58,6 +60,7 @@ export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
     heal: undoAll(undone, nodeIdsOf(spec)),
     faults: [...new Set([...timed.map(({ fault }) => fault.f), ...undone])],
     asked: begun.map((f) => ({ name: f, faults: [f] })),
+    damaged: timed.flatMap(({ fault }) => (durabilityFaults.has(fault.f) && 'nodes' in fault ? fault.nodes : [])),
     versions: timed.flatMap(({ fault }) => ('to' in fault && fault.to !== undefined ? [fault.to] : [])),
   };
 }
