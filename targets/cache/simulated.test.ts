@@ -23,14 +23,27 @@ describe('nothing that is read is too old', () => {
 
 describe('clients see', () => {
   test.each([
-    ['fills-without-lease', ['partition']],
-    ['lease-survives', ['partition']],
-    ['invalidates-first', ['partition', 'packet']],
-    ['invalidates-once', ['partition']],
     ['renews-on-hit', ['partition']],
     ['never-syncs', ['kill']],
   ])('%s', async (bug, nemesis) => {
     const found = await firstConviction({ ...run, nodes: 3, bug, nemesis }, 'bounded-staleness', 40);
     expect(found).toBeDefined();
   });
+});
+
+/** Without a time to live any long partition makes values too old. These faults are short: only the mistake does. */
+describe('under delays and loss, without a time to live', () => {
+  const faults = ['at 0 s delay n1 n2 n3 by 40 ms jitter 40 ms', 'at 0 s loss n1 n2 n3 2 %'];
+  const schedule = { file: '', options: [], faults };
+  const shaky = { ...run, nodes: 3, concurrency: 30, timeLimitMs: 3000, nemesis: [], schedule };
+
+  test.each(['fills-without-lease', 'lease-survives', 'invalidates-first', 'invalidates-once'])(
+    'clients see %s, and nothing in the same runs without it',
+    async (bug) => {
+      const seed = await firstConviction({ ...shaky, bug }, 'bounded-staleness', 200);
+      expect(seed).toBeDefined();
+      const lasting = { ...system, configure: (service) => ({ ...system.configure(service), ttlMs: 1e9 }) };
+      expect(await firstConviction({ ...shaky, system: lasting }, 'bounded-staleness', seed)).toBeUndefined();
+    },
+  );
 });
