@@ -8,17 +8,10 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import type { History } from '../history/history.ts';
 import { encodeHistory } from '../history/jsonl.ts';
+import { type Taken, takenOf, tellingWhatItTook } from './cpu-time.ts';
 import { generateHistory } from './histories.ts';
 import { generateKeyedHistory } from './keyed-histories.ts';
 import { markdownTable } from './markdown.ts';
-
-/** Says at the end what the process took, behind all else that it wrote on stderr. */
-const report = `data:text/javascript,process.on('exit',()=>{const{user,system}=process.cpuUsage();console.error('\\n'+JSON.stringify({cpuS:(user+system)/1e6,peakMb:process.resourceUsage().maxRSS/1024}))})`;
-
-interface Taken {
-  readonly cpuS: number;
-  readonly peakMb: number;
-}
 
 const rounds = 5;
 
@@ -43,8 +36,8 @@ export async function checkedFiles(most: number): Promise<void> {
       write(file, generate());
       const taken: (Taken & { readonly wallS: number })[] = [];
       for (let round = 0; round < rounds; round++) {
-        const { stderr, durationMs } = await execa(process.execPath, ['--import', report, program, 'check', file]);
-        taken.push({ ...(JSON.parse(stderr.slice(stderr.lastIndexOf('\n'))) as Taken), wallS: durationMs / 1000 });
+        const { stderr, durationMs } = await execa(process.execPath, [...tellingWhatItTook, program, 'check', file]);
+        taken.push({ ...takenOf(stderr), wallS: durationMs / 1000 });
       }
       const median = (of: 'cpuS' | 'wallS' | 'peakMb'): number =>
         taken.map((one) => one[of]).sort((a, b) => a - b)[rounds >>> 1]!;

@@ -5,12 +5,14 @@ import { markdownTable } from './markdown.ts';
 export interface SoakFigures {
   readonly target: string;
   readonly valid: Validity;
-  readonly minutes: number;
-  readonly workers: number;
   readonly seed: number;
+  /** That are complete. */
+  readonly rounds: number;
+  readonly cpuS: number;
   readonly shortRuns: number;
   readonly longRuns: number;
   readonly unknown: number;
+  readonly limits: number;
   readonly simulatedMs: number;
   /** Date and commit. */
   readonly measured: string;
@@ -38,17 +40,29 @@ const count = (number: number): string => Math.round(number).toLocaleString('en-
 export const soaksTable = (figures: readonly SoakFigures[]): string =>
   markdownTable(
     [
-      ['target', 'violations', 'short runs', 'long runs', 'unknown', 'simulated', 'options', 'measured'],
-      ...figures.map(({ target, valid, minutes, workers, seed, ...each }) => [
+      [
+        'target',
+        'violations',
+        'CPU time',
+        'short runs',
+        'long runs',
+        'unknown',
+        'limits',
+        'simulated',
+        'again by',
+        'measured',
+      ],
+      ...figures.map(({ target, valid, seed, rounds, ...each }) => [
         target,
         valid === true ? 'none' : valid === false ? 'found' : valid,
-        ...[each.shortRuns, each.longRuns, each.unknown].map(count),
+        `${Math.floor(each.cpuS / 60)} min`,
+        ...[each.shortRuns, each.longRuns, each.unknown, each.limits].map(count),
         `${count(each.simulatedMs / 3_600_000)} h`,
-        `\`--for ${minutes}m --workers ${workers} --seed ${seed}\``,
+        `\`--seed ${seed} --rounds ${rounds}\``,
         each.measured,
       ]),
     ],
-    [2, 3, 4, 5],
+    [2, 3, 4, 5, 6, 7],
   );
 
 export const safeTable = (figures: readonly SafeFigures[]): string =>

@@ -9,18 +9,18 @@
  * Exit codes: 0, or 1 where a command failed, as for a system that is not installed, or where a violation is no stated
  * limit and not antietcd's.
  */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { execa } from 'execa';
 import { exitCodes } from '../cli/exit.ts';
 import type { Results } from '../harness/results.ts';
 import { freshSeed } from '../library/fresh-seed.ts';
 import { targets } from '../targets/index.ts';
+import { takenOf, tellingWhatItTook } from './cpu-time.ts';
 import type { SafeRun } from './long-run-tables.ts';
 import { measured, writeMeasured } from './measured.ts';
 
@@ -46,10 +46,17 @@ const safeOptions: Readonly<Record<string, string>> = {
 
 const program = fileURLToPath(new URL('../cli/main.js', import.meta.url));
 
-async function ftest(...args: readonly string[]): Promise<{ readonly exitCode: number; readonly json: string }> {
-  const child = spawn(process.execPath, [program, ...args, '--json', '--quiet'], { stdio: ['ignore', 'pipe', 2] });
-  const [json, [exitCode]] = await Promise.all([text(child.stdout!), once(child, 'exit')]);
-  return { exitCode: exitCode ?? 255, json };
+interface Ended {
+  readonly exitCode: number;
+  readonly json: string;
+  readonly cpuS: number;
+}
+
+async function ftest(...args: readonly string[]): Promise<Ended> {
+  const line = [...tellingWhatItTook, program, ...args, '--json', '--quiet'];
+  const { exitCode = exitCodes.harnessFailed, stdout, stderr } = await execa(process.execPath, line, { reject: false });
+  if (exitCode !== exitCodes.valid) console.error(stderr);
+  return { exitCode, json: stdout, cpuS: exitCode > exitCodes.unknown ? 0 : takenOf(stderr).cpuS };
 }
 
 const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout.trim();
@@ -62,7 +69,7 @@ const withRow = <Row extends { target: string }>(rows: readonly Row[], row: Row,
 
 async function soak(target: string, minutes: number, workers: number): Promise<boolean> {
   const seed = freshSeed(1);
-  const { exitCode, json } = await ftest(
+  const { exitCode, json, cpuS } = await ftest(
     'explore',
     target,
     `--for=${minutes}m`,
@@ -70,10 +77,11 @@ async function soak(target: string, minutes: number, workers: number): Promise<b
     `--seed=${seed}`,
   );
   if (exitCode > exitCodes.unknown) return false;
-  const { valid, progress } = JSON.parse(json);
-  const { shortRuns, longRuns, unknown, simulatedMs } = progress;
-  const row = { target, valid, minutes, workers, seed, shortRuns, longRuns, unknown, simulatedMs, measured: stamp };
-  console.log(JSON.stringify(row));
+  const { valid, progress, doubts, findings, unreached } = JSON.parse(json);
+  const { rounds, shortRuns, longRuns, unknown, limits, simulatedMs } = progress;
+  const runs = { shortRuns, longRuns, unknown, limits, simulatedMs };
+  const row = { target, valid, seed, rounds, cpuS: Math.round(cpuS), ...runs, measured: stamp };
+  console.log(JSON.stringify({ ...row, unreached, doubts, findings }));
   writeMeasured({ soaks: withRow(measured().soaks, row, [...targets.keys()]) });
   return valid === true;
 }

@@ -34,7 +34,7 @@ describe('ftest explore', () => {
   test.runIf(isThorough)('finds nothing in a target that keeps its promises', async () => {
     const { code, stdout, stderr } = await ftest(['explore', 'echo', '--seed', '1', '--rounds', '1'], { cwd });
     expect(code, stderr).toBe(0);
-    expect(stdout).toMatch(/^1 round, 800 short runs and 12 long ones, .*\nno violation found\n$/);
+    expect(stdout).toMatch(/^1 round, 800 short runs and 12 long ones, .*\nno violation found\n$/s);
   });
 
   test.runIf(isThorough).each([
@@ -49,6 +49,23 @@ describe('ftest explore', () => {
     const ended = await ftest([...line, '--workers', '1'], { cwd });
     expect(ended.stderr).toContain(message);
     expect(ended.code).toBe(code);
+  });
+
+  test('tells of runs that broke what is not promised, and is unknown if no other was valid', async () => {
+    const fixed = [
+      '--workload',
+      'register',
+      '--nemesis',
+      'partition',
+      '--target-option',
+      'r=1,w=1,n=3',
+      '--rate',
+      '400',
+    ];
+    const line = ['explore', 'dynamo', ...fixed, '--time-limit', '1', '--seed', '1', '--rounds', '1', '--workers', '1'];
+    const { code, stdout } = await ftest(line, { cwd });
+    expect(stdout).toMatch(/^12 runs broke what is not promised, such as linearizable: .*\n {2}npx ftest dynamo /m);
+    expect([code, stdout.split('\n').at(-2)]).toEqual([2, 'no violation found, but unknown: no whole run was valid']);
   });
 
   test('needs the simulator', async () => {

@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import type { CommandUnknownOpts as Command } from '@commander-js/extra-typings';
 import type { Validity } from '../checkers/checker.ts';
 import { Exploration, type Progress } from '../exploring/exploration.ts';
+import type { Doubt } from '../exploring/job.ts';
 import { spaceOf } from '../exploring/settings.ts';
 import type { Violation } from '../exploring/violation.ts';
 import { asTyped } from '../harness/as-typed.ts';
@@ -43,6 +44,8 @@ interface ExploreResults {
   readonly progress: Progress;
   /** Marks of the target that no run has set. */
   readonly unreached: readonly string[];
+  /** Of the runs that were unknown or showed a stated limit, the first for each checker. */
+  readonly doubts: readonly (Omit<Doubt, 'spec'> & { readonly reproduce: string })[];
   readonly findings: readonly {
     readonly violation: Violation;
     /** Seconds from the beginning of the search. */
@@ -187,10 +190,12 @@ async function report(
   const valid =
     findings.length > 0
       ? false
-      : progress.unknown === runs || search.givenUp.length > 0 || signal.aborted
+      : progress.validWhole === 0 || search.givenUp.length > 0 || signal.aborted
         ? 'unknown'
         : true;
+  const doubts = exploration.doubts.map(({ spec, ...doubt }) => ({ ...doubt, reproduce: reproduceCommand(spec) }));
   if (findings.length === 0) {
+    say(describeDoubts(progress, doubts));
     if (unreached.length > 0) say(`not reached, and so not tested: ${displayText(unreached.join(', '))}\n`);
     say(valid === true ? 'no violation found\n' : `no violation found, but unknown: ${whyUnknown(search, signal)}\n`);
   }
@@ -204,6 +209,7 @@ async function report(
       unknown,
       progress,
       unreached,
+      doubts,
       findings,
       interrupted: signal.aborted,
     };
@@ -216,8 +222,20 @@ async function report(
   return code;
 }
 
+/** An example of each kind. That a system did not show its data in the end matters more than that a run tested little. */
+function describeDoubts({ unknown, limits }: Progress, doubts: ExploreResults['doubts']): string {
+  const told = (kind: Doubt['kind'], count: number, what: string): string => {
+    const those = doubts.filter((each) => each.kind === kind);
+    const example = those.find(({ checker }) => checker === 'recovery') ?? those[0];
+    const such =
+      example && `, such as ${example.checker}: ${displayText(example.reason)}\n  ${asTyped(example.reproduce)}`;
+    return count === 0 ? '' : `${plural(count, 'run')} ${what}${such ?? ''}\n`;
+  };
+  return told('unknown', unknown, 'came to no verdict') + told('limit', limits, 'broke what is not promised');
+}
+
 const whyUnknown = ({ givenUp }: Search, signal: AbortSignal): string =>
-  signal.aborted ? 'interrupted' : givenUp.length > 0 ? 'a run did not end' : 'no run came to a verdict';
+  signal.aborted ? 'interrupted' : givenUp.length > 0 ? 'a run did not end' : 'no whole run was valid';
 
 const describeFound = (afterS: number, { checker, reason }: Violation): string =>
   `Found after ${afterS} s: ${checker}: ${reason}`;

@@ -4,9 +4,13 @@ import type { Finding, Job, JobReport } from '../exploring/job.ts';
 import { withDeadline } from '../harness/deadline.ts';
 import type { SearchSnapshot } from '../reports/search-progress.ts';
 import type { ExploreOptions } from './program.ts';
+import { Standstill } from './standstill.ts';
 
 /** A run that goes on for so long after the end of the search is given up, or half as long as the search, if less. */
 const lateMs = 10_000;
+
+/** So is a job that computes so much longer than the time that it simulates. */
+const stuckMs = 300_000;
 
 /** The part of `Workers` that a search needs. */
 export interface Searchers {
@@ -29,6 +33,7 @@ export class Search {
   readonly #signal: AbortSignal;
   /** Ends also what is under way. */
   readonly #late: AbortSignal;
+  readonly #standstill = new Standstill();
   /** Where one is given, the other has no bound. */
   #rounds: number;
   #forMs: number;
@@ -47,7 +52,8 @@ export class Search {
     this.#signal = signal;
     this.#rounds = options.rounds ?? Number.POSITIVE_INFINITY;
     this.#forMs = options.rounds === undefined ? options.for : Number.POSITIVE_INFINITY;
-    this.#late = withDeadline(signal, this.#forMs + Math.min(lateMs, this.#forMs / 2));
+    const ended = AbortSignal.any([signal, this.#standstill.signal]);
+    this.#late = withDeadline(ended, this.#forMs + Math.min(lateMs, this.#forMs / 2));
   }
 
   async run(): Promise<void> {
@@ -76,7 +82,7 @@ export class Search {
   }
 
   #isOver(): boolean {
-    if (this.#signal.aborted) return true;
+    if (this.#signal.aborted || this.givenUp.length > 0) return true;
     return performance.now() - this.#beganMs >= this.#forMs;
   }
 
@@ -84,11 +90,14 @@ export class Search {
   async #round(jobs: readonly Job[]): Promise<readonly (JobReport | undefined)[]> {
     const reports: (JobReport | undefined)[] = jobs.map(() => undefined);
     this.#underWay = { jobs, reports };
+    const patienceMs = jobs.reduce((most, { spec }) => Math.max(most, spec.timeLimitMs), 0) + stuckMs;
     let next = 0;
     const work = async (): Promise<void> => {
       while (next < jobs.length && !this.#isOver()) {
         const i = next++;
         const job = jobs[i] as Job;
+        // In a queue it may only be waiting.
+        if (this.#options.queue === undefined) this.#standstill.expectWithin(patienceMs);
         const done = await this.#workers.run({ job }, this.#late).catch((error: unknown) => {
           if (!this.#late.aborted) throw error;
           if (!this.#signal.aborted) this.givenUp.push(job);
@@ -98,7 +107,7 @@ export class Search {
         for (const finding of reports[i].findings) this.foundAfterMs.set(finding, performance.now() - this.#beganMs);
       }
     };
-    await Promise.all(Array.from({ length: this.#workers.width }, work));
+    await Promise.all(Array.from({ length: this.#workers.width }, work)).finally(() => this.#standstill.release());
     return reports;
   }
 

@@ -115,6 +115,9 @@ export function describeFinding({ spec, isSmallest }: SmallerRun, { outcome, sch
   const nodeIds = nodeIdsOf(outcome.spec);
   const steps = (outcome.spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
   const story = storyOf(history, results.nodeChanges, nodeIds, steps);
-  const told = story.length === 0 ? [] : ['', 'What happens:', ...story.map((sentence) => `  ${sentence}`)];
+  const events = story.length === 0 ? ['Too much to be told here: the playground shows it.'] : story;
+  const isEachNeeded = isSmallest && spec.nemesis.length === 0 && (spec.schedule?.faults.length ?? 0) > 0;
+  const cause = isEachNeeded ? ['Each fault is needed: the run was done without each in turn.'] : [];
+  const told = ['', 'What happens:', ...events.map((sentence) => `  ${sentence}`), ...cause];
   return [command + look + told.join('\n'), '', renderSummary(outcome, terminal())].join('\n');
 }

@@ -8,7 +8,7 @@
  */
 import { type Random, randomStream } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
-import type { Finding, Job, JobReport } from './job.ts';
+import { addDoubt, type Doubt, type Finding, type Job, type JobReport } from './job.ts';
 import { crossed, drawLongRun, drawShortRun, type Space } from './settings.ts';
 import { hasMark } from './traits.ts';
 
@@ -25,6 +25,10 @@ export interface Progress {
   readonly shortRuns: number;
   readonly longRuns: number;
   readonly unknown: number;
+  /** Runs that ended in a stated limit. */
+  readonly limits: number;
+  /** Valid runs that had more than a first look. */
+  readonly validWhole: number;
   readonly simulatedMs: number;
   /** How many things were come by that no run before had shown. */
   readonly traits: number;
@@ -36,6 +40,8 @@ const nothingDone: Progress = {
   shortRuns: 0,
   longRuns: 0,
   unknown: 0,
+  limits: 0,
+  validWhole: 0,
   simulatedMs: 0,
   traits: 0,
   faults: {},
@@ -48,6 +54,8 @@ export class Exploration {
   readonly #traits = new Set<string>();
   readonly #novel: TestSpec[] = [];
   readonly #findings = new Map<string, Finding>();
+  /** The first of each kind and checker. */
+  readonly doubts: Doubt[] = [];
   #planned = 0;
   #progress = nothingDone;
 
@@ -99,6 +107,7 @@ export class Exploration {
       for (const trait of report.traits) this.#traits.add(trait);
       if (isNovel) this.#novel.push(spec);
       if (this.#novel.length > novelMax) this.#novel.shift();
+      for (const doubt of report.doubts) addDoubt(this.doubts, doubt);
       for (const finding of report.findings) {
         const { checker, kind } = finding.violation;
         const name = checker === 'invariants' ? `${checker} ${kind}` : checker;
@@ -129,7 +138,7 @@ export class Exploration {
 
 function added(before: Progress, jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): Progress {
   const faults = { ...before.faults };
-  let { rounds, shortRuns, longRuns, unknown, simulatedMs } = before;
+  let { rounds, shortRuns, longRuns, unknown, limits, validWhole, simulatedMs } = before;
   if (reports.every((report) => report !== undefined)) rounds++;
   reports.forEach((report, i) => {
     if (report === undefined) return;
@@ -137,9 +146,11 @@ function added(before: Progress, jobs: readonly Job[], reports: readonly (JobRep
     else longRuns += report.runs;
     simulatedMs += report.simulatedMs;
     unknown += report.unknown;
+    limits += report.limits;
+    validWhole += report.validWhole;
     for (const [f, count] of Object.entries(report.faults)) faults[f] = (faults[f] ?? 0) + count;
   });
-  return { ...before, rounds, shortRuns, longRuns, unknown, simulatedMs, faults };
+  return { ...before, rounds, shortRuns, longRuns, unknown, limits, validWhole, simulatedMs, faults };
 }
 
 const isShortRun = ({ nemesis }: TestSpec): boolean => nemesis.includes('any-order');

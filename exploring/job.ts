@@ -24,11 +24,26 @@ export interface Finding {
   readonly violation: Violation;
 }
 
+/** A run that is no finding, and not valid either. */
+export interface Doubt {
+  readonly spec: TestSpec;
+  /** `unknown`, or `limit` where only what is not promised was violated. */
+  readonly kind: 'unknown' | 'limit';
+  readonly checker: string;
+  readonly reason: string;
+}
+
 export interface JobReport {
   readonly runs: number;
   readonly simulatedMs: number;
   /** Runs of which nothing was decided. */
   readonly unknown: number;
+  /** Runs that ended in a stated limit. */
+  readonly limits: number;
+  /** Valid runs that had more than a first look. */
+  readonly validWhole: number;
+  /** The first of each kind and checker. */
+  readonly doubts: readonly Doubt[];
   readonly traits: readonly string[];
   /** How often each fault began. */
   readonly faults: Readonly<Record<string, number>>;
@@ -66,7 +81,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
       continue;
     }
     const outcome = await attempt(each, perform, isTwice, wanted?.isLimit === true);
-    if ('results' in outcome) tally.add(outcome.results, outcome.overlaps);
+    if ('results' in outcome) tally.addWhole(each, outcome.results, outcome.overlaps);
     const { violation } = outcome;
     if (sight !== undefined && violation === undefined) looks?.wasWrong();
     if (violation === undefined || (wanted !== undefined && !isSameViolation(wanted, violation))) continue;
@@ -89,11 +104,30 @@ async function seenLater(spec: TestSpec, perform: Perform): Promise<Finding | un
   return violation?.isVisible ? { spec: longer, violation } : undefined;
 }
 
+export function addDoubt(doubts: Doubt[], doubt: Doubt): void {
+  if (!doubts.some(({ kind, checker }) => kind === doubt.kind && checker === doubt.checker)) doubts.push(doubt);
+}
+
 class Tally {
   readonly #traits = new Set<string>();
   readonly #faults: Record<string, number> = {};
   #simulatedMs = 0;
   #unknown = 0;
+  #limits = 0;
+  #validWhole = 0;
+  readonly #doubts: Doubt[] = [];
+
+  addWhole(spec: TestSpec, results: Results, overlaps?: Iterable<string>): void {
+    this.add(results, overlaps);
+    const { valid, expected, checkers } = results;
+    if (valid === true) this.#validWhole++;
+    if (valid === true || (valid === false && expected !== 'limit')) return;
+    if (valid === false) this.#limits++;
+    const kind = valid === false ? 'limit' : 'unknown';
+    for (const [checker, verdict] of Object.entries(checkers)) {
+      if (verdict.valid === valid) addDoubt(this.#doubts, { spec, kind, checker, reason: verdict.reason ?? '' });
+    }
+  }
 
   add(
     run: Pick<Results, 'valid' | 'simulatedMs' | 'marks' | 'nodeChanges' | 'faults'>,
@@ -110,6 +144,9 @@ class Tally {
     return {
       simulatedMs: this.#simulatedMs,
       unknown: this.#unknown,
+      limits: this.#limits,
+      validWhole: this.#validWhole,
+      doubts: this.#doubts,
       traits: [...this.#traits],
       faults: this.#faults,
     };

@@ -56,3 +56,10 @@ describe('what explore draws', () => {
     for (const spec of drawn) expect(spec).toMatchObject(given);
   });
 });
+
+test('a given option of the target stays, and its other thresholds are drawn', () => {
+  const space = spaceFor('raft', { options: { 'target-option': 'snapshot-every=77' } });
+  const drawn = drawnFrom(space).map(({ options }) => options['target-option']);
+  for (const each of drawn) expect(each.match(/snapshot-every=\d+/g)).toEqual(['snapshot-every=77']);
+  expect(drawn.some((each) => each.includes('snapshot-tail'))).toBe(true);
+});

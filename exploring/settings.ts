@@ -99,12 +99,16 @@ function hasWhatItHits(nemesis: Nemesis, setting: Setting): boolean {
  */
 export function drawLongRun(random: Random, space: Space): TestSpec {
   const nodes = drawNodes(random, space, [3, 3, 3, 3, 4, 5, 5]);
-  const nemesisIntervalMs = random.pick([100, 200, 500, 1000, 2000, 5000, 10_000]);
-  const timeLimitMs = Math.min(60_000, Math.max(5000, nemesisIntervalMs * random.pick([5, 10, 20])));
+  const { base, fixed } = space;
+  const drawnMs = random.pick([100, 200, 500, 1000, 2000, 5000, 10_000]);
+  const intervalMs = fixed.has('nemesisIntervalMs') ? base.nemesisIntervalMs : drawnMs;
+  const longEnoughMs = Math.min(60_000, Math.max(5000, intervalMs * random.pick([5, 10, 20])));
+  const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : longEnoughMs;
+  const nemesisIntervalMs = Math.min(intervalMs, Math.ceil(timeLimitMs / 4));
   return drawn(random, space, {
     nodes,
     concurrency: nodes * random.pick([1, 2, 2]),
-    rate: Math.round((random.pick([300, 600, 1200]) * 1000) / timeLimitMs),
+    rate: Math.round((random.pick([300, 600, 1200]) * 1000) / Math.min(60_000, Math.max(5000, timeLimitMs))),
     timeLimitMs,
     opTimeoutMs: random.pick([500, 1000, 5000]),
     nemesisIntervalMs,
@@ -190,11 +194,14 @@ type Drawn = Pick<
 function drawn(random: Random, space: Space, fields: Drawn): TestSpec {
   const { base, fixed, workloads } = space;
   const workload = random.chance(1, 2) ? base.workload : random.pick(workloads);
-  const options = {
-    ...drawOptions(random, space, fixed.has('workload') ? base.workload : workload),
-    ...drawAims(random, space),
-    ...base.options,
-  };
+  const own = drawOptions(random, space, fixed.has('workload') ? base.workload : workload);
+  const options = { ...own, ...drawAims(random, space), ...base.options };
+  const [given, low] = [base.options['target-option'], own['target-option']];
+  if (given !== undefined && low !== undefined) {
+    const nameOf = (choice: string): string | undefined => choice.split('=')[0]?.trim();
+    const named = given.split(',').map(nameOf);
+    options['target-option'] = [given, ...low.split(',').filter((choice) => !named.includes(nameOf(choice)))].join(',');
+  }
   const free = Object.entries({ workload, ...fields }).filter(([name]) => !fixed.has(name));
   return withoutIdleOptions({ ...base, ...Object.fromEntries(free), options });
 }
