@@ -37,6 +37,9 @@ describe('docs/examples/drifting-lease.yaml, where clocks run 10 % apart', () =>
   });
 
   test('it may not where so much is allowed for', async () => {
-    expect(await run(11)).toMatchObject({ valid: true, checkers: { 'exclusion-by-lease': { useCount: 0 } } });
+    expect((await run(11)).checkers).toMatchObject({
+      'exclusion-by-lease': { valid: 'unknown', useCount: 0, findings: [] },
+      'exclusion-by-sequencer': { valid: true },
+    });
   });
 });
