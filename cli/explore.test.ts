@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { isThorough } from '../testing/cases.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
 
 const cwd = temporaryFolder();
 
@@ -13,7 +14,7 @@ describe('ftest explore', () => {
       const bug = ['--bug', 'reads-from-followers', '--workload', 'register', '--time-limit', '2', '--nodes', '3'];
       const line = ['explore', 'raft', ...bug, '--seed', '5', '--rounds', '1', '--workers', workers];
       const environment = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: join(cwd, 'summary.md') };
-      const { code, stdout, stderr } = await ftest([...line, '--json', '--no-report'], { cwd, environment });
+      const { code, stdout, stderr } = await ftestHere([...line, '--json', '--no-report'], { cwd, environment });
       expect(code, stderr).toBe(1);
       searches.push(JSON.parse(stdout));
       const [, annotation] = /^::error::(Found after .*: linearizable: .*)$/m.exec(stderr) ?? [];
@@ -27,12 +28,12 @@ describe('ftest explore', () => {
     expect(shrunk.valid).toBe(false);
     expect(existsSync(join(cwd, shrunk.store, 'history.jsonl'))).toBe(true);
     expect(readFileSync(join(cwd, schedule), 'utf8')).toContain('bug: reads-from-followers');
-    const again = await ftest(['raft', '--schedule', schedule, '--json', '--no-report'], { cwd });
+    const again = await ftestHere(['raft', '--schedule', schedule, '--json', '--no-report'], { cwd });
     expect([again.code, JSON.parse(again.stdout).history]).toEqual([1, shrunk.history]);
   });
 
   test.runIf(isThorough)('finds nothing in a target that keeps its promises', async () => {
-    const { code, stdout, stderr } = await ftest(['explore', 'echo', '--seed', '1', '--rounds', '1'], { cwd });
+    const { code, stdout, stderr } = await ftestHere(['explore', 'echo', '--seed', '1', '--rounds', '1'], { cwd });
     expect(code, stderr).toBe(0);
     expect(stdout).toMatch(/^1 round, 800 short runs and 12 long ones, .*\nno violation found\n$/s);
   });
@@ -63,13 +64,13 @@ describe('ftest explore', () => {
       '400',
     ];
     const line = ['explore', 'dynamo', ...fixed, '--time-limit', '1', '--seed', '1', '--rounds', '1', '--workers', '1'];
-    const { code, stdout } = await ftest(line, { cwd });
+    const { code, stdout } = await ftestHere(line, { cwd });
     expect(stdout).toMatch(/^12 runs broke what is not promised, such as linearizable: .*\n {2}npx ftest dynamo /m);
     expect([code, stdout.split('\n').at(-2)]).toEqual([2, 'no violation found, but unknown: no whole run was valid']);
   });
 
   test('needs the simulator', async () => {
-    const { code, stderr } = await ftest(['explore', 'etcd'], { cwd });
+    const { code, stderr } = await ftestHere(['explore', 'etcd'], { cwd });
     expect([code, stderr]).toEqual([
       254,
       'ftest: explore needs a target that runs in the simulator, and etcd does not\n',
@@ -80,10 +81,13 @@ describe('ftest explore', () => {
 describe('ftest shrink', () => {
   test('leaves out of a stored run what its violation does not need', async () => {
     const line = ['raft', '--bug', 'reads-from-followers', '--nemesis', 'partition', '--seed', '1'];
-    await ftest([...line, '--nodes', '3', '--time-limit', '2', '--runs', '50', '--no-report'], { cwd });
-    const { code, stdout, stderr } = await ftest(['shrink', 'store/latest', '--for', '200', '--json', '--no-report'], {
-      cwd,
-    });
+    await ftestHere([...line, '--nodes', '3', '--time-limit', '2', '--runs', '50', '--no-report'], { cwd });
+    const { code, stdout, stderr } = await ftestHere(
+      ['shrink', 'store/latest', '--for', '200', '--json', '--no-report'],
+      {
+        cwd,
+      },
+    );
     expect(code, stderr).toBe(1);
     const { shrunk, schedule } = JSON.parse(stdout);
     expect(shrunk.checkers.linearizable.valid).toBe(false);
@@ -92,8 +96,8 @@ describe('ftest shrink', () => {
   });
 
   test('needs a violation', async () => {
-    await ftest(['echo', '--seed', '1', '--time-limit', '1', '--no-report'], { cwd });
-    const { code, stderr } = await ftest(['shrink', 'store/latest'], { cwd });
+    await ftestHere(['echo', '--seed', '1', '--time-limit', '1', '--no-report'], { cwd });
+    const { code, stderr } = await ftestHere(['shrink', 'store/latest'], { cwd });
     expect([code, stderr]).toEqual([
       254,
       'ftest: store/latest has no violation that could be kept: its verdict is true\n',
