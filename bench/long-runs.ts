@@ -2,7 +2,7 @@
  * `npm run long -- soak|safe [TARGET …] [--minutes N] [--workers N]`: what takes hours, by the commands that users type. Each
  * target's row of docs/targets.md is written as soon as it is known.
  *
- * - `soak`: `ftest explore` for 20 minutes with each reference system.
+ * - `soak`: `ftest explore` for 20 minutes of CPU time with each reference system, so that a busy machine tests no less.
  * - `safe`: each real system, with the settings that its documentation calls safe, three times for a minute
  *   under partitions, kills, and pauses.
  *
@@ -16,11 +16,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
+import type { Validity } from '../checkers/checker.ts';
 import { exitCodes } from '../cli/exit.ts';
 import type { Results } from '../harness/results.ts';
 import { freshSeed } from '../library/fresh-seed.ts';
 import { targets } from '../targets/index.ts';
-import { takenOf, tellingWhatItTook } from './cpu-time.ts';
+import { interruptedAfter, takenOf, tellingWhatItTook } from './cpu-time.ts';
 import type { SafeRun } from './long-run-tables.ts';
 import { measured, writeMeasured } from './measured.ts';
 
@@ -52,10 +53,10 @@ interface Ended {
   readonly cpuS: number;
 }
 
-async function ftest(...args: readonly string[]): Promise<Ended> {
-  const line = [...tellingWhatItTook, program, ...args, '--json', '--quiet'];
+async function ftest(args: readonly string[], flagsOfNode: readonly string[] = []): Promise<Ended> {
+  const line = [...flagsOfNode, ...tellingWhatItTook, program, ...args, '--json', '--quiet'];
   const { exitCode = exitCodes.harnessFailed, stdout, stderr } = await execa(process.execPath, line, { reject: false });
-  if (exitCode !== exitCodes.valid) console.error(stderr);
+  if (exitCode > exitCodes.unknown) console.error(stderr);
   return { exitCode, json: stdout, cpuS: exitCode > exitCodes.unknown ? 0 : takenOf(stderr).cpuS };
 }
 
@@ -69,15 +70,12 @@ const withRow = <Row extends { target: string }>(rows: readonly Row[], row: Row,
 
 async function soak(target: string, minutes: number, workers: number): Promise<boolean> {
   const seed = freshSeed(1);
-  const { exitCode, json, cpuS } = await ftest(
-    'explore',
-    target,
-    `--for=${minutes}m`,
-    `--workers=${workers}`,
-    `--seed=${seed}`,
-  );
+  const args = ['explore', target, '--for=24h', `--workers=${workers}`, `--seed=${seed}`];
+  const { exitCode, json, cpuS } = await ftest(args, interruptedAfter(60 * minutes));
   if (exitCode > exitCodes.unknown) return false;
-  const { valid, progress, doubts, findings, unreached } = JSON.parse(json);
+  const { progress, doubts, findings, unreached, interrupted } = JSON.parse(json);
+  // Without a finding it ends by itself only where a run does not.
+  const valid: Validity = findings.length === 0 && ((interrupted && progress.validWhole > 0) || 'unknown');
   const { rounds, shortRuns, longRuns, unknown, limits, simulatedMs } = progress;
   const runs = { shortRuns, longRuns, unknown, limits, simulatedMs };
   const row = { target, valid, seed, rounds, cpuS: Math.round(cpuS), ...runs, measured: stamp };
@@ -97,7 +95,7 @@ async function safe(target: string): Promise<boolean> {
     const store = mkdtempSync(join('store', `safe-${target}-${seed}-`));
     const firstOp = timeFirstLine(join(store, 'latest/history.jsonl'));
     const args = [`--nemesis=${faults}`, `--seed=${seed}`, `--store=${store}`, ...options.split(' ').filter(Boolean)];
-    const { exitCode, json } = await ftest(target, ...args);
+    const { exitCode, json } = await ftest([target, ...args]);
     const startS = firstOp();
     if (exitCode > exitCodes.unknown) return false;
     const results: Results = JSON.parse(json);

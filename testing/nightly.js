@@ -90,7 +90,7 @@ const parts = {
     },
   },
   exploring: {
-    what: '`ftest explore` for 20 minutes with each reference system',
+    what: '`ftest explore` for 20 minutes of CPU time with each reference system',
     run: () => long('soak', 'long-searches'),
   },
   safe: {
