@@ -15,3 +15,18 @@ test('requests that were repeated while followers were slow do not hold up other
   });
   expect(results.checkers.availability).toMatchObject({ valid: true, denied: 0 });
 });
+
+test("a long backlog loses no request of the leader's own clients", async () => {
+  const { results } = await runOnRaft({
+    workload: 'unique-ids',
+    nemesis: [],
+    schedule: { file: '', options: [], faults: ['at 1 s delay n1 n2 n3 by 40 ms', 'at 2 s restore-packets'] },
+    nodes: 3,
+    concurrency: 150,
+    rate: 400,
+    timeLimitMs: 3000,
+    opTimeoutMs: 60_000,
+    options: { 'target-option': 'entries-per-message=1' },
+  });
+  expect(results.stats.info).toBe(0);
+});
