@@ -73,4 +73,7 @@ test('damage by a schedule is a stated limit only where it hits more than a mino
   };
   expect(isLimit('at 1 s misdirect n2', 'at 2 s misdirect n2')).toBe(false);
   expect(isLimit('at 1 s misdirect n2', 'at 2 s misdirect n3')).toBe(true);
+  expect(isLimit('at 1 s misdirect leader')).toBe(false);
+  expect(isLimit('at 1 s misdirect leader', 'at 2 s misdirect leader')).toBe(true);
+  expect(isLimit('at 1 s misdirect all')).toBe(true);
 });

@@ -38,8 +38,8 @@ export function promisesWithin(
 
 /** Whether a schedule, if there is one, damages the disks of a minority at most. Nemeses beside it would choose another. */
 function keepsToMinority(spec: TestSpec): boolean {
-  const damaged = new Set(scheduledFaults(spec)?.damaged);
-  return damaged.size === 0 || (spec.nemesis.length === 0 && damaged.size * 2 < spec.nodes);
+  const damaged = scheduledFaults(spec)?.damagedMax ?? 0;
+  return damaged === 0 || (spec.nemesis.length === 0 && damaged * 2 < spec.nodes);
 }
 
 /** In words, why what was violated need never have held; nothing of what holds under some faults. */

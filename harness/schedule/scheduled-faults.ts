@@ -22,8 +22,8 @@ export interface ScheduledFaults {
   readonly asked: readonly AskedNemesis[];
   /** What nodes are upgraded to. */
   readonly versions: readonly string[];
-  /** Nodes of which it loses or changes what was synced. */
-  readonly damaged: readonly string[];
+  /** Of so many nodes at most it loses or changes what was synced. */
+  readonly damagedMax: number;
 }
 
 /**
@@ -60,9 +60,17 @@ export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
     heal: undoAll(undone, nodeIdsOf(spec)),
     faults: [...new Set([...timed.map(({ fault }) => fault.f), ...undone])],
     asked: begun.map((f) => ({ name: f, faults: [f] })),
-    damaged: timed.flatMap(({ fault }) => (durabilityFaults.has(fault.f) && 'nodes' in fault ? fault.nodes : [])),
+    damagedMax: countDamaged(timed, nodeIdsOf(spec)),
     versions: timed.flatMap(({ fault }) => ('to' in fault && fault.to !== undefined ? [fault.to] : [])),
   };
+}
+
+/** The leader may be another node each time, and all may be primaries. */
+function countDamaged(timed: readonly TimedFault[], nodeIds: readonly string[]): number {
+  const hit = timed.flatMap(({ fault }) => (durabilityFaults.has(fault.f) && 'nodes' in fault ? fault.nodes : []));
+  const aims = hit.filter((name) => !nodeIds.includes(name));
+  const named = nodeIds.filter((id) => hit.includes(id));
+  return aims.every((aim) => aim === 'leader') ? named.length + aims.length : nodeIds.length;
 }
 
 const askAgainAt = (time: number): OpDraft => ({ type: 'sleep', f: 'sleep', value: 0, process: 'nemesis', time });
