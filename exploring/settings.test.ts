@@ -63,3 +63,10 @@ test('a given option of the target stays, and its other thresholds are drawn', (
   for (const each of drawn) expect(each.match(/snapshot-every=\d+/g)).toEqual(['snapshot-every=77']);
   expect(drawn.some((each) => each.includes('snapshot-tail'))).toBe(true);
 });
+
+test('damage to disks is drawn for targets that stand it, and while it keeps to the budget', () => {
+  expect(spaceFor('raft').nemeses).toContain('misdirect');
+  expect(spaceFor('raft').nemeses).not.toContain('ignored-fsync');
+  expect(spaceFor('raft', { options: { 'nemesis-budget': 'none' } }).nemeses).not.toContain('misdirect');
+  expect(spaceFor('two-phase-commit').nemeses).not.toContain('misdirect');
+});

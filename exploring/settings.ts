@@ -3,7 +3,7 @@
  * (swarm testing: Groce et al., ISSTA 2012). What the user has fixed stays.
  */
 import { beginsFault } from '../harness/fault.ts';
-import { isStatedLimit } from '../harness/promises.ts';
+import { isStatedLimit, promisesWithin } from '../harness/promises.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis, Registry, Setting, Workload } from '../harness/resolved-test.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../harness/spec.ts';
@@ -40,7 +40,7 @@ export function spaceOf(
   refuses: (nemesis: Nemesis) => boolean,
 ): Space {
   const { services, thresholds = [], moments = [] } = system;
-  const promises = system.promisesWith?.(readTargetOptions(system, base.options['target-option'])) ?? system.promises;
+  const promises = promisesWithin(system, readTargetOptions(system, base.options['target-option']), base);
   const isStood = (nemesis: Nemesis): boolean => {
     const begun = nemesis.faults.filter(beginsFault);
     // A target that says nothing is tested under the usual faults.
