@@ -38,7 +38,7 @@ describe('the availability checker', () => {
         { after: 'kill', from: 4, to: 10, ok: 0, fail: 1, info: 2, share: 0, durationNs: 7e8 },
         { after: 'heal', from: 11, to: 13, ok: 1, fail: 0, info: 0, share: 1, durationNs: 2e8 },
       ],
-      longestOutage: { from: 6, to: 13, durationNs: 7e8 },
+      longestOutage: { from: 6, to: 13, durationNs: 6e8 },
     });
   });
 

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
-import { unservedUnderLoad } from './outages.ts';
+import { longestOf, outagesOf, unservedUnderLoad } from './outages.ts';
 
 const second = 1e9;
 
@@ -27,5 +27,31 @@ describe('unserved under load', () => {
   test('is nothing where ops succeed one after the other, however seldom they are asked for', () => {
     expect(unservedUnderLoad(History.from(readsWithOutage(20, 0, 0)))).toBeUndefined();
     expect(unservedUnderLoad(History.from([]))).toBeUndefined();
+  });
+});
+
+describe('the wait for ops that hang at the end of the load', () => {
+  const op = (at: number, process: Op['process'], type: Op['type']): Op =>
+    process === 'nemesis'
+      ? { index: 0, time: at * second, process, type, f: 'phase', value: 'heal' }
+      : { index: 0, time: at * second, process, type, f: 'read', value: null };
+  const served = (at: number, process: number): Op[] => [op(at, process, 'invoke'), op(at, process, 'ok')];
+  const healed = [op(10, 'nemesis', 'info'), op(10, 'nemesis', 'info'), op(10, 0, 'invoke'), op(11, 0, 'ok')];
+  const longestS = (...load: readonly Op[]) => {
+    const history = History.from([...served(0, 0), ...served(0, 1), ...load, ...healed]);
+    return longestOf(outagesOf(history))!.durationNs! / second;
+  };
+
+  test('is no outage where other clients are free, and are asked for nothing', () => {
+    expect(longestS(op(4, 0, 'invoke'), ...served(5, 1), op(10, 0, 'fail'))).toBe(1);
+    expect(longestS(...served(4, 1), op(5, 0, 'invoke'), op(10, 0, 'fail'))).toBe(1);
+  });
+
+  test('does not cut one in two that goes on after the heal', () => {
+    expect(longestS(op(2, 0, 'invoke'), op(5, 1, 'invoke'), op(5, 1, 'fail'), op(10, 0, 'fail'))).toBe(4);
+  });
+
+  test('is one as long as all clients wait', () => {
+    expect(longestS(op(2, 0, 'invoke'), op(3, 1, 'invoke'), op(9, 0, 'fail'), op(10, 1, 'fail'))).toBe(8);
   });
 });

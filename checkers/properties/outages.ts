@@ -1,6 +1,6 @@
 /** Stretches in which no op succeeded, though some were asked for. */
 import { type History, invokeCode, okCode } from '../../history/history.ts';
-import { lineOfHeal } from './phases.ts';
+import { lineBehindLoad, lineOfHeal } from './phases.ts';
 
 /** A stretch in which no op completed ok, though some were asked for. */
 export interface Outage {
@@ -10,6 +10,7 @@ export interface Outage {
    */
   readonly from: number;
   readonly to: number;
+  /** Without the wait between the load and the heal, in which nobody asks. */
   readonly durationNs?: number;
 }
 
@@ -19,6 +20,7 @@ export interface Outage {
  */
 export function* outagesOf(history: History, end = history.length): Generator<Outage> {
   const [first = end] = history.clientInvocations();
+  const [waitFrom, waitTo] = [lineBehindLoad(history) - 1, lineOfHeal(history)];
   let open = 0;
   // From the last ok, or where nothing was under way then, from the first op that was asked for after it.
   let from: number | undefined;
@@ -30,11 +32,15 @@ export function* outagesOf(history: History, end = history.length): Generator<Ou
       from ??= line;
     } else if (isClient && history.invocationOf(line) >= 0) open--;
     if (from === undefined || !(isOk || line === end - 1)) continue;
-    const durationNs = history.time(line) - history.time(from);
+    const waitedNs = spanNs(history, Math.max(from, waitFrom), Math.min(line, waitTo));
+    const durationNs = history.time(line) - history.time(from) - waitedNs;
     yield { from, to: line, ...(Number.isFinite(durationNs) ? { durationNs } : {}) };
     from = open > 0 ? line : undefined;
   }
 }
+
+const spanNs = (history: History, from: number, to: number): number =>
+  from < to ? history.time(to) - history.time(from) : 0;
 
 /** By time, where the history has times, else by lines. */
 export function longestOf(outages: Iterable<Outage>): Outage | undefined {
@@ -50,7 +56,7 @@ const isLonger = (one: Outage, other: Outage): boolean =>
 
 /** How much of the load met an outage. */
 export interface Unserved {
-  /** From the first op to the heal. */
+  /** From the first op to the end of the load. */
   readonly loadNs: number;
   /** How long of it no op succeeded. */
   readonly unservedNs: number;
@@ -60,9 +66,9 @@ export interface Unserved {
 /** Outages shorter than this part of the load are gaps between two ops, and elections. */
 const partMin = 1 / 50;
 
-/** How long a system served no client before the heal, or the end of the history; undefined where it always did. */
+/** How long a system served no client under load; undefined where it always did. */
 export function unservedUnderLoad(history: History): Unserved | undefined {
-  const end = lineOfHeal(history);
+  const end = lineBehindLoad(history);
   const [first = end] = history.clientInvocations();
   if (first >= end) return undefined;
   const loadNs = history.time(end - 1) - history.time(first);
