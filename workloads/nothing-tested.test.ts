@@ -8,14 +8,17 @@ import { targets } from '../targets/index.ts';
 import { runOnRaft } from './testing/on-raft.ts';
 
 const failing = (f) => (op, isHealed) => (op.f === f && !isHealed ? { type: 'fail' } : {});
-const givingUp = ({ key, value }) =>
-  `${key}`.startsWith('recovery') && value?.state === 'done' ? { value: { state: 'failed' } } : {};
+const givingUp =
+  (areProbes) =>
+  ({ key, value }) =>
+    `${key}`.startsWith('recovery') === areProbes && value?.state === 'done' ? { value: { state: 'failed' } } : {};
 
 test.each([
   ['no write succeeded before the heal', 'dynamo', 'siblings', stats(), failing('write')],
   ['no store by a holder succeeded', 'lock-service', 'fencing', exclusionBySequencer, failing('store')],
   ['no use by a holder succeeded', 'lock-service', 'fencing', exclusionByLease, failing('use')],
-  ['all jobs failed', 'map-reduce', 'jobs', exactlyOnceResult, givingUp],
+  ['all jobs failed', 'map-reduce', 'jobs', exactlyOnceResult, givingUp(true)],
+  ['no job of the load was done', 'map-reduce', 'jobs', exactlyOnceResult, givingUp(false)],
 ])('a run is unknown in which %s', async (reason, target, workload, checker, change) => {
   const { history } = await runOnRaft({ system: targets.get(target), workload, nemesis: [] });
   expect(checker.check(history).valid).toBe(true);

@@ -12,7 +12,7 @@
  *
  * A job may fail, if all are told so, and it stays so. Of a submission that crashed nobody knows whether it was accepted;
  * where a job is seen that no acknowledged one explains, one of those is held to have been, if its input fits.
- * Where all jobs fail that are submitted after the heal, the verdict is unknown.
+ * Where no job of the load is done, or all fail that are submitted after the heal, the verdict is unknown.
  */
 import type { History } from '../../history/history.ts';
 import { fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../history/value.ts';
@@ -54,14 +54,17 @@ const runsMsMax = 10_000;
  */
 export function checkExactlyOnceResult(history: History): Judged<ExactlyOnceResultVerdict> {
   const recovery = lineOfPhase(history, 'recovery') ?? history.length;
-  const ofLateJobs = new Set<JobState>();
+  const [early, late] = [new Set<JobState>(), new Set<JobState>()];
   const verdict = judgeObjects(history, (job) => {
     const own = judge(job);
-    if (job.calls.invocation[0]! > recovery) ofLateJobs.add(own.state);
+    (job.calls.invocation[0]! > recovery ? late : early).add(own.state);
     return own;
   });
-  if (verdict.valid !== true || !ofLateJobs.has('failed') || ofLateJobs.has('done')) return verdict;
-  return { ...verdict, valid: 'unknown', reason: 'all jobs failed that were submitted after the end of all faults' };
+  if (verdict.valid !== true) return verdict;
+  const unknown = (reason: string) => ({ ...verdict, valid: 'unknown', reason }) as const;
+  if (early.size > 0 && !early.has('done')) return unknown('no job of the load was done, so nothing was tested');
+  if (!late.has('failed') || late.has('done')) return verdict;
+  return unknown('all jobs failed that were submitted after the end of all faults');
 }
 
 export const exactlyOnceResult: Checker = { name: 'exactly-once-result', check: checkExactlyOnceResult };

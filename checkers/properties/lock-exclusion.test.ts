@@ -56,7 +56,7 @@ describe('exclusion by sequencer', () => {
     expect(bySequencer(stored(0, 1, 2, 1), stored(1, 3, 3, 2)).reason).toContain('two writes were version 2');
     expect(bySequencer(acquired(0, 1), acquired(1, 1)).reason).toContain('sequencer-twice');
     expect(bySequencer(acquired(0, 2), acquired(1, 1)).reason).toContain('lesser-sequencer');
-    expect(bySequencer(acquired(0, 1), acquired(0, 1), stored(0, 1, 1, null)).valid).toBe(true);
+    expect(bySequencer(acquired(0, 1), acquired(0, 1), stored(0, 1, 1, null), acquired(1, 2)).valid).toBe(true);
   });
 
   test('counts what the resource refused', () => {
@@ -81,6 +81,10 @@ describe('exclusion by lease', () => {
       useCount: 1,
       findings: [expect.objectContaining({ lines: [3, 4, 5] })],
     });
+  });
+
+  test('is unknown where no lock changes hands', () => {
+    expect(byLease(acquired(0, 1), used(0, 1)).reason).toBe('no lock changed hands, so nothing was tested');
   });
 
   test('lets the two overlap', () => {
@@ -155,7 +159,11 @@ describe('on generated histories', () => {
         const isWrong = misgiven || disordered;
         tally[isWrong ? 'stale' : 'fresh']++;
         if (former) tally.former++;
-        const unlessUntested = (f: string) => ok.some((op) => op.f === f) || 'unknown';
+        const hasChangedHands = some(
+          ['acquire', 'acquire'],
+          (one, other) => returned(one).sequencer !== returned(other).sequencer,
+        );
+        const unlessUntested = (f: string) => (hasChangedHands && ok.some((op) => op.f === f)) || 'unknown';
         expect(checkExclusionBySequencer(history).valid).toBe(!isWrong && unlessUntested('store'));
         expect(checkExclusionByLease(history).valid).toBe(!former && unlessUntested('use'));
       }),

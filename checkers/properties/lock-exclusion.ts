@@ -236,17 +236,24 @@ function judgeLeases(history: History): LeaseVerdict {
   };
 }
 
-/** Where no holder has acted, none can have been in another's way. */
+/** Where no holder has acted, or none had a successor, none can have been in another's way. */
 function untestedOf(history: History, f: 'store' | 'use'): string | undefined {
   const heal = lineOfHeal(history);
-  const hasCounted = (line: number): boolean => {
+  const sequencers = new Map<string, number>();
+  let [hasActed, hasChangedHands] = [false, false];
+  for (const line of history.clientInvocations()) {
     const completion = history.completionOf(line);
-    if (line > heal || completion < 0 || history.f(line) !== f) return false;
-    return history.types[completion] === okCode || isUnsupported(history.error(completion));
-  };
-  return [...history.clientInvocations()].some(hasCounted)
-    ? undefined
-    : `no ${f} by a holder succeeded, so nothing was tested`;
+    if (line > heal || completion < 0) continue;
+    const isOk = history.types[completion] === okCode;
+    if (history.f(line) === f) hasActed ||= isOk || isUnsupported(history.error(completion));
+    if (history.f(line) !== 'acquire' || !isOk) continue;
+    const key = valueKey(history.key(line) ?? null);
+    const sequencer = whole(history, completion, 'sequencer');
+    hasChangedHands ||= (sequencers.get(key) ?? sequencer) !== sequencer;
+    sequencers.set(key, sequencer);
+  }
+  if (!hasActed) return `no ${f} by a holder succeeded, so nothing was tested`;
+  return hasChangedHands ? undefined : 'no lock changed hands, so nothing was tested';
 }
 
 function whole(history: History, line: number, field: string): number {
