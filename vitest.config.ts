@@ -27,12 +27,15 @@ const sharing = (...flags: readonly string[]) => ({
   experimental: { viteModuleRunner: false, nodeLoader: false },
 });
 
+/** No core is idle, and most code runs briefly: threads that collect and compile beside it took two fifths of the time. */
+const thrifty = ['--single-threaded-gc', '--max-inlined-bytecode-size-cumulative=200'];
+
 /**
  * Most of what a simulation allocates is garbage at once, so there is room for it. Not so where programs are started: after
  * each fork every page that is written costs a fault.
  */
-const roomy = sharing('--max-semi-space-size=64');
-const lean = sharing('--max-semi-space-size=4');
+const roomy = sharing('--max-semi-space-size=64', ...thrifty);
+const lean = sharing('--max-semi-space-size=4', ...thrifty);
 
 // With it each Node reads all its certificates first, which triples the cost of a start. No test leaves this machine.
 delete process.env.NODE_EXTRA_CA_CERTS;

@@ -14,3 +14,10 @@ test.each([
   await expect(pool.run(spec)).rejects.toThrow('run-worker.js');
   await pool.close();
 });
+
+test('brief runs that wait for their turn heed their signal', async () => {
+  const pool = startRunPool(2);
+  const controller = new AbortController();
+  const first = pool.run(brief).finally(() => controller.abort(new Error('enough')));
+  await expect(Promise.all([first, pool.run(brief), pool.run(brief, controller.signal)])).rejects.toThrow('enough');
+});

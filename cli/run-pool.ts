@@ -17,10 +17,15 @@ const costOf = ({ timeLimitMs, rate, nodes }: TestSpec): number =>
 export function startRunPool(size: number): RunPool {
   let workers: RunPool | undefined;
   let opsHere = 0;
+  let lastHere: Promise<unknown> = Promise.resolve();
   return {
     run(spec, signal) {
       opsHere += spec.config === undefined ? costOf(spec) : Number.POSITIVE_INFINITY;
-      if (opsHere <= opsHereMax) return runUnstored(spec);
+      if (opsHere <= opsHereMax) {
+        const results = lastHere.then(() => signal?.throwIfAborted()).then(() => runUnstored(spec));
+        lastHere = results.catch(() => {});
+        return results;
+      }
       workers ??= startPool(new URL('./run-worker.js', import.meta.url), size);
       return workers.run(spec, signal);
     },
