@@ -7,6 +7,7 @@ import { type History, okCode } from '../history/history.ts';
 import { mapOf, type Value } from '../history/value.ts';
 import type { Judge } from '../judging/judge.ts';
 import { describeOpen } from '../judging/proof.ts';
+import { describeExcused } from '../reports/excused.ts';
 import type { CheckedHistory } from './check.ts';
 import { measuresOf } from './check-measures.ts';
 
@@ -67,6 +68,8 @@ export function describeChecked(
   lines.push(...(checked.notes ?? []).map((note) => `  Note: ${note}.`));
   if (valid === true && openPairs !== undefined && checked.proof === 'none') lines.push(`  ${describeOpen(openPairs)}`);
   if (valid === true) lines.push(...ordersOf(evidence, history));
+  const excused = valid === true ? describeExcused(evidence) : '';
+  if (excused !== '') lines.push(`  ${excused}.`);
   lines.push(...measuresOf(evidence, history));
   return lines.map(displayText).join('\n');
 }

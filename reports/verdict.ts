@@ -10,6 +10,7 @@ import type { Results } from '../harness/results.ts';
 import { nodeIdsOf, type TestSpec } from '../harness/spec.ts';
 import { displayCount, displayList, displayMs, displayText, displayValue, plural } from '../history/display.ts';
 import { worstFirst } from './anomaly-words.ts';
+import { describeExcused } from './excused.ts';
 import { scalarText, wordsOf } from './field-text.ts';
 
 export const verdictWord = (valid: Validity): 'valid' | 'INVALID' | 'unknown' =>
@@ -108,7 +109,7 @@ function countsOf(verdict: Verdict): string {
     return `${plural(verdict.keys, objects === null && verdict.keys === 1 ? 'object' : 'key')}, ${plural(verdict.ops, 'op')}`;
   }
   if (typeof verdict.quorumsLost === 'number') return availabilityOf(verdict);
-  return [counts(verdict), outage(verdict)].filter(Boolean).join(', ');
+  return [counts(verdict), outage(verdict), describeExcused(verdict)].filter(Boolean).join(', ');
 }
 
 /** One line on a checker's verdict: its reason, or what it counted. */
