@@ -69,6 +69,13 @@ describe('ftest explore', () => {
     expect([code, stdout.split('\n').at(-2)]).toEqual([2, 'no violation found, but unknown: no whole run was valid']);
   });
 
+  test('has no other default in its help for what it draws', async () => {
+    const help = (await ftestHere(['explore', '--help'])).stdout.replace(/\s+/g, ' ');
+    for (const name of ['nodes', 'rate', 'nemesis', 'time-limit']) {
+      expect(new RegExp(`--${name} <.*?\\(default: (.*?)\\)`).exec(help)?.[1]).toBe('drawn');
+    }
+  });
+
   test('needs the simulator', async () => {
     const { code, stderr } = await ftestHere(['explore', 'etcd'], { cwd });
     expect([code, stderr]).toEqual([

@@ -480,12 +480,20 @@ const exploreExamples = [
   ['ftest explore my-store --workload register --for 600', 'ten minutes, in a target of your own'],
 ] as const;
 
-/** Options of a run that mean the same for a search. */
-const exploreOptions = [
-  ...['config', 'workload', 'bug', 'values', 'nodes', 'target-option', 'paranoid'],
-  ...['concurrency', 'rate', 'time-limit', 'op-timeout', 'nemesis', 'nemesis-interval', 'partition', 'direction'],
-  ...['queue', 'store', 'no-report', 'json', 'quiet'],
-].map((name) => `--${name}`);
+/** Options of a run that a search has too: those that it draws where they are not given, and the others. */
+const drawnOptions = [
+  ...['workload', 'values', 'nodes', 'concurrency', 'rate', 'time-limit', 'op-timeout'],
+  ...['nemesis', 'nemesis-interval', 'partition', 'direction'],
+];
+const undrawnOptions = ['config', 'bug', 'target-option', 'paranoid', 'queue', 'store', 'no-report', 'json', 'quiet'];
+
+/** The same option, whose help names no other default. */
+function asDrawn(option: Option): Option {
+  option.description = option.description.replace(/ \(default: [^)]*\)/, '');
+  if (option.defaultValue === undefined) option.description += ' (default: drawn)';
+  else option.defaultValueDescription = 'drawn';
+  return option;
+}
 
 function exploreCommand(commands: Commands, exit: (code: ExitCode) => void) {
   const command = new Command('explore')
@@ -516,7 +524,8 @@ function exploreCommand(commands: Commands, exit: (code: ExitCode) => void) {
     .allowExcessArguments()
     .addHelpText('after', () => `\n${examplesText(exploreExamples)}\n\n${exitCodesText}`);
   for (const option of testCommand(commands, exit).options) {
-    if (exploreOptions.includes(option.long ?? '')) command.addOption(option);
+    if (drawnOptions.includes(option.name())) command.addOption(asDrawn(option));
+    if (undrawnOptions.includes(option.name())) command.addOption(option);
   }
   return command.action(async (target, options, { args }) =>
     exit(
