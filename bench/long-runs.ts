@@ -45,6 +45,9 @@ const safeOptions: Readonly<Record<string, string>> = {
   antietcd: '',
 };
 
+/** Their promises excuse old reads under these faults, and a loss may look like one. That of an element does not. */
+const alsoWithSets = ['zookeeper', 'patroni', 'galera'];
+
 const program = fileURLToPath(new URL('../cli/main.js', import.meta.url));
 
 interface Ended {
@@ -63,8 +66,12 @@ async function ftest(args: readonly string[], flagsOfNode: readonly string[] = [
 const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout.trim();
 const stamp = `${new Date().toISOString().slice(0, 10)}, ${commit}`;
 
-const withRow = <Row extends { target: string }>(rows: readonly Row[], row: Row, order: readonly string[]): Row[] =>
-  [...rows.filter(({ target }) => target !== row.target), row].sort(
+const withRow = <Row extends { target: string; options?: string }>(
+  rows: readonly Row[],
+  row: Row,
+  order: readonly string[],
+): Row[] =>
+  [...rows.filter(({ target, options }) => target !== row.target || options !== row.options), row].sort(
     (a, b) => order.indexOf(a.target) - order.indexOf(b.target),
   );
 
@@ -86,6 +93,12 @@ async function soak(target: string, minutes: number, workers: number): Promise<b
 
 async function safe(target: string): Promise<boolean> {
   const options = safeOptions[target] ?? '';
+  const isRight = await safeWith(target, options);
+  if (!alsoWithSets.includes(target)) return isRight;
+  return (await safeWith(target, `--workload set ${options}`.trim())) && isRight;
+}
+
+async function safeWith(target: string, options: string): Promise<boolean> {
   // One server has no link to cut.
   const faults = target === 'postgres' ? 'kill,pause' : 'partition,kill,pause';
   const runs: SafeRun[] = [];

@@ -206,11 +206,13 @@ export interface ThirdPartySystem extends Target {
    * The promises of one service under these options; `promises` where it is left out.
    *
    * @param isBalanced that clients do not keep to one node, by `--balance`.
+   * @param nodes how many there are.
    */
   promisesWith?(
     options: Readonly<Record<string, string>>,
     service: ServiceName,
     isBalanced?: boolean,
+    nodes?: number,
   ): readonly Guarantee[];
   /**
    * Whether a node serves; asked again and again after each start. Where it is left out: its first client port takes

@@ -39,7 +39,9 @@ export function versionOf(system: TestedSystem, spec: TestSpec, service: Service
     return { spec, config, targetOptions, promises: promisesWithin(system, targetOptions, spec) };
   }
   const isBalanced = readBalance(spec) !== 'own';
-  const promised = isThirdParty(system) ? system.promisesWith?.(targetOptions, service, isBalanced) : undefined;
+  const promised = isThirdParty(system)
+    ? system.promisesWith?.(targetOptions, service, isBalanced, spec.nodes)
+    : undefined;
   return { spec, config: undefined, targetOptions, promises: promised ?? system.promises };
 }
 

@@ -17,6 +17,14 @@ test.each([
   expect([results.valid, results.checkers.prefix.valid]).toEqual([true, true]);
 });
 
+test.each(['n2', 'n3', 'n4'])('no record is lost with the disk of %s, where pipelines are whole', async (node) => {
+  const faults = [`at 1 s misdirect ${node}`, `at 3 s kill ${node}`, `at 4 s start ${node}`];
+  const schedule = { file: '', options: [], faults };
+  const { results } = await runOnRaft({ ...run, nodes: 5, nemesis: [], schedule, timeLimitMs: 6000 });
+  expect(results.nodeChanges.findLast((change) => change.node === node).role).toBe('down');
+  expect(results.checkers.prefix.valid).toBe(true);
+});
+
 describe('clients see', () => {
   const special = {
     'writes-after-seal': { nodes: 5, nemesis: ['partition'], nemesisIntervalMs: 1000, timeLimitMs: 60_000 },

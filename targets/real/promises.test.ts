@@ -77,3 +77,18 @@ test.each([
   expect(expected('duplicate', 'reorder')).toBe(null);
   expect(expected(excuse)).toBe('limit');
 });
+
+test('a pause excuses an old read of patroni, and no aborted one', () => {
+  const expected = (verdicts) => expectedOutcome(null, promisesOf('patroni'), verdicts, ['pause']);
+  expect(expected(judgedInTurn('list-append', ['ok', ['append', 1, 1]], ['ok', ['r', 1, null]]))).toBe('limit');
+  expect(expected(judgedInTurn('list-append', ['fail', ['append', 1, 1]], ['ok', ['r', 1, [1]]]))).toBe(null);
+});
+
+test.each([
+  [3, 'always', 'limit'],
+  [1, 'everysec', 'limit'],
+  [1, 'always', null],
+])('a loss of %d Redis with appendfsync %s, whose power fails, is expected as %s', (nodes, appendfsync, expected) => {
+  const promises = createRegistry().targets.get('redis').promisesWith({ appendfsync }, 'set', false, nodes);
+  expect(expectedOutcome(null, promises, { set: { valid: false } }, ['kill', 'lose-unfsynced'])).toBe(expected);
+});

@@ -1,4 +1,4 @@
-/** etcd: a key-value store replicated by Raft, as it is: this machine's own binary, in containers. */
+/** etcd: a key-value store replicated by Raft, as it is. */
 import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
 import { HttpClient } from '../../../harness/http-client.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
@@ -135,7 +135,7 @@ function plan({ id, address, members, joined, tls }: Placement): ContainerPlan {
     ...tlsFlags(tls),
   };
   return {
-    image: { programs: [{ name: 'etcd', debianPackage: 'etcd-server' }] },
+    image: { programs: [{ name: 'etcd', debianPackage: 'etcd-server' }], official: 'quay.io/coreos/etcd:v3.5.21' },
     // By name: in images of others it lies elsewhere.
     entrypoint: ['etcd'],
     command: Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),

@@ -6,8 +6,9 @@ import { promisesAt } from '../postgres/promises.ts';
 
 type Options = Readonly<Record<string, string>>;
 
+const ofTransactions = ['list-append', 'rw-register'];
 /** Broken by a read of what was. */
-const ofFreshReads = ['list-append', 'rw-register', 'linearizable', 'causal', 'long-fork', 'set-full', 'counter'];
+const ofFreshReads = [...ofTransactions, 'linearizable', 'causal', 'long-fork', 'set-full', 'counter'];
 
 const durable = { under: 'all', except: 'faults that lose or change what was synced to disk' } as const;
 const losing = {
@@ -32,7 +33,10 @@ export const promisesWith = (options: Options): readonly Guarantee[] => [
   ...promisesAt(options, durable).map((guarantee) => {
     const replicated = guaranteeOf(guarantee.property, options);
     const { under, still } = guarantee;
-    return under === 'never' ? { ...guarantee, still: still && { ...still, under: replicated.under } } : replicated;
+    if (under === 'never') return { ...guarantee, still: still && { ...still, under: replicated.under } };
+    // What such a primary answers is old, and nothing else is wrong with it.
+    const isOnlyOld = replicated.except === deposed.except && ofTransactions.includes(guarantee.property);
+    return isOnlyOld ? { ...replicated, still: { model: 'serializable', under: durable.under } } : replicated;
   }),
   { property: 'recovery', ...durable },
 ];

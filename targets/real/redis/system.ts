@@ -1,11 +1,11 @@
 /**
- * Redis with Sentinel, as it is: this machine's own program. Each node has a Redis and a Sentinel, unless Sentinels have nodes
- * of their own.
+ * Redis with Sentinel, as it is. Each node has a Redis and a Sentinel, unless Sentinels have nodes of their own.
  */
 import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
 import { reachPort } from '../../../harness/reach.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
+import { withoutDeath } from '../fault-sets.ts';
 import { until } from '../until.ts';
 import { groupName, hasRedis, hasSentinel, openRegister, openSet, redisPort, sentinelPort } from './client.ts';
 import { ask } from './connection.ts';
@@ -16,14 +16,20 @@ const volume = '/data';
 const meetingMs = 50_000;
 
 const ofData = ['linearizable', 'causal', 'set', 'set-full', 'causal-reverse', 'final-reads'];
-const promises: readonly Guarantee[] = [
-  ...ofData.map((property) => ({
-    property,
-    under: [],
-    except: 'replicas are behind their master, so that a fail-over loses acknowledged writes',
-  })),
-  { property: 'recovery', under: 'all', except: 'faults that lose or change what was synced to disk' },
-];
+
+type Terms = Omit<Guarantee, 'property'>;
+const durable: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
+const replicated: Terms = {
+  under: [],
+  except: 'replicas are behind their master, so that a fail-over loses acknowledged writes',
+};
+const unsynced: Terms = { under: withoutDeath, except: 'writes are acknowledged before they are on disk' };
+
+/** A Redis that is alone has no fail-over. */
+const promisesWith: NonNullable<ContainerSystem['promisesWith']> = ({ appendfsync }, _service, _isBalanced, nodes) => {
+  const terms = nodes !== 1 ? replicated : appendfsync === 'always' ? durable : unsynced;
+  return [...ofData.map((property) => ({ property, ...terms })), { property: 'recovery', ...durable }];
+};
 
 export const redis: ContainerSystem = {
   name: 'redis',
@@ -58,7 +64,8 @@ export const redis: ContainerSystem = {
       summary: 'Whether a Sentinel runs beside each Redis, or three have nodes of their own.',
     },
   ],
-  promises,
+  promises: promisesWith({}, 'register'),
+  promisesWith,
   sizes: [3, 5, 1],
   roles: ({ sentinels }) =>
     sentinels === 'apart' ? { redis: { nodes: 3 }, sentinel: { nodes: 3, clients: false } } : undefined,
@@ -141,12 +148,13 @@ function plan({ role, address, members, options, tls }: Placement): ContainerPla
     `sentinel failover-timeout ${groupName} 6000`,
   ];
   const processes = {
-    redis: { command: ['redis-server', `${volume}/redis.conf`] },
-    sentinel: { command: ['redis-server', `${volume}/sentinel.conf`, '--sentinel'] },
+    redis: { command: [`${volume}/redis.conf`] },
+    sentinel: { command: [`${volume}/sentinel.conf`, '--sentinel'] },
   };
   const once = (lines: readonly string[]) => ({ text: `${lines.join('\n')}\n`, once: true }) as const;
   return {
-    image: { programs: [{ name: 'redis-server', debianPackage: 'redis-server' }] },
+    image: { programs: [{ name: 'redis-server', debianPackage: 'redis-server' }], official: 'redis:7.4' },
+    entrypoint: ['redis-server'],
     ...(role === undefined ? { processes } : processes[role as keyof typeof processes]),
     files: { [`${volume}/redis.conf`]: once(ofRedis), [`${volume}/sentinel.conf`]: once(ofSentinel) },
     volumes: [volume],
