@@ -77,3 +77,9 @@ test('damage by a schedule is a stated limit only where it hits more than a mino
   expect(isLimit('at 1 s misdirect leader', 'at 2 s misdirect leader')).toBe(true);
   expect(isLimit('at 1 s misdirect all')).toBe(true);
 });
+
+test('damage to one of two nodes is a stated limit', () => {
+  const system = { standsDamage: true, promises: [{ property: 'recovery', under: 'all' }] };
+  const promised = promisesWithin(system, {}, { nodes: 2, nemesis: ['misdirect'], options: {} });
+  expect(isStatedLimit(promised, 'recovery', ['misdirect'])).toBe(true);
+});

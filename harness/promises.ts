@@ -36,10 +36,13 @@ export function promisesWithin(
   return promises.map((promise) => (promise.under === 'all' ? { ...promise, under: noticedFaults } : promise));
 }
 
-/** Whether a schedule, if there is one, damages the disks of a minority at most. Nemeses beside it would choose another. */
+/**
+ * Whether the disks of a minority at most are damaged. Of two nodes none is one, and nemeses beside a schedule would choose
+ * another.
+ */
 function keepsToMinority(spec: TestSpec): boolean {
   const damaged = scheduledFaults(spec)?.damagedMax ?? 0;
-  return damaged === 0 || (spec.nemesis.length === 0 && damaged * 2 < spec.nodes);
+  return damaged === 0 ? spec.nodes > 2 : spec.nemesis.length === 0 && damaged * 2 < spec.nodes;
 }
 
 /** In words, why what was violated need never have held; nothing of what holds under some faults. */

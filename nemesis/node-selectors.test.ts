@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { ClusterView } from '../harness/generator.ts';
 import { randomStream } from '../harness/random.ts';
-import { aim, aimAtRandom, majorityOf, type Selector, selectors } from './node-selectors.ts';
+import { aim, aimAtRandom, damageable, majorityOf, type Selector, selectors } from './node-selectors.ts';
 
 const viewOf = (n: number, primaries: readonly string[] = []): ClusterView => ({
   nodeIds: Array.from({ length: n }, (_, i) => `n${i + 1}`),
@@ -65,4 +65,9 @@ describe('selectors', () => {
 
 test('a majority and what it leaves over are never both majorities', () => {
   for (let n = 1; n < 100; n++) expect(n - majorityOf(n)).toBeLessThan(majorityOf(n));
+});
+
+test('damage to disks leaves a majority whole, also of an even number of nodes', () => {
+  const damaged = (n: number): number => damageable({ spec: { seed: 1 }, nodeIds: viewOf(n).nodeIds }).length;
+  expect([3, 4, 5, 6, 7, 8].map(damaged)).toEqual([1, 1, 2, 2, 3, 3]);
 });

@@ -95,5 +95,7 @@ interface DamageSetting extends Pick<Setting, 'spec' | 'nodeIds'> {
  */
 export function damageable({ spec, nodeIds, roles = [{ nodes: nodeIds }] }: DamageSetting): readonly string[] {
   const random = randomStream(spec.seed, 'nemesis-files');
-  return roles.flatMap(({ nodes }) => random.shuffle(nodes).slice(0, Math.max(1, majorityOf(nodes.length) - 1)));
+  // The selector `minority` has half of an even number, as Jepsen's: that would leave no majority.
+  const spare = (n: number): number => Math.max(1, n - majorityOf(n));
+  return roles.flatMap(({ nodes }) => random.shuffle(nodes).slice(0, spare(nodes.length)));
 }
