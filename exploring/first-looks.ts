@@ -25,6 +25,8 @@ export class FirstLooks {
   readonly #test: Test;
   /** None where they judge whole runs only: then there is nothing to be seen before the end. */
   readonly #checkers: Test['checkers'];
+  /** Without them the end of a run shows its checkers no more than its beginning. */
+  readonly #hasFinalReads: boolean;
   #looks = 0;
   /** That led to no verdict, or to a wrong one. */
   #useless = 0;
@@ -37,6 +39,7 @@ export class FirstLooks {
     const setting = { ...this.#test, spec: { ...this.#test.spec, schedule } };
     const workload = registry.workloads.get(spec.workload);
     this.#checkers = workload?.judgesAnyOps ? workload.create(setting).checkers : [];
+    this.#hasFinalReads = workload?.create(this.#test).finalReads !== undefined;
   }
 
   /** Undefined once looks have turned out to say too little of such runs. */
@@ -47,7 +50,7 @@ export class FirstLooks {
     try {
       const { execution, history } = beginningOf({ ...this.#test, spec: { ...this.#test.spec, seed } });
       const valid = execution.brokenInvariants.length > 0 ? false : this.#judge(history);
-      if (valid === 'unknown') this.#useless++;
+      if (valid === 'unknown' && this.#hasFinalReads) this.#useless++;
       return { valid, marks: execution.marks, nodeChanges: execution.nodeChanges, faults };
     } catch {
       // A node has thrown: the whole run says what.

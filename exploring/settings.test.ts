@@ -70,3 +70,8 @@ test('damage to disks is drawn for targets that stand it, and while it keeps to 
   expect(spaceFor('raft', { options: { 'nemesis-budget': 'none' } }).nemeses).not.toContain('misdirect');
   expect(spaceFor('two-phase-commit').nemeses).not.toContain('misdirect');
 });
+
+test('no fault is drawn that needs more nodes than are given', () => {
+  expect(spaceFor('raft', { nodes: 3 }).nemeses).toContain('membership');
+  expect(spaceFor('raft', { nodes: 2 }).nemeses).not.toContain('membership');
+});

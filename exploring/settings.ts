@@ -48,8 +48,9 @@ export function spaceOf(
     return promises.every(({ property, under }) => under === 'never' || !isStatedLimit(promises, property, begun));
   };
   const setting = { spec: base, nodeIds: nodeIdsOf(base), moments };
+  const hasEnoughNodes = ({ nodesMin = 1 }: Nemesis): boolean => !fixed.has('nodes') || base.nodes >= nodesMin;
   const stood = [...nemeses.values()].filter(
-    (nemesis) => !refuses(nemesis) && isStood(nemesis) && hasWhatItHits(nemesis, setting),
+    (nemesis) => !refuses(nemesis) && hasEnoughNodes(nemesis) && isStood(nemesis) && hasWhatItHits(nemesis, setting),
   );
   return {
     base,
