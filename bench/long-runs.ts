@@ -1,22 +1,23 @@
 /**
- * `npm run long -- soak|safe [TARGET …] [--minutes N] [--workers N]`: what takes hours, by the commands that users type. Each
+ * `npm run long -- soak|safe|findings [TARGET …] [--minutes N] [--workers N]`: what takes hours, by the commands that users type. Each
  * target's row of docs/targets.md is written as soon as it is known.
  *
  * - `soak`: `ftest explore` for 20 minutes of CPU time with each reference system, so that a busy machine tests no less.
  * - `safe`: each real system, with the settings that its documentation calls safe, three times for a minute
  *   under partitions, kills, and pauses.
+ * - `findings`: each command in the table of what ftest finds in real systems, until it shows a violation: five runs at most.
  *
  * Exit codes: 0, or 1 where a command failed, as for a system that is not installed, or where a violation is no stated
- * limit and not antietcd's.
+ * limit and not one that the docs tell of, or where a finding does not show.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, statSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
-import type { Validity } from '../checkers/checker.ts';
+import type { Validity, Verdict } from '../checkers/checker.ts';
 import { exitCodes } from '../cli/exit.ts';
 import type { Results } from '../harness/results.ts';
 import { freshSeed } from '../library/fresh-seed.ts';
@@ -47,6 +48,14 @@ const safeOptions: Readonly<Record<string, string>> = {
 
 /** Their promises excuse old reads under these faults, and a loss may look like one. That of an element does not. */
 const alsoWithSets = ['zookeeper', 'patroni', 'galera'];
+
+/** By system, the checkers by which it is invalid with safe settings too: docs/targets.md says why. */
+const knownToFail: Readonly<Record<string, readonly string[]>> = {
+  nats: ['recovery'],
+  antietcd: ['nodes', 'recovery', 'linearizable'],
+};
+
+const findingRunsMax = 5;
 
 const program = fileURLToPath(new URL('../cli/main.js', import.meta.url));
 
@@ -112,13 +121,34 @@ async function safeWith(target: string, options: string): Promise<boolean> {
     const startS = firstOp();
     if (exitCode > exitCodes.unknown) return false;
     const results: Results = JSON.parse(json);
-    if (results.valid === false && results.expected !== 'limit' && target !== 'antietcd') isRight = false;
+    const isNew = ([name, { valid }]: [string, Verdict]): boolean =>
+      valid === false && !knownToFail[target]?.includes(name);
+    if (results.expected !== 'limit' && Object.entries(results.checkers).some(isNew)) isRight = false;
     runs.push(safeRunOf(results, startS));
     console.log(target, seed, JSON.stringify(runs.at(-1)), results.store);
   }
   writeMeasured({
     safe: withRow(measured().safe, { target, options, runs, measured: stamp }, Object.keys(safeOptions)),
   });
+  return isRight;
+}
+
+/** A seed that the command has is for the first run. */
+async function findings(target: string): Promise<boolean> {
+  const page = readFileSync(new URL('../../docs/targets.md', import.meta.url), 'utf8');
+  let isRight = true;
+  for (const [, line = ''] of page.matchAll(new RegExp(`^\\| \\[${target}\\].*\`npx ftest (.+?)\``, 'gm'))) {
+    let shown: Results | undefined;
+    let runs = 0;
+    while (shown === undefined && runs++ < findingRunsMax) {
+      const { exitCode, json } = await ftest((runs === 1 ? line : line.replace(/ --seed \d+/, '')).split(' '));
+      if (exitCode > exitCodes.unknown) return false;
+      if (exitCode === exitCodes.invalid) shown = JSON.parse(json);
+    }
+    const told = shown && `in run ${runs}, expected ${shown.expected}: ${shown.headline?.line}\n  ${shown.store}`;
+    console.log(`${line}\n  ${told ?? 'not seen'}`);
+    isRight &&= shown !== undefined && (shown.expected === 'limit' || target === 'antietcd');
+  }
   return isRight;
 }
 
@@ -154,17 +184,22 @@ async function main(): Promise<number> {
     allowPositionals: true,
     options: { minutes: { type: 'string', default: '20' }, workers: { type: 'string' } },
   });
-  const [part, ...chosen] = positionals;
+  const [part = '', ...chosen] = positionals;
+  const workers = Number(values.workers ?? availableParallelism());
+  const carryOut = new Map([
+    ['soak', (name: string) => soak(name, Number(values.minutes), workers)],
+    ['safe', safe],
+    ['findings', findings],
+  ]).get(part);
   const all = part === 'soak' ? [...targets.keys()].filter((name) => name !== 'echo') : Object.keys(safeOptions);
-  if ((part !== 'soak' && part !== 'safe') || !chosen.every((name) => all.includes(name))) {
-    console.error(`expected soak or safe, and perhaps some of their targets, got "${positionals.join(' ')}"`);
+  if (carryOut === undefined || !chosen.every((name) => all.includes(name))) {
+    console.error(
+      `expected soak, safe, or findings, and perhaps some of their targets, got "${positionals.join(' ')}"`,
+    );
     return exitCodes.badInput;
   }
-  const workers = Number(values.workers ?? availableParallelism());
   let isRight = true;
-  for (const name of chosen.length === 0 ? all : chosen) {
-    isRight = (await (part === 'soak' ? soak(name, Number(values.minutes), workers) : safe(name))) && isRight;
-  }
+  for (const name of chosen.length === 0 ? all : chosen) isRight = (await carryOut(name)) && isRight;
   return isRight ? exitCodes.valid : exitCodes.invalid;
 }
 

@@ -97,6 +97,10 @@ const parts = {
     what: 'each real system with safe settings, three times for a minute',
     run: () => long('safe', 'safe-settings'),
   },
+  findings: {
+    what: 'each finding in real systems that the docs tell of, in five runs at most',
+    run: () => long('findings', 'real-systems'),
+  },
   systems: {
     what: 'the thorough tests of the real systems that are installed, one at a time',
     run() {
