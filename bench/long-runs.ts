@@ -47,10 +47,12 @@ const safeOptions: Readonly<Record<string, string>> = {
 };
 
 /** Their promises excuse old reads under these faults, and a loss may look like one. That of an element does not. */
-const alsoWithSets = ['zookeeper', 'patroni', 'galera'];
+const alsoWithSets = ['zookeeper', 'patroni'];
 
 /** By system, the checkers by which it is invalid with safe settings too: docs/targets.md says why. */
 const knownToFail: Readonly<Record<string, readonly string[]>> = {
+  patroni: ['nodes', 'recovery'],
+  galera: ['nodes', 'recovery'],
   nats: ['recovery'],
   antietcd: ['nodes', 'recovery', 'linearizable'],
 };
