@@ -129,10 +129,8 @@ class Cluster {
         add(this.#down, nodes);
         break;
       case 'start':
-        for (const node of nodes) {
-          this.#down.delete(node);
-          this.#paused.delete(node);
-        }
+        // To a node that is paused and alive it does nothing.
+        for (const node of nodes) if (this.#down.delete(node)) this.#paused.delete(node);
         break;
       case 'pause':
         add(this.#paused, nodes);

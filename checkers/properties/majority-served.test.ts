@@ -178,3 +178,12 @@ test('a longest outage can be asked for', () => {
     reason: 'no op succeeded for 4.0 s, from 1.0 s on, which is longer than 4.0 s',
   });
 });
+
+test('a start ends the pause of a node that was killed, and of no other', () => {
+  const nodes = ['n3', 'n4', 'n5'];
+  const owedAfter = (...faults: readonly string[]) =>
+    served(ok, ...faults.map((fault, i) => ({ at: 1 + i, fault, value: { nodes } })), { at: 9, node: 'n1', ...late })
+      .owed;
+  expect(owedAfter('pause', 'start')).toBe(0);
+  expect(owedAfter('pause', 'kill', 'start')).toBe(1);
+});
