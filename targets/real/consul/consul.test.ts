@@ -15,13 +15,14 @@ const isInstalled = spawnSync('consul', ['version']).status === 0;
 if (!isInstalled) console.log('skipped the tests of consul: no consul is on the path (conda-forge has it)');
 
 describe.skipIf(!isInstalled)('clients of consul', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-consul-'));
+  let folder: string;
   // An address of its own, where its ports are free.
   const host = `127.2.${(process.pid >> 8) & 255}.${process.pid & 255}`;
   const endpoint: Endpoint = { node: 'n1', host, ports: { [httpPort]: httpPort }, address: `${host}:${httpPort}` };
   let server: ChildProcess;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-consul-'));
     const placement = { id: 'n1', address: host, members: [{ id: 'n1', address: host }], options: {} };
     const { command = [] } = consul.plan(placement as unknown as Placement);
     server = spawn('consul', [...command, `-data-dir=${folder}`, `-client=${host}`], { stdio: 'ignore' });

@@ -16,11 +16,12 @@ const isInstalled = spawnSync('mariadbd', ['--version']).status === 0;
 if (!isInstalled) console.log('skipped the tests of galera: it is not installed here (apt-get install mariadb-server)');
 
 describe.skipIf(!isInstalled)('clients of galera', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-mariadb-'));
+  let folder: string;
   let endpoint: Endpoint;
   let server: ChildProcess;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-mariadb-'));
     endpoint = await freeEndpoint(mariadbPort);
     const common = ['--no-defaults', '--user=root', `--datadir=${folder}`, `--tmpdir=${folder}`];
     execFileSync('mariadb-install-db', [...common, '--force', '--skip-test-db'], { stdio: 'ignore' });

@@ -44,12 +44,13 @@ function settingOf(port: number, chosen = {}): ClientSetting {
 }
 
 describe.skipIf(!isInstalled || !isThorough)('clients of kafka', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-kafka-'));
+  let folder: string;
   let program: ChildProcess;
   let client: SystemClient;
   let port: number;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-kafka-'));
     const ports = await freePorts(3);
     const here = (text: string): string =>
       ports.reduce(

@@ -16,7 +16,7 @@ const isInstalled = spawnSync('mongod', ['--version']).status === 0;
 if (!isInstalled) console.log('skipped the tests of mongodb: no mongod is on the path (conda-forge has it as mongodb)');
 
 describe.skipIf(!isInstalled)('clients of mongodb', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-mongodb-'));
+  let folder: string;
   // An address of its own: members are named by the port that they have inside.
   const host = `127.1.${(process.pid >> 8) & 255}.${process.pid & 255}`;
   const endpoint: Endpoint = {
@@ -28,6 +28,7 @@ describe.skipIf(!isInstalled)('clients of mongodb', () => {
   let server: ChildProcess;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-mongodb-'));
     const { command = [] } = mongodb.plan({} as Parameters<typeof mongodb.plan>[0]);
     const own = ['--dbpath', folder, '--bind_ip', host, '--setParameter', 'enableTestCommands=1'];
     const flags = command.filter((flag) => !['--dbpath', '/data', '--bind_ip_all'].includes(flag));

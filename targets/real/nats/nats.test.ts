@@ -21,12 +21,13 @@ const host = '127.0.0.1';
 const options = { sync_interval: '2m' };
 
 describe.skipIf(!isInstalled)('clients of nats', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-nats-'));
+  let folder: string;
   const opened: SystemClient[] = [];
   let program: ChildProcess;
   let endpoint: Endpoint;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-nats-'));
     const [port, monitoring] = (await freePorts(2)) as [number, number];
     endpoint = {
       node: 'n1',

@@ -25,11 +25,12 @@ const identity = () => {
 };
 
 describe.skipIf(!isInstalled)('clients of postgres', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-postgres-'));
+  let folder: string;
   let endpoint: Endpoint;
   let server: ChildProcess;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-postgres-'));
     endpoint = await freeEndpoint(postgresPort);
     const who = identity();
     if (who.uid !== undefined) chownSync(folder, who.uid, who.gid);

@@ -23,12 +23,13 @@ const host = '127.0.0.1';
 const options = { 'x-queue-type': 'quorum', cluster_partition_handling: 'pause_minority' };
 
 describe.skipIf(!isInstalled)('clients of rabbitmq', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-rabbitmq-'));
+  let folder: string;
   const programs: ChildProcess[] = [];
   const opened: SystemClient[] = [];
   let endpoint: Endpoint;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-rabbitmq-'));
     const [amqp, management, distribution, mapper] = (await freePorts(4)) as [number, number, number, number];
     const node = 'localhost';
     endpoint = { node, host, ports: { [amqpPort]: amqp, [managementPort]: management }, address: `${host}:${amqp}` };

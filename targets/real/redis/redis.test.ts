@@ -21,7 +21,7 @@ const never = new AbortController().signal;
 const hosts = ['127.0.0.2', '127.0.0.3'] as const;
 
 describe.skipIf(!isInstalled)('clients of redis', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-redis-'));
+  let folder: string;
   const programs: ChildProcess[] = [];
   let endpoints: readonly Endpoint[] = [];
   let client: SystemClient;
@@ -33,6 +33,7 @@ describe.skipIf(!isInstalled)('clients of redis', () => {
   }
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-redis-'));
     const [port, ofSentinel] = (await freePorts(2)) as [number, number];
     start('master', [`bind ${hosts[0]}`, `port ${port}`]);
     start('replica', [`bind ${hosts[1]}`, `port ${port}`, `replicaof ${hosts[0]} ${port}`]);

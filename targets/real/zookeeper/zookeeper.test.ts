@@ -28,12 +28,13 @@ if (!isInstalled) console.log('skipped the tests of zookeeper: it is not install
 const never = new AbortController().signal;
 
 describe.skipIf(!isInstalled)('clients of zookeeper', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-zookeeper-'));
+  let folder: string;
   const opened: SystemClient[] = [];
   let program: ChildProcess;
   let endpoint: Endpoint;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-zookeeper-'));
     const [port] = (await freePorts(1)) as [number];
     endpoint = { node: 'n1', host, ports: { [clientPort]: port }, address: `${host}:${port}` };
     const here = (text: string): string =>
