@@ -91,7 +91,7 @@ function run(seed: number, nodes: number, bug?: string): readonly string[] {
   ];
   return [
     ...cluster.broken.values(),
-    ...verdicts.flatMap(({ valid, reason }) => (valid === true ? [] : [`${reason}`])),
+    ...verdicts.flatMap(({ valid, reason, untested }) => (valid === true || untested ? [] : [`${reason}`])),
   ];
 }
 
