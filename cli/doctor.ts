@@ -20,25 +20,11 @@ import { isRoot } from '../runtime/namespace/root.ts';
 import { askKernel as askOwnKernel } from '../runtime/namespace/runtime.ts';
 import type { Kernel } from '../runtime/pods/kernel.ts';
 import { findConfig } from './config.ts';
+import { describeMachine, type Finding, type NemesisRow } from './doctor-text.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
-import { lineWidth, table, wrap } from './layout.ts';
+import { lineWidth } from './layout.ts';
 import { printJson } from './output.ts';
 import type { ConfigOption, JsonOption } from './program.ts';
-
-/** A program or a part of the kernel that a runtime needs or can use. */
-interface Finding {
-  readonly name: string;
-  /** Its version or place; null where it is missing. */
-  readonly found: string | null;
-  /** What its absence means, and what to do about it. */
-  readonly otherwise: string;
-}
-
-/** Why a runtime, or a system in containers, refuses the faults of a nemesis; null where it can carry them out. */
-interface NemesisRow {
-  readonly nemesis: string;
-  readonly refusals: Readonly<Record<string, string | null>>;
-}
 
 /** Exit code 0 where tests can run in containers, else 1. */
 export async function doctorCommand({ json, config }: JsonOption & ConfigOption): Promise<ExitCode> {
@@ -63,14 +49,13 @@ export async function doctorCommand({ json, config }: JsonOption & ConfigOption)
   if (usable) runtimes.push('docker');
   if (namespaces.kernel !== undefined) runtimes.push('namespace');
   const faults = await findFaults(runtimes, registry);
-  const all = [...findings, ...findOfOptions(), ...containerSystems(registry).flatMap(findPrograms)];
+  const general = [...findings, ...findOfOptions()];
+  const bySystem = new Map(containerSystems(registry).map((system) => [system.name, findPrograms(system)]));
+  const all = [...general, ...[...bySystem.values()].flat()];
   if (json) printJson({ docker: usable, namespace: namespaces.kernel !== undefined, findings: all, faults });
-  else print(all, faults, runtimes);
+  else process.stdout.write(describeMachine({ general, bySystem, faults, runtimes }, lineWidth()));
   return usable ? exitCodes.valid : exitCodes.invalid;
 }
-
-/** Not netem: see `lacks`. Nor what only root can have, who need not run this. */
-const isNeeded = (name: string): boolean => !['kernel: netem', 'namespaces', 'disks'].includes(name);
 
 /** Without these, some faults are missing, or the runtime namespace, but containers are not. */
 const dispensable: readonly string[] = ['namespaces', 'kernel: redirect', 'kernel: netem', 'libfaketime', 'disks'];
@@ -85,7 +70,7 @@ function findPrograms(system: ContainerSystem): readonly Finding[] {
   return image.programs.map((program) => ({
     name: `${system.name}: ${program.name}`,
     found: findProgram(program.name) ?? null,
-    otherwise: `no target ${system.name} but by an image: ${toHave(program)}`,
+    otherwise: `no target ${system.name}, unless Docker has an image of it. To have it here: ${toHave(program)}`,
   }));
 }
 
@@ -197,46 +182,3 @@ async function findFaults(names: readonly RuntimeName[], registry: Registry): Pr
 
 const refusal = (runtime: Runtime, faults: readonly FaultName[], system?: AnySystem): string | null =>
   faults.map((fault) => runtime.refuses(fault, system)).find((reason) => reason !== undefined) ?? null;
-
-function print(findings: readonly Finding[], faults: readonly NemesisRow[], runtimes: readonly RuntimeName[]): void {
-  const width = lineWidth();
-  const found = findings.map(({ name, found, otherwise }) => [
-    name,
-    found ?? (isNeeded(name) ? `missing: ${otherwise}` : otherwise),
-  ]);
-  const hosts = Object.keys(faults[0]?.refusals ?? {});
-  const reasons = [...new Set(faults.flatMap(({ refusals }) => Object.values(refusals)))].filter(
-    (each) => each !== null,
-  );
-  const can = faults.map(({ nemesis, refusals }) => [
-    nemesis,
-    ...hosts.map((host) => {
-      const reason = refusals[host] ?? null;
-      return reason === null ? 'yes' : `no (${reasons.indexOf(reason) + 1})`;
-    }),
-  ]);
-  const notes = reasons.map((reason, index) => [`(${index + 1})`, reason]);
-  const parts = [
-    table(found, width),
-    table([['nemesis', ...hosts], ...can], width),
-    table(notes, width),
-    wrap(summaryOf(findings, runtimes), width).join('\n'),
-  ];
-  process.stdout.write(`${parts.join('\n\n')}\n`);
-}
-
-const places: Readonly<Record<RuntimeName, string>> = {
-  sim: 'in the simulator',
-  process: 'in processes',
-  docker: 'in containers',
-  namespace: 'in namespaces',
-  external: 'in clusters that run already',
-};
-
-/** One line that says whether all is there. */
-function summaryOf(findings: readonly Finding[], runtimes: readonly RuntimeName[]): string {
-  const where = runtimes.map((name) => places[name]);
-  const all = `tests run ${where.slice(0, -1).join(', ')}${where.length > 2 ? ',' : ''} and ${where.at(-1)}.`;
-  const missing = findings.filter(({ name, found }) => found === null && isNeeded(name)).map(({ name }) => name);
-  return missing.length === 0 ? `All is there: ${all}` : `T${all.slice(1)} Missing: ${missing.join(', ')}.`;
-}
