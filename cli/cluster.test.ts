@@ -198,7 +198,12 @@ test('what a run leaves that is killed in mid fault, ftest clean undoes, from an
   const name = await killedWhileDown();
   expect(readdirSync(flags)).not.toEqual([]);
   expect(written.size).toBeGreaterThan(0);
-  const { code, stdout } = await ftestHere(['clean', '--run', name, '--json'], { cwd: '/', environment });
+  // A Docker that is installed and does not answer would make it fail in the end.
+  const withoutDocker = { ...environment, PATH: '', DOCKER_HOST: undefined };
+  const { code, stdout } = await ftestHere(['clean', '--run', name, '--json'], {
+    cwd: '/',
+    environment: withoutDocker,
+  });
   expect([code, JSON.parse(stdout).clusters]).toEqual([0, 1]);
   expect([readdirSync(flags), [...written.keys()], left()]).toEqual([[], [], []]);
 });
