@@ -3,6 +3,7 @@
  * target's row of docs/targets.md is written as soon as it is known.
  *
  * - `soak`: `ftest explore` for 20 minutes of CPU time with each reference system, so that a busy machine tests no less.
+ *   Where its searches so far were shorter in all, and valid, a further one makes up for the rest.
  * - `safe`: each real system, with the settings that its documentation calls safe, three times for a minute
  *   under partitions, kills, and pauses.
  * - `findings`: each command in the table of what ftest finds in real systems, until it shows a violation: five runs at most.
@@ -77,19 +78,16 @@ async function ftest(args: readonly string[], flagsOfNode: readonly string[] = [
 const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout.trim();
 const stamp = `${new Date().toISOString().slice(0, 10)}, ${commit}`;
 
-const withRow = <Row extends { target: string; options?: string }>(
-  rows: readonly Row[],
-  row: Row,
-  order: readonly string[],
-): Row[] =>
-  [...rows.filter(({ target, options }) => target !== row.target || options !== row.options), row].sort(
-    (a, b) => order.indexOf(a.target) - order.indexOf(b.target),
-  );
+const inOrder = <Row extends { target: string }>(rows: readonly Row[], order: readonly string[]): Row[] =>
+  rows.toSorted((a, b) => order.indexOf(a.target) - order.indexOf(b.target));
 
 async function soak(target: string, minutes: number, workers: number): Promise<boolean> {
+  const earlier = measured().soaks.filter((row) => row.target === target);
+  const lackingS = 60 * minutes - earlier.reduce((sum, { cpuS }) => sum + cpuS, 0);
+  const goesOn = lackingS > 0 && earlier.every(({ valid }) => valid === true);
   const seed = freshSeed(1);
   const args = ['explore', target, '--for=24h', `--workers=${workers}`, `--seed=${seed}`];
-  const { exitCode, json, cpuS } = await ftest(args, interruptedAfter(60 * minutes));
+  const { exitCode, json, cpuS } = await ftest(args, interruptedAfter(goesOn ? lackingS : 60 * minutes));
   if (exitCode > exitCodes.unknown) return false;
   const { progress, doubts, findings, unreached, interrupted } = JSON.parse(json);
   // Without a finding it ends by itself only where a run does not.
@@ -98,7 +96,8 @@ async function soak(target: string, minutes: number, workers: number): Promise<b
   const runs = { shortRuns, longRuns, unknown, limits, simulatedMs };
   const row = { target, valid, seed, rounds, cpuS: Math.round(cpuS), ...runs, measured: stamp };
   console.log(JSON.stringify({ ...row, unreached, doubts, findings }));
-  writeMeasured({ soaks: withRow(measured().soaks, row, [...targets.keys()]) });
+  const kept = measured().soaks.filter((each) => goesOn || each.target !== target);
+  writeMeasured({ soaks: inOrder([...kept, row], [...targets.keys()]) });
   return valid === true;
 }
 
@@ -129,9 +128,8 @@ async function safeWith(target: string, options: string): Promise<boolean> {
     runs.push(safeRunOf(results, startS));
     console.log(target, seed, JSON.stringify(runs.at(-1)), results.store);
   }
-  writeMeasured({
-    safe: withRow(measured().safe, { target, options, runs, measured: stamp }, Object.keys(safeOptions)),
-  });
+  const kept = measured().safe.filter((row) => row.target !== target || row.options !== options);
+  writeMeasured({ safe: inOrder([...kept, { target, options, runs, measured: stamp }], Object.keys(safeOptions)) });
   return isRight;
 }
 
