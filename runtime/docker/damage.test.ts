@@ -13,11 +13,12 @@ import { connectEngine } from './engine.ts';
 import { ensurePodImage } from './images.ts';
 
 describe.skipIf(whyNoDocker !== undefined)('a file on the volume of a container that does not run', () => {
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-damage-'));
+  let folder: string;
   const before = Buffer.alloc(3000, 'a record ');
   let container: Docker.Container;
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-damage-'));
     mkdirSync(join(folder, 'log'));
     writeFileSync(join(folder, 'log', '1.wal'), before);
     writeFileSync(join(folder, 'log', 'allotted'), Buffer.alloc(5000));

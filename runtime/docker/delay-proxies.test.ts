@@ -52,7 +52,7 @@ interface Node {
 describe.skipIf(whyNoDocker !== undefined)('delay proxies', () => {
   const labels = newRunLabels();
   const run = labels[runLabel];
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-proxies-'));
+  let folder: string;
   const nodes = new Map<string, Node>();
   let docker: Docker;
   let proxyProgram: Bundle;
@@ -62,6 +62,7 @@ describe.skipIf(whyNoDocker !== undefined)('delay proxies', () => {
   const blocked = new Set<string>();
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-proxies-'));
     ({ docker } = await connectEngine());
     const [podImage, nodeImage] = [await ensurePodImage(docker), await ensureNodeImage(docker)];
     proxyProgram = await bundle('cli/proxy.ts');

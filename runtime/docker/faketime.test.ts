@@ -21,7 +21,7 @@ const source = `process.stdin.on('data', () => console.log(JSON.stringify([Date.
 
 describe.skipIf(missing !== undefined)('the clock of a third-party program', () => {
   const labels = newRunLabels();
-  const folder = mkdtempSync(join(tmpdir(), 'ftest-clock-'));
+  let folder: string;
   let docker: Docker;
   let container: Docker.Container;
   let clock: FakeClock;
@@ -30,6 +30,7 @@ describe.skipIf(missing !== undefined)('the clock of a third-party program', () 
   let heard: (line: string) => void = () => {};
 
   beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-clock-'));
     ({ docker } = await connectEngine());
     const path = join(folder, 'clock.mjs');
     writeFileSync(path, source);
