@@ -30,10 +30,11 @@ const functions = `rebuild() {
   chmod --reference="$1/" "$root$1"
   # In a user namespace all belongs to one user.
   chown --reference="$1/" "$root$1" 2> /dev/null || :
+  # Others may remove what is listed, above all in /tmp.
   for each in "$1"/* "$1"/.[!.]* "$1"/..?*; do
-    if [ -L "$each" ]; then cp -P "$each" "$root$each"
-    elif [ -d "$each" ]; then mkdir "$root$each"; mount --rbind "$each" "$root$each"
-    elif [ -e "$each" ]; then : > "$root$each"; mount --bind "$each" "$root$each"
+    if [ -L "$each" ]; then cp -P "$each" "$root$each" || [ ! -L "$each" ]
+    elif [ -d "$each" ]; then mkdir "$root$each"; mount --rbind "$each" "$root$each" || [ ! -e "$each" ]
+    elif [ -e "$each" ]; then : > "$root$each"; mount --bind "$each" "$root$each" || [ ! -e "$each" ]
     fi
   done
   rebuilt="$rebuilt$1/:"
