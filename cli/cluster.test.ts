@@ -112,9 +112,12 @@ const run = (...args: readonly string[]) => ftestHere(args, { cwd, environment }
 const left = (): readonly string[] => (existsSync(records) ? readdirSync(records) : []);
 
 test('is driven, broken, and judged as others are, and is then as it was', async () => {
-  const { code, stdout, stderr } = await run(...line('--nemesis', 'kill,membership'));
+  // Long enough for both faults, and for an op of each kind to succeed beside them.
+  const { code, stdout, stderr } = await run(
+    ...line('--nemesis', 'kill,membership', '--time-limit', '4', '--seed', '1'),
+  );
   const results = JSON.parse(stdout);
-  expect([code, results.valid, results.runtime], stderr + results.reason).toEqual([0, true, 'external']);
+  expect([code, results.valid, results.runtime], stderr + stdout).toEqual([0, true, 'external']);
   expect(results.faults).toEqual({ kill: expect.any(Number), remove: expect.any(Number) });
   const logs = join(cwd, results.store, 'nodes');
   const logged = readdirSync(logs).map((name) => readFileSync(join(logs, name), 'utf8'));
