@@ -120,9 +120,9 @@ test('a read keeps to the blocks that it has heard of first', () => {
   const [locate] = cluster.underWay('locate');
   cluster.pass('locate', 'located');
   // What the open block has now, nothing, arrives; what the first has is late.
-  const late = cluster.underWay('read-block').find(({ body }) => body.block === 1);
+  const late = cluster.underWay('read-blocks').find(({ body }) => body.blocks[0][0] === 1);
   cluster.network.splice(cluster.network.indexOf(late), 1);
-  cluster.pass('read-block', 'content');
+  cluster.pass('read-blocks', 'content');
   cluster.receive(append);
   cluster.settle();
   expect(cluster.answerTo(opened)?.type).toBe('append_ok');
@@ -132,6 +132,17 @@ test('a read keeps to the blocks that it has heard of first', () => {
   cluster.receive(late);
   cluster.settle();
   expect(cluster.answerTo(id)).toMatchObject({ values: [1, 2] });
+});
+
+test('a read takes one message for each data node, however many blocks the file has', () => {
+  const cluster = new Cluster({ config: { blockSize: 1 } });
+  const values = Array.from({ length: 20 }, (_, i) => i);
+  cluster.append(values);
+  const id = cluster.asks('n1', 'read');
+  cluster.pass('locate', 'located');
+  expect(cluster.underWay('read-blocks').length).toBeLessThan(cluster.nodeIds.length);
+  cluster.settle();
+  expect(cluster.answerTo(id)).toMatchObject({ values });
 });
 
 test('a file that nobody has written is empty, and what makes no sense is refused', () => {

@@ -135,7 +135,7 @@ export class ChunkStore implements ChunkStoreDescription {
         this.#client.onRefused(body as Refused);
         break;
       // To a data node.
-      case 'read-block':
+      case 'read-blocks':
         this.#dataNode?.onRead(src, body as Read);
         break;
       case 'append-record':

@@ -15,6 +15,7 @@ import type {
   Append,
   ChunkStoreBody,
   Closed,
+  Content,
   Copy,
   FileRecord,
   Origin,
@@ -220,9 +221,13 @@ export class DataNode {
 
   // Readers.
 
-  onRead(src: string, { block, length, reading }: Read): void {
-    const records = this.#readable(block, length);
-    if (records !== undefined) this.#out.send(src, { type: 'content', block, reading, records });
+  onRead(src: string, { blocks: wanted, reading }: Read): void {
+    const blocks: Content['blocks'][number][] = [];
+    for (const [block, length] of wanted) {
+      const records = this.#readable(block, length);
+      if (records !== undefined) blocks.push([block, records]);
+    }
+    if (blocks.length > 0) this.#out.send(src, { type: 'content', reading, blocks });
   }
 
   #readable(block: number, length: number | null): readonly FileRecord[] | undefined {

@@ -1,9 +1,9 @@
 /**
- * The client library of the store, which runs at the node that a client asks. It reads a file block by block, from any node
- * that has it, and sends what is to be appended to the primary of the file's last block.
+ * The client library of the store, which runs at the node that a client asks. It reads each block of a file from any node
+ * that has it, with one message for each node, and sends what is to be appended to the primary of the file's last block.
  *
  * An append that got no answer may have happened. It is sent again as long as the same block is written, for the primary
- * knows its records; when that block is closed, the library reads the file, and appends again only what is not there. The
+ * knows its records; when that block is closed, the library reads it, and appends again only what is not there. The
  * library of GFS does not look, and so records may be there twice.
  */
 import type { Body, Json } from '../../protocol/message.ts';
@@ -20,6 +20,7 @@ import type {
   Located,
   LocatedBlock,
   Opened,
+  Read,
   Reading,
   Refused,
 } from './messages.ts';
@@ -155,10 +156,11 @@ export class FileClient {
   // Reads, and the search for a record.
 
   #read(outstanding: Outstanding): void {
-    const { client, id, key, search } = outstanding;
+    const { client, id, key, block, search } = outstanding;
     const round = search.round + 1;
     outstanding.search = { round, blocks: [], found: new Map() };
-    this.#out.send(this.#nameNode, { type: 'locate', key, reading: { client, id, round } });
+    const locate = { type: 'locate', key, reading: { client, id, round } } as const;
+    this.#out.send(this.#nameNode, block === undefined ? locate : { ...locate, block });
   }
 
   #searching(reading: Reading): Outstanding | undefined {
@@ -171,19 +173,23 @@ export class FileClient {
     // A second answer in one round may know other blocks: what was found of the first does not fit it.
     if (outstanding === undefined || outstanding.search.blocks.length > 0) return;
     outstanding.search.blocks = blocks;
+    const wanted = new Map<string, Read['blocks'][number][]>();
     for (const { block, length, nodes } of blocks) {
       // Another in each round, for one may not answer.
       const node = nodes[(reading.id + reading.round) % nodes.length];
-      if (node !== undefined) this.#out.send(node, { type: 'read-block', block, length, reading });
+      if (node === undefined) continue;
+      if (!wanted.has(node)) wanted.set(node, []);
+      wanted.get(node)?.push([block, length]);
     }
+    for (const [node, some] of wanted) this.#out.send(node, { type: 'read-blocks', blocks: some, reading });
     if (blocks.length === 0) this.#found(outstanding);
   }
 
-  onContent({ reading, block, records }: Content): void {
+  onContent({ reading, blocks: contents }: Content): void {
     const outstanding = this.#searching(reading);
     if (outstanding === undefined) return;
     const { blocks, found } = outstanding.search;
-    found.set(block, records);
+    for (const [block, records] of contents) found.set(block, records);
     if (found.size === blocks.length) this.#found(outstanding);
   }
 

@@ -24,9 +24,10 @@ export type Opened = {
   readonly pipeline: Pipeline;
 };
 
-/** Of a file to be read: all its blocks. `round` tells the attempts of one request apart. */
+/** `round` tells the attempts of one request apart. */
 export type Reading = Origin & { readonly round: number };
-export type Locate = { readonly type: 'locate'; readonly key: Key; readonly reading: Reading };
+/** Of a file to be read: all its blocks, or only that one. */
+export type Locate = { readonly type: 'locate'; readonly key: Key; readonly block?: number; readonly reading: Reading };
 export type Located = { readonly type: 'located'; readonly reading: Reading; readonly blocks: readonly LocatedBlock[] };
 /** The length is null while the block is written. */
 export type LocatedBlock = {
@@ -35,18 +36,16 @@ export type LocatedBlock = {
   readonly nodes: readonly string[];
 };
 
-/** To a data node, which gives what it has of a block; nothing, where that is not enough. */
+/** To a data node, which gives what it has of these blocks, and leaves out those of which that is not enough. */
 export type Read = {
-  readonly type: 'read-block';
-  readonly block: number;
-  readonly length: number | null;
+  readonly type: 'read-blocks';
+  readonly blocks: readonly (readonly [block: number, length: number | null])[];
   readonly reading: Reading;
 };
 export type Content = {
   readonly type: 'content';
-  readonly block: number;
   readonly reading: Reading;
-  readonly records: readonly FileRecord[];
+  readonly blocks: readonly (readonly [block: number, records: readonly FileRecord[]])[];
 };
 
 /** To the primary of a block, which answers when the whole pipeline has the record, or that it takes no more. */

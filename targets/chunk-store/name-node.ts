@@ -97,10 +97,10 @@ export class NameNode {
     return this.#alive(turn).slice(0, this.#config.replication);
   }
 
-  onLocate(src: string, { key, reading }: Locate): void {
+  onLocate(src: string, { key, block: only, reading }: Locate): void {
     const blocks = this.#namespace.blocksOf(key).flatMap(({ block, length, pipeline }): readonly LocatedBlock[] => {
       // One whose primary never wrote anything is as if it had not been.
-      if (length === 0) return [];
+      if (length === 0 || (only !== undefined && block !== only)) return [];
       return [{ block, length, nodes: length === null ? this.#alive(pipeline) : this.#holdersOf(block, length) }];
     });
     this.#out.send(src, { type: 'located', reading, blocks });

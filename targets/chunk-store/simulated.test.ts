@@ -41,6 +41,13 @@ describe('clients see', () => {
   });
 });
 
+test('many impatient clients that fight for the smallest blocks are all served in the end', async () => {
+  const load = { nodes: 5, concurrency: 15, rate: 160, timeLimitMs: 2000, opTimeoutMs: 200 };
+  const options = { 'target-option': 'replication=2,block-size=1,checkpoint-every=1' };
+  const { results } = await runOnRaft({ ...run, ...load, nemesis: ['any-order'], options, seed: 1448140902 });
+  expect(results.checkers.recovery.valid).toBe(true);
+});
+
 test('records that were in memory only are a stated limit', async () => {
   const options = { 'target-option': 'flush=hflush,replication=1' };
   for (let seed = 1; seed < 20; seed++) {

@@ -62,7 +62,8 @@ export class Cluster extends TickingCluster<ChunkStore, ChunkStoreConfig, ChunkS
           this.elapse(60);
           for (const key of keys) {
             for (const node of this.nodeIds) ask(node, { type: 'read', key } as Body);
-            this.settle();
+            // A replica of an open block may be silent, for it has begun another life: then the next one is asked.
+            this.elapse(4 * this.config.retryTicks);
           }
         },
       },

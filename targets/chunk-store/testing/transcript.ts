@@ -1,6 +1,6 @@
 /** How transcripts show the store. */
 import { rewrite as rewriteIn } from '../../machines/testing/transcript.ts';
-import type { Edit, FileRecord, LocatedBlock, Origin, Reading } from '../messages.ts';
+import type { Content, Edit, FileRecord, LocatedBlock, Origin, Read, Reading } from '../messages.ts';
 import { Cluster } from './cluster.ts';
 
 /** Runs the commands of a transcript and gives it back with the answers that came. Comments and blank lines stay. */
@@ -14,7 +14,7 @@ export const rewrite = (transcript: string): string =>
       if (name === 'record') return record(value as FileRecord);
       if (name === 'records') return `[${(value as readonly FileRecord[]).map(record).join(' ')}]`;
       if (name === 'pipeline' || name === 'nodes') return `[${value}]`;
-      if (name === 'blocks') return `[${(value as readonly LocatedBlock[]).map(located).join(' ')}]`;
+      if (name === 'blocks') return `[${(value as readonly AnyBlock[]).map(blockOf).join(' ')}]`;
       if (name === 'entries') return `[${(value as readonly (FileRecord | Edit)[]).map(entry).join(' ')}]`;
       return undefined;
     },
@@ -22,7 +22,13 @@ export const rewrite = (transcript: string): string =>
 
 const record = ({ value }: FileRecord): string => JSON.stringify(value);
 
-const located = ({ block, length, nodes }: LocatedBlock): string => `${block}:${length ?? 'open'}@${nodes}`;
+type AnyBlock = LocatedBlock | Read['blocks'][number] | Content['blocks'][number];
+
+function blockOf(any: AnyBlock): string {
+  if ('nodes' in any) return `${any.block}:${any.length ?? 'open'}@${any.nodes}`;
+  const [block, what] = any;
+  return `${block}:${typeof what === 'object' && what !== null ? `[${what.map(record).join(' ')}]` : (what ?? 'open')}`;
+}
 
 /** Of a replica's log, or of the name node's. */
 const entry = (either: FileRecord | Edit): string => {
