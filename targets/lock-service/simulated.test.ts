@@ -18,6 +18,14 @@ describe('under partitions, kills, and pauses it is valid', () => {
   });
 });
 
+test('what was repeated to one master after the other does not hold up others afterwards', async () => {
+  const load = { nodes: 5, concurrency: 15, rate: 160, timeLimitMs: 16_000, opTimeoutMs: 200 };
+  const options = { 'target-option': 'lease-ms=500,grace-ms=0,snapshot-every=1,sessions=10,slots-per-message=1' };
+  const run = { system, workload: 'fencing', nemesis: ['any-order'], options, seed: 1166610301 };
+  const { results } = await runOnRaft({ ...run, ...load });
+  expect(results.checkers.recovery.valid).toBe(true);
+});
+
 describe('docs/examples/drifting-lease.yaml, where clocks run 10 % apart', () => {
   const text = readFileSync(new URL('../../docs/examples/drifting-lease.yaml', import.meta.url), 'utf8');
   const { faults, ops = [] } = readSchedule(text);

@@ -99,6 +99,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     this.#clients = new LogClients(id, config, this.#out, {
       leader: () => this.#primary,
       decided: () => this.commitIndex,
+      backlog: () => (this.#log.lastIndex - this.commitIndex) / config.maxEntriesPerMessage,
       propose: (command) => this.#append({ term: this.term, command }),
       read: (query) => this.#leadership.read(query),
     });
