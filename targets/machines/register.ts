@@ -5,7 +5,7 @@
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-lin-kv
  */
 import type { Body, Json } from '../../protocol/message.ts';
-import { errorReply, type Reply, type Request, type StateMachine } from './machine.ts';
+import { errorReply, type Reply, type StateMachine } from './machine.ts';
 
 type Key = string | number;
 type Registers = Map<Key, Json>;
@@ -43,9 +43,8 @@ export const registerMachine: StateMachine<Registers> = {
       registers.set(key, command.value as Json);
       return writeOk;
     }
-    const value = registers.get(key);
-    if (value === undefined) return errorReply('keyDoesNotExist', `there is no key ${key}`);
-    if (!equal(value, command.from as Json)) return refusal(command, value);
+    const refusal = refusalOfCas(key, command.from as Json, registers.get(key));
+    if (refusal !== undefined) return refusal;
     registers.set(key, command.to as Json);
     return casOk;
   },
@@ -58,8 +57,15 @@ export const registerMachine: StateMachine<Registers> = {
   restore: (snapshot) => new Map(snapshot as readonly (readonly [Key, Json])[]),
 };
 
-const refusal = (cas: Request, value: Json): Reply =>
-  errorReply('preconditionFailed', `expected ${JSON.stringify(cas.from)}, but had ${JSON.stringify(value)}`);
+/** Undefined where the key holds what is expected. */
+export function refusalOfCas(key: Key, expected: Json, held: Json | undefined): Reply | undefined {
+  if (held === undefined) return errorReply('keyDoesNotExist', `there is no key ${key}`);
+  if (equal(held, expected)) return undefined;
+  return errorReply('preconditionFailed', `expected ${shown(expected)}, but had ${shown(held)}`);
+}
+
+/** Every node says so of every cas that fails, and most are of numbers. */
+const shown = (value: Json): string => (typeof value === 'number' ? `${value}` : JSON.stringify(value));
 
 /** Whether two JSON values are the same; the order of an object's fields does not count. */
 function equal(a: Json, b: Json): boolean {

@@ -10,7 +10,7 @@ const nodeIds = ['n1', 'n2', 'n3'];
 /** A node that is whatever a test says it is. */
 class FakeNode {
   readonly groups = [0, 1, 2].map(() => ({ primary: false, term: 1 }) as RaftDescription);
-  stepped: readonly number[] = [];
+  changed: readonly number[] = [];
   readonly deeds = new Deeds();
 
   get deedCount(): number {
@@ -22,7 +22,7 @@ class FakeNode {
   /** Becomes the leader of a group. */
   lead(group: number, term: number): void {
     Object.assign(this.groups[group]!, { primary: true, term });
-    this.stepped = [group];
+    this.changed = [group];
   }
 }
 

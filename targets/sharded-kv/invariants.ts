@@ -28,10 +28,10 @@ const inEachGroup = (invariant: Invariant<RaftDescription>): Invariant<ShardedDe
     };
     return {
       observe(changed, descriptions) {
-        for (let i = 0; i < descriptions.length; i++) if (lives[i] !== descriptions[i]) follow(i, descriptions[i]);
         const node = descriptions[changed];
-        if (node === undefined) return undefined;
-        for (const group of node.stepped) {
+        if (node === undefined || node.changed.length === 0) return undefined;
+        for (let i = 0; i < descriptions.length; i++) if (lives[i] !== descriptions[i]) follow(i, descriptions[i]);
+        for (const group of node.changed) {
           const { monitor, members } = groups[group]!;
           const reason = monitor.observe(changed, members);
           if (reason !== undefined) return `group ${group}: ${reason}`;

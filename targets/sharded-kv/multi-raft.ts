@@ -3,7 +3,7 @@
  * records get the number of their group, and share the node's network, clock, and disk. The node itself is a client of
  * its groups: it hands a command to its own member of a group, which sees to it as it does for any client.
  */
-import type { Body, Json } from '../../protocol/message.ts';
+import { type Body, isClientId, type Json } from '../../protocol/message.ts';
 import type { Boot, Durable, Effect, Event, StartEvent } from '../../protocol/node.ts';
 import type { Reply, Request, StateMachine } from '../machines/machine.ts';
 import type { RaftBody } from '../raft/messages.ts';
@@ -11,18 +11,24 @@ import { Raft } from '../raft/raft.ts';
 import type { ShardedConfig } from './config.ts';
 import type { GroupMessage, ShardedBody } from './messages.ts';
 
+type SetTimer = Extract<Effect, { readonly type: 'set-timer' }>;
+
 /** A group's member on this node. */
 interface Member {
   readonly group: number;
   readonly raft: Raft;
   /** By their names in Raft, those of timers and records on this node. */
   readonly names: Map<string, string>;
+  /** The timer that it has set last, as Raft and as the node has it: most steps set it again. */
+  timer: { readonly given: SetTimer; readonly passed: SetTimer } | undefined;
 }
 
 interface Call {
   readonly id: number;
   readonly then: (reply: Reply) => void;
 }
+
+const noEffects: readonly never[] = [];
 
 /** Raft takes for a client whose name begins with a c. */
 const callerPrefix = 'call.';
@@ -34,8 +40,11 @@ export class MultiRaft {
   readonly #timers = new Map<string, { readonly member: Member; readonly name: string }>();
   #incarnation = 0;
   #nowMs = 0;
-  /** The groups that have made a step in the last step of the node. */
-  readonly stepped: number[] = [];
+  /** The groups whose role, term, or log has changed in the last step of the node; all, when it has started. */
+  readonly changed: number[] = [];
+  /** Whether it leads some group, and the greatest of their terms. */
+  leads = false;
+  term = 0;
   #effects: Effect<ShardedBody>[] = [];
   /** The last message that was sent: what goes to several nodes is one object. */
   #sent: GroupMessage | undefined;
@@ -54,6 +63,7 @@ export class MultiRaft {
       group,
       raft: new Raft({ id, nodeIds, config: { ...config, machine: machine as StateMachine, mistake: null } }),
       names: new Map(),
+      timer: undefined,
     }));
     this.groups = this.#members.map(({ raft }) => raft);
   }
@@ -62,12 +72,13 @@ export class MultiRaft {
   begin(nowMs: number): void {
     this.#nowMs = nowMs;
     // Faster than to set its length.
-    while (this.stepped.length > 0) this.stepped.pop();
+    while (this.changed.length > 0) this.changed.pop();
   }
 
   start(event: StartEvent): void {
     this.#incarnation = event.incarnation;
     for (const member of this.#members) {
+      this.changed.push(member.group);
       this.#step(member, { ...event, durable: durableOf(event.durable, nameIn(member.group, '')) });
     }
   }
@@ -100,8 +111,9 @@ export class MultiRaft {
 
   /** Ends the step: what the groups want done. */
   take(): readonly Effect<ShardedBody>[] {
-    for (let next = this.#later.shift(); next !== undefined; next = this.#later.shift()) next();
+    while (this.#later.length > 0) this.#later.shift()?.();
     const effects = this.#effects;
+    if (effects.length === 0) return noEffects;
     this.#effects = [];
     return effects;
   }
@@ -111,8 +123,14 @@ export class MultiRaft {
   }
 
   #step(member: Member, event: Event<RaftBody>): void {
-    if (!this.stepped.includes(member.group)) this.stepped.push(member.group);
-    for (const effect of member.raft.step(event)) this.#pass(member, effect);
+    const { raft, group } = member;
+    const { role, term, revision, lastIndex, commitIndex } = raft;
+    for (const effect of raft.step(event)) this.#pass(member, effect);
+    if (raft.role !== role || raft.term !== term) {
+      this.leads = this.groups.some(({ primary }) => primary);
+      this.term = Math.max(this.term, raft.term);
+    } else if (raft.revision === revision && raft.lastIndex === lastIndex && raft.commitIndex === commitIndex) return;
+    if (!this.changed.includes(group)) this.changed.push(group);
   }
 
   #pass(member: Member, effect: Effect<RaftBody>): void {
@@ -120,12 +138,9 @@ export class MultiRaft {
       case 'send':
         this.#send(member, effect.to, effect.body);
         break;
-      case 'set-timer': {
-        const name = this.#named(member, effect.name);
-        if (!this.#timers.has(name)) this.#timers.set(name, { member, name: effect.name });
-        this.#effects.push({ type: 'set-timer', name, minMs: effect.minMs, maxMs: effect.maxMs });
+      case 'set-timer':
+        this.#effects.push(this.#timerOf(member, effect));
         break;
-      }
       case 'clear-timer':
         this.#effects.push({ type: 'clear-timer', name: this.#named(member, effect.name) });
         break;
@@ -133,6 +148,8 @@ export class MultiRaft {
         this.#effects.push({ ...effect, key: this.#named(member, effect.key) });
         break;
       case 'append':
+        this.#effects.push({ type: 'append', log: this.#named(member, effect.log), entries: effect.entries });
+        break;
       case 'truncate':
       case 'compact':
         this.#effects.push({ ...effect, log: this.#named(member, effect.log) });
@@ -145,8 +162,18 @@ export class MultiRaft {
     }
   }
 
+  #timerOf(member: Member, given: SetTimer): SetTimer {
+    const { minMs, maxMs } = given;
+    const last = member.timer;
+    if (last?.given.name === given.name && last.given.minMs === minMs && last.given.maxMs === maxMs) return last.passed;
+    const name = this.#named(member, given.name);
+    if (!this.#timers.has(name)) this.#timers.set(name, { member, name: given.name });
+    member.timer = { given, passed: { type: 'set-timer', name, minMs, maxMs } };
+    return member.timer.passed;
+  }
+
   #send({ group }: Member, to: string, body: RaftBody): void {
-    if (to.startsWith(callerPrefix)) {
+    if (isClientId(to)) {
       this.#onAnswer(to, body);
       return;
     }

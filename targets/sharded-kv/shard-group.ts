@@ -215,6 +215,7 @@ export class ShardGroup implements StateMachine<GroupState> {
   /** Locks were released, or a shard is leaving: those that wait are asked anew, in their order. */
   #grant(state: GroupState): void {
     const { queue } = state;
+    if (queue.length === 0) return;
     state.queue = [];
     for (const share of queue) {
       const reply = this.#execute(state, share);
@@ -294,6 +295,7 @@ export class ShardGroup implements StateMachine<GroupState> {
 
 /** Whether the node that began it has started again since. */
 function isOver({ lives }: GroupState, tx: string): boolean {
+  if (lives.size === 0) return false;
   const { node, life } = originOf(tx);
   return life < (lives.get(node) ?? 0);
 }

@@ -31,8 +31,8 @@ export interface ShardedDescription extends Doer {
   readonly role: 'leader' | 'follower';
   /** By their numbers. */
   readonly groups: readonly RaftDescription[];
-  /** The numbers of those that took part in its last step. */
-  readonly stepped: readonly number[];
+  /** The numbers of those whose role, term, or log has changed in its last step. */
+  readonly changed: readonly number[];
   /** Transactions that its groups have prepared, and do not know the decision on. */
   readonly inDoubt: number;
 }
@@ -82,17 +82,17 @@ export class ShardedStore implements ShardedDescription {
   get groups(): readonly Raft[] {
     return this.#raft.groups;
   }
-  get stepped(): readonly number[] {
-    return this.#raft.stepped;
+  get changed(): readonly number[] {
+    return this.#raft.changed;
   }
   get primary(): boolean {
-    return this.groups.some(({ role }) => role === 'leader');
+    return this.#raft.leads;
   }
   get role(): 'leader' | 'follower' {
     return this.primary ? 'leader' : 'follower';
   }
   get term(): number {
-    return this.groups.reduce((greatest, { term }) => Math.max(greatest, term), 0);
+    return this.#raft.term;
   }
   get progress(): number {
     return this.groups.reduce((sum, { lastApplied }) => sum + lastApplied, 0);
@@ -140,7 +140,7 @@ export class ShardedStore implements ShardedDescription {
     const effects = this.#raft.take();
     // What clients are told is committed already: it need not wait for the disk.
     const own = this.#out.take();
-    return own.length === 0 ? effects : [...own, ...effects];
+    return own.length === 0 ? effects : own.concat(effects);
   }
 
   #startLife(life: number): void {

@@ -56,8 +56,8 @@ export class Transactions {
   #begun = 0;
   /** Requests that are to be tried again, one at a time. */
   readonly #waiting: ClientRequest[] = [];
-  /** Of transactions that a group may let wait for locks, by `answerName`. */
-  readonly #expected = new Map<string, (answer: Answer) => void>();
+  /** By transaction, the group that it asks now, which may let it wait for locks. */
+  readonly #expected = new Map<string, { readonly group: number; readonly goOn: (answer: Answer) => void }>();
   /** Commits that all participants know, and the coordinator need not know any more. */
   readonly #concluded: { readonly tx: string; readonly coordinator: number }[] = [];
 
@@ -122,7 +122,7 @@ export class Transactions {
   }
 
   #execute(group: number, share: Share, then: (answer: Answer) => void): void {
-    this.#expected.set(answerName(group, share.tx), then);
+    this.#expected.set(share.tx, { group, goOn: then });
     this.#groups.ask(group, share, (answer) => {
       if (answer.type === 'waits') this.#out.mark('waited-for-lock');
       else this.onExecuted(group, share.tx, answer);
@@ -131,10 +131,10 @@ export class Transactions {
 
   /** May come several times: from the leader, and when this node applies the entry itself. */
   onExecuted(group: number, tx: string, answer: Answer): void {
-    const name = answerName(group, tx);
-    const then = this.#expected.get(name);
-    this.#expected.delete(name);
-    then?.(answer);
+    const expected = this.#expected.get(tx);
+    if (expected?.group !== group) return;
+    this.#expected.delete(tx);
+    expected.goOn(answer);
   }
 
   #onExecuted(asked: ClientRequest, { places }: Part, answer: Answer, then: () => void): void {
@@ -162,7 +162,7 @@ export class Transactions {
       part.steps.push(step);
       part.places.push(place);
     });
-    return parts.sort((a, b) => a.group - b.group);
+    return parts.length === 1 ? parts : parts.sort((a, b) => a.group - b.group);
   }
 
   /** The coordinator needs no record of it: unless it has a commit, all presume an abort. */
@@ -183,6 +183,7 @@ export class Transactions {
 
   /** Many in one entry. */
   forgetConcluded(): void {
+    if (this.#concluded.length === 0) return;
     const concluded = this.#concluded.splice(0);
     for (const group of new Set(concluded.map(({ coordinator }) => coordinator))) {
       const txs = concluded.filter(({ coordinator }) => coordinator === group).map(({ tx }) => tx);
@@ -223,5 +224,3 @@ export class Transactions {
     if (next !== undefined) this.#try(next);
   }
 }
-
-const answerName = (group: number, tx: string): string => `${group} ${tx}`;

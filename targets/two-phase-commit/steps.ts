@@ -5,7 +5,7 @@
  */
 import type { Json } from '../../protocol/message.ts';
 import { errorReply, type Reply } from '../machines/machine.ts';
-import { registerMachine } from '../machines/register.ts';
+import { refusalOfCas } from '../machines/register.ts';
 import type { Scalar } from '../machines/requests.ts';
 
 export type Step = readonly [f: 'r' | 'w' | 'append' | 'cas' | 'take' | 'give' | 'vote', key: Scalar, value: Json];
@@ -56,9 +56,8 @@ function changed(
       };
     case 'cas': {
       const [from, to] = value as readonly [Json, Json];
-      const contents = new Map(held === undefined ? [] : [[key, held]]);
-      const reply = registerMachine.apply(contents, { type: 'cas', key, from, to });
-      return reply.type === 'error' ? { refusal: reply } : { value: to };
+      const refusal = refusalOfCas(key, from, held);
+      return refusal === undefined ? { value: to } : { refusal };
     }
     default:
       return moved(key, f === 'take' ? -(value as number) : (value as number), held as number | undefined);
