@@ -32,11 +32,11 @@ import type { Trace } from '../harness/trace.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import type { Body, Message } from '../protocol/message.ts';
-import type { Description, Effect } from '../protocol/node.ts';
+import type { Description } from '../protocol/node.ts';
 import { GivenSteps } from './given-steps.ts';
 import { type Clients, RandomSteps } from './random-steps.ts';
 import { RecordedSteps } from './recorded-steps.ts';
-import { type Act, type Node, SteppedCluster } from './stepped-cluster.ts';
+import { type Act, type Node, SteppedCluster, type Timer } from './stepped-cluster.ts';
 
 const stepNs = 1_000_000;
 
@@ -162,7 +162,10 @@ class AnyOrderRun {
           : undefined,
       onDecided:
         trace && ((node, event, effects, description) => trace.stepped(this.#now, node, event, effects, description)),
-      onEffect: (node, effect) => this.#noteEffect(node, effect),
+      onLog: (node, text) => session.journal.log(node, this.#now, text),
+      onTimer: (index, timer) => {
+        if (this.#isTimed || this.#steps === undefined) this.#setDeadline(index, timer);
+      },
       onStep: (index, description) => this.#noteStep(index, description),
       onBroken: (name, node, reason) => {
         const broken = brokenInvariant(nodeSystemOf(session.test), { name, time: this.#now, node, reason });
@@ -179,14 +182,19 @@ class AnyOrderRun {
     }
     const duration = this.#now;
     const rest = this.#session.signal?.aborted ? {} : { rest: this.#rest() };
-    return { ...this.#seen(duration), ...rest };
+    const marks = Object.fromEntries([...this.#cluster.marks].sort(([a], [b]) => (a < b ? -1 : 1)));
+    const messages = this.#messageLog === undefined ? {} : { messages: this.#messageLog };
+    const seen = { marks, nodeChanges: this.#nodeChanges, brokenInvariants: this.#brokenInvariants };
+    return { duration, ...messages, ...seen, ...rest };
   }
 
   /** Ends there, whatever would have come. */
   runUntil(ns: number): Execution {
     const decider = this.#session.begin(this.#view());
     while (!this.#carryOut(decider, ns));
-    return this.#seen(this.#now);
+    const marks: Record<string, number> = {};
+    for (const [name, count] of this.#cluster.marks) marks[name] = count;
+    return { duration: this.#now, marks, nodeChanges: this.#nodeChanges, brokenInvariants: this.#brokenInvariants };
   }
 
   /** Some steps; true when there is nothing more to do before that time. */
@@ -201,16 +209,6 @@ class AnyOrderRun {
     return decision.done || this.#now >= until;
   }
 
-  #seen(duration: number): Execution {
-    return {
-      duration,
-      ...(this.#messageLog === undefined ? {} : { messages: this.#messageLog }),
-      marks: Object.fromEntries([...this.#cluster.marks].sort(([a], [b]) => (a < b ? -1 : 1))),
-      nodeChanges: this.#nodeChanges,
-      brokenInvariants: this.#brokenInvariants,
-    };
-  }
-
   /** Lets the nodes go on without clients until all are equally far and have nothing left to do. */
   #rest(): Rest {
     const begunNs = this.#now;
@@ -223,7 +221,7 @@ class AnyOrderRun {
     for (const node of this.#cluster.nodes) node.timers.clear();
     const cluster = this.#cluster;
     for (let words = 0, messages = 0; words < lastWordsMax && messages < lastMessagesMax; words++) {
-      while (cluster.nodeIds.some((id) => cluster.sync(id)));
+      while (cluster.syncAny());
       // Those that are under way together are no answers to each other.
       const together = cluster.network.length;
       if (together === 0) return { afterMs };
@@ -300,7 +298,11 @@ class AnyOrderRun {
     if (isTimerNext) this.#blameNode(() => this.#cluster.fire(timer.node.id, timer.name));
     else {
       this.#nextStepAt = next + stepNs;
-      this.#blameNode(() => steps.step());
+      try {
+        steps.step();
+      } catch (error) {
+        this.#blame(error);
+      }
     }
     this.#listen();
   }
@@ -317,7 +319,7 @@ class AnyOrderRun {
     const timer = this.#nextTimer();
     if (timer !== undefined && timer.at <= this.#now) {
       this.#blameNode(() => this.#cluster.fire(timer.node.id, timer.name));
-    } else if (!this.#cluster.nodeIds.some((id) => this.#cluster.sync(id))) {
+    } else if (!this.#cluster.syncAny()) {
       if (this.#cluster.network.length > 0) {
         this.#pass(messageNs);
         this.#blameNode(() => this.#cluster.deliver(0));
@@ -359,11 +361,7 @@ class AnyOrderRun {
     return found;
   }
 
-  #setDeadline(
-    index: number,
-    name: string,
-    { minMs, maxMs }: { readonly minMs: number; readonly maxMs: number },
-  ): void {
+  #setDeadline(index: number, { name, minMs, maxMs }: Timer): void {
     const delayUs = minMs * 1000 + this.#timerRandom.below((maxMs - minMs) * 1000 + 1);
     this.#deadlines[index]?.set(name, this.#now + delayUs * 1000);
   }
@@ -384,13 +382,6 @@ class AnyOrderRun {
   }
 
   // What nodes do.
-
-  #noteEffect(node: string, effect: Effect): void {
-    if (effect.type === 'log') this.#session.journal.log(node, this.#now, effect.text);
-    else if (effect.type === 'set-timer' && (this.#isTimed || this.#steps === undefined)) {
-      this.#setDeadline(this.#session.test.nodeIds.indexOf(node), effect.name, effect);
-    }
-  }
 
   /** A message of which a copy is to come is under way still. */
   #traceEnd(trace: Trace, act: Act): void {
@@ -514,7 +505,7 @@ class AnyOrderRun {
       if (this.#recorded !== undefined) this.#session.journal.steps?.(this.#recorded.steps());
       if (this.#isTimed) return;
       this.#cluster.nodes.forEach(({ timers }, index) => {
-        for (const [name, timer] of timers) this.#setDeadline(index, name, timer);
+        for (const timer of timers.values()) this.#setDeadline(index, timer);
       });
     } else throw new Error(`under any-order there is no ${fault.f}`);
   }

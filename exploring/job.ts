@@ -6,7 +6,7 @@ import type { TestSpec } from '../harness/spec.ts';
 import { encodeOp } from '../history/jsonl.ts';
 import type { Op } from '../history/op.ts';
 import { FirstLooks } from './first-looks.ts';
-import { Overlaps, traitsOf } from './traits.ts';
+import { Overlaps, Traits } from './traits.ts';
 import { isSameViolation, type Violation, violationOf } from './violation.ts';
 
 export interface Job {
@@ -77,7 +77,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     const isTwice = (before + done) % twiceEvery === twiceEvery - 1;
     const sight = done === 0 || isTwice ? undefined : looks?.at(each.seed);
     if (sight !== undefined && sight.valid !== false) {
-      tally.add({ ...sight, simulatedMs: spec.timeLimitMs });
+      tally.add(sight, spec.timeLimitMs);
       continue;
     }
     const outcome = await attempt(each, perform, isTwice, wanted?.isLimit === true);
@@ -109,7 +109,7 @@ export function addDoubt(doubts: Doubt[], doubt: Doubt): void {
 }
 
 class Tally {
-  readonly #traits = new Set<string>();
+  readonly #traits = new Traits();
   readonly #faults: Record<string, number> = {};
   #simulatedMs = 0;
   #unknown = 0;
@@ -117,8 +117,9 @@ class Tally {
   #validWhole = 0;
   readonly #doubts: Doubt[] = [];
 
-  addWhole(spec: TestSpec, results: Results, overlaps?: Iterable<string>): void {
-    this.add(results, overlaps);
+  addWhole(spec: TestSpec, results: Results, overlaps: Iterable<string> = []): void {
+    this.add(results, results.simulatedMs);
+    for (const trait of overlaps) this.#traits.names.add(trait);
     const { valid, expected, checkers } = results;
     if (valid === true) this.#validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
@@ -129,15 +130,11 @@ class Tally {
     }
   }
 
-  add(
-    run: Pick<Results, 'valid' | 'simulatedMs' | 'marks' | 'nodeChanges' | 'faults'>,
-    overlaps: Iterable<string> = [],
-  ): void {
-    this.#simulatedMs += run.simulatedMs;
+  add(run: Pick<Results, 'valid' | 'marks' | 'nodeChanges' | 'faults'>, simulatedMs: number): void {
+    this.#simulatedMs += simulatedMs;
     if (run.valid === 'unknown') this.#unknown++;
-    for (const trait of traitsOf(run)) this.#traits.add(trait);
-    for (const trait of overlaps) this.#traits.add(trait);
-    for (const [f, count] of Object.entries(run.faults)) this.#faults[f] = (this.#faults[f] ?? 0) + count;
+    this.#traits.add(run);
+    for (const f in run.faults) this.#faults[f] = (this.#faults[f] ?? 0) + (run.faults[f] as number);
   }
 
   sums(): Omit<JobReport, 'runs' | 'findings'> {
@@ -147,7 +144,7 @@ class Tally {
       limits: this.#limits,
       validWhole: this.#validWhole,
       doubts: this.#doubts,
-      traits: [...this.#traits],
+      traits: [...this.#traits.names],
       faults: this.#faults,
     };
   }

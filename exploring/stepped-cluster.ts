@@ -11,6 +11,8 @@ import type { InvariantMonitor, NodeSystem } from '../protocol/system.ts';
 
 type Write = Extract<Effect, { readonly type: 'put' | 'append' | 'truncate' | 'compact' }>;
 
+export type Timer = Extract<Effect, { readonly type: 'set-timer' }>;
+
 /** The node's own clock, wherever a test does not set it. */
 const startMs = 1_000_000;
 
@@ -26,6 +28,8 @@ interface Waiting<B extends Body> {
 
 export interface Node<State, B extends Body> {
   readonly id: string;
+  /** Its place in the cluster. */
+  readonly index: number;
   /** Undefined while the node is down. */
   state: State | undefined;
   incarnation: number;
@@ -37,7 +41,7 @@ export interface Node<State, B extends Body> {
   syncs: number[];
   syncsRequested: number;
   waiting: Waiting<B>[];
-  readonly timers: Map<string, Extract<Effect, { readonly type: 'set-timer' }>>;
+  readonly timers: Map<string, Timer>;
 }
 
 /** What somebody has decided. */
@@ -53,6 +57,9 @@ export interface Options<Config, B extends Body> {
   readonly config?: Partial<Config>;
   /** Told of every effect as the node gives it, before it is carried out. */
   readonly onEffect?: (node: string, effect: Effect<B>) => void;
+  /** Told of these two kinds of effect alone, which costs less. */
+  readonly onLog?: (node: string, text: string) => void;
+  readonly onTimer?: (index: number, timer: Timer) => void;
   /** Told of each message between nodes when it leaves. */
   readonly onLeave?: ((message: Message<B>) => void) | undefined;
   /** Told of each message between nodes when it reaches one that is up. */
@@ -81,7 +88,9 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   /** The first sentence of each broken invariant. */
   readonly broken = new Map<string, string>();
   readonly #system: NodeSystem<State, Config, B, D>;
-  readonly #onEffect: (node: string, effect: Effect<B>) => void;
+  readonly #onEffect: Options<Config, B>['onEffect'];
+  readonly #onLog: Options<Config, B>['onLog'];
+  readonly #onTimer: Options<Config, B>['onTimer'];
   readonly #onLeave: ((message: Message<B>) => void) | undefined;
   readonly #onArrive: ((message: Message<B>) => void) | undefined;
   readonly #onAct: ((act: Act<B>) => void) | undefined;
@@ -94,12 +103,14 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   #nextMsgId = 1;
 
   constructor(system: NodeSystem<State, Config, B, D>, options: Options<Config, B>) {
-    const { nodes = 3, service = 'register', bug, config = {}, onEffect = () => {} } = options;
+    const { nodes = 3, service = 'register', bug, config = {} } = options;
     const found = system.bugs.find(({ name }) => name === bug);
     if (bug !== undefined && found === undefined) throw new Error(`there is no bug ${bug}`);
     this.#system = system;
     this.config = { ...system.configure(service), ...found?.config, ...config };
-    this.#onEffect = onEffect;
+    this.#onEffect = options.onEffect;
+    this.#onLog = options.onLog;
+    this.#onTimer = options.onTimer;
     this.#onLeave = options.onLeave;
     this.#onArrive = options.onArrive;
     this.#onAct = options.onAct;
@@ -109,8 +120,9 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     this.nodeIds = nodeIdsOf({ nodes });
     this.#descriptions = this.nodeIds.map(() => undefined);
     this.#monitors = system.invariants.map(({ name, monitor }) => ({ name, monitor: monitor(this.nodeIds) }));
-    this.nodes = this.nodeIds.map((id) => ({
+    this.nodes = this.nodeIds.map((id, index) => ({
       id,
+      index,
       state: undefined,
       incarnation: 0,
       nowMs: startMs,
@@ -126,9 +138,9 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   }
 
   node(id: string): Node<State, B> {
-    const node = this.nodes[this.nodeIds.indexOf(id)];
-    if (node === undefined) throw new Error(`there is no node ${id}`);
-    return node;
+    const { nodes } = this;
+    for (let i = 0; i < nodes.length; i++) if (nodes[i]!.id === id) return nodes[i]!;
+    throw new Error(`there is no node ${id}`);
   }
 
   /** The node's state; it must be up. */
@@ -160,7 +172,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     this.#onAct?.({ does: 'crash', node: id, kept });
     for (const write of node.unsynced.slice(0, kept)) apply(node, write);
     node.state = undefined;
-    this.#descriptions[this.nodeIds.indexOf(id)] = undefined;
+    this.#descriptions[node.index] = undefined;
     node.unsynced = [];
     node.syncs = [];
     node.waiting = [];
@@ -178,17 +190,28 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
 
   /** Makes durable what the oldest sync covers; false when none is asked for. */
   sync(id: string): boolean {
-    const node = this.node(id);
-    const writes = node.syncs.shift();
-    if (writes === undefined) return false;
-    this.#onAct?.({ does: 'sync', node: id });
-    for (const write of node.unsynced.splice(0, writes)) apply(node, write);
+    return this.#sync(this.node(id));
+  }
+
+  /** The same for the first node that has asked for one. */
+  syncAny(): boolean {
+    for (const node of this.nodes) if (this.#sync(node)) return true;
+    return false;
+  }
+
+  #sync(node: Node<State, B>): boolean {
+    if (node.syncs.length === 0) return false;
+    const writes = node.syncs.shift() as number;
+    this.#onAct?.({ does: 'sync', node: node.id });
+    for (let i = 0; i < writes; i++) apply(node, node.unsynced[i] as Write);
+    node.unsynced = without(node.unsynced, writes);
     for (let i = 0; i < node.syncs.length; i++) node.syncs[i] = (node.syncs[i] as number) - writes;
     const done = node.syncsRequested - node.syncs.length;
     const { waiting } = node;
     let released = 0;
     while (released < waiting.length && (waiting[released] as Waiting<B>).afterSync <= done) released++;
-    if (released > 0) for (const { message } of waiting.splice(0, released)) this.#leave(message);
+    node.waiting = without(waiting, released);
+    for (let i = 0; i < released; i++) this.#leave((waiting[i] as Waiting<B>).message);
     return true;
   }
 
@@ -203,15 +226,18 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   /** A message that has left arrives, wherever it has been; at a node that is down it is lost. */
   bring(message: Message<B>): void {
     this.#onAct?.({ does: 'deliver', message });
-    if (this.node(message.dest).state === undefined) return;
+    const node = this.node(message.dest);
+    if (node.state === undefined) return;
     this.#onArrive?.(message);
-    this.receive(message);
+    this.#step(node, { type: 'message', nowMs: node.nowMs, message });
   }
 
   /** Loses the message at a position of `network`. */
   lose(position: number): void {
-    const [message] = this.network.splice(position, 1);
-    if (message !== undefined) this.#onAct?.({ does: 'lose', message });
+    const message = this.network[position];
+    if (message === undefined) return;
+    removeAt(this.network, position);
+    this.#onAct?.({ does: 'lose', message });
   }
 
   /** The node's wall clock jumps. */
@@ -282,7 +308,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
 
   #perform(node: Node<State, B>, effects: readonly Effect<B>[]): void {
     for (const effect of effects) {
-      this.#onEffect(node.id, effect);
+      this.#onEffect?.(node.id, effect);
       switch (effect.type) {
         case 'send': {
           const message = { src: node.id, dest: effect.to, body: effect.body };
@@ -295,6 +321,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
           node.syncsRequested++;
           break;
         case 'set-timer':
+          this.#onTimer?.(node.index, effect);
           node.timers.set(effect.name, effect);
           break;
         case 'clear-timer':
@@ -304,12 +331,13 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
           this.marks.set(effect.name, (this.marks.get(effect.name) ?? 0) + 1);
           break;
         case 'log':
+          this.#onLog?.(node.id, effect.text);
           break;
         default:
           node.unsynced.push(effect);
       }
     }
-    this.#observe(this.nodeIds.indexOf(node.id));
+    this.#observe(node.index);
   }
 
   #leave(message: Message<B>): void {
@@ -339,9 +367,14 @@ function removeAt<Item>(items: Item[], position: number): void {
   items.pop();
 }
 
+/** All but the first ones, which mostly are all. */
+const without = <Item>(items: Item[], first: number): Item[] => (first === items.length ? [] : items.slice(first));
+
 function durableOf(node: Node<unknown, Body>): Durable {
-  const logs = new Map([...node.logs].map(([name, { first, entries }]) => [name, { first, entries: [...entries] }]));
-  return { values: new Map(node.values), logs };
+  const durable = { values: new Map<string, Json>(), logs: new Map<string, DurableLog>() };
+  for (const [key, value] of node.values) durable.values.set(key, value);
+  for (const [name, { first, entries }] of node.logs) durable.logs.set(name, { first, entries: entries.slice() });
+  return durable;
 }
 
 function apply(node: Node<unknown, Body>, write: Write): void {
@@ -349,9 +382,12 @@ function apply(node: Node<unknown, Body>, write: Write): void {
     node.values.set(write.key, write.value);
     return;
   }
-  const log = node.logs.get(write.log) ?? { first: 1, entries: [] };
-  node.logs.set(write.log, log);
-  if (write.type === 'append') log.entries.push(...write.entries);
+  let log = node.logs.get(write.log);
+  if (log === undefined) {
+    log = { first: 1, entries: [] };
+    node.logs.set(write.log, log);
+  }
+  if (write.type === 'append') for (const entry of write.entries) log.entries.push(entry);
   else if (write.type === 'truncate') log.entries.splice(Math.max(0, write.from - log.first));
   else if (write.before > log.first) {
     log.entries.splice(0, write.before - log.first);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hasMark, Overlaps, traitsOf } from './traits.ts';
+import { hasMark, Overlaps, Traits } from './traits.ts';
 
 test('an op overlaps the faults that begin while it is under way', () => {
   const overlaps = new Overlaps();
@@ -11,6 +11,17 @@ test('an op overlaps the faults that begin while it is under way', () => {
 });
 
 test('traits tell which marks were set', () => {
-  const traits = traitsOf({ marks: { once: 1, often: 5000 }, nodeChanges: [], faults: {} });
-  expect(['once', 'often', 'never'].map((mark) => hasMark(traits, mark))).toEqual([true, true, false]);
+  const traits = new Traits();
+  traits.add({ marks: { once: 1, often: 5000 }, nodeChanges: [], faults: {} });
+  expect(['once', 'often', 'never'].map((mark) => hasMark(traits.names, mark))).toEqual([true, true, false]);
+});
+
+test('traits tell which roles nodes had at the same time, whichever node had which', () => {
+  const traits = new Traits();
+  for (const run of ['n1 follower, n2 follower, n1 leader', 'n2 follower, n1 follower, n2 leader, n1 leader']) {
+    const changes = run.split(', ').map((change) => change.split(' '));
+    const nodeChanges = changes.map(([node, role]) => ({ node, role, primary: role === 'leader' }));
+    traits.add({ marks: {}, nodeChanges, faults: {} });
+  }
+  expect([...traits.names]).toEqual(['follower', 'follower follower', 'follower leader!', 'leader! leader!']);
 });

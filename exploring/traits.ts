@@ -1,30 +1,67 @@
 /** What a run came by, as names: two runs with the same traits have shown the same. */
 import { beginsFault } from '../harness/fault.ts';
+import type { NodeChange } from '../harness/ports.ts';
+import { randomStream } from '../harness/random.ts';
 import type { Results } from '../harness/results.ts';
 import type { Op, Process } from '../history/op.ts';
 
 /** Of longer runs the first changes are looked at. */
 const changesMax = 2000;
 
+interface Role {
+  readonly name: string;
+  /** At random, so that sums of them differ. */
+  readonly number: number;
+}
+
 /**
- * How often each mark was set, in powers of two; which roles the nodes had at the same time, and how many of them took
- * themselves for primaries; which faults came together.
+ * Of some runs: how often each mark was set, in powers of two; which roles the nodes had at the same time, and how many of
+ * them took themselves for primaries; which faults came together. What an earlier run has shown costs no new name.
  */
-export function traitsOf({
-  marks,
-  nodeChanges,
-  faults,
-}: Pick<Results, 'marks' | 'nodeChanges' | 'faults'>): ReadonlySet<string> {
-  const traits = new Set<string>();
-  for (const [name, count] of Object.entries(marks)) traits.add(`${name} ${32 - Math.clz32(count)}`);
-  const kinds = Object.keys(faults);
-  for (const a of kinds) for (const b of kinds) if (a < b) traits.add(`${a} with ${b}`);
-  const roles = new Map<string, string>();
-  for (const { node, role, primary } of nodeChanges.slice(0, changesMax)) {
-    roles.set(node, primary ? `${role}!` : role);
-    traits.add([...roles.values()].sort().join(' '));
+export class Traits {
+  readonly names = new Set<string>();
+  /** By mark, a bit for each power of two. */
+  readonly #magnitudes = new Map<string, number>();
+  readonly #primaryRoles = new Map<string, Role>();
+  readonly #otherRoles = new Map<string, Role>();
+  /** Roles that nodes had at the same time, by the sum of their numbers. */
+  readonly #casts = new Set<number>();
+
+  add({ marks, nodeChanges, faults }: Pick<Results, 'marks' | 'nodeChanges' | 'faults'>): void {
+    for (const name in marks) {
+      const magnitude = 32 - Math.clz32(marks[name] as number);
+      const known = this.#magnitudes.get(name) ?? 0;
+      if (known & (1 << magnitude)) continue;
+      this.#magnitudes.set(name, known | (1 << magnitude));
+      this.names.add(`${name} ${magnitude}`);
+    }
+    const kinds = Object.keys(faults);
+    for (const a of kinds) for (const b of kinds) if (a < b) this.names.add(`${a} with ${b}`);
+    const roles = new Map<string, Role>();
+    let cast = 0;
+    const count = Math.min(nodeChanges.length, changesMax);
+    for (let i = 0; i < count; i++) {
+      const change = nodeChanges[i] as NodeChange;
+      const role = this.#roleOf(change);
+      cast = (cast + role.number - (roles.get(change.node)?.number ?? 0)) | 0;
+      roles.set(change.node, role);
+      if (this.#casts.has(cast)) continue;
+      this.#casts.add(cast);
+      const names = Array.from(roles.values(), ({ name }) => name);
+      this.names.add(names.sort().join(' '));
+    }
   }
-  return traits;
+
+  #roleOf({ role, primary }: NodeChange): Role {
+    const known = primary ? this.#primaryRoles : this.#otherRoles;
+    let found = known.get(role);
+    if (found === undefined) {
+      const name = primary ? `${role}!` : role;
+      found = { name, number: randomStream(0, name).uint32() | 0 };
+      known.set(role, found);
+    }
+    return found;
+  }
 }
 
 /** Whether some run has set the mark, however often. */

@@ -126,7 +126,10 @@ export function describeNemeses({ nemesis, schedule }: Pick<TestSpec, 'nemesis' 
 }
 
 export const nodeIdsOf = ({ nodes, nodeNames }: Pick<TestSpec, 'nodes' | 'nodeNames'>): readonly string[] =>
-  nodeNames ?? Array.from({ length: nodes }, (_, i) => usualIds[i] ?? `n${i + 1}`);
+  nodeNames ??
+  (nodes <= usualIds.length
+    ? usualIds.slice(0, nodes)
+    : Array.from({ length: nodes }, (_, i) => usualIds[i] ?? `n${i + 1}`));
 
 /** Written out, for V8 compares such strings by their address, and others letter by letter. */
 const usualIds = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7', 'n8', 'n9'];

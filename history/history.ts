@@ -451,12 +451,14 @@ export class HistoryBuilder {
   #length = 0;
   /** Small, for most histories of `explore` have some fifty lines. */
   #capacity = 128;
-  #times = new Float64Array(this.#capacity);
-  #processes = new Int32Array(this.#capacity);
-  #types = new Uint8Array(this.#capacity);
-  #fIds = new Int32Array(this.#capacity);
-  #keyIds = new Int32Array(this.#capacity);
-  #valueCodes = new Int32Array(this.#capacity);
+  /** At first the columns share one, for to get a buffer costs more than to fill one so small. */
+  readonly #buffer = new ArrayBuffer(25 * this.#capacity);
+  #times = new Float64Array(this.#buffer, 0, this.#capacity);
+  #processes = new Int32Array(this.#buffer, 8 * this.#capacity, this.#capacity);
+  #fIds = new Int32Array(this.#buffer, 12 * this.#capacity, this.#capacity);
+  #keyIds = new Int32Array(this.#buffer, 16 * this.#capacity, this.#capacity);
+  #valueCodes = new Int32Array(this.#buffer, 20 * this.#capacity, this.#capacity);
+  #types = new Uint8Array(this.#buffer, 24 * this.#capacity, this.#capacity);
   #errorIds: Int32Array | undefined;
   #nodeIds: Int32Array | undefined;
   #lines: Int32Array | undefined;

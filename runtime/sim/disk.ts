@@ -25,6 +25,7 @@
 import type { Random } from '../../harness/random.ts';
 import type { Durable, SyncError } from '../../protocol/node.ts';
 import { DurableImage, type Write } from '../host/durable.ts';
+import { dropFirst } from './drop-first.ts';
 
 /** How a machine dies: `usual`, or while it writes, or without anything that was not synced. */
 export type Crash = 'usual' | 'torn-write' | 'lose-unfsynced';
@@ -61,8 +62,7 @@ export class Disk {
     if (this.#ignoresSyncs) this.#cached.push(...unsynced.slice(0, count));
     else if (this.#gap !== undefined) this.#writeBehindGap(count);
     else for (let i = 0; i < count; i++) this.#synced.apply(unsynced[i] as Write);
-    if (count === unsynced.length) this.#unsynced = [];
-    else unsynced.splice(0, count);
+    dropFirst(unsynced, count);
   }
 
   /** Why a sync that is to end now fails; undefined where it does not. */

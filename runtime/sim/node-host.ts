@@ -10,8 +10,11 @@ import type { Description, Effect, Event, NodeMachine, SyncError } from '../../p
 import type { NodeSystem } from '../../protocol/system.ts';
 import type { NodeClock } from './clock.ts';
 import { type Crash, Disk } from './disk.ts';
+import { dropFirst } from './drop-first.ts';
 import { syncLatency } from './latency.ts';
 import type { MomentWatch, Stop } from './moment-watch.ts';
+
+const nsPerMs = 1_000_000;
 
 /** What a step of a slow node takes, for each time that its speed goes into full speed; else a step takes no time. */
 const slowStepNs = 100_000;
@@ -116,6 +119,7 @@ export class NodeHost {
   #machine: NodeMachine<unknown, unknown, Body, Description>;
   #state: unknown;
   #timers = new Map<string, Timer>();
+  #lastSet: Timer | undefined;
   #syncsRequested = 0;
   #syncsDone = 0;
   #syncRunning = false;
@@ -362,6 +366,7 @@ export class NodeHost {
     this.#state = undefined;
     for (const timer of this.#timers.values()) timer.active = false;
     this.#timers = new Map();
+    this.#lastSet = undefined;
     this.#syncsRequested = 0;
     this.#syncsDone = 0;
     this.#syncRunning = false;
@@ -400,8 +405,13 @@ export class NodeHost {
     const moments = this.isStandIn ? undefined : this.#moments;
     moments?.before(this.description);
     const effects = this.#stepOrThrow(event);
-    const { now, trace } = this.#surroundings;
-    trace?.stepped(now, this.id, event, effects, this.#machine.describe(this.#state));
+    this.#surroundings.trace?.stepped(
+      this.#surroundings.now,
+      this.id,
+      event,
+      effects,
+      this.#machine.describe(this.#state),
+    );
     this.#takePlace(effects, moments);
   }
 
@@ -521,20 +531,24 @@ export class NodeHost {
       count++;
       this.#surroundings.transmit(this, send.to, send.body);
     }
-    if (count === waiting.length) this.#waitingSends = [];
-    else waiting.splice(0, count);
+    dropFirst(waiting, count);
   }
 
   #setTimer(name: string, minMs: number, maxMs: number): void {
-    let timer = this.#timers.get(name);
+    let timer = this.#lastSet?.name === name ? this.#lastSet : this.#timers.get(name);
     if (timer === undefined) {
       timer = { name, deadlineNs: 0, active: false, scheduledAt: Number.POSITIVE_INFINITY };
       this.#timers.set(name, timer);
     }
     const delayUs = minMs * 1000 + this.#timerRandom.below((maxMs - minMs) * 1000 + 1);
-    timer.deadlineNs = this.clock.monotonicNs(this.#surroundings.now) + delayUs * 1000;
+    const deadlineNs = this.clock.monotonicNs(this.#surroundings.now) + delayUs * 1000;
+    // Most are put off again and again; the agenda looks at them before they were due at first.
+    const isPutOff =
+      timer.active && deadlineNs > timer.deadlineNs + nsPerMs && timer.scheduledAt < Number.POSITIVE_INFINITY;
+    timer.deadlineNs = deadlineNs;
     timer.active = true;
-    this.#schedule(timer);
+    this.#lastSet = timer;
+    if (!isPutOff) this.#schedule(timer);
   }
 
   /** Puts a timer on the agenda, unless the agenda looks at it early enough anyway. */

@@ -8,11 +8,11 @@ export class EventQueue<Payload> {
   #capacity = 256;
   #times = new Float64Array(this.#capacity);
   #seqs = new Float64Array(this.#capacity);
+  /** Behind those of the events stand the slots that are free. */
   #slots = new Int32Array(this.#capacity);
   readonly #kinds: number[] = [];
   readonly #targets: number[] = [];
   readonly #payloads: (Payload | undefined)[] = [];
-  readonly #freeSlots: number[] = [];
 
   /** Of the event last taken by `pop`. */
   time = 0;
@@ -30,7 +30,7 @@ export class EventQueue<Payload> {
   }
 
   push(time: number, kind: number, target: number, payload: Payload): void {
-    const slot = this.#freeSlots.pop() ?? this.#kinds.length;
+    const slot = this.#size < this.#kinds.length ? (this.#slots[this.#size] as number) : this.#size;
     this.#kinds[slot] = kind;
     this.#targets[slot] = target;
     this.#payloads[slot] = payload;
@@ -50,6 +50,7 @@ export class EventQueue<Payload> {
     if (last > 0) {
       this.#siftDown(this.#times[last] as number, this.#seqs[last] as number, this.#slots[last] as number);
     }
+    this.#slots[last] = slot;
     return true;
   }
 
@@ -79,15 +80,14 @@ export class EventQueue<Payload> {
       this.#seqs[i] = seq;
       this.#slots[i] = slot;
     }
-    this.#size--;
+    this.#slots[--this.#size] = found.slot;
     return { time: found.time, payload: this.#release(found.slot) };
   }
 
-  /** Frees a slot, and gives what was in it. */
+  /** Empties a slot, and gives what was in it. */
   #release(slot: number): Payload {
     const payload = this.#payloads[slot] as Payload;
     this.#payloads[slot] = undefined;
-    this.#freeSlots.push(slot);
     return payload;
   }
 

@@ -567,7 +567,10 @@ class Simulation implements Surroundings {
   // What nodes want of their surroundings.
 
   transmit(node: NodeHost, to: string, body: Body): void {
-    const index = this.#indexOf.get(to);
+    // Of n1 to n9 the digit tells, which is faster than to look them up.
+    const guess = to.charCodeAt(1) - 49;
+    const isGuessed = guess >= 0 && guess < this.#nodes.length && (this.#nodes[guess] as NodeHost).id === to;
+    const index = isGuessed ? guess : this.#indexOf.get(to);
     if (index === undefined) {
       if (!isClientId(to)) throw new Error(`${node.id} sends to ${to}, which is neither a node nor a client`);
       const latency = clientLatency.draw(this.#clientRandom);

@@ -54,7 +54,10 @@ export class Members implements Electorate {
   }
 
   #at(index: number): Configuration {
-    return this.#configurations.findLast((each) => each.index <= index) ?? (this.#configurations[0] as Configuration);
+    const configurations = this.#configurations;
+    let i = configurations.length - 1;
+    while (i > 0 && (configurations[i] as Configuration).index > index) i--;
+    return configurations[i] as Configuration;
   }
 
   /** An entry of the log names them. What a snapshot covers is known from it already. */
