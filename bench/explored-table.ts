@@ -1,4 +1,4 @@
-/** How soon `explore` finds each named bug, as a table with a row for each target. */
+/** How soon `explore` finds mistakes, as tables: named bugs with a row for each target, patches with a row each. */
 import { markdownTable } from './markdown.ts';
 
 /** The first time that something was seen. */
@@ -19,13 +19,17 @@ export interface Shrunk {
   readonly ops?: number;
 }
 
-export interface ExploredFigures {
-  readonly target: string;
-  readonly bug: string;
+export interface Explored {
   readonly first: Sighting | null;
   /** By what clients were answered. */
   readonly visible: Sighting | null;
   readonly shrunk: Shrunk | null;
+}
+
+export interface ExploredFigures extends Explored {
+  readonly target: string;
+  /** The name of a bug, or of a patch. */
+  readonly bug: string;
   readonly date?: string;
   readonly commit?: string;
   readonly limitS?: number;
@@ -34,18 +38,24 @@ export interface ExploredFigures {
 const median = (numbers: readonly number[]): string =>
   `${numbers.toSorted((a, b) => a - b)[numbers.length >> 1] ?? '–'}`;
 
-function columnsOf(figures: readonly ExploredFigures[]): readonly string[] {
+/** Counts and medians, as cells. */
+function summaryOf(figures: readonly Explored[]) {
   const seconds = figures.flatMap(({ first }) => first?.cpuS ?? []);
   const shrunk = figures.flatMap((each) => each.shrunk ?? []);
-  return [
-    `${seconds.length} of ${figures.length}`,
-    `${figures.filter(({ visible }) => visible !== null).length}`,
-    `${median(seconds)} s`,
-    `${Math.max(0, ...seconds)} s`,
-    median(shrunk.flatMap(({ faults }) => faults ?? [])),
-    median(shrunk.flatMap(({ ops }) => ops ?? [])),
-    `${shrunk.filter(({ isSeenAgain }) => isSeenAgain).length}`,
-  ];
+  return {
+    found: `${seconds.length} of ${figures.length}`,
+    byClients: `${figures.filter(({ visible }) => visible !== null).length}`,
+    median: `${median(seconds)} s`,
+    slowest: `${Math.max(0, ...seconds)} s`,
+    faults: median(shrunk.flatMap(({ faults }) => faults ?? [])),
+    ops: median(shrunk.flatMap(({ ops }) => ops ?? [])),
+    again: `${shrunk.filter(({ isSeenAgain }) => isSeenAgain).length}`,
+  };
+}
+
+function columnsOf(figures: readonly Explored[]): readonly string[] {
+  const { found, byClients, median, slowest, faults, ops, again } = summaryOf(figures);
+  return [found, byClients, median, slowest, faults, ops, again];
 }
 
 export function exploredTable(figures: readonly ExploredFigures[]): string {
@@ -57,4 +67,24 @@ export function exploredTable(figures: readonly ExploredFigures[]): string {
   const table = markdownTable([head, ...rows, ['all', ...columnsOf(figures), '']], [1, 2, 3, 4, 5, 6, 7]);
   const unseen = figures.filter(({ visible }) => visible === null).map(({ bug, target }) => `\`${bug}\` of ${target}`);
   return unseen.length === 0 ? table : `${table}\n\nNo client saw ${unseen.join(', ')}.`;
+}
+
+export function patchedTable(figures: readonly ExploredFigures[]): string {
+  const rows = figures
+    .toSorted((a, b) => (`${a.target} ${a.bug}` < `${b.target} ${b.bug}` ? -1 : 1))
+    .map(({ target, bug, first, visible, shrunk, date, commit }) => [
+      `\`${bug}\``,
+      target,
+      first?.checker ?? 'not found',
+      first === null ? '' : `${first.cpuS} s`,
+      visible === null ? 'no' : `${visible.checker}, ${visible.cpuS} s`,
+      `${shrunk?.faults ?? '–'}`,
+      `${shrunk?.ops ?? '–'}`,
+      shrunk === null ? '' : shrunk.isSeenAgain ? 'yes' : 'no',
+      `${date}, ${commit}`,
+    ]);
+  const { found, median, byClients, faults, ops, again } = summaryOf(figures);
+  const head = ['patch', 'target', 'first found by', 'after', 'by clients', 'faults', 'ops', 'again', 'measured'];
+  const all = ['all, and medians', '', found, median, byClients, faults, ops, again, ''];
+  return markdownTable([head, ...rows, all], [3, 5, 6]);
 }

@@ -10,7 +10,7 @@ import type { Guarantee, Moment, TargetOption, Threshold } from '../protocol/sys
 import { machines } from '../targets/machines/index.ts';
 import { maelstromWorkloads } from '../workloads/maelstrom/index.ts';
 import { type CampaignFigures, campaignsTable } from './campaign-page.ts';
-import { type ExploredFigures, exploredTable } from './explored-table.ts';
+import { type ExploredFigures, exploredTable, patchedTable } from './explored-table.ts';
 import type { Finding } from './findings.ts';
 import { type SafeFigures, type SoakFigures, safeTable, soaksTable } from './long-run-tables.ts';
 import { markdownTable } from './markdown.ts';
@@ -20,6 +20,7 @@ export interface Measured {
   readonly findings: readonly Finding[];
   readonly campaigns: readonly CampaignFigures[];
   readonly explored: readonly ExploredFigures[];
+  readonly patched: readonly ExploredFigures[];
   readonly soaks: readonly SoakFigures[];
   readonly safe: readonly SafeFigures[];
 }
@@ -30,12 +31,14 @@ export const withGeneratedParts = (page: string, registry: Registry, measured: M
     [begin, partNamed(name, registry, measured), '', end].join('\n'),
   );
 
-function partNamed(name: string, registry: Registry, { findings, campaigns, explored, soaks, safe }: Measured): string {
+function partNamed(name: string, registry: Registry, measured: Measured): string {
+  const { findings, campaigns, explored, patched, soaks, safe } = measured;
   const systems = [...registry.targets.values()];
   if (name === 'services') return servicesTable(registry);
   if (name === 'overview') return overview(systems);
   if (name === 'campaigns') return campaignsTable(campaigns);
   if (name === 'explored') return exploredTable(explored);
+  if (name === 'patched') return patchedTable(patched);
   if (name === 'soaks') return soaksTable(soaks);
   if (name === 'safe') return safeTable(safe);
   const system = registry.targets.get(name);

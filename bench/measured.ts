@@ -7,11 +7,12 @@ import { type Measured, withGeneratedParts } from './generated-parts.ts';
 
 const here = dirname(fileURLToPath(import.meta.url));
 /** The sources' root, also for the built program in dist/bench. */
-const root = join(here, import.meta.url.endsWith('.ts') ? '..' : '../..');
+export const root = join(here, import.meta.url.endsWith('.ts') ? '..' : '../..');
 const fileOf = {
   findings: 'bugs.json',
   campaigns: 'campaigns.json',
   explored: 'explored.json',
+  patched: 'patched.json',
   soaks: 'soaks.json',
   safe: 'safe.json',
 } as const;
@@ -21,6 +22,7 @@ export const measured = (): Measured => ({
   findings: JSON.parse(readFileSync(pathOf('findings'), 'utf8')),
   campaigns: JSON.parse(readFileSync(pathOf('campaigns'), 'utf8')),
   explored: JSON.parse(readFileSync(pathOf('explored'), 'utf8')),
+  patched: JSON.parse(readFileSync(pathOf('patched'), 'utf8')),
   soaks: JSON.parse(readFileSync(pathOf('soaks'), 'utf8')),
   safe: JSON.parse(readFileSync(pathOf('safe'), 'utf8')),
 });

@@ -1,7 +1,8 @@
 /**
  * `npm run build`: makes dist/ of the sources. Each program and the library is bundled, for Node takes longer to find and read
  * 300 small files than `ftest check` takes to judge a short history; what they share is in chunks beside them, and a dynamic
- * import is still loaded only when it is reached. Types stay a file for each source.
+ * import is still loaded only when it is reached. Types stay a file for each source. `--programs` makes the bundles alone:
+ * no types, which take most of the time, and nothing for pages or `ftest init`.
  */
 import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -139,15 +140,21 @@ async function bundle(entryPoints) {
   }
 }
 
+function declareTypes() {
+  const compiler = join(root, 'node_modules/typescript/bin/tsc');
+  const { status } = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.build.json'], {
+    cwd: root,
+    stdio: 'inherit',
+  });
+  if (status !== 0) process.exit(1);
+}
+
+const isProgramsOnly = process.argv.includes('--programs');
 rmSync(dist, { recursive: true, force: true });
-const compiler = join(root, 'node_modules/typescript/bin/tsc');
-const { status } = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.build.json'], {
-  cwd: root,
-  stdio: 'inherit',
-});
-if (status !== 0) process.exit(1);
+if (!isProgramsOnly) declareTypes();
 for (const entryPoints of bundles) await bundle(entryPoints);
 for (const path of started) if (!existsSync(path)) throw new Error(`${path} is started, but bundles do not name it`);
+if (isProgramsOnly) process.exit(0);
 // Packages whose code is in dist/ ask for their licences to go with it.
 const licences = ['commander', '@commander-js/extra-typings', 'uplot', 'yaml'].map(
   (name) => `${name}\n\n${readFileSync(join(root, 'node_modules', name, 'LICENSE'), 'utf8')}`,
