@@ -47,6 +47,7 @@ export function measurePatched(patch: Patch, limits: Limits): Explored {
   const copy = mkdtempSync(join(tmpdir(), 'ftest-patched-'));
   // Ctrl-C ends the program that runs in the copy; this one must live to remove it.
   const outlive = (): void => {};
+  let isInterrupted = false;
   process.on('SIGINT', outlive);
   try {
     copySources(copy);
@@ -54,9 +55,13 @@ export function measurePatched(patch: Patch, limits: Limits): Explored {
     run(copy, process.execPath, 'packaging/build.js', '--programs');
     const program = ['dist/bench/patched-case.js', patch.target, JSON.stringify(limits)];
     return JSON.parse(run(copy, process.execPath, ...process.execArgv, ...program));
+  } catch (error) {
+    isInterrupted = (error as { signal?: string }).signal === 'SIGINT';
+    throw error;
   } finally {
     rmSync(copy, { recursive: true, force: true });
     process.off('SIGINT', outlive);
+    if (isInterrupted) process.kill(process.pid, 'SIGINT');
   }
 }
 
