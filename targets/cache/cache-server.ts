@@ -6,7 +6,7 @@
  */
 import type { Outbox } from '../../protocol/outbox.ts';
 import type { CacheConfig } from './config.ts';
-import type { CacheBody, Fill, Get, Invalidate, Key, Row } from './messages.ts';
+import type { CacheBody, Fill, Get, Invalidate, Key, Renewed, Row } from './messages.ts';
 
 /** What a cache server has of a key. */
 export interface Entry {
@@ -27,6 +27,7 @@ const leasesPerLife = 1e9;
 export class CacheServer {
   readonly #config: CacheConfig;
   readonly #out: Outbox<CacheBody>;
+  readonly #storeId: string;
   /** In the order in which they were put there. */
   readonly #entries = new Map<Key, Entry>();
   readonly #leases = new Map<Key, Lease>();
@@ -38,9 +39,10 @@ export class CacheServer {
   filled: (Entry & { readonly key: Key; readonly lease: number | null }) | undefined;
   invalidated: Invalidate | undefined;
 
-  constructor(config: CacheConfig, out: Outbox<CacheBody>) {
+  constructor(config: CacheConfig, out: Outbox<CacheBody>, storeId: string) {
     this.#config = config;
     this.#out = out;
+    this.#storeId = storeId;
   }
 
   /** A lease of an earlier life must not count: what happened since then is not known. */
@@ -57,8 +59,19 @@ export class CacheServer {
       return;
     }
     if (entry !== undefined) this.#out.mark('expired');
+    if (entry !== undefined && this.#config.expired === 'renewed') {
+      this.#out.send(this.#storeId, { type: 'renew', key, askedMs: this.nowMs });
+      this.#out.send(src, { type: 'miss', key, origin, lease: null });
+      return;
+    }
     this.#entries.delete(key);
     this.#out.send(src, { type: 'miss', key, origin, lease: this.#grant(key) });
+  }
+
+  /** Counted from the question, as from a lease: the answer may have been long on its way. */
+  onRenewed({ key, askedMs }: Renewed): void {
+    const entry = this.#entries.get(key);
+    if (entry !== undefined && entry.sinceMs < askedMs) this.#entries.set(key, { ...entry, sinceMs: askedMs });
   }
 
   /** Null while another node has the lease: it will bring the value. */

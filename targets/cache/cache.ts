@@ -24,6 +24,8 @@ import type {
   Key,
   Miss,
   Query,
+  Renew,
+  Renewed,
   Row,
   Write,
   Written,
@@ -57,7 +59,7 @@ export class Cache implements CacheDescription {
     this.#storeId = nodeIds[0] as string;
     this.#serverIds = nodeIds.length === 1 ? nodeIds : nodeIds.slice(1);
     this.#store = new Store(config, this.#out, (key) => this.#serverOf(key));
-    this.#server = new CacheServer(config, this.#out);
+    this.#server = new CacheServer(config, this.#out, this.#storeId);
     this.#outstanding = new OutstandingRequests(this.#out, {
       isQuery: ({ type }) => type === 'read',
       ask: (origin, request, age) => this.#ask(origin, request, age),
@@ -149,6 +151,12 @@ export class Cache implements CacheDescription {
         break;
       case 'invalidated':
         this.#store.onInvalidated(body as Invalidated);
+        break;
+      case 'renew':
+        this.#store.onRenew(src, body as Renew);
+        break;
+      case 'renewed':
+        this.#server.onRenewed(body as Renewed);
         break;
     }
   }

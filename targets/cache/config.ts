@@ -12,6 +12,11 @@ export type Mistake =
 export interface CacheConfig {
   /** How long the cache gives a value, counted from when its lease was granted. */
   readonly ttlMs: number;
+  /**
+   * What becomes of a value after its time to live. One that is `renewed` gets it anew where the store has no
+   * invalidation of it outstanding: then nothing but invalidations keeps values fresh.
+   */
+  readonly expired: 'dropped' | 'renewed';
   /** A node that has a lease and brings nothing for this long loses it to the next. */
   readonly leaseMs: number;
   /** Values that a cache server holds; the one that was put there first goes first. */
@@ -27,6 +32,7 @@ export interface CacheConfig {
 
 export const correct: CacheConfig = {
   ttlMs: 1900,
+  expired: 'dropped',
   leaseMs: 500,
   entriesMax: 1000,
   retryMs: 250,

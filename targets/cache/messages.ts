@@ -42,10 +42,29 @@ export type Written = { readonly type: 'stored'; readonly origin: Origin };
 export type Invalidate = { readonly type: 'invalidate'; readonly key: Key; readonly version: number };
 export type Invalidated = { readonly type: 'invalidated'; readonly key: Key; readonly version: number };
 
+/**
+ * From a cache server to the store, of a value whose time to live is over; and the answer, which comes only where the server
+ * has heard all invalidations of the key. The time is that of the server's clock.
+ */
+export type Renew = { readonly type: 'renew'; readonly key: Key; readonly askedMs: number };
+export type Renewed = { readonly type: 'renewed'; readonly key: Key; readonly askedMs: number };
+
 /** An entry of the store's log. */
 export type LoggedWrite = { readonly key: Key; readonly value: Json; readonly client: string; readonly id: number };
 
-export type CacheMessage = Get | Hit | Miss | Query | Found | Fill | Write | Written | Invalidate | Invalidated;
+export type CacheMessage =
+  | Get
+  | Hit
+  | Miss
+  | Query
+  | Found
+  | Fill
+  | Write
+  | Written
+  | Invalidate
+  | Invalidated
+  | Renew
+  | Renewed;
 
 /** Everything else comes from clients, or goes to them. */
 export type CacheBody = CacheMessage | (Body & { readonly type: string });

@@ -1,6 +1,7 @@
 /** The cache in the simulator: what it promises holds, and clients see what is wrong. */
 import { describe, expect, test } from 'vitest';
 import type { NodeSystem } from '../../protocol/system.ts';
+import { seeds } from '../../testing/cases.ts';
 import { firstConviction, runOnRaft } from '../../workloads/testing/on-raft.ts';
 import { cache } from './system.ts';
 
@@ -31,19 +32,36 @@ describe('clients see', () => {
   });
 });
 
-/** Without a time to live any long partition makes values too old. These faults are short: only the mistake does. */
-describe('under delays and loss, without a time to live', () => {
+const renewing = ['fills-without-lease', 'lease-survives', 'invalidates-first', 'invalidates-once'];
+const options = { 'target-option': 'expired=renewed' };
+
+test('no mistake comes with other settings than expired=renewed', () => {
+  for (const { name, config } of cache.bugs) {
+    expect(config).toEqual({ mistake: name, ...(renewing.includes(name) ? { expired: 'renewed' } : {}) });
+  }
+});
+
+describe('where values are renewed', () => {
+  test.each([
+    [['partition'], 10_000],
+    [['kill'], 3000],
+    [['partition', 'kill', 'pause', 'packet'], 1000],
+    [['any-order'], 1000],
+  ])('nothing is too old without a mistake under %s, however long it lasts', async (nemesis, nemesisIntervalMs) => {
+    for (const seed of seeds(3)) {
+      const timeLimitMs = nemesis.includes('any-order') ? 8000 : 30_000;
+      const { results } = await runOnRaft({ ...run, nodes: 3, nemesis, nemesisIntervalMs, timeLimitMs, options, seed });
+      expect([seed, results.checkers['bounded-staleness']?.valid, results.brokenInvariants]).toEqual([seed, true, []]);
+    }
+  });
+
   const faults = ['at 0 s delay n1 n2 n3 by 40 ms jitter 40 ms', 'at 0 s loss n1 n2 n3 2 %'];
   const schedule = { file: '', options: [], faults };
   const shaky = { ...run, nodes: 3, concurrency: 30, timeLimitMs: 3000, nemesis: [], schedule };
 
-  test.each(['fills-without-lease', 'lease-survives', 'invalidates-first', 'invalidates-once'])(
-    'clients see %s, and nothing in the same runs without it',
-    async (bug) => {
-      const seed = await firstConviction({ ...shaky, bug }, 'bounded-staleness', 200);
-      expect(seed).toBeDefined();
-      const lasting = { ...system, configure: (service) => ({ ...system.configure(service), ttlMs: 1e9 }) };
-      expect(await firstConviction({ ...shaky, system: lasting }, 'bounded-staleness', seed)).toBeUndefined();
-    },
-  );
+  test.each(renewing)('clients see %s, and nothing in the same runs without it', async (bug) => {
+    const seed = await firstConviction({ ...shaky, bug }, 'bounded-staleness', 200);
+    expect(seed).toBeDefined();
+    expect(await firstConviction({ ...shaky, options }, 'bounded-staleness', seed)).toBeUndefined();
+  });
 });

@@ -5,7 +5,7 @@
 import type { Json } from '../../protocol/message.ts';
 import type { Outbox } from '../../protocol/outbox.ts';
 import type { CacheConfig } from './config.ts';
-import type { CacheBody, Invalidated, Key, LoggedWrite, Query, Row, Write } from './messages.ts';
+import type { CacheBody, Invalidated, Key, LoggedWrite, Query, Renew, Row, Write } from './messages.ts';
 
 const logName = 'writes';
 
@@ -18,7 +18,7 @@ export class Store {
   readonly #rows = new Map<Key, Row>();
   /** By client, its last write. */
   readonly #written = new Map<string, number>();
-  /** By key, the version of which its cache server has not heard. A crash forgets them: the time to live sees to that. */
+  /** By key, the version of which its cache server has not heard. A crash forgets them: see `restore`. */
   readonly #unheard = new Map<Key, number>();
   /** The last write, for invariants. */
   last: { readonly key: Key; readonly row: Row } | undefined;
@@ -29,8 +29,11 @@ export class Store {
     this.#serverOf = serverOf;
   }
 
+  /** Invalidations that a crash has cut short are made up for by the time to live, or else are all sent again. */
   restore(writes: readonly Json[]): void {
     for (const write of writes as readonly LoggedWrite[]) this.#apply(write);
+    if (this.#config.expired === 'dropped') return;
+    for (const [key, { version }] of this.#rows) this.#unheard.set(key, version);
   }
 
   #apply({ key, value, client, id }: LoggedWrite): Row {
@@ -66,6 +69,10 @@ export class Store {
 
   onInvalidated({ key, version }: Invalidated): void {
     if ((this.#unheard.get(key) ?? 0) <= version) this.#unheard.delete(key);
+  }
+
+  onRenew(src: string, { key, askedMs }: Renew): void {
+    if (!this.#unheard.has(key)) this.#out.send(src, { type: 'renewed', key, askedMs });
   }
 
   get isWaiting(): boolean {

@@ -20,6 +20,14 @@ export const cache: NodeSystem<Cache, CacheConfig, CacheBody, CacheDescription> 
   step: (node, event) => node.step(event),
   describe: (node) => node,
   bugs,
+  options: [
+    {
+      name: 'expired',
+      values: ['dropped', 'renewed'],
+      summary: 'Whether a value goes after its time to live, or gets it anew where no invalidation is outstanding.',
+      field: 'expired',
+    },
+  ],
   thresholds: [
     {
       name: 'ttl-ms',
