@@ -88,3 +88,31 @@ test('of many objects the one with the violation is found by halves', async () =
   expect(small.spec.schedule?.ops).toEqual(needed);
   expect(runs).toBeLessThan(100);
 });
+
+describe('numbers that are left', () => {
+  const shrunkFrom = async (from, isViolated) => {
+    const faultsOnly = { file: 'schedule.yaml', options: [], faults: [] };
+    const small = await shrink(
+      { spec: { ...spec, nemesis: ['kill'], ...from }, violation },
+      {
+        width: 1,
+        isOver: () => false,
+        workloadOfGivenOps: () => undefined,
+        record: async () => ({ whole: faultsOnly, faultsOnly }),
+        attempt: async (specs) => specs.map((each) => (isViolated(each) ? { spec: each, violation } : undefined)),
+      },
+    );
+    return small.spec;
+  };
+
+  test('have two digits', async () => {
+    const small = await shrunkFrom({ rate: 100, timeLimitMs: 60_000 }, ({ timeLimitMs }) => timeLimitMs > 290);
+    expect(small).toMatchObject({ rate: 3.2, timeLimitMs: 320 });
+  });
+
+  test('are rounded where they had more, unless the violation goes by that', async () => {
+    const from = { rate: 1000 / 301, timeLimitMs: 301 };
+    expect((await shrunkFrom(from, ({ timeLimitMs }) => timeLimitMs === 301)).rate).toBe(3.4);
+    expect((await shrunkFrom(from, ({ rate }) => rate === from.rate)).rate).toBe(from.rate);
+  });
+});

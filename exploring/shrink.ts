@@ -9,7 +9,7 @@
 import { readTimedFault } from '../harness/schedule/fault-words.ts';
 import { readTimedOp } from '../harness/schedule/op-words.ts';
 import { readTimedStep } from '../harness/schedule/step-words.ts';
-import { defaultSpec, nodeIdsOf, type ScheduleSpec, type TestSpec } from '../harness/spec.ts';
+import { defaultSpec, nodeIdsOf, type ScheduleSpec, type TestSpec, usualNemesisIntervalMs } from '../harness/spec.ts';
 import type { Finding } from './job.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
 import { withoutIdleOptions } from './settings.ts';
@@ -176,14 +176,19 @@ function smallerRuns(spec: TestSpec): readonly TestSpec[] {
   const shorter = (ms: number): TestSpec => ({
     ...spec,
     timeLimitMs: ms,
-    nemesisIntervalMs: Math.min(spec.nemesisIntervalMs, ms / 4),
+    nemesisIntervalMs: Math.min(spec.nemesisIntervalMs, usualNemesisIntervalMs(ms)),
     ...(schedule === undefined
       ? {}
       : { schedule: { ...schedule, faults: schedule.faults.filter((text) => isBefore(text, ms, spec)) } }),
   });
+  // No lower than for one op.
+  const slower = roundedUp(Math.max(rate / 2, 1000 / timeLimitMs));
+  // What was given with more digits is rounded too, where the violation stays.
+  const rounded = Number.isInteger(rate) ? [] : [roundedUp(rate), Number(rate.toPrecision(2))];
+  const rates = [...new Set([...(slower < rate ? [slower] : []), ...rounded])].filter((each) => each !== rate);
   return [
-    ...(timeLimitMs > 100 ? [shorter(Math.ceil(timeLimitMs / 2)), shorter(Math.ceil(timeLimitMs * 0.8))] : []),
-    ...(rate * timeLimitMs > 1000 ? [{ ...spec, rate: Math.max(rate / 2, 1000 / timeLimitMs) }] : []),
+    ...(timeLimitMs > 100 ? [shorter(roundedUp(timeLimitMs / 2)), shorter(roundedUp(timeLimitMs * 0.8))] : []),
+    ...rates.map((each) => ({ ...spec, rate: each })),
     // Each client asks until the cluster serves it again: fewer ask less, and so do those that wait longer.
     ...(concurrency > nodes ? [{ ...spec, concurrency: nodes }] : []),
     ...(concurrency > 1
@@ -195,6 +200,13 @@ function smallerRuns(spec: TestSpec): readonly TestSpec[] {
     ...(opTimeoutMs < patientMs ? [{ ...spec, opTimeoutMs: patientMs }] : []),
     ...withoutOptions(spec),
   ];
+}
+
+/** To two significant digits: people read these numbers, and type them. */
+function roundedUp(number: number): number {
+  const nearest = Number(number.toPrecision(2));
+  const [digits, exponent] = nearest.toExponential(1).replace('.', '').split('e');
+  return nearest >= number ? nearest : Number(`${Number(digits) + 1}e${Number(exponent) - 1}`);
 }
 
 /** Only the ops on half of the objects; and only the faults before the last op. */
@@ -244,7 +256,9 @@ function smallerShortRuns(spec: TestSpec): readonly TestSpec[] {
   return [
     ...(nodes > 3 ? [{ ...spec, nodes: 3, concurrency: Math.min(3, concurrency) }] : []),
     ...(ops > 2 ? [withOps(Math.ceil(ops / 2), timeLimitMs)] : []),
-    ...(timeLimitMs > 20 ? [withOps(ops, Math.ceil(timeLimitMs / 2)), withOps(ops, Math.ceil(timeLimitMs * 0.8))] : []),
+    ...(timeLimitMs > 20
+      ? [withOps(ops, roundedUp(Math.ceil(timeLimitMs / 2))), withOps(ops, roundedUp(Math.ceil(timeLimitMs * 0.8)))]
+      : []),
     ...(ops > 2 ? [withOps(ops - 1, timeLimitMs)] : []),
     ...(concurrency > 2 ? [{ ...spec, concurrency: concurrency - 1 }] : []),
     ...withoutOptions(spec),

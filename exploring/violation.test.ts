@@ -26,3 +26,10 @@ test('a limit that the target states is none, unless limits count too', () => {
   expect(violationOf(limit)).toBeUndefined();
   expect(violationOf(limit, true)).toMatchObject({ checker: 'invariants' });
 });
+
+test('what is wrong with one of several keys is the same as where that key is alone', () => {
+  const alone = { valid: false, findings: [{ kind: 'out-of-bounds' }] };
+  const keyed = { valid: false, results: [{ key: 0, verdict: alone }] };
+  const kinds = [alone, keyed].map((counter) => violationOf(invalid({ counter }))?.kind);
+  expect(kinds).toEqual(['out-of-bounds', 'out-of-bounds']);
+});

@@ -37,10 +37,19 @@ export function violationOf(
   const outage = violated.find((name) => isOutage(name, checkers[name] as Verdict));
   const checker = violated.find((name) => !insiders.has(name)) ?? outage ?? violated[0];
   if (checker === undefined) return undefined;
-  const { reason = '', findings } = checkers[checker] as Verdict & { readonly findings?: readonly Finding[] };
-  const kind = (checker === 'invariants' ? brokenInvariants[0]?.name : findings?.[0]?.kind) ?? '';
+  const verdict = checkers[checker] as Verdict;
+  const { reason = '' } = verdict;
+  const kind = (checker === 'invariants' ? brokenInvariants[0]?.name : kindOf(verdict)) ?? '';
   const isVisible = !insiders.has(checker) || checker === outage;
   return { checker, kind, reason, isVisible, ...(expected === 'limit' ? { isLimit: true } : {}) };
+}
+
+/** The same whether there is one key or several: else a run could never lose the last op on another key. */
+function kindOf({ findings, results }: Verdict): string | undefined {
+  if (Array.isArray(findings)) return (findings as readonly Finding[])[0]?.kind;
+  const keys = Array.isArray(results) ? (results as readonly { readonly verdict?: Verdict }[]) : [];
+  const wrong = keys.find(({ verdict }) => verdict?.valid === false)?.verdict;
+  return wrong && kindOf(wrong);
 }
 
 /** The same for whoever reads it, though ops and nodes are others. */
