@@ -69,6 +69,16 @@ describe('ftest explore', () => {
     expect([code, stdout.split('\n').at(-2)]).toEqual([2, 'no violation found, but unknown: no whole run was valid']);
   });
 
+  test('says what the marks mean that no run has reached', async () => {
+    const fixed = ['--nemesis', 'none', '--time-limit', '0.2', '--nodes', '2'];
+    const { stdout } = await ftestHere(
+      ['explore', 'cache', ...fixed, '--seed', '1', '--rounds', '1', '--workers', '1'],
+      { cwd },
+    );
+    expect(stdout).toMatch(/^No run has reached these marks in the target's code: .*unavailable\. .* was not tested/m);
+    expect(stdout).toContain('\n  unavailable: A read was given up: ');
+  });
+
   test('has no other default in its help for what it draws', async () => {
     const help = (await ftestHere(['explore', '--help'])).stdout.replace(/\s+/g, ' ');
     for (const name of ['nodes', 'rate', 'nemesis', 'time-limit']) {

@@ -11,10 +11,12 @@ import { isThirdParty } from '../harness/container-system.ts';
 import { type Registry, resolveTest } from '../harness/resolved-test.ts';
 import { type Results, reproduceCommand } from '../harness/results.ts';
 import type { TestSpec } from '../harness/spec.ts';
+import { describeUnreached } from '../harness/tested.ts';
 import { displayText, plural } from '../history/display.ts';
 import { BadInput } from '../judging/bad-input.ts';
 import { freshSeed } from '../library/fresh-seed.ts';
 import { createRegistry } from '../library/registry.ts';
+import type { NodeSystem } from '../protocol/system.ts';
 import { describeSearch, startSearchDisplay } from '../reports/search-progress.ts';
 import { findConfig } from './config.ts';
 import { type ExitCode, exitCodeOf } from './exit.ts';
@@ -196,7 +198,7 @@ async function report(
   const doubts = exploration.doubts.map(({ spec, ...doubt }) => ({ ...doubt, reproduce: reproduceCommand(spec) }));
   if (findings.length === 0) {
     say(describeDoubts(progress, doubts));
-    if (unreached.length > 0) say(`not reached, and so not tested: ${displayText(unreached.join(', '))}\n`);
+    if (unreached.length > 0) say(describeMarks(unreached, registry.targets.get(base.target) as NodeSystem));
     say(valid === true ? 'no violation found\n' : `no violation found, but unknown: ${whyUnknown(search, signal)}\n`);
   }
   if (options.json) {
@@ -221,6 +223,12 @@ async function report(
   await tellGithub(code, () => ({ valid, results: told, problems }));
   return code;
 }
+
+/** With what each means, as the target says it. */
+const describeMarks = (unreached: readonly string[], { marks }: NodeSystem): string =>
+  [describeUnreached('No run has', unreached), ...unreached.map((name) => `  ${name}: ${marks[name]}`)]
+    .map((line) => `${displayText(line)}\n`)
+    .join('');
 
 /** An example of each kind. That a system did not show its data in the end matters more than that a run tested little. */
 function describeDoubts({ unknown, limits }: Progress, doubts: ExploreResults['doubts']): string {

@@ -147,7 +147,9 @@ describe('--strict', () => {
     const { code, stdout } = await ftestHere([...idle, '--strict', '--runs', '2', '--quiet'], { cwd });
     const { valid, unknown, untested } = JSON.parse(stdout);
     expect({ code, valid, unknown }).toEqual({ code: 2, valid: 'unknown', unknown: 0 });
-    expect(untested.join()).toContain('log-truncated');
+    expect(untested.join()).toMatch(
+      /No run has reached these marks in the target's code: .*log-truncated.* was not tested/,
+    );
   });
 });
 

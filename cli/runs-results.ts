@@ -1,6 +1,7 @@
 /** What many runs came to together. */
 import { type Validity, worst } from '../checkers/checker.ts';
 import type { Results } from '../harness/results.ts';
+import { describeUnreached } from '../harness/tested.ts';
 import { describeVerdict } from '../reports/verdict.ts';
 
 /** A run that was not valid. */
@@ -105,7 +106,7 @@ export class RunsSum {
   /** What none of the runs tested. */
   #untested(): readonly string[] {
     const marks = this.#marksNotReached ?? [];
-    const reached = marks.length === 0 ? [] : [`No run came by ${marks.join(', ')}.`];
+    const reached = marks.length === 0 ? [] : [describeUnreached('No run has', marks)];
     return [...(this.#warnings ?? []), ...reached];
   }
 }

@@ -75,4 +75,10 @@ function leadersLost(history: History, nodeIds: readonly string[], nodeChanges: 
 
 /** What a strict verdict asks for beyond what was tested: a sentence each. */
 export const gapsOf = ({ marksNotReached }: Tested): readonly string[] =>
-  marksNotReached.length === 0 ? [] : [`The run never came by ${marksNotReached.join(', ')}.`];
+  marksNotReached.length === 0 ? [] : [describeUnreached('The run has not', marksNotReached)];
+
+/** Says what marks are, and what it means for the verdict that they were not set. */
+export function describeUnreached(who: 'The run has not' | 'No run has', marks: readonly string[]): string {
+  const [these, there] = marks.length === 1 ? ['this mark', 'it'] : ['these marks', 'them'];
+  return `${who} reached ${these} in the target's code: ${marks.join(', ')}. What the target does behind ${there} was not tested, and the verdict says nothing of it.`;
+}
