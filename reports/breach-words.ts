@@ -28,6 +28,17 @@ export const staleRead = breach(
   'Check that a node has every acknowledged write before it answers a read.',
 );
 
+/** Whether it is gone for good, or only not there yet, no later read tells. */
+export const missingAfterRestart = breach(
+  'Acknowledged write missing',
+  'Check that a write is synced to disk before it is acknowledged, and that a node which has restarted has it again before it answers.',
+);
+
+export const tooOld = breach(
+  'Read of a value that is too old',
+  'Check that no copy outlives an overwrite for longer than it may: how it is invalidated, and what may bring it back.',
+);
+
 export const lostUpdate = breach(
   'Lost update',
   'Check that nothing can come between reading a value and writing what builds on it: by a lock, or by comparing versions when it is written.',
@@ -60,7 +71,7 @@ const halfDone = breach(
 const wrongCount: Breach = {
   ...breach(
     'Wrong count',
-    'Check that each increment counts exactly once, also one that was sent again, or was in flight when a node failed.',
+    'Check that each increment counts exactly once, also one that was sent again or in flight when a node failed, and that a node has all acknowledged ones before it answers a read.',
   ),
   isOld: true,
 };
@@ -68,6 +79,17 @@ const wrongCount: Breach = {
 const overdrawn = 'Check that the balance that a transfer looks at cannot change before it commits.';
 const snapshot = 'Check that a transaction reads everything from one snapshot, or holds its locks until it ends.';
 const decided = 'Check that two quorums always share a node, and that it remembers what it accepted.';
+const sequencers = 'Check that the number of the last sequencer outlives the master that gave it out.';
+const offsets =
+  'Check that output and offsets are committed together, and only by the consumer that has the partition.';
+
+const unstable = 'Check that consumers see only what is committed, and that no new leader cuts it off.';
+const pollSkip = breach('Consumer skipped messages', unstable);
+const pollBack = breach('Consumer went back in the log', unstable);
+const sendOrder = breach(
+  'Messages of one producer out of order',
+  'Check that a send which is repeated cannot overtake a later one, also after a change of the leader.',
+);
 
 /** By the checker and what it calls its finding, or by that alone. */
 const findings: Readonly<Record<string, Breach>> = {
@@ -131,6 +153,35 @@ const findings: Readonly<Record<string, Breach>> = {
     'Check that the number of the last token outlives the node that gave it out.',
     'all',
   ),
+  'sequencer-twice': breach('Two holders with one sequencer', sequencers, 'all'),
+  'lesser-sequencer': breach('Sequencer went back', sequencers, 'all'),
+  'stale-write': breach(
+    'Write by a former holder of the lock',
+    'Check that the resource remembers the greatest sequencer that it has seen, and refuses lesser ones.',
+  ),
+  'former-holder': breach(
+    'Former holder acts on a lock that is lost',
+    'Check that a client takes its lease for over before the master gives the lock to another, also after a change of the master.',
+  ),
+  replaced: breach(
+    'Overwritten value came back',
+    'Check that a write takes the place of all versions that its context has seen, on every replica and in every repair.',
+  ),
+  differ: breach(
+    'Replicas that differ in the end',
+    'Check that repair finds every key in which replicas differ.',
+    'all',
+  ),
+  doubled: twice('Write that counts twice'),
+  'processed-once doubled': breach('Message processed twice', offsets, 'all'),
+  skipped: breach('Message never processed', offsets),
+  'precommitted-read': breach('Dirty read', 'Check that consumers see no message of a transaction that is still open.'),
+  'poll-skip': pollSkip,
+  'int-poll-skip': pollSkip,
+  'nonmonotonic-poll': pollBack,
+  'int-nonmonotonic-poll': pollBack,
+  'nonmonotonic-send': sendOrder,
+  'int-nonmonotonic-send': sendOrder,
   'write-skew': breach(
     'Write skew',
     'Check that what a transaction only read is locked, or compared when it commits.',

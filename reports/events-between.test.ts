@@ -26,3 +26,11 @@ test('what happened from the newer value to the stale read is told, in order, an
     '3.000 s: n2 becomes leader in term 4',
   ]);
 });
+
+test('a node takes the lead after the fault of the same instant', () => {
+  const windows = [{ ...window, startNs: 1e9, endNs: 3e9 + 1 }];
+  expect(eventsBetween(failure, windows, [{ ...change, time: 3e9, node: 'n1' }], lines)).toEqual([
+    '3.000 s: the end of kill n1',
+    '3.000 s: n1 becomes leader in term 4',
+  ]);
+});

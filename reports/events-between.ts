@@ -5,6 +5,9 @@ import { displayText, displayTime } from '../history/display.ts';
 import type { FaultWindow } from './fault-windows.ts';
 import type { Lines } from './spans.ts';
 
+/** Lines of one instant differ by nanoseconds, and never by as many as these. */
+export const instantNs = 1000;
+
 /** Sentences at most; the last are kept. */
 const eventsMax = 10;
 
@@ -24,18 +27,17 @@ export function eventsBetween(
   const isBetween = (timeNs: number): boolean => fromNs <= timeNs && timeNs <= toNs;
   const goesOn = ({ f, endNs }: FaultWindow): boolean =>
     f === 'upgrade' && windows.some((other) => other.f === f && other.startNs === endNs);
-  const events = [
-    ...windows.flatMap((window) => [
-      { timeNs: window.startNs, text: window.detail === '' ? window.label : `${window.label}: ${window.detail}` },
-      ...(window.healed && !goesOn(window) ? [{ timeNs: window.endNs, text: `the end of ${window.label}` }] : []),
-    ]),
-    ...changes.flatMap(({ time, node, role, term, primary }) =>
-      primary ? [{ timeNs: time, text: `${node} becomes ${role}${term > 0 ? ` in term ${term}` : ''}` }] : [],
-    ),
-  ];
-  return events
+  const faults = windows.flatMap((window) => [
+    { timeNs: window.startNs, text: window.detail === '' ? window.label : `${window.label}: ${window.detail}` },
+    ...(window.healed && !goesOn(window) ? [{ timeNs: window.endNs, text: `the end of ${window.label}` }] : []),
+  ]);
+  const taken = changes.flatMap(({ time, node, role, term, primary }) =>
+    primary ? [{ timeNs: time, text: `${node} becomes ${role}${term > 0 ? ` in term ${term}` : ''}` }] : [],
+  );
+  // What a node does follows the faults of the same instant.
+  return [...faults.map((each) => ({ ...each, lagNs: 0 })), ...taken.map((each) => ({ ...each, lagNs: instantNs }))]
     .filter(({ timeNs }) => isBetween(timeNs))
-    .sort((a, b) => a.timeNs - b.timeNs)
+    .sort((a, b) => a.timeNs + a.lagNs - (b.timeNs + b.lagNs))
     .slice(-eventsMax)
     .map(({ timeNs, text }) => displayText(`${displayTime(timeNs)}: ${text}`));
 }

@@ -29,6 +29,7 @@ const during = (window: FaultWindow): string => {
   if (f === 'partition') return `during a partition${inBrackets(partition(window))}`;
   if (f === 'kill' && nodes.length > 0) return `while ${names(nodes)} ${were(nodes)} down`;
   if (f === 'pause' && nodes.length > 0) return `while ${names(nodes)} ${were(nodes)} paused`;
+  if (f === 'any-order') return 'while events came in any order';
   if (f === 'upgrade') return `during a rolling upgrade${inBrackets(window)}`;
   return `during ${displayText(label)}${inBrackets(window)}`;
 };
@@ -38,6 +39,7 @@ const past = (window: FaultWindow): string => {
   if (f === 'partition') return `a partition${inBrackets(partition(window))}`;
   if (f === 'kill' && nodes.length > 0) return `${names(nodes)} ${were(nodes)} killed`;
   if (f === 'pause' && nodes.length > 0) return `${names(nodes)} ${were(nodes)} paused`;
+  if (f === 'any-order') return 'events had come in any order';
   if (f === 'upgrade') return `a step of a rolling upgrade${inBrackets(window)}`;
   return `${displayText(label)}${inBrackets(window)}`;
 };

@@ -67,7 +67,11 @@ function groups(cut: readonly Cut[], nodeIds: readonly string[]): string[][] | u
 }
 
 /** `n1 n2 | n3 n4 n5`, or per node whom it does not hear: `n1 does not hear n2 and n3; …`. */
-export function describeCut(cut: readonly Cut[], nodeIds: readonly string[]): string {
+export function describeCut(cut: readonly Cut[], known: readonly string[]): string {
+  // A history knows only of nodes that clients asked.
+  const others = [...new Set(cut.flatMap(({ from, to }) => [from, to]))].filter((id) => !known.includes(id));
+  const nodeIds =
+    others.length === 0 ? known : [...known, ...others].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
   const sides = groups(cut, nodeIds);
   if (sides !== undefined) return sides.map((group) => group.join(' ')).join(' | ');
   const receivers = nodeIds.filter((id) => cut.some(({ to }) => to === id));

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts';
 import { checkLinearizable } from '../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../checkers/models/register.ts';
 import { checkSetFull } from '../checkers/properties/set-full.ts';
@@ -62,6 +63,29 @@ describe('of a register', () => {
     const reads = [op(2, 'read', null, 1), op(1, 'read', null, 1)];
     const headline = ofRegister(op(1, 'write', 1), op(1, 'write', 2), kill, start, ...reads);
     expect(headline?.line).toBe('Lost write on n2 after n1 and n2 were killed');
+  });
+
+  test('a write that one read misses after a restart gets the advice to sync, also if it was read before', () => {
+    const before = [op(1, 'write', 1), op(1, 'write', 2), op(1, 'read', null, 2), kill, start];
+    const headline = ofRegister(...before, op(1, 'read', null, 1));
+    expect(headline?.line).toBe('Acknowledged write missing on n1 after n1 and n2 were killed');
+    expect(headline?.advice).toContain('synced to disk');
+  });
+
+  test('a read is stale all the same where the write comes back, or where only others have restarted', () => {
+    const before = [op(3, 'write', 1), op(3, 'write', 2), kill, start];
+    expect(ofRegister(...before, op(1, 'read', null, 1), op(3, 'read', null, 2))?.line).toMatch(/^Stale read/);
+    expect(ofRegister(...before, op(4, 'read', null, 1))?.line).toMatch(/^Stale read/);
+  });
+
+  test('a partition names nodes too that nobody asked', () => {
+    const links = ['n1', 'n3'].flatMap((id) => [
+      { from: id, to: 'n2' },
+      { from: 'n2', to: id },
+    ]);
+    const isolate = fault('partition', { cut: links } as never);
+    const headline = ofRegister(isolate, op(1, 'write', 1), op(2, 'read', null, null));
+    expect(headline?.line).toBe('Stale read on n2 during a partition (n1 n3 | n2)');
   });
 
   test('a value that is written again may be built on', () => {
@@ -141,6 +165,40 @@ test('what only the simulator saw is told where clients saw nothing', () => {
     line: 'Two leaders in one term while n1 and n2 were down',
     evidence: 'n1 and n2 lead term 3.',
   });
+});
+
+test('a transaction that misses a write after a restart gets the advice to sync', () => {
+  const append = op(1, 'txn', [['append', 0, 1]]);
+  const seen = op(1, 'txn', [['r', 0, null]], [['r', 0, [1]]]);
+  const history = historyOf([...append, ...seen, ...kill, ...start, ...op(1, 'txn', [['r', 0, null]], [['r', 0, []]])]);
+  const headline = headlineOf({ checkers: { 'list-append': checkListAppend(history) } }, history);
+  expect(headline?.line).toMatch(/^Acknowledged write missing/);
+});
+
+test.each([
+  [[], 'Read of a value that is too old on n2'],
+  [[...kill, ...start], 'Acknowledged write missing on n2 after n1 and n2 were killed'],
+])('a read that is too old comes before a broken invariant, with the write that it misses', (faults, line) => {
+  const idle = op(3, 'write', 3, 3, 'fail');
+  const history = historyOf([
+    ...op(1, 'write', 1),
+    ...op(1, 'write', 2),
+    ...idle,
+    ...faults,
+    ...op(2, 'read', null, 1),
+  ]);
+  const checkers = { 'bounded-staleness': boundedStaleness({ staleMsMax: 1 }).check(history) };
+  const brokenInvariants = [{ name: 'nothing-older', node: 'n2', time: 3e6, reason: 'it has an old value' }];
+  const headline = headlineOf({ checkers, brokenInvariants }, history);
+  expect(headline?.line).toBe(line);
+  expect(headline?.evidence).toMatch(/read 1 at .*, but the write of 2 had returned \d ms before it asked/);
+});
+
+test('it is not said that no client noticed where another check failed', () => {
+  const checkers = { invariants: { valid: false as const }, recovery: { valid: false as const } };
+  const brokenInvariants = [{ name: 'election-safety', node: 'n2', time: 1e6, reason: 'n1 and n2 lead term 3' }];
+  const headline = headlineOf({ checkers, brokenInvariants }, historyOf(op(1, 'write', 1)));
+  expect(headline?.advice).toBe('It may be why recovery failed too.');
 });
 
 test('clients that were not served after the faults come last', () => {

@@ -6,10 +6,11 @@ import type { Verdict } from '../checkers/checker.ts';
 import type { Clash, KeyFailure } from '../checkers/linearizable/evidence.ts';
 import type { Finding } from '../checkers/properties/findings.ts';
 import type { Evidence } from '../checkers/transactional/evidence.ts';
+import { inverses } from '../harness/fault.ts';
 import { haproxyId } from '../harness/haproxy.ts';
 import type { NodeChange } from '../harness/ports.ts';
 import type { Headline, Results } from '../harness/results.ts';
-import { cut, displayList, displayText, displayValue } from '../history/display.ts';
+import { cut, displayList, displayMs, displayText, displayTime, displayValue } from '../history/display.ts';
 import { isArray, type Value, valuesEqual } from '../history/value.ts';
 import { describeAnomaly, partsOf } from './anomaly-words.ts';
 import {
@@ -19,10 +20,12 @@ import {
   failedWriteSeen,
   lostUpdate,
   lostWrite,
+  missingAfterRestart,
   notLinearizable,
   phantomRead,
   rankOfAnomaly,
   staleRead,
+  tooOld,
 } from './breach-words.ts';
 import { describeAround } from './fault-clause.ts';
 import { readFaults } from './fault-windows.ts';
@@ -47,6 +50,8 @@ interface Candidate {
   readonly nodes?: readonly string[];
   /** When it happened, where the lines do not tell; null where it has no moment. */
   readonly timeNs?: number | null;
+  /** That later lines are needed too, if only for what they do not have. */
+  readonly needsRest?: boolean;
 }
 
 const evidenceMax = 400;
@@ -80,6 +85,22 @@ export function headlineOf(judged: Judged, lines: Lines): Headline | undefined {
   };
 }
 
+/** The lines that show what the headline says, and when it is complete: undefined where that takes the whole run. */
+export function whatShows(
+  judged: Judged,
+  lines: Lines,
+): { readonly lines: readonly number[]; readonly endNs: number | undefined } | undefined {
+  const found = plainest(judged, lines);
+  if (found === undefined) return undefined;
+  if (found.timeNs !== undefined) return { lines: [], endNs: found.timeNs ?? undefined };
+  const shown = new Set(found.lines);
+  const ops = readSpans(lines).filter(({ index, completion = index }) => shown.has(index) || shown.has(completion));
+  // Of a write that nobody saw, only the write is named.
+  const isOpen = found.needsRest === true || ops.length <= (found.breach.at === 'first' ? 1 : 0);
+  const endNs = Math.max(...ops.map((op) => op.endNs ?? op.startNs));
+  return { lines: found.lines, endNs: isOpen ? undefined : endNs };
+}
+
 /** Undefined of a history without times. */
 function stretchOf({ timeNs, lines: shown }: Candidate, lines: Lines): Stretch | undefined {
   if (timeNs !== undefined) return timeNs === null ? undefined : { fromNs: timeNs, toNs: timeNs };
@@ -106,8 +127,9 @@ function plainest(judged: Judged, lines: Lines): Candidate | undefined {
   const bad = Object.entries(judged.checkers).filter(([, { valid }]) => valid === false);
   return (
     first(bad, ([checker, verdict]) => (asideFromService.has(checker) ? undefined : ofFindings(checker, verdict))) ??
-    first(bad, ([checker, verdict]) => ofTransactions(checker, verdict, lines)) ??
+    first(bad, ([checker, verdict]) => ofTransactions(checker, verdict, judged, lines)) ??
     ofObjects(judged, lines) ??
+    first(bad, ([checker, verdict]) => ofStaleness(checker, verdict, judged, lines)) ??
     ofInvariants(judged, lines) ??
     first(causesFirst(bad), ([checker, verdict]) => ofFindings(checker, verdict) ?? ofReason(checker, verdict, lines))
   );
@@ -156,7 +178,7 @@ function ofFindings(checker: string, verdict: Verdict): Candidate | undefined {
 }
 
 /** The plainest anomaly that the models asked for do not have. */
-function ofTransactions(checker: string, verdict: Verdict, lines: Lines): Candidate | undefined {
+function ofTransactions(checker: string, verdict: Verdict, judged: Judged, lines: Lines): Candidate | undefined {
   if (verdict.valid !== false || !isTransactional(verdict)) return undefined;
   const orders = verdict.anomalies.map((anomaly) => partsOf(anomaly).order);
   const isKept = orders.includes(2) ? 'realtime' : orders.includes(1) ? 'process' : undefined;
@@ -175,15 +197,19 @@ function ofTransactions(checker: string, verdict: Verdict, lines: Lines): Candid
   if (plain === undefined) return undefined;
   const { anomaly, shown, missed } = plain;
   if (missed !== undefined && rankOf(plain) > 0) {
-    const { isLost, evidence, writer, reader } = missed;
+    const { isLost, isUnseen, evidence, writer, reader } = missed;
     const nodes = [isLost ? writer.node : reader.node].filter((node) => node !== undefined);
     const shownBy = [writer.completion ?? writer.index, reader.completion ?? reader.index];
-    return { breach: isLost ? lostWrite : staleRead, checker, code: anomaly, evidence, lines: shownBy, nodes };
+    const isGone = isUnseen && isRestartBetween(writer, reader, judged, lines);
+    const breach = isLost ? lostWrite : isGone ? missingAfterRestart : staleRead;
+    return { breach, checker, code: anomaly, evidence, lines: shownBy, nodes };
   }
   const { base } = partsOf(anomaly);
   const key = shown.key === undefined ? '' : `Key ${displayValue(shown.key as never, 40)}: `;
   const evidence = `${key}${describeAnomaly(anomaly)?.replace(/^[^:.]+: (\w)/, (_, letter) => letter.toUpperCase()) ?? shown.story.at(-1) ?? anomaly}`;
-  return { breach: breachOfAnomaly(base, shown.steps), checker, code: anomaly, evidence, lines: endsOf(shown, lines) };
+  const breach = breachOfAnomaly(base, shown.steps);
+  // The order of versions may be known from any later read.
+  return { breach, checker, code: anomaly, evidence, lines: endsOf(shown, lines), needsRest: true };
 }
 
 /** The lines on which the transactions began and ended. */
@@ -195,7 +221,8 @@ function endsOf({ ops }: Evidence, lines: Lines): readonly number[] {
 }
 
 /** An object that is not linearizable: by what an op saw of a register, or only that no order explains it. */
-function ofObjects({ checkers, nodeChanges = [] }: Judged, lines: Lines): Candidate | undefined {
+function ofObjects(judged: Judged, lines: Lines): Candidate | undefined {
+  const { checkers, nodeChanges = [] } = judged;
   const [first] = violationsOf({ checkers });
   if (first === undefined || first.failure.story.length === 0) return undefined;
   const { checker, failure } = first;
@@ -209,7 +236,7 @@ function ofObjects({ checkers, nodeChanges = [] }: Judged, lines: Lines): Candid
   if (clash === undefined) return { ...common, breach: notLinearizable, evidence, nodes };
   if (clash.kind === 'never-written') return { ...common, breach: phantomRead, evidence, nodes };
   if (clash.kind === 'failed-write') return { ...common, breach: failedWriteSeen, evidence, nodes };
-  const breach = kindOfOverwritten(clash, failure, lines);
+  const breach = kindOfOverwritten(clash, failure, judged, lines);
   const leaders = breach === staleRead ? leadersAt(nodeChanges, lines.op(completion).time) : [];
   const split = leaders.length > 1 ? ` ${displayList(leaders)} all took themselves for the leader then.` : '';
   return { ...common, breach, evidence: `${evidence}${split.replace(/^( \S+ and \S+) all/, '$1 both')}`, nodes };
@@ -219,7 +246,7 @@ function ofObjects({ checkers, nodeChanges = [] }: Judged, lines: Lines): Candid
  * An old value was seen. Whether the newer one was lost, or only not yet known there, is told by what came of the object
  * afterwards: it is lost where ops went on to build on the old value, or the last reads still show it.
  */
-function kindOfOverwritten({ op, by }: Clash, { key }: KeyFailure, lines: Lines): Breach {
+function kindOfOverwritten({ op, by }: Clash, { key }: KeyFailure, judged: Judged, lines: Lines): Breach {
   const spans = readSpans(lines, (line) => valuesEqual(line.key ?? null, key));
   const replacing = spans.find(({ index }) => index === by);
   const impossible = spans.find(({ index }) => index === op);
@@ -244,7 +271,63 @@ function kindOfOverwritten({ op, by }: Clash, { key }: KeyFailure, lines: Lines)
   // After the faults, once all nodes have caught up, one read tells.
   const least = op > finalReadsIn(lines) ? 1 : 2;
   const isOldToTheEnd = reads.length >= least && reads.slice(-least).every(({ output }) => valuesEqual(output, seen));
-  return !isKnown && isOldToTheEnd ? lostWrite : staleRead;
+  if (!isKnown && isOldToTheEnd) return lostWrite;
+  const isBack = reads.some(({ index, output }) => index > op && valuesEqual(output, newer));
+  return !isBack && isRestartBetween(replacing, impossible, judged, lines) ? missingAfterRestart : staleRead;
+}
+
+/**
+ * Whether a node that had to know of a write has started anew before the op that misses it ended: one that was asked, or
+ * one that led. Not where two lead, of which one knows nothing of the other's writes anyway.
+ */
+function isRestartBetween(write: Span, missing: Span, { nodeChanges = [] }: Judged, lines: Lines): boolean {
+  const [fromNs, toNs] = [write.endNs ?? write.startNs, missing.endNs ?? missing.startNs];
+  const leaders = leadersAt(nodeChanges, toNs);
+  if (leaders.length > 1) return false;
+  const knowing = new Set([write.node, missing.node, ...leadersAt(nodeChanges, fromNs), ...leaders]);
+  const { windows } = readFaults(lines, []);
+  const killed = windows.filter(({ f, healed, to, from }) => {
+    const isBetween = from > write.index && to < (missing.completion ?? missing.index);
+    return healed && isBetween && inverses.start?.some((name) => name === f);
+  });
+  const past = nodeChanges.filter(({ time }) => time >= write.startNs && time <= toNs);
+  const died = new Set<string>();
+  const restarted = past.filter(({ node, role }) => (role === 'down' ? !died.add(node) : died.has(node)));
+  return [...killed.flatMap(({ nodes }) => nodes), ...restarted.map(({ node }) => node)].some((node) =>
+    knowing.has(node),
+  );
+}
+
+/** A read that is older than reads may be. The checker names the read alone; the write is the last before it began. */
+function ofStaleness(checker: string, verdict: Verdict, judged: Judged, lines: Lines): Candidate | undefined {
+  const { completion, staleMsMax } = verdict;
+  if (typeof completion !== 'number' || typeof staleMsMax !== 'number' || completion >= lines.length) return undefined;
+  const { key = null } = lines.op(completion);
+  const spans = readSpans(lines, (op) => valuesEqual(op.key ?? null, key));
+  const read = spans.find((span) => span.completion === completion);
+  if (read === undefined) return undefined;
+  const common = { checker, nodes: read.node === undefined ? [] : [read.node] };
+  const source = spans.find(({ f, input }) => f === 'write' && valuesEqual(input, read.output));
+  const write = spans.find(
+    ({ f, type, index, endNs = Number.POSITIVE_INFINITY }) =>
+      f === 'write' &&
+      type === 'ok' &&
+      (source === undefined ? read.output === null : index > (source.completion ?? lines.length)) &&
+      endNs < read.startNs - staleMsMax * 1e6,
+  );
+  if (write?.endNs === undefined) {
+    const { evidence } = ofReason(checker, verdict, lines);
+    return { ...common, breach: tooOld, evidence, lines: [read.index, completion] };
+  }
+  const of = key === null ? '' : `Key ${displayValue(key, 40)}: `;
+  const [old, newer] = [read.output, write.input].map((value) => displayValue(value, 60));
+  const age = displayMs((read.startNs - write.endNs) / 1e6);
+  const evidence = `${of}Process ${read.process} read ${old} at ${displayTime(read.endNs ?? read.startNs)}, but the write of ${newer} had returned ${age} before it asked, and reads may be ${displayMs(staleMsMax)} old.`;
+  const isBack = spans.some(
+    ({ index, f, output }) => index > read.index && f === 'read' && valuesEqual(output, write.input),
+  );
+  const breach = !isBack && isRestartBetween(write, read, judged, lines) ? missingAfterRestart : tooOld;
+  return { ...common, breach, evidence, lines: [write.index, completion] };
 }
 
 const seenBy = ({ f, input, output }: Span): Value => (f === 'cas' && isArray(input) ? input[0]! : output);
@@ -270,11 +353,17 @@ function leadersAt(changes: readonly NodeChange[], timeNs: number): readonly str
 }
 
 /** What no client saw, but the simulator, which sees all. */
-function ofInvariants({ brokenInvariants = [] }: Judged, lines: Lines): Candidate | undefined {
+function ofInvariants({ checkers, brokenInvariants = [] }: Judged, lines: Lines): Candidate | undefined {
   const [broken] = brokenInvariants;
   if (broken === undefined) return undefined;
   const { name, breach, node, time, reason, rule } = broken;
-  const unseen = 'No client noticed in this run, but one could in another.';
+  const failed = Object.keys(checkers).filter(
+    (checker) => checker !== 'invariants' && checkers[checker]?.valid === false,
+  );
+  const unseen =
+    failed.length === 0
+      ? 'No client noticed in this run, but one could in another.'
+      : `It may be why ${displayList(failed)} failed too.`;
   const at = lineAt(lines, time);
   return {
     breach: {

@@ -21,6 +21,9 @@ test.each([
   ['9000 n1 down, 9950 n1 follower', undefined],
   ['1000 n2 down, 2000 n2 follower', undefined],
   ['9990 n2 leader', undefined],
+  ['0 n1 leader, 9000 n1 down, 9950 n1 leader', 'n1 had restarted 50 ms before.'],
+  ['9000 n2 down, 10000 n2 follower', 'n2 had restarted in that instant.'],
+  ['0 n2 follower, 10000 n2 leader', 'n2 had taken the lead in that instant.'],
 ])('of a violation on n2 after %s it says %s', (changes, sentence) => {
   expect(justBefore(['n2'], stretch, changesOf(changes), [])).toBe(sentence);
 });

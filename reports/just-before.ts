@@ -1,6 +1,8 @@
 /** What had just happened to the nodes that a violation names, and which fault had just ended. */
+import { inverses } from '../harness/fault.ts';
 import type { NodeChange } from '../harness/ports.ts';
 import { displayMs, displayText } from '../history/display.ts';
+import { instantNs } from './events-between.ts';
 import type { FaultWindow } from './fault-windows.ts';
 
 /** What lies further back than this before the first sign of a violation explains little. */
@@ -15,13 +17,15 @@ export interface Stretch {
 
 interface Happening {
   readonly timeNs: number;
-  /** @param age is how long before the violation it was */
-  clause(age: string): string;
+  /** Moves it in the order of the clauses. */
+  readonly lagNs?: number;
+  /** @param age is how long before the violation it was; undefined where it was in the same instant */
+  clause(age: string | undefined): string;
 }
 
 /**
  * `n2 had restarted 3 ms before; the partition had healed 8 ms before.`, counted back from the end of the stretch;
- * undefined where nothing happened. Of other nodes than the named ones it is only told that they took the lead.
+ * undefined where nothing happened. Of other nodes than the named ones only those that lead are told of.
  */
 export function justBefore(
   nodes: readonly string[],
@@ -30,23 +34,33 @@ export function justBefore(
   windows: readonly FaultWindow[],
 ): string | undefined {
   const past = changes.filter(({ time }) => time <= toNs);
-  const ofNodes = [...new Set(past.map(({ node }) => node))].flatMap((node) => {
-    const own = past.filter((change) => change.node === node);
-    return nodes.includes(node) ? [...lastOutage(own), ...lostLead(own), ...lead(own)] : lead(own);
+  const ownOf = (node: string): readonly NodeChange[] => past.filter((change) => change.node === node);
+  const all = [...new Set(past.map(({ node }) => node))];
+  // Whoever leads serves the named nodes.
+  const told = all.filter((node) => nodes.includes(node) || ownOf(node).at(-1)?.primary === true);
+  const ofNodes = all.flatMap((node) => {
+    const own = ownOf(node);
+    return [
+      ...(told.includes(node) ? lastOutage(own) : []),
+      ...(nodes.includes(node) ? lostLead(own) : []),
+      ...lead(own),
+    ];
   });
-  const clauses = [...ofNodes, ...lastEnd(windows, toNs, past.length === 0 ? [] : nodes)]
+  const clauses = [...lastEnd(windows, toNs, told), ...ofNodes]
     .filter(({ timeNs }) => timeNs >= fromNs - recentNs)
-    .sort((a, b) => a.timeNs - b.timeNs)
+    .sort((a, b) => a.timeNs + (a.lagNs ?? 0) - (b.timeNs + (b.lagNs ?? 0)))
     .slice(-clausesMax)
-    .map(({ timeNs, clause }) => clause(displayMs((toNs - timeNs) / 1e6)));
+    .map(({ timeNs, clause }) => clause(toNs - timeNs < instantNs ? undefined : displayMs((toNs - timeNs) / 1e6)));
   return clauses.length === 0 ? undefined : displayText(`${clauses.join('; ').replace(/^the /, 'The ')}.`);
 }
 
 const isOut = ({ role }: NodeChange): boolean => role === 'down' || role === 'paused';
 
+const ago = (age: string | undefined): string => (age === undefined ? 'in that instant' : `${age} before`);
+
 const done = ({ node, time }: NodeChange, what: string): Happening => ({
   timeNs: time,
-  clause: (age) => `${node} had ${what} ${age} before`,
+  clause: (age) => `${node} had ${what} ${ago(age)}`,
 });
 
 function lastOutage(own: readonly NodeChange[]): readonly Happening[] {
@@ -63,22 +77,27 @@ function lostLead(own: readonly NodeChange[]): readonly Happening[] {
   return place < 0 || next === undefined || isOut(next) ? [] : [done(next, 'lost the lead')];
 }
 
-/** A pause does not end it. Whoever is primary from the start has taken no lead. */
+/** A pause does not end it. Whoever is primary from its start has taken no lead. */
 function lead(own: readonly NodeChange[]): readonly Happening[] {
   const awake = own.filter(({ role }) => role !== 'paused');
   const place = awake.findLastIndex(({ primary }) => !primary);
   const since = awake[place + 1];
-  if (place < 0 || since === undefined) return [];
-  return [{ timeNs: since.time, clause: (age) => `${since.node} had led for ${age}` }];
+  if (place < 0 || since === undefined || awake[place]?.role === 'down') return [];
+  const clause = (age?: string): string =>
+    `${since.node} had ${age === undefined ? 'taken the lead in that instant' : `led for ${age}`}`;
+  return [{ timeNs: since.time, clause }];
 }
+
+const isOutage = (f: string): boolean => f === 'pause' || inverses.start?.some((name) => name === f) === true;
 
 /** Not that of a kill or a pause which is told of its node. */
 function lastEnd(windows: readonly FaultWindow[], toNs: number, told: readonly string[]): readonly Happening[] {
   const [last] = windows
     .filter(({ f, healed, endNs }) => healed && endNs <= toNs && f !== 'any-order' && f !== 'upgrade')
-    .filter(({ f, nodes }) => !((f === 'kill' || f === 'pause') && nodes.some((node) => told.includes(node))))
+    .filter(({ f, nodes }) => !(isOutage(f) && nodes.some((node) => told.includes(node))))
     .sort((a, b) => b.endNs - a.endNs);
   if (last === undefined) return [];
   const what = last.f === 'partition' ? 'the partition had healed' : `the fault "${last.label}" had ended`;
-  return [{ timeNs: last.endNs, clause: (age) => `${what} ${age} before` }];
+  // Before what nodes made of it in the same instant.
+  return [{ timeNs: last.endNs, lagNs: -instantNs, clause: (age) => `${what} ${ago(age)}` }];
 }

@@ -10,6 +10,8 @@ export interface MissedWrite {
   readonly reader: Span;
   /** Whether it was not there later either, although newer writes were. */
   readonly isLost: boolean;
+  /** Whether no read had it from the one that missed it on. */
+  readonly isUnseen: boolean;
   readonly evidence: string;
 }
 
@@ -50,10 +52,13 @@ function ofStep(missed: StepEvidence, isKept: 'process' | 'realtime', lines: Lin
   const later = spans.filter(({ index, type }) => type === 'ok' && index > writer.completion!);
   const newer = later.flatMap((span) => writesOf(span, key));
   const reads = later.flatMap((span) => readsOf(span, key));
-  const isUnseen = !reads.some((read) => has(read, written));
+  const isNeverSeen = !reads.some((read) => has(read, written));
+  const isUnseen = !later.some(
+    (span) => span.index > reader.index && readsOf(span, key).some((read) => has(read, written)),
+  );
   // Of a register a newer value says nothing of those before it: there the last reads must show what was there before.
   const isLost =
-    isUnseen &&
+    isNeverSeen &&
     (isList
       ? reads.some((read) => newer.some((value) => has(read, value)))
       : reads.length > 1 && reads.slice(-2).every((read) => valuesEqual(read, seen)));
@@ -65,6 +70,7 @@ function ofStep(missed: StepEvidence, isKept: 'process' | 'realtime', lines: Lin
     writer,
     reader,
     isLost,
+    isUnseen,
     evidence: `Process ${reader.process} read key ${displayJson(missed.key)} without the ${displayJson(written as never)} that ${who} ${did} ${ago}${isLost ? ', and no later read had it' : ''}.`,
   };
 }
