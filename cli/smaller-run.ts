@@ -4,17 +4,22 @@ import { join } from 'node:path';
 import type { Finding, JobReport } from '../exploring/job.ts';
 import type { RecordedSchedule } from '../exploring/recorded-schedule.ts';
 import { shrink } from '../exploring/shrink.ts';
-import { storyOf } from '../exploring/story.ts';
 import { asTyped } from '../harness/as-typed.ts';
 import { withDeadline } from '../harness/deadline.ts';
+import { unrecorded } from '../harness/memory-journal.ts';
 import type { Registry } from '../harness/resolved-test.ts';
+import type { Results } from '../harness/results.ts';
 import { scheduleOf } from '../harness/schedule/schedule-of.ts';
 import { readTimedStep } from '../harness/schedule/step-words.ts';
-import { nodeIdsOf } from '../harness/spec.ts';
+import { nodeIdsOf, type TestSpec } from '../harness/spec.ts';
 import { type Pool, startPool } from '../harness/worker-pool.ts';
+import { displayText } from '../history/display.ts';
+import { History } from '../history/history.ts';
+import type { Op } from '../history/op.ts';
+import { storyOf } from '../reports/run-story.ts';
 import { renderSummary } from '../reports/terminal.ts';
 import type { Question } from './explore-questions.ts';
-import { type Outcome, runStored, type StoreOptions } from './stored-run.ts';
+import { type Outcome, perform, runStored, type StoreOptions } from './stored-run.ts';
 import { terminal } from './terminal.ts';
 
 /** Threads that are started once, and do jobs until they are closed. */
@@ -80,6 +85,8 @@ function workloadOfGivenOps(name: string, { workloads }: Registry): string | und
 export interface StoredFinding {
   /** Undefined where the run ends in an error, as when a node throws: that is no verdict. */
   readonly outcome: Outcome | undefined;
+  /** Up to the error, where there is one. */
+  readonly history: History;
   /** The schedule file, which does the run again. */
   readonly schedule: string;
 }
@@ -97,27 +104,61 @@ export async function storeFinding(
   const named = spec.schedule === undefined ? spec : { ...spec, schedule: { ...spec.schedule, file: schedule } };
   try {
     const outcome = await runStored(named, registry, { ...options, quiet: true }, new AbortController().signal);
-    return { outcome, schedule };
+    return { outcome, history: outcome.history, schedule };
   } catch (error) {
     if (violation.kind !== 'threw') throw error;
-    return { outcome: undefined, schedule };
+    return { outcome: undefined, history: await historyUntilError(named, registry), schedule };
   }
 }
 
-/** What happens, event by event where there are few, and the summary of the run. */
-export function describeFinding({ spec, isSmallest }: SmallerRun, { outcome, schedule }: StoredFinding): string {
+/** A node that throws leaves no results, but the ops until then. */
+async function historyUntilError(spec: TestSpec, registry: Registry): Promise<History> {
+  const ops: Op[] = [];
+  // The error is the one that is known already.
+  await perform(spec, registry, { ...unrecorded, record: (op) => void ops.push(op) }).catch(() => {});
+  return History.from(ops);
+}
+
+/** What happens, event by event, what of it is needed, and the summary of the run. */
+export function describeFinding(small: SmallerRun, { outcome, history, schedule }: StoredFinding): string {
+  const { spec, violation, isSmallest } = small;
   const again = asTyped(`ftest ${spec.target} --schedule ${schedule}`);
-  const more = asTyped(`ftest shrink ${outcome?.results.store ?? 'store/latest'} --for 5m`);
-  const command = `  smaller   ${again}\n${isSmallest ? '' : `            The time was over: ${more} may leave out more.\n`}`;
-  if (outcome === undefined) return command;
-  const look = `  look      ${asTyped(`ftest playground ${schedule}`)}\n`;
-  const { results, history } = outcome;
-  const nodeIds = nodeIdsOf(outcome.spec);
-  const steps = (outcome.spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
-  const story = storyOf(history, results.nodeChanges, nodeIds, steps);
-  const events = story.length === 0 ? ['Too much to be told here: the playground shows it.'] : story;
-  const isEachNeeded = isSmallest && spec.nemesis.length === 0 && (spec.schedule?.faults.length ?? 0) > 0;
-  const cause = isEachNeeded ? ['Each fault is needed: the run was done without each in turn.'] : [];
-  const told = ['', 'What happens:', ...events.map((sentence) => `  ${sentence}`), ...cause];
-  return [command + look + told.join('\n'), '', renderSummary(outcome, terminal())].join('\n');
+  const more = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
+  const late = outcome === undefined ? 'more might be left out' : `${more} may leave out more`;
+  const commands = [
+    `  smaller   ${again}`,
+    ...(isSmallest ? [] : [`            The time was over: ${late}.`]),
+    ...(outcome === undefined ? [] : [`  look      ${asTyped(`ftest playground ${schedule}`)}`]),
+  ];
+  const nodeIds = nodeIdsOf(spec);
+  const steps = (spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
+  const story = storyOf({ history, results: outcome?.results ?? { checkers: {} }, nodeIds, steps });
+  const events = [
+    ...(story.length === 0 ? ['Nothing from outside: no client asks anything, and there is no fault.'] : story),
+    ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
+  ];
+  const told = ['What happens:', ...events.map((sentence) => `  ${sentence}`), ...causeOf(small)];
+  const summary = outcome === undefined ? [''] : [...ruleOf(outcome.results), '', summaryOf(outcome)];
+  return [...commands, '', ...told, ...summary].join('\n');
+}
+
+/** Without warnings that little was tested: that is what it was made small for. */
+const summaryOf = (outcome: Outcome): string =>
+  renderSummary({ ...outcome, results: { ...outcome.results, warnings: [] } }, terminal());
+
+/** Only of faults in a schedule is it tried, and each alone only in the last pass. */
+function causeOf({ spec: { nemesis, schedule }, violation, isSmallest }: SmallerRun): readonly string[] {
+  if (violation.checker === 'determinism') return [];
+  const faults = schedule?.faults.length ?? 0;
+  if (nemesis.length > 0) return ['Which faults are needed is not known: they could not be given as a schedule.'];
+  if (faults + (schedule?.steps?.length ?? 0) === 0) return ['No fault is needed.'];
+  return isSmallest
+    ? ['Each fault is needed: the run was done without each in turn.']
+    : ['Not each fault may be needed: the time was over before each was left out.'];
+}
+
+/** What clients see may be far from the mistake. The first rule that broke inside is nearer. */
+function ruleOf({ headline, brokenInvariants: [broken] }: Results): readonly string[] {
+  if (broken?.rule === undefined || headline?.checker === 'invariants') return [];
+  return [displayText(`Look first at what keeps ${broken.name}: ${broken.rule}`)];
 }
