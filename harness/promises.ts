@@ -1,7 +1,8 @@
 /** What a target promises, held against the faults that really happened. */
 import type { Verdict } from '../checkers/checker.ts';
+import type { History } from '../history/history.ts';
 import type { Guarantee, NodeSystem } from '../protocol/system.ts';
-import { durabilityFaults, faultNames } from './fault.ts';
+import { durabilityFaults, type Fault, faultNames } from './fault.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { budgetOf, type TestSpec } from './spec.ts';
 
@@ -43,6 +44,39 @@ export function promisesWithin(
 function keepsToMinority(spec: TestSpec): boolean {
   const damaged = scheduledFaults(spec)?.damagedMax ?? 0;
   return damaged === 0 ? spec.nodes > 2 : spec.nemesis.length === 0 && damaged * 2 < spec.nodes;
+}
+
+/** The promises as they are for a run: drift that has kept to their bounds excuses nothing. */
+export function promisesUnderDrift(promises: readonly Guarantee[], history: History): readonly Guarantee[] {
+  if (promises.every(({ driftPpmMax }) => driftPpmMax === undefined)) return promises;
+  let [slowest, fastest] = [0, 0];
+  for (const line of history.nemesisLines()) {
+    if (history.f(line) !== 'drift') continue;
+    const { partsPerMillion } = history.value(line) as unknown as Extract<Fault, { readonly f: 'drift' }>;
+    const rates = Object.values(partsPerMillion);
+    [slowest, fastest] = [Math.min(slowest, ...rates), Math.max(fastest, ...rates)];
+  }
+  return promises.map((promise) => {
+    const { under, driftPpmMax = -1 } = promise;
+    return typeof under === 'string' || fastest - slowest > driftPpmMax
+      ? promise
+      : { ...promise, under: [...under, 'drift'] };
+  });
+}
+
+/** By choice of one option, such as `acks=1`, the promises that differ from those without it. */
+export function promisesByChoice({
+  options = [],
+  promises,
+  promisesWith,
+}: NodeSystem): ReadonlyMap<string, readonly Guarantee[]> {
+  const usual = new Set(promises.map((promise) => JSON.stringify(promise)));
+  const differing = (name: string, value: string): readonly Guarantee[] =>
+    promisesWith?.({ [name]: value }).filter((promise) => !usual.has(JSON.stringify(promise))) ?? [];
+  const all = options.flatMap(({ name, values }) =>
+    values.map((value) => [`${name}=${value}`, differing(name, value)] as const),
+  );
+  return new Map(all.filter(([, some]) => some.length > 0));
 }
 
 /** In words, why what was violated need never have held; nothing of what holds under some faults. */

@@ -7,7 +7,7 @@ import type { History } from '../history/history.ts';
 import { isRefusal } from '../history/refusal.ts';
 import type { Guarantee } from '../protocol/system.ts';
 import type { BrokenInvariant, Execution, NodeChange } from './ports.ts';
-import { expectedOutcome, reasonsNeverPromised } from './promises.ts';
+import { expectedOutcome, promisesUnderDrift, reasonsNeverPromised } from './promises.ts';
 import type { Test } from './resolved-test.ts';
 import { shellWord } from './shell-word.ts';
 import { defaultSpec, programDefaults, type RuntimeName, type TestSpec, usualNemesisIntervalMs } from './spec.ts';
@@ -119,7 +119,8 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     spec.options.strict === 'true'
       ? { ...run.checkers, strict: strictly([...warnings, ...gapsOf(tested)]) }
       : run.checkers;
-  const outcomeBy = (promises: readonly Guarantee[]) => expectedOutcome(bug, promises, checkers, Object.keys(faults));
+  const outcomeBy = (promises: readonly Guarantee[]) =>
+    expectedOutcome(bug, promisesUnderDrift(promises, history), checkers, Object.keys(faults));
   // Where nodes differ, no more is promised than by the one that promises least.
   const promises = [test.promises, ...laterPromises].find((each) => outcomeBy(each) !== null) ?? test.promises;
   const expected = outcomeBy(promises);

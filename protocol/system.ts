@@ -100,6 +100,8 @@ export interface Guarantee {
    * or change what was synced to disk; `never` means that it need not hold at all.
    */
   readonly under: 'all' | 'never' | readonly string[];
+  /** It holds under `drift` too, as long as the fault sets the rates of clocks no more parts per million apart. */
+  readonly driftPpmMax?: number;
   /** Stated exceptions, in words. */
   readonly except?: string;
   /** Of transactions: a weaker consistency model that holds all the same. What rules it out is no stated limit. */

@@ -44,6 +44,19 @@ describe('docs/examples/drifting-lease.yaml, where clocks run 10 % apart', () =>
     expect(checkers['exclusion-by-sequencer']).toMatchObject({ valid: true, refusedCount: 1 });
   });
 
+  test.each([
+    [1000, null],
+    [4900, null],
+    [5000, 'limit'],
+  ])('a lease that is too long for its client, under a drift of ±%i ppm, is expected: %s', async (ppm, expected) => {
+    const configure = (service) => ({ ...system.configure(service), leaseMs: 5000, clockDriftPercent: -30 });
+    const slight = { ...schedule, faults: schedule.faults.map((fault) => fault.replaceAll('50000', `${ppm}`)) };
+    const later = slight.ops.map((op) => op.replace(/^at 6\./, 'at 6.6'));
+    const settings = { workload: 'fencing', schedule: { ...slight, ops: later }, nemesis: [], nodes: 3 };
+    const { results } = await runOnRaft({ system: { ...system, configure }, ...settings });
+    expect([results.checkers['exclusion-by-lease'].valid, results.expected]).toEqual([false, expected]);
+  });
+
   test('it may not where so much is allowed for', async () => {
     expect((await run(11)).checkers).toMatchObject({
       'exclusion-by-lease': { valid: 'unknown', useCount: 0, findings: [] },

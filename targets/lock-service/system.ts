@@ -16,6 +16,9 @@ const faultsOfLeases = [...steadyFaults, 'bump', 'strobe', 'misdirect', 'bitflip
 /** The fault `drift` makes a clock run up to 5 % fast or slow: two may be so many percent apart. */
 const driftPercentMax = 11;
 
+/** So far clocks may run apart without any fault. */
+const naturalDriftPpm = 100;
+
 function promisesWith(options: Readonly<Record<string, string>>): readonly Guarantee[] {
   const always = (property: string): Guarantee => ({ property, under: 'all', except: damageNotStood });
   const percent = Number(options['clock-drift'] ?? correct.clockDriftPercent);
@@ -23,7 +26,8 @@ function promisesWith(options: Readonly<Record<string, string>>): readonly Guara
   const byLease = (property: string): Guarantee => ({
     property,
     under: isDriftStood ? [...faultsOfLeases, 'drift'] : faultsOfLeases,
-    except: `clocks that run apart by more than ${percent} %`,
+    driftPpmMax: percent * 10_000 - naturalDriftPpm,
+    except: `clocks that run apart by ${percent} % or more`,
   });
   const ofLeases = options.leases === 'ignored' ? always : byLease;
   return [
