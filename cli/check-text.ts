@@ -79,7 +79,8 @@ function storyOf({ evidence }: CheckedHistory, history: History, breach: string)
   const told = (story: readonly string[]): string[] => story.map((sentence) => `  - ${sentence}`);
   const [first, ...more] = (evidence.failures ?? []) as readonly KeyFailure[];
   if (first !== undefined) {
-    const others = more.length === 0 ? '' : ` (and ${more.length} more)`;
+    const count = (evidence.failureCount as number | undefined) ?? 1 + more.length;
+    const others = count === 1 ? '' : ` (and ${count - 1} more)`;
     const lines = [...linesOf(first, history), ...firstValueOf(first)];
     return [`  ${nameOf(first.key)}${others} ${breach}:`, ...told(first.story), ...lines];
   }

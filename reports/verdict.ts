@@ -121,14 +121,12 @@ export function summarizeVerdict(verdict: Verdict): string {
 /** The same where the reason stands at length below, in the story of a counterexample. */
 function summarizeWithStory(verdict: Verdict): string {
   if (!carriesFailures(verdict) || verdict.failures.length === 0) return summarizeVerdict(verdict);
-  const { failures, keys } = verdict;
+  const { failures, keys, failureCount: count = failures.length } = verdict;
   const named = failures.map(({ key }) => displayValue(key, 20));
   if (failures[0]?.key === null) return 'what clients saw is not linearizable';
   const which =
-    named.length > keysMax
-      ? `${named.slice(0, keysMax).join(', ')}, and ${named.length - keysMax} more`
-      : displayList(named);
-  return `${named.length} of ${plural(keys, 'key')} ${named.length === 1 ? 'is' : 'are'} not linearizable: ${which}`;
+    count > keysMax ? `${named.slice(0, keysMax).join(', ')}, and ${count - keysMax} more` : displayList(named);
+  return `${count} of ${plural(keys, 'key')} ${count === 1 ? 'is' : 'are'} not linearizable: ${which}`;
 }
 
 const keysMax = 8;

@@ -8,6 +8,8 @@ export interface LinearizableVerdict extends Verdict {
   readonly ops: number;
   /** Objects whose history is not linearizable, the earliest first; at most ten. */
   readonly failures: readonly KeyFailure[];
+  /** How many there are in all, where they are more. */
+  readonly failureCount?: number;
   /** Objects that the budget did not suffice for. */
   readonly undecided: readonly { readonly key: Value; readonly reason: string }[];
   /** An order for each linearizable object that shows it, where it was asked for. */

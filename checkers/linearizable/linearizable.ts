@@ -184,7 +184,8 @@ export class Findings {
     const orders =
       options.linearization === true ? linearizationsOf(search, this.linearizable.sort(byPlace)) : undefined;
     const shown = orders === undefined ? {} : { linearizations: orders };
-    const verdict = { keys: keys.length, ops, failures, undecided, ...shown };
+    const more = failed > failures.length ? { failureCount: failed } : {};
+    const verdict = { keys: keys.length, ops, failures, ...more, undecided, ...shown };
     return valid === true
       ? { valid, ...verdict }
       : { valid, reason: reasonOf(failures, failed, undecided), ...verdict };
