@@ -8,6 +8,7 @@
  *     sync NODE|all              crash NODE [KEPT]             the oldest sync is done; KEPT unsynced writes survive
  *     start NODE                 client CLIENT NODE REQUEST    REQUEST is `read K`, `write K V`, or `cas K FROM TO`;
  *                                                              `write K V CONTEXT` where reads give contexts
+ *     add NODE BY                remove NODE BY                an operator asks the node BY for the change
  *     settle [without NODE …]    state                         until nothing is left to do; in short
  *
  * A line of the answer is one effect of a step, a message when it leaves its node, or the state of a node.
@@ -114,6 +115,10 @@ class Session<State, Config, B extends Body, D extends Description> {
         break;
       case 'start':
         cluster.start(first);
+        break;
+      case 'add':
+      case 'remove':
+        cluster.change(name, first, second);
         break;
       case 'client':
         cluster.request(first, second, requestOf(words.slice(2)));
