@@ -4,9 +4,10 @@
  */
 import { type AnySystem, isThirdParty } from '../harness/container-system.ts';
 import { runtimesFor } from '../harness/define-target.ts';
+import { promisesByChoice } from '../harness/promises.ts';
 import type { Registry, Workload } from '../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf, startingRuntimes } from '../harness/spec.ts';
-import type { Guarantee, Moment, TargetOption, Threshold } from '../protocol/system.ts';
+import type { Guarantee, Moment, NodeSystem, TargetOption, Threshold } from '../protocol/system.ts';
 import { machines } from '../targets/machines/index.ts';
 import { maelstromWorkloads } from '../workloads/maelstrom/index.ts';
 import { type CampaignFigures, campaignsTable } from './campaign-page.ts';
@@ -93,10 +94,19 @@ function ofTarget(system: AnySystem, findings: readonly Finding[]): string {
       ? []
       : [markdownTable([['invariant', 'what holds', 'source'], ...invariants.map(namedWithSource)])]),
     ...(isThirdParty(system) || system.options === undefined ? [] : [optionsTable(system.options)]),
+    ...(isThirdParty(system) ? [] : choicesTable(system)),
     ...(isThirdParty(system) || system.thresholds === undefined ? [] : [thresholdsTable(system.thresholds)]),
     ...(isThirdParty(system) || system.moments === undefined ? [] : [momentsTable(system.moments)]),
     ...(system.bugs.length === 0 ? [] : [mistakes(system, own)]),
   ].join('\n\n');
+}
+
+/** None where no option changes a promise. */
+function choicesTable(system: NodeSystem): readonly string[] {
+  const rows = [...promisesByChoice(system)].flatMap(([choice, promises]) =>
+    promisesByFaults(promises).map((row) => [code(choice), ...row]),
+  );
+  return rows.length === 0 ? [] : [markdownTable([['with', 'promised', 'under', 'not under'], ...rows])];
 }
 
 const momentsTable = (moments: readonly Moment[]): string =>

@@ -44,4 +44,11 @@ describe('what a target promises', () => {
     });
     expect(row('register')).toMatchObject({ raft: 'all', etcd: 'all', echo: '' });
   });
+
+  test('is less with some options, which are named with the reason', async () => {
+    const { stdout } = await ftestHere(['list', 'promises', 'log-broker']);
+    expect(stdout.replace(/\s+/g, ' ')).toContain('acks=1 kafka, processed-once under no fault: with acks=1 a leader');
+    const [{ limits }] = JSON.parse((await ftestHere(['list', 'targets', 'dynamo', '--json'])).stdout).targets;
+    expect(limits).toEqual([expect.stringMatching(/^with conflicts=last-write-wins siblings under no circumstances/)]);
+  });
 });

@@ -4,6 +4,7 @@ import { runtimesFor } from '../harness/define-target.ts';
 import { unknownName } from '../harness/did-you-mean.ts';
 import { canBeInjected } from '../harness/external-cluster.ts';
 import type { FaultName } from '../harness/fault.ts';
+import { promisesByChoice } from '../harness/promises.ts';
 import type { Registry, Workload } from '../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames, startingRuntimes } from '../harness/spec.ts';
 import { describeOptions } from '../harness/target-options.ts';
@@ -55,6 +56,7 @@ const rowsOf: Readonly<
         moments: isThirdParty(target) ? [] : (target.moments ?? []).map(describeMoment),
         bugs: String(bugs.length),
         promises: promisesByFaults(promises),
+        limits: limitsOf(target).map(([choice, words]) => `with ${choice} ${words}`),
         summary,
       };
     }),
@@ -144,6 +146,18 @@ function promisesByFaults(promises: readonly Guarantee[]): readonly string[] {
   return [...properties].map(([faults, names]) => `${names.join(', ')} under ${faults}`);
 }
 
+/** By choice of an option, what a reference system promises then in place of the usual, and why no more. */
+function limitsOf(target: AnySystem): readonly (readonly [string, string])[] {
+  if (isThirdParty(target)) return [];
+  const isLimited = ({ under }: Guarantee): boolean => under !== 'all';
+  return [...promisesByChoice(target)].flatMap(([choice, changed]) => {
+    const promises = changed.filter(isLimited);
+    const reasons = new Set(promises.flatMap(({ except }) => except ?? []));
+    const words = [promisesByFaults(promises).join('; '), ...reasons].join(': ');
+    return promises.length === 0 ? [] : [[choice, words] as const];
+  });
+}
+
 const faultsOf = (under: Guarantee['under']): string =>
   under === 'all'
     ? 'all faults but damage to files'
@@ -171,7 +185,7 @@ export async function listCommand(
   const own = [...ownJudged(config?.workloads ?? [], config?.models ?? []).values()];
   const listed = kinds.map((each) => [each, rowsOf[each](registry, runtimesFor, own)] as const);
   if (options.json) printJson(Object.fromEntries(listed));
-  else printTables(listed);
+  else printTables(listed, registry);
   return exitCodes.valid;
 }
 
@@ -187,7 +201,7 @@ function onlyOf(registry: Registry, kind: ListKind | undefined, name: string): R
 }
 
 /** What people read of each kind, at most `width` characters wide. */
-const textOf: Readonly<Record<ListKind, (rows: readonly Row[], width: number) => string>> = {
+const textOf: Readonly<Record<ListKind, (rows: readonly Row[], width: number, registry: Registry) => string>> = {
   targets: (rows, width) => rows.map((row) => describeTarget(row, width)).join('\n\n'),
   workloads: (rows, width) =>
     table(
@@ -205,7 +219,7 @@ const textOf: Readonly<Record<ListKind, (rows: readonly Row[], width: number) =>
       ]),
       width,
     ),
-  promises: (rows, width) =>
+  promises: (rows, width, { targets }) =>
     [
       ...wrap(
         'Where all checks of a workload hold: under every fault but damage to files, or under those in brackets.',
@@ -215,6 +229,7 @@ const textOf: Readonly<Record<ListKind, (rows: readonly Row[], width: number) =>
         rows.map((row) => [text(row, 'name'), promisedBy(row)]),
         width,
       ),
+      ...[...targets.values()].flatMap((target) => describeLimits(target, width)),
     ].join('\n'),
   bugs: (rows, width) => inSections(rows, 'target', width, (row) => `${text(row, 'summary')} ${text(row, 'source')}.`),
   marks: (rows, width) => inSections(rows, 'target', width, (row) => text(row, 'summary')),
@@ -235,6 +250,11 @@ function describeTarget(row: Row, width: number): string {
     width - 2,
   );
   return [String(name), indented([...wrap(String(summary), width - 2), details].join('\n'))].join('\n');
+}
+
+function describeLimits(target: AnySystem, width: number): readonly string[] {
+  const lines = limitsOf(target).flatMap(([choice, words]) => [choice, indented(wrap(words, width - 4).join('\n'))]);
+  return lines.length === 0 ? [] : [`\n${target.name} promises less with --target-option`, indented(lines.join('\n'))];
 }
 
 /** `raft, paxos, three-phase-commit (kill, bump)`. */
@@ -264,10 +284,10 @@ const sectionTitles: Readonly<Record<string, string>> = {
   classic: "Jepsen's other checks, each a --workload of ftest check",
 };
 
-function printTables(all: readonly (readonly [ListKind, readonly Row[]])[]): void {
+function printTables(all: readonly (readonly [ListKind, readonly Row[]])[], registry: Registry): void {
   const width = lineWidth();
   const tables = all.map(([kind, rows]) => {
-    const body = textOf[kind](rows, all.length === 1 ? width : width - 2);
+    const body = textOf[kind](rows, all.length === 1 ? width : width - 2, registry);
     return all.length === 1 ? body : `${kind.toUpperCase()}\n${indented(body)}`;
   });
   process.stdout.write(`${tables.join('\n\n')}\n`);

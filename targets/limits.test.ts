@@ -59,6 +59,8 @@ const runs = [
   ['dynamo', 'causal', { workload: 'causal', nodes: 5, nemesis: ['clock'] }],
   ['dynamo', 'siblings', having('conflicts=last-write-wins', { nemesis: [] })],
   ['cache', 'bounded-staleness', { nemesis: ['partition', 'clock'], timeLimitMs: 20_000, seed: 15 }],
+  ['cache', 'bounded-staleness', having('expired=kept', { nemesis: ['partition'], nemesisIntervalMs: 3000 })],
+  ['cache', 'invariants', having('leases=none', { nemesis: ['packet'] })],
   ['cache', 'recovery', damaged],
   ['chunk-store', 'recovery', damaged],
   ['chunk-store', 'prefix', having('flush=hflush,replication=1', { nodes: 4, nemesis: ['kill'] })],

@@ -24,6 +24,9 @@ export interface Lease {
 /** More than one life of a node grants. */
 const leasesPerLife = 1e9;
 
+/** In place of a lease, where there are none: the node is to bring the value. */
+const noLease = 0;
+
 export class CacheServer {
   readonly #config: CacheConfig;
   readonly #out: Outbox<CacheBody>;
@@ -52,14 +55,15 @@ export class CacheServer {
 
   onGet(src: string, { key, origin }: Get): void {
     const entry = this.#entries.get(key);
-    if (entry !== undefined && this.nowMs - entry.sinceMs < this.#config.ttlMs) {
+    const { ttlMs, expired } = this.#config;
+    if (entry !== undefined && (this.nowMs - entry.sinceMs < ttlMs || expired === 'kept')) {
       this.#out.mark('hit');
       if (this.#config.mistake === 'renews-on-hit') this.#entries.set(key, { ...entry, sinceMs: this.nowMs });
       this.#out.send(src, { type: 'hit', origin, row: entry.row });
       return;
     }
     if (entry !== undefined) this.#out.mark('expired');
-    if (entry !== undefined && this.#config.expired === 'renewed') {
+    if (entry !== undefined && expired === 'renewed') {
       this.#out.send(this.#storeId, { type: 'renew', key, askedMs: this.nowMs });
       this.#out.send(src, { type: 'miss', key, origin, lease: null });
       return;
@@ -76,6 +80,7 @@ export class CacheServer {
 
   /** Null while another node has the lease: it will bring the value. */
   #grant(key: Key): number | null {
+    if (this.#config.leases === 'none') return noLease;
     const current = this.#leases.get(key);
     if (current !== undefined && this.nowMs - current.grantedMs < this.#config.leaseMs) {
       this.#out.mark('lease-refused');
@@ -91,8 +96,10 @@ export class CacheServer {
     const { mistake } = this.#config;
     const lease = this.#leases.get(key);
     const counts = lease !== undefined && lease.number === number;
-    if (!counts) this.#out.mark('late-fill');
-    if (!counts && mistake !== 'fills-without-lease') return;
+    if (!counts && number !== noLease) {
+      this.#out.mark('late-fill');
+      if (mistake !== 'fills-without-lease') return;
+    }
     this.#leases.delete(key);
     const sinceMs = counts ? lease.grantedMs : this.nowMs;
     this.#entries.set(key, { row, sinceMs });

@@ -14,9 +14,11 @@ export interface CacheConfig {
   readonly ttlMs: number;
   /**
    * What becomes of a value after its time to live. One that is `renewed` gets it anew where the store has no
-   * invalidation of it outstanding: then nothing but invalidations keeps values fresh.
+   * invalidation of it outstanding: then nothing but invalidations keeps values fresh. One that is `kept` has no time to live.
    */
-  readonly expired: 'dropped' | 'renewed';
+  readonly expired: 'dropped' | 'renewed' | 'kept';
+  /** Without leases the cache takes a value from whoever brings one. */
+  readonly leases: 'granted' | 'none';
   /** A node that has a lease and brings nothing for this long loses it to the next. */
   readonly leaseMs: number;
   /** Values that a cache server holds; the one that was put there first goes first. */
@@ -33,6 +35,7 @@ export interface CacheConfig {
 export const correct: CacheConfig = {
   ttlMs: 1900,
   expired: 'dropped',
+  leases: 'granted',
   leaseMs: 500,
   entriesMax: 1000,
   retryMs: 250,

@@ -1,13 +1,11 @@
 /** The cache as a NodeSystem. */
 import type { NodeSystem } from '../../protocol/system.ts';
-import { steadyFaults } from '../steady-faults.ts';
 import { bugs } from './bugs.ts';
 import { Cache, type CacheDescription } from './cache.ts';
 import { type CacheConfig, correct } from './config.ts';
 import { invariants } from './invariants.ts';
 import type { CacheBody } from './messages.ts';
-
-const durable = 'faults that lose or change what was synced to disk';
+import { promisesWith } from './promises.ts';
 
 export const cache: NodeSystem<Cache, CacheConfig, CacheBody, CacheDescription> = {
   name: 'cache',
@@ -23,9 +21,17 @@ export const cache: NodeSystem<Cache, CacheConfig, CacheBody, CacheDescription> 
   options: [
     {
       name: 'expired',
-      values: ['dropped', 'renewed'],
-      summary: 'Whether a value goes after its time to live, or gets it anew where no invalidation is outstanding.',
+      values: ['dropped', 'renewed', 'kept'],
+      summary:
+        'Whether a value goes after its time to live, gets it anew where no invalidation is outstanding, or has none.',
       field: 'expired',
+    },
+    {
+      name: 'leases',
+      values: ['granted', 'none'],
+      summary:
+        'Whether the cache takes a value only from the node that it has asked to bring it, since the last write.',
+      field: 'leases',
     },
   ],
   thresholds: [
@@ -48,15 +54,8 @@ export const cache: NodeSystem<Cache, CacheConfig, CacheBody, CacheDescription> 
   ],
   trustsClocks: true,
   invariants,
-  promises: [
-    {
-      property: 'bounded-staleness',
-      under: steadyFaults,
-      except: 'clocks that jump or drift: the time to live is measured by them',
-    },
-    { property: 'recovery', under: 'all', except: durable },
-    { property: 'invariants', under: 'all', except: durable },
-  ],
+  promises: promisesWith({}),
+  promisesWith,
   marks: {
     hit: 'A cache server had the value.',
     expired: 'A value had been in the cache for its time to live.',
