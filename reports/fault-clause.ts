@@ -22,7 +22,14 @@ const more = (count: number): string => (count > 0 ? ` and ${plural(count, 'more
 
 /** A cut that leaves no clean groups is called by its shape. */
 const partition = ({ detail, label }: FaultWindow): Pick<FaultWindow, 'detail'> =>
-  detail.includes('|') || detail.length <= 40 ? { detail } : { detail: label.replace(/^partition ?/, '') };
+  detail.includes('|') || detail.length <= 40 ? { detail } : { detail: shapeOf(label) };
+
+/** `bridge, one way` of `partition bridge (from)`. */
+const shapeOf = (label: string): string =>
+  label
+    .replace(/^partition ?/, '')
+    .replace(/^links/, 'of single links')
+    .replace(/ \(\w+\)$/, ', one way');
 
 const during = (window: FaultWindow): string => {
   const { f, label, nodes } = window;

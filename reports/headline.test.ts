@@ -218,3 +218,27 @@ test('terminal and JUnit say the same line', () => {
   expect(renderSummary(run, { colours: false, columns: 200 })).toContain(`\n  ${line}.\n`);
   expect(renderJunit([run])).toContain(`<failure type="invalid" message="${line}">${line}.\n`);
 });
+
+test('a transaction that reads a key twice is no later read of it', () => {
+  const reads = [
+    ['r', 0, null],
+    ['r', 0, null],
+  ];
+  const history = historyOf([...op(1, 'txn', [['append', 0, 1]]), ...op(2, 'txn', reads)]);
+  const headline = headlineOf({ checkers: { 'list-append': checkListAppend(history) } }, history);
+  expect(headline?.line).toMatch(/^Stale read .* on n2/);
+});
+
+test('a restart in the instant in which a stale read ends is not its cause', () => {
+  const history = historyOf([...op(1, 'write', 1), ...op(2, 'read', null, null)]);
+  const checkers = { linearizable: checkLinearizable(history, { model: casRegister() }) };
+  const lineWithStartAt = (time) => {
+    const changes = [
+      { time: 2.5e6, role: 'down' },
+      { time, role: 'follower' },
+    ];
+    const nodeChanges = changes.map((change) => ({ ...change, node: 'n1', term: 1, primary: false }));
+    return headlineOf({ checkers, nodeChanges }, history)?.line;
+  };
+  expect([3.5e6, 4e6].map(lineWithStartAt)).toEqual(['Acknowledged write missing on n2', 'Stale read on n2']);
+});

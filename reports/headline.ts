@@ -27,6 +27,7 @@ import {
   staleRead,
   tooOld,
 } from './breach-words.ts';
+import { instantNs } from './events-between.ts';
 import { describeAround } from './fault-clause.ts';
 import { readFaults } from './fault-windows.ts';
 import { nodesIn } from './finding-story.ts';
@@ -290,7 +291,8 @@ function isRestartBetween(write: Span, missing: Span, { nodeChanges = [] }: Judg
     const isBetween = from > write.index && to < (missing.completion ?? missing.index);
     return healed && isBetween && inverses.start?.some((name) => name === f);
   });
-  const past = nodeChanges.filter(({ time }) => time >= write.startNs && time <= toNs);
+  // The heal of a small run starts nodes in the instant of its last answer, but after it.
+  const past = nodeChanges.filter(({ time }) => time >= write.startNs && time + instantNs <= toNs);
   const died = new Set<string>();
   const restarted = past.filter(({ node, role }) => (role === 'down' ? !died.add(node) : died.has(node)));
   return [...killed.flatMap(({ nodes }) => nodes), ...restarted.map(({ node }) => node)].some((node) =>

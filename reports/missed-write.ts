@@ -48,7 +48,8 @@ function ofStep(missed: StepEvidence, isKept: 'process' | 'realtime', lines: Lin
   const writes = writesOf(writer, key);
   const written = (isArray(seen) ? writes : writes.slice(-1)).find((value) => !has(seen, value));
   if (written === undefined) return undefined;
-  const isList = isArray(seen) || lists.some(isArray);
+  const isList =
+    lists.some(isArray) || microOps(writer.input).some((one) => isOn(key, one) && nameOf(one[0]!) === 'append');
   const later = spans.filter(({ index, type }) => type === 'ok' && index > writer.completion!);
   const newer = later.flatMap((span) => writesOf(span, key));
   const reads = later.flatMap((span) => readsOf(span, key));
@@ -57,11 +58,12 @@ function ofStep(missed: StepEvidence, isKept: 'process' | 'realtime', lines: Lin
     (span) => span.index > reader.index && readsOf(span, key).some((read) => has(read, written)),
   );
   // Of a register a newer value says nothing of those before it: there the last reads must show what was there before.
+  const firstReads = later.flatMap((span) => readsOf(span, key).slice(0, 1));
   const isLost =
     isNeverSeen &&
     (isList
       ? reads.some((read) => newer.some((value) => has(read, value)))
-      : reads.length > 1 && reads.slice(-2).every((read) => valuesEqual(read, seen)));
+      : firstReads.length > 1 && firstReads.slice(-2).every((read) => valuesEqual(read, seen)));
   const gapNs = reader.startNs - (writer.endNs ?? Number.NaN);
   const ago = Number.isFinite(gapNs) ? `${displayMs(gapNs / 1e6)} before` : 'before';
   const did = isList ? 'appended' : 'written';

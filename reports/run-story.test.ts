@@ -98,3 +98,23 @@ test('of a long run faults and the ops that contradict each other are told, and 
     'Not told: 100 events of timers, messages, roles, or other keys.',
   ]);
 });
+
+test('a node that dies only when it is to start is told to die first', () => {
+  const lines = [op(1, 'write', 3, 7), fault(5, 'kill', ['n1']), fault(8, 'start', ['n1']), op(9, 'read', 3, null)];
+  const nodeChanges = [change(0, 'keeper'), change(8, 'down'), change(8, 'keeper')];
+  expect(told(lines, { nodeChanges }).slice(2, 6)).toEqual([
+    '0.005 s  Fault: kill n1.',
+    '0.008 s  n1 dies.',
+    '0.008 s  n1 starts again.',
+    '0.008 s  n1 is keeper now.',
+  ]);
+});
+
+test('a run that ends in an error during the heal is told up to the start that caused it', () => {
+  const lines = [...fault(5, 'kill', ['n1']), ...nemesis(6e6, 'phase', 'heal'), fault(7, 'start', nodeIds)[0]];
+  const history = History.from(lines.map((line, index) => ({ index, ...line })));
+  expect(storyOf({ history, results: { checkers: {} }, nodeIds, isCutShort: true })).toEqual([
+    '0.005 s  Fault: kill n1.',
+    '0.007 s  Nodes that are down start again.',
+  ]);
+});

@@ -19,6 +19,8 @@ export interface ToldRun {
   readonly nodeIds: readonly string[];
   /** Those of its schedule. */
   readonly steps?: readonly TimedStep[];
+  /** It ends in an error, which even the heal may have caused. */
+  readonly isCutShort?: boolean;
 }
 
 /** What has more events is no story. */
@@ -40,7 +42,7 @@ interface Event {
 }
 
 /** A line for each event, with its time. Empty only where nothing happens. Linear in the history, and sorts its events. */
-export function storyOf({ history, results, nodeIds, steps = [] }: ToldRun): readonly string[] {
+export function storyOf({ history, results, nodeIds, steps = [], isCutShort = false }: ToldRun): readonly string[] {
   const { nodeChanges = [], brokenInvariants = [] } = results;
   const { lines: shown = [], endNs = Number.POSITIVE_INFINITY } = whatShows(results, history) ?? {};
   const faults = faultsOf(history);
@@ -55,6 +57,7 @@ export function storyOf({ history, results, nodeIds, steps = [] }: ToldRun): rea
   );
   const events: readonly Event[] = [
     ...faults.map((op) => ({ time: op.time, sentence: tellFault(op, nodeIds), weight: weights.cluster })),
+    ...(isCutShort ? faultUnderWay(history, nodeIds) : []),
     ...steps.flatMap(({ at, step }) => ofStep(step).map((told) => ({ time: afterOthers(at) + 0.25, ...told }))),
     ...ofNodes(nodeChanges, faults, steps, after),
     ...brokenInvariants.slice(0, 1).map(({ time, node, name, reason }) => ({
@@ -69,7 +72,7 @@ export function storyOf({ history, results, nodeIds, steps = [] }: ToldRun): rea
   const told = events.filter(({ time }) => time <= end);
   // The heal with which each run ends explains nothing where nothing follows.
   const last = told.findLastIndex(
-    ({ time, span, weight }) => time < heal || span !== undefined || weight === weights.evidence,
+    ({ time, span, weight }) => time < heal || isCutShort || span !== undefined || weight === weights.evidence,
   );
   return shortened(joined(told.slice(0, last + 1)));
 }
@@ -116,6 +119,15 @@ const faultsOf = (history: Lines): readonly Op[] =>
       i % 2 === 1 && op.f !== 'phase' && op.f !== 'settle' && op.error === undefined && nodesOf(op)?.length !== 0,
   );
 
+/** Of the one in which the run ended nothing says whom it hit. */
+function faultUnderWay(history: Lines, nodeIds: readonly string[]): readonly Event[] {
+  const ops = nemesisOps(history);
+  const op = ops.at(-1);
+  if (op === undefined || ops.length % 2 === 0 || op.f === 'settle') return [];
+  const sentence = op.f === 'start' ? 'Nodes that are down start again.' : tellFault(op, nodeIds);
+  return [{ time: op.time, sentence, weight: weights.cluster }];
+}
+
 function tellFault(op: Op, nodeIds: readonly string[]): string {
   const { f, value } = op;
   if (f === 'any-order') return 'From now on messages, timers, and syncs come in any order: late, twice, or never.';
@@ -157,7 +169,12 @@ function ofNodes(
     const tell = (sentence: string, asked?: string, weight: number = weights.cluster): void =>
       void events.push({ time: after(time, asked) + 0.5, sentence, weight });
     if (role === 'down') {
-      if (!isToldAs(kills, change)) tell(tellDeath(change, steps));
+      // One that was killed and had no step to die in dies when it is to start.
+      const isBack = changes.findLast((other) => other.node === node && other.time === time) !== change;
+      const start = isBack ? starts.find((op) => isToldAs([op], change)) : undefined;
+      if (isToldAs(kills, change)) continue;
+      if (start === undefined) tell(tellDeath(change, steps));
+      else events.push({ time: start.time - 0.5, sentence: tellDeath(change, steps), weight: weights.cluster });
       continue;
     }
     if (before?.role === 'down' && !isToldAs(starts, change)) tell(`${node} starts again.`);
