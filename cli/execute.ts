@@ -1,6 +1,8 @@
 /** A command line from its words to its exit code: reads them, runs one command, and says what went wrong. */
+
 import { CommanderError } from 'commander';
 import { unknownName } from '../harness/did-you-mean.ts';
+import { displayText } from '../history/display.ts';
 import { commandNames } from '../library/command-names.ts';
 import { annotate, isOnGithub } from './annotations.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
@@ -48,7 +50,9 @@ const explainedErrors = new Set(['StoreFailed', 'DiskFull', 'RuntimeFailed', 'Ta
 /** GitHub takes lines that begin so for its own commands: the log of a node, which an error may end with, has none. */
 const commandsOfGithub = /^\s*(?=::|##\[)/gm;
 
-function complain(text: string): void {
+function complain(given: string): void {
+  // An error may have a user's words. Its lines stay lines.
+  const text = given.replace(/[^\t\r\n]+/g, displayText);
   process.stderr.write(`ftest: ${isOnGithub() ? text.replaceAll(commandsOfGithub, '| ') : text}\n`);
   annotate([{ message: `ftest: ${text}` }]);
 }

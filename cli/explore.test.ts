@@ -39,7 +39,12 @@ describe('ftest explore', () => {
   });
 
   test.runIf(isThorough).each([
-    ['for (;;);', '0.5s', 2, 'gave up what does not end: npx ftest odd --workload register --config odd.js --nemesis'],
+    [
+      'for (;;);',
+      '0.5s',
+      2,
+      'never comes back from a step: npx ftest odd --workload register --config odd.js --nemesis',
+    ],
     ['process.exit();', '1m', 255, 'ftest: code of the target ended its thread, as process.exit() does'],
   ])('ends when a node never does: %s', async (statement, time, code, message) => {
     const system = `{ name: 'odd', summary: '', sources: [], services: ['register'], defaultWorkload: 'register',

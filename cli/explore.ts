@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os';
 import type { CommandUnknownOpts as Command } from '@commander-js/extra-typings';
 import type { Validity } from '../checkers/checker.ts';
+import { notDeterministic } from '../exploring/determinism.ts';
 import { Exploration, type Progress } from '../exploring/exploration.ts';
 import type { Doubt } from '../exploring/job.ts';
 import { spaceOf } from '../exploring/settings.ts';
@@ -100,7 +101,9 @@ export async function exploreCommand(
     await (options.quiet ? search.run() : runShown(search));
     for (const { spec, runs } of search.givenUp) {
       const again = `${reproduceCommand(spec)}${runs > 1 ? ` --runs ${runs}` : ''}`;
-      process.stderr.write(`gave up what does not end: ${asTyped(again)}\n`);
+      process.stderr.write(
+        `gave up what does not end, as when a node never comes back from a step: ${asTyped(again)}\n`,
+      );
     }
     return await report(search, workers, base, registry, options, interrupt.signal);
   } finally {
@@ -180,7 +183,10 @@ async function report(
   for (const finding of chosen) {
     const small = await makeSmaller(finding, workers, registry, forMs, signal);
     const stored = await storeFinding(small, registry, options);
-    const { violation, spec } = finding;
+    const { spec } = finding;
+    const again =
+      stored.violation ?? notDeterministic(`a violation of ${finding.violation.checker} does not show again`);
+    const violation = again.checker === 'determinism' ? again : finding.violation;
     const foundAfterS = Number(((search.foundAfterMs.get(finding) ?? 0) / 1000).toFixed(1));
     const reproduce = reproduceCommand(spec);
     const shrunk = stored.outcome?.results ?? null;
@@ -246,4 +252,4 @@ const whyUnknown = ({ givenUp }: Search, signal: AbortSignal): string =>
   signal.aborted ? 'interrupted' : givenUp.length > 0 ? 'a run did not end' : 'no whole run was valid';
 
 const describeFound = (afterS: number, { checker, reason }: Violation): string =>
-  `Found after ${afterS} s: ${checker}: ${reason}`;
+  `Found after ${afterS} s: ${checker}: ${displayText(reason)}`;

@@ -482,8 +482,8 @@ const exploreExamples = [
 
 /** Options of a run that a search has too: those that it draws where they are not given, and the others. */
 const drawnOptions = [
-  ...['workload', 'values', 'nodes', 'concurrency', 'rate', 'time-limit', 'op-timeout'],
-  ...['nemesis', 'nemesis-interval', 'partition', 'direction'],
+  ...['workload', 'values', 'reads', 'nodes', 'concurrency', 'rate', 'time-limit', 'op-timeout'],
+  ...['nemesis', 'nemesis-interval', 'partition', 'direction', 'kill', 'restart', 'pause'],
 ];
 const undrawnOptions = ['config', 'bug', 'target-option', 'paranoid', 'queue', 'store', 'no-report', 'json', 'quiet'];
 
@@ -525,6 +525,8 @@ function exploreCommand(commands: Commands, exit: (code: ExitCode) => void) {
     .addHelpText('after', () => `\n${examplesText(exploreExamples)}\n\n${exitCodesText}`);
   for (const option of testCommand(commands, exit).options) {
     if (drawnOptions.includes(option.name())) command.addOption(asDrawn(option));
+    if (option.name() === 'queue')
+      option.description = option.description.replace(/^with --runs: (.*)do them/, '$1do the runs');
     if (undrawnOptions.includes(option.name())) command.addOption(option);
   }
   return command.action(async (target, options, { args }) =>

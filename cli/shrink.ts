@@ -39,6 +39,10 @@ export async function shrinkCommand(path: string, options: ShrinkOptions): Promi
     const small = await makeSmaller({ spec, violation }, workers, registry, options.for, interrupt.signal);
     const stored = await storeFinding(small, registry, options);
     const { outcome, schedule } = stored;
+    if (stored.violation?.checker !== violation.checker) {
+      const why = stored.violation?.reason ?? 'the code of the target, or of ftest, may have changed since';
+      throw new BadInput(`${path} does not show its violation when it is done again: ${why}`);
+    }
     if (options.json) printJson({ shrunk: outcome?.results ?? null, schedule } satisfies ShrinkResults);
     else process.stdout.write(describeFinding(small, stored));
     return exitCodes.invalid;

@@ -44,7 +44,7 @@ test('a run that ends in an error is told up to it', async () => {
 });
 
 describe('of a finding', () => {
-  const stored = { outcome: undefined, history: History.from([]), schedule: 'small.yaml' };
+  const stored = { outcome: undefined, history: History.from([]), schedule: 'small.yaml', violation };
   const textOf = (changed: Partial<TestSpec>, isSmallest = true): string =>
     describeFinding({ spec: { ...spec, ...changed }, violation, isSmallest }, stored);
 
@@ -58,4 +58,19 @@ describe('of a finding', () => {
   test('without events it is said that there are none', () => {
     expect(textOf({})).toContain('no client asks anything, and there is no fault');
   });
+});
+
+test('a violation that does not show again is no story, and its schedule takes the place of no other', async () => {
+  let reads = 0;
+  const step: typeof cache.step = (node, event) =>
+    event.type === 'message' && event.message.body.type === 'read' && reads++ === 1 ? [] : cache.step(node, event);
+  const registry = { ...createRegistry(), targets: new Map([['cache', { ...cache, step } as unknown as NodeSystem]]) };
+  const options = { store, report: false, quiet: true, failFast: false };
+  const first = await storeFinding({ spec, violation }, createRegistry(), options);
+  const small = { spec: { ...spec, bug: null }, violation, isSmallest: true };
+  const stored = await storeFinding(small, registry, options);
+  expect(stored.violation?.reason).toMatch(/^the nodes are not deterministic: the first difference/);
+  expect(describeFinding(small, stored)).toMatch(/^ {2}compare .*ftest replay \S+\n$/);
+  expect(stored.schedule).not.toBe(first.schedule);
+  expect((await storeFinding(small, registry, options)).violation).toBeUndefined();
 });

@@ -1,9 +1,11 @@
 /** Makes a run with a violation small, stores the smaller one with its schedule, and tells what happens in it. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { differenceOf } from '../exploring/determinism.ts';
 import type { Finding, JobReport } from '../exploring/job.ts';
 import type { RecordedSchedule } from '../exploring/recorded-schedule.ts';
 import { shrink } from '../exploring/shrink.ts';
+import type { Violation } from '../exploring/violation.ts';
 import { asTyped } from '../harness/as-typed.ts';
 import { withDeadline } from '../harness/deadline.ts';
 import { unrecorded } from '../harness/memory-journal.ts';
@@ -38,6 +40,8 @@ const lateMs = 5000;
 export interface SmallerRun extends Finding {
   /** False where the time was over before. */
   readonly isSmallest: boolean;
+  /** It was ended by Ctrl-C. */
+  readonly isInterrupted?: boolean;
 }
 
 /** As small as it gets within the time. */
@@ -73,7 +77,7 @@ export async function makeSmaller(
         }),
       ),
   });
-  return { ...smallest, isSmallest: !isOver() };
+  return { ...smallest, isSmallest: !isOver(), isInterrupted: signal.aborted };
 }
 
 function workloadOfGivenOps(name: string, { workloads }: Registry): string | undefined {
@@ -89,6 +93,8 @@ export interface StoredFinding {
   readonly history: History;
   /** The schedule file, which does the run again. */
   readonly schedule: string;
+  /** That of the finding; where the run has none now, how it differs from one more, or undefined if it does not. */
+  readonly violation: Violation | undefined;
 }
 
 /** Runs it once more, with a folder in the store and a schedule file. */
@@ -99,15 +105,29 @@ export async function storeFinding(
 ): Promise<StoredFinding> {
   const folder = join(options.store, 'schedules');
   mkdirSync(folder, { recursive: true });
-  const schedule = join(folder, `${spec.target}-${violation.checker}-${spec.seed}.yaml`);
-  writeFileSync(schedule, scheduleOf(spec, violation.reason));
+  const text = scheduleOf(spec, displayText(violation.reason));
+  const schedule = writeBesideOthers(join(folder, `${spec.target}-${violation.checker}-${spec.seed}`), text);
   const named = spec.schedule === undefined ? spec : { ...spec, schedule: { ...spec.schedule, file: schedule } };
   try {
     const outcome = await runStored(named, registry, { ...options, quiet: true }, new AbortController().signal);
-    return { outcome, history: outcome.history, schedule };
+    const { history, results } = outcome;
+    if (results.valid === false || violation.checker === 'determinism')
+      return { outcome, history, schedule, violation };
+    const difference = differenceOf([...history.ops()], [...(await historyUntilError(named, registry)).ops()]);
+    return { outcome, history, schedule, violation: difference };
   } catch (error) {
     if (violation.kind !== 'threw') throw error;
-    return { outcome: undefined, history: await historyUntilError(named, registry), schedule };
+    return { outcome: undefined, history: await historyUntilError(named, registry), schedule, violation };
+  }
+}
+
+/** Searches with one seed draw the same seeds, whatever they find. Gives the name of the file. */
+function writeBesideOthers(stem: string, text: string): string {
+  for (let number = 1; ; number++) {
+    const path = `${stem}${number === 1 ? '' : `-${number}`}.yaml`;
+    if (existsSync(path) && readFileSync(path, 'utf8') !== text) continue;
+    writeFileSync(path, text);
+    return path;
   }
 }
 
@@ -120,19 +140,30 @@ async function historyUntilError(spec: TestSpec, registry: Registry): Promise<Hi
 }
 
 /** What happens, event by event, what of it is needed, and the summary of the run. */
-export function describeFinding(small: SmallerRun, { outcome, history, schedule }: StoredFinding): string {
-  const { spec, violation, isSmallest } = small;
+export function describeFinding(small: SmallerRun, { outcome, history, schedule, violation }: StoredFinding): string {
+  const { spec, isSmallest, isInterrupted } = small;
+  // What happens in one run says nothing of why the next is another.
+  if (violation === undefined) return '';
+  if (violation.checker === 'determinism') {
+    return `  compare   ${asTyped(`ftest replay ${outcome?.results.store}`)}\n`;
+  }
   const again = asTyped(`ftest ${spec.target} --schedule ${schedule}`);
   const more = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
   const late = outcome === undefined ? 'more might be left out' : `${more} may leave out more`;
   const commands = [
     `  smaller   ${again}`,
-    ...(isSmallest ? [] : [`            The time was over: ${late}.`]),
+    ...(isSmallest ? [] : [`            ${isInterrupted ? 'It was interrupted' : 'The time was over'}: ${late}.`]),
     ...(outcome === undefined ? [] : [`  look      ${asTyped(`ftest playground ${schedule}`)}`]),
   ];
   const nodeIds = nodeIdsOf(spec);
   const steps = (spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
-  const story = storyOf({ history, results: outcome?.results ?? { checkers: {} }, nodeIds, steps });
+  const story = storyOf({
+    history,
+    results: outcome?.results ?? { checkers: {} },
+    nodeIds,
+    steps,
+    isCutShort: outcome === undefined,
+  });
   const events = [
     ...(story.length === 0 ? ['Nothing from outside: no client asks anything, and there is no fault.'] : story),
     ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
@@ -147,14 +178,15 @@ const summaryOf = (outcome: Outcome): string =>
   renderSummary({ ...outcome, results: { ...outcome.results, warnings: [] } }, terminal());
 
 /** Only of faults in a schedule is it tried, and each alone only in the last pass. */
-function causeOf({ spec: { nemesis, schedule }, violation, isSmallest }: SmallerRun): readonly string[] {
-  if (violation.checker === 'determinism') return [];
+function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: SmallerRun): readonly string[] {
+  const early = isInterrupted ? 'it was interrupted' : 'the time was over';
   const faults = schedule?.faults.length ?? 0;
-  if (nemesis.length > 0) return ['Which faults are needed is not known: they could not be given as a schedule.'];
+  const why = isSmallest ? 'they could not be given as a schedule' : `${early} before they were a schedule`;
+  if (nemesis.length > 0) return [`Which faults are needed is not known: ${why}.`];
   if (faults + (schedule?.steps?.length ?? 0) === 0) return ['No fault is needed.'];
   return isSmallest
     ? ['Each fault is needed: the run was done without each in turn.']
-    : ['Not each fault may be needed: the time was over before each was left out.'];
+    : [`Not each fault may be needed: ${early} before each was left out.`];
 }
 
 /** What clients see may be far from the mistake. The first rule that broke inside is nearer. */

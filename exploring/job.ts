@@ -3,8 +3,9 @@ import type { Journal } from '../harness/ports.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import type { Results } from '../harness/results.ts';
 import type { TestSpec } from '../harness/spec.ts';
-import { encodeOp } from '../history/jsonl.ts';
+import { displayText } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
+import { differenceOf } from './determinism.ts';
 import { FirstLooks } from './first-looks.ts';
 import { Overlaps, Traits } from './traits.ts';
 import { isSameViolation, type Violation, violationOf } from './violation.ts';
@@ -161,13 +162,14 @@ async function attempt(spec: TestSpec, perform: Perform, isTwice: boolean, evenL
       const results = await perform(spec, { ...forgetful, record: (op) => overlaps.record(op) });
       return { results, overlaps: overlaps.traits, violation: violationOf(results, evenLimits) };
     }
-    const [first, second] = [new Lines(), new Lines()];
-    const results = await perform(spec, first);
-    await perform(spec, second);
-    return { results, violation: differenceOf(first.lines, second.lines) ?? violationOf(results, evenLimits) };
+    const [first, second]: [Op[], Op[]] = [[], []];
+    const results = await perform(spec, { ...forgetful, record: (op) => void first.push(op) });
+    await perform(spec, { ...forgetful, record: (op) => void second.push(op) });
+    return { results, violation: differenceOf(first, second) ?? violationOf(results, evenLimits) };
   } catch (error) {
     if (!(error instanceof Error) || error.name === 'SpecError') throw error;
-    return { violation: { checker: 'nodes', kind: 'threw', reason: error.message, isVisible: false } };
+    const reason = displayText(error.message.trim().replace(/\s*\n\s*/g, ' '));
+    return { violation: { checker: 'nodes', kind: 'threw', reason, isVisible: false } };
   }
 }
 
@@ -175,31 +177,3 @@ const digest = (): { readonly lines: number; readonly sha256: string } => ({ lin
 
 /** Nobody asks for a digest of what is not stored. */
 const forgetful: Journal = { record() {}, log() {}, flush() {}, digest };
-
-class Lines implements Journal {
-  readonly lines: string[] = [];
-
-  record(op: Op): void {
-    this.lines.push(encodeOp(op));
-  }
-
-  log(): void {}
-
-  flush(): void {}
-
-  digest = digest;
-}
-
-/** The seed decides what a node does, or no run could be done again. */
-function differenceOf(first: readonly string[], second: readonly string[]): Violation | undefined {
-  const length = Math.max(first.length, second.length);
-  const line = Array.from({ length }, (_, i) => i).find((i) => first[i] !== second[i]);
-  if (line === undefined) return undefined;
-  const [a, b] = [first, second].map((lines) => lines[line] ?? 'the end');
-  return {
-    checker: 'determinism',
-    kind: '',
-    reason: `the nodes are not deterministic: the same seed gave ${a}, and then ${b}, as line ${line + 1}; the usual causes are a clock, chance, and state outside of the node`,
-    isVisible: false,
-  };
-}

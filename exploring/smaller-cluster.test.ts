@@ -36,3 +36,9 @@ test('no node goes where ops name some', () => {
   const smaller = smallerClusters(specOf(5, { ops: ['at 1 s client 0 commit ["n5"] of 0'] }));
   expect(new Set(smaller.map(({ nodes }) => nodes))).toEqual(new Set([5]));
 });
+
+test('a node that is isolated stays so among fewer, and so does whoever leads', () => {
+  const faults = ['at 1 s isolate n4', 'at 2 s isolate leader', 'at 3 s kill leader', 'at 4 s isolate n5'];
+  const [smallest] = smallerClusters(specOf(5, { faults, ops: ['at 1 s client 3 read of 0'] }));
+  expect(smallest.schedule.faults).toEqual(['at 1 s isolate n3', 'at 2 s cut all-leader', 'at 3 s kill leader']);
+});

@@ -1,6 +1,6 @@
 /** A schedule whose ops are all given, for fewer clients and for fewer nodes. */
 import type { Fault, Link } from '../harness/fault.ts';
-import { readTimedFault, writeTimedFault } from '../harness/schedule/fault-words.ts';
+import { aims, readTimedFault, writeTimedFault } from '../harness/schedule/fault-words.ts';
 import { readTimedOp, type TimedOp, writeTimedOp } from '../harness/schedule/op-words.ts';
 import { readTimedStep, type Step, writeTimedStep } from '../harness/schedule/step-words.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../harness/spec.ts';
@@ -46,9 +46,10 @@ function without(spare: readonly string[], spec: TestSpec, schedule: ScheduleSpe
   const ids = nodeIdsOf(spec);
   const kept = ids.filter((id) => !spare.includes(id));
   const names: Names = new Map(kept.map((id, place) => [id, ids[place] as string]));
+  const withAims: Names = new Map([...names, ...aims.map((aim) => [aim, aim] as const)]);
   const faults = schedule.faults.flatMap((text) => {
     const timed = readTimedFault(text, ids);
-    const fault = renamedFault(timed.fault, names);
+    const fault = renamedFault(withLinksByName(timed.fault, ids), withAims);
     return fault === undefined ? [] : [writeTimedFault({ ...timed, fault }, [...names.values()])];
   });
   const steps = schedule.steps?.flatMap((text) => {
@@ -63,6 +64,17 @@ function without(spare: readonly string[], spec: TestSpec, schedule: ScheduleSpe
     { ...schedule, faults, ...(steps === undefined ? {} : { steps }) },
     ops.map((op) => ({ ...op, thread: threadOf(op.thread) })),
   );
+}
+
+/** `isolate n1` cuts it from `all`. */
+function withLinksByName(fault: Fault, ids: readonly string[]): Fault {
+  if (fault.f !== 'partition' || !fault.cut.every(({ from, to }) => ids.includes(from) || ids.includes(to)))
+    return fault;
+  const named = (end: string): readonly string[] => (end === 'all' ? ids : [end]);
+  const all = fault.cut.flatMap((link) =>
+    named(link.from).flatMap((from) => named(link.to).map((to) => ({ from, to }))),
+  );
+  return { ...fault, cut: all.filter(({ from, to }) => from !== to) };
 }
 
 function renamedLink<Ends extends Link>(link: Ends, names: Names): Ends | undefined {

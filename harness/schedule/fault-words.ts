@@ -30,7 +30,7 @@ export class WrongWords extends Error {
 }
 
 /** Nodes by what they are: of the primaries the leader has the highest term. */
-const aims = ['leader', 'primaries', 'all'] as const;
+export const aims = ['leader', 'primaries', 'all'] as const;
 
 /** The largest time in a schedule, in seconds: that of a run. */
 const secondsMax = 86_400;
