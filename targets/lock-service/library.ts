@@ -205,7 +205,8 @@ export class Library {
       this.#waiting.set(client, request);
     } else if (type === 'acquire') {
       this.#ask(client, { ...request, node: this.#id, session: this.session }, isRelayed);
-    } else if (type === 'read' && this.#config.leases === 'trusted' && this.#isSafe()) {
+    } else if (type === 'read' && !isRelayed && this.#config.leases === 'trusted' && this.#isSafe()) {
+      // One that is relayed may come twice, with an invalidation between the two, and get the answer to the first.
       this.#reading.set(client, key);
       this.#ask(client, { ...request, node: this.#id }, isRelayed);
     } else {

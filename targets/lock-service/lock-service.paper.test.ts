@@ -157,3 +157,22 @@ describe('§2.9, fail-overs', () => {
     expect(cluster.ask('c1', 'n3', use(1), ['n2'])).toEqual({ type: 'use_ok' });
   });
 });
+
+test('a read that a stand-in passes on twice puts nothing into the cache that has changed in between', () => {
+  const cluster = begun();
+  cluster.ask('c1', 'n1', write(1));
+  const relay = {
+    src: 'n3',
+    dest: 'n2',
+    body: { type: 'relay', client: 'c2', request: { ...read, msg_id: 99 }, via: ['n3'] },
+  };
+  cluster.receive(relay);
+  const isAnswer = ({ body }) => body.type === 'answer';
+  while (!cluster.network.some(isAnswer)) cluster.deliver(0);
+  const [late] = cluster.network.splice(cluster.network.findIndex(isAnswer), 1);
+  expect(cluster.ask('c1', 'n1', write(2))).toEqual({ type: 'write_ok' });
+  cluster.receive(relay);
+  cluster.receive(late);
+  cluster.settle();
+  expect(cluster.ask('c3', 'n2', read)).toMatchObject({ value: 2 });
+});
