@@ -45,13 +45,14 @@ function nodes(changes: {
   };
 }
 
-async function runWith(system: NodeSystem) {
+async function runWith(system: NodeSystem, settings = {}) {
   const registry = { ...createRegistry(), targets: new Map([[system.name, system]]) };
   const spec = {
     ...defaultSpec(system.name, 'echo', 1),
     timeLimitMs: 2000,
     opTimeoutMs: 500,
     nemesis: ['pause'],
+    ...settings,
   };
   const { results, history } = await runTest(resolveTest(spec, registry), simRuntime(), journal);
   const settling = history.nemesisLines().filter((line) => history.f(line) === 'settle').length;
@@ -97,6 +98,17 @@ describe('when the last client has its answer, nodes come to rest', () => {
     const { recovery } = await runWith(nodes({ answer: (id) => other[id] }));
     expect(recovery).toMatchObject({ valid: false });
     expect(recovery.reason).toContain('go on sending each other messages');
+  });
+
+  test('also while messages are under way still that were sent over a slow link', async () => {
+    const system = nodes({});
+    const step = (state, event) => [
+      ...system.step(state, event),
+      ...(state.id === 'n1' && event.type === 'message' ? [{ type: 'send', to: 'n3', body: { type: 'chat' } }] : []),
+    ];
+    const schedule = { file: '', options: [], faults: ['at 0 s delay n1>n3 by 3000 ms'] };
+    const { recovery } = await runWith({ ...system, step }, { nemesis: [], schedule, rate: 2000 });
+    expect(recovery.valid).toBe(true);
   });
 
   test('or flood each other, which ends the run', async () => {

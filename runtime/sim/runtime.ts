@@ -84,7 +84,7 @@ const lookEveryNs = 10 * nsPerMs;
 /** How long after the last answer nodes may be busy. */
 const restWithinNs = 10_000 * nsPerMs;
 
-/** What nodes have sent without any timer has all been answered after this time, however slow the network. */
+/** What nodes have sent without any timer has all been answered after this time. */
 const lastWordsNs = 2000 * nsPerMs;
 
 /** Kinds of event. Deliveries come last: kind `delivery + i` is a message from node i. */
@@ -195,7 +195,8 @@ class Simulation implements Surroundings {
   #stepsLeftOut = 0;
   /** Undefined as long as nothing is to change. */
   #operator: Operator | undefined;
-  #lastDelivery = 0;
+  /** When the last of all messages arrives that nodes have sent so far. */
+  #lastDueNs = 0;
   readonly #versions: Versions;
 
   constructor(session: Session) {
@@ -334,9 +335,10 @@ class Simulation implements Surroundings {
     }
     const afterMs = (this.now - begunNs) / nsPerMs;
     this.#areTimersStopped = true;
-    const endNs = this.now + lastWordsNs;
+    // What was sent over a slow link may be under way long after the heal.
+    const endNs = Math.max(this.now, this.#lastDueNs) + lastWordsNs;
     this.#runUntil(endNs);
-    if (this.#lastDelivery < endNs - lookEveryNs) return { afterMs };
+    if (this.#lastDueNs < endNs - lookEveryNs) return { afterMs };
     return {
       reason: 'nodes go on sending each other messages, each an answer to the one before, with nothing left to do',
     };
@@ -448,7 +450,6 @@ class Simulation implements Surroundings {
         this.#doGiven(payload as Step);
         break;
       default:
-        this.#lastDelivery = this.now;
         this.#arrive(kind - kinds.delivery, target, payload as Message, this.now);
     }
   }
@@ -457,6 +458,7 @@ class Simulation implements Surroundings {
 
   #sendOff(dueNs: number, from: number, to: number, message: Message): void {
     this.#queue.push(dueNs, kinds.delivery + from, to, message);
+    if (dueNs > this.#lastDueNs) this.#lastDueNs = dueNs;
     this.trace?.left(this.now, message, dueNs);
   }
 
