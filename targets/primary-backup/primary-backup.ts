@@ -383,7 +383,10 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
    * be in the view: any of them may be asked to take over.
    */
   #viewWithOthers(number: number, last: View): View | undefined {
-    if (last.term !== this.term) return undefined;
+    if (last.term !== this.term) {
+      this.#views.giveUp();
+      return undefined;
+    }
     const { isVoter } = this.#members;
     const isReady = (i: number): boolean => isVoter[i] === 1 || this.#hasAcknowledged(i);
     const backups = this.#nodeIds.filter((_, i) => i !== this.#self && this.#silent[i] === 0 && isReady(i));

@@ -43,3 +43,11 @@ describe('without all backups, a fail-over loses acknowledged writes, which is a
     expect(await lostWith('semi-synchronous', 3)).toEqual([]);
   });
 });
+
+test('somebody takes over where the last primary alone has accepted a view with all others', async () => {
+  const load = { nodes: 4, concurrency: 12, rate: 160, timeLimitMs: 1000, opTimeoutMs: 200, nemesisIntervalMs: 250 };
+  const options = { 'target-option': 'snapshot-every=16,snapshot-tail=4' };
+  const run = { system: primaryBackup, workload: 'causal-reverse', nemesis: ['any-order'], options, seed: 1244336348 };
+  const { results } = await runOnRaft({ ...run, ...load });
+  expect(results.checkers.recovery.valid).toBe(true);
+});

@@ -138,12 +138,17 @@ export class ViewService {
   #answered(node: string): void {
     this.#answers[this.#nodeIds.indexOf(node)] = 1;
     if (countOf(this.#answers) < majorityOf(this.#nodeIds.length)) return;
-    const isDecided = this.#phase === 2;
-    this.#phase = 0;
-    if (isDecided) this.#replica.decided(this.view);
-    else this.#sendAccept();
+    if (this.#phase === 1) this.#sendAccept();
+    else {
+      this.#phase = 0;
+      this.#replica.decided(this.view);
+    }
   }
 
+  /**
+   * A node that is not in the last view hears the other members too. One of them may have accepted a later view with it,
+   * and would for ever leave it the turn that it does not take.
+   */
   #sendAccept(): void {
     const view = this.#replica.nextView(this.#promised, this.#mistake === 'old-view' ? this.view : this.#last);
     if (view === undefined) return;
