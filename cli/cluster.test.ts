@@ -2,7 +2,7 @@
  * Clusters that run already, on the command line: three servers of this process, which look whether a file says that they
  * are down. What a run does to them goes by its configuration.
  */
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
@@ -46,7 +46,10 @@ const ask = async (node: Endpoint, body: object, signal: AbortSignal) =>
 
 // In the folder in which the run was.
 const flag = (name: string): FaultControl<Endpoint> => ({
-  inject: ({ node }) => writeFileSync('flags/' + name + '-' + node, ''),
+  inject({ node }) {
+    writeFileSync('flags/' + name + '-' + node, '');
+    if (existsSync('doom')) process.kill(process.pid, 'SIGKILL');
+  },
   undo: ({ node }) => rmSync('flags/' + name + '-' + node, { force: true }),
   isThere: ({ node }) => existsSync('flags/' + name + '-' + node),
 });
@@ -182,19 +185,19 @@ test('a client that blocks ftest is told of', async () => {
   );
 });
 
-/** Ends a run by SIGKILL when something was written and a node is down; gives its name. */
+/**
+ * A run ends by SIGKILL when something was written and a node is down; gives its name. It kills itself: a signal from here
+ * might come when the node is up again.
+ */
 async function killedWhileDown(): Promise<string> {
-  let run: string | undefined;
-  const timer = setInterval(() => {
-    if (run !== undefined || written.size === 0 || !readdirSync(flags).some((name) => name.startsWith('down'))) return;
-    run = left()[0]?.replace('.json', '');
-    kill('SIGKILL');
-  }, 5);
-  let kill: (signal: NodeJS.Signals) => void = () => {};
+  const doom = join(cwd, 'doom');
+  const timer = setInterval(() => written.size > 0 && writeFileSync(doom, ''), 5);
   const args = ['here', '--nemesis', 'kill', '--nemesis-interval', '0.2', '--store', 'killed'];
-  await ftest(args, { cwd, environment, onStderr: (_, end) => (kill = end) });
+  const { signal } = await ftest(args, { cwd, environment });
   clearInterval(timer);
-  return run as string;
+  rmSync(doom, { force: true });
+  expect(signal).toBe('SIGKILL');
+  return left()[0]?.replace('.json', '') as string;
 }
 
 test('what a run leaves that is killed in mid fault, ftest clean undoes, from another folder too', async () => {
