@@ -19,8 +19,10 @@ describe('under partitions, kills, and pauses it is valid', () => {
 });
 
 test('what was repeated to one master after the other does not hold up others afterwards', async () => {
-  const load = { nodes: 5, concurrency: 15, rate: 160, timeLimitMs: 16_000, opTimeoutMs: 200 };
-  const options = { 'target-option': 'lease-ms=500,grace-ms=0,snapshot-every=1,sessions=10,slots-per-message=1' };
+  const load = { nodes: 5, concurrency: 15, rate: 160, timeLimitMs: 16_000, opTimeoutMs: 200, nemesisIntervalMs: 4000 };
+  const options = {
+    'target-option': 'lease-ms=500,grace-ms=0,snapshot-every=1,snapshot-tail=2,sessions=10,slots-per-message=1',
+  };
   const run = { system, workload: 'fencing', nemesis: ['any-order'], options, seed: 1166610301 };
   const { results } = await runOnRaft({ ...run, ...load });
   expect(results.checkers.recovery.valid).toBe(true);
