@@ -1,5 +1,4 @@
 /** A command line from its words to its exit code: reads them, runs one command, and says what went wrong. */
-
 import { CommanderError } from 'commander';
 import { unknownName } from '../harness/did-you-mean.ts';
 import { displayText } from '../history/display.ts';

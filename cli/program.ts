@@ -435,7 +435,7 @@ function testCommand(commands: Commands, exit: (code: ExitCode) => void) {
     .option('--shard <part>', 'with --seed and --runs: do this part of them, such as 2/4', shard)
     .option(
       '--queue <url>',
-      `with --runs: let ${asTyped('ftest worker')} on other machines do them, by this Redis (redis://…)`,
+      `let ${asTyped('ftest worker')} on other machines do the runs of --runs or explore, by this Redis (redis://…)`,
     )
     .addOption(expectOption())
     .option('--keep-going', 'with --runs or --for: do not stop at the first violation')
@@ -525,8 +525,6 @@ function exploreCommand(commands: Commands, exit: (code: ExitCode) => void) {
     .addHelpText('after', () => `\n${examplesText(exploreExamples)}\n\n${exitCodesText}`);
   for (const option of testCommand(commands, exit).options) {
     if (drawnOptions.includes(option.name())) command.addOption(asDrawn(option));
-    if (option.name() === 'queue')
-      option.description = option.description.replace(/^with --runs: (.*)do them/, '$1do the runs');
     if (undrawnOptions.includes(option.name())) command.addOption(option);
   }
   return command.action(async (target, options, { args }) =>

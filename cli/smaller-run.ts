@@ -142,8 +142,8 @@ async function historyUntilError(spec: TestSpec, registry: Registry): Promise<Hi
 /** What happens, event by event, what of it is needed, and the summary of the run. */
 export function describeFinding(small: SmallerRun, { outcome, history, schedule, violation }: StoredFinding): string {
   const { spec, isSmallest, isInterrupted } = small;
-  // What happens in one run says nothing of why the next is another.
   if (violation === undefined) return '';
+  // What happens in one run says nothing of why the next is another.
   if (violation.checker === 'determinism') {
     return `  compare   ${asTyped(`ftest replay ${outcome?.results.store}`)}\n`;
   }

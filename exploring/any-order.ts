@@ -298,11 +298,7 @@ class AnyOrderRun {
     if (isTimerNext) this.#blameNode(() => this.#cluster.fire(timer.node.id, timer.name));
     else {
       this.#nextStepAt = next + stepNs;
-      try {
-        steps.step();
-      } catch (error) {
-        this.#blame(error);
-      }
+      this.#blameNode(() => steps.step());
     }
     this.#listen();
   }

@@ -3,7 +3,7 @@ import type { Evidence, StepEvidence } from '../checkers/transactional/evidence.
 import { displayMs } from '../history/display.ts';
 import { fromJson, isArray, nameOf, type Value, valuesEqual } from '../history/value.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
-import { displayJson } from './transaction-text.ts';
+import { displayJson, isRead } from './transaction-text.ts';
 
 export interface MissedWrite {
   readonly writer: Span;
@@ -81,8 +81,6 @@ const microOps = (value: Value): readonly (readonly Value[])[] =>
   isArray(value) ? value.filter((one): one is readonly Value[] => isArray(one) && one.length >= 2) : [];
 
 const isOn = (key: Value, microOp: readonly Value[]): boolean => valuesEqual(microOp[1]!, key);
-
-const isRead = ([f]: readonly Value[]): boolean => ['r', 'read'].includes(nameOf(f!) ?? '');
 
 const touches = (value: Value, key: Value): boolean => microOps(value).some((microOp) => isOn(key, microOp));
 

@@ -12,6 +12,7 @@ import { isArray, nameOf, type Value, valuesEqual } from '../history/value.ts';
 import { instantNs } from './events-between.ts';
 import { type Judged, whatShows } from './headline.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
+import { isRead } from './transaction-text.ts';
 
 export interface ToldRun {
   readonly history: Lines;
@@ -41,7 +42,7 @@ interface Event {
   readonly span?: Span;
 }
 
-/** A line for each event, with its time. Empty only where nothing happens. Linear in the history, and sorts its events. */
+/** A line for each event, with its time. Empty only where nothing happens. Linear in the ops, and quadratic in the faults. */
 export function storyOf({ history, results, nodeIds, steps = [], isCutShort = false }: ToldRun): readonly string[] {
   const { nodeChanges = [], brokenInvariants = [] } = results;
   const { lines: shown = [], endNs = Number.POSITIVE_INFINITY } = whatShows(results, history) ?? {};
@@ -169,11 +170,11 @@ function ofNodes(
     const tell = (sentence: string, asked?: string, weight: number = weights.cluster): void =>
       void events.push({ time: after(time, asked) + 0.5, sentence, weight });
     if (role === 'down') {
-      // One that was killed and had no step to die in dies when it is to start.
-      const isBack = changes.findLast((other) => other.node === node && other.time === time) !== change;
-      const start = isBack ? starts.find((op) => isToldAs([op], change)) : undefined;
       if (isToldAs(kills, change)) continue;
-      if (start === undefined) tell(tellDeath(change, steps));
+      // One that was killed and had no step to die in dies when it is to start.
+      const start = starts.find((op) => isToldAs([op], change));
+      const isLast = (): boolean => changes.findLast((other) => other.node === node && other.time === time) === change;
+      if (start === undefined || isLast()) tell(tellDeath(change, steps));
       else events.push({ time: start.time - 0.5, sentence: tellDeath(change, steps), weight: weights.cluster });
       continue;
     }
@@ -217,8 +218,6 @@ const microOpsIn = ({ f }: Span, value: Value): readonly (readonly Value[])[] | 
   f === 'txn' && isArray(value) && value.every((each) => isArray(each) && each.length === 3)
     ? (value as readonly (readonly Value[])[])
     : undefined;
-
-const isRead = ([f = null]: readonly Value[]): boolean => ['r', 'read'].includes(nameOf(f) ?? '');
 
 /** `read of key 3`, `write 7 on key 3`. */
 function opText(f: string, key: Value | undefined, value: Value): string {

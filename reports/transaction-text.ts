@@ -42,11 +42,12 @@ export const displayJson = (json: Json, longest = longestValue): string =>
 const keyOf = (microOp: Value): string | undefined =>
   isArray(microOp) && microOp.length > 1 ? keyText(toJson(microOp[1]!)) : undefined;
 
+export const isRead = ([f = null]: readonly Value[]): boolean => ['r', 'read'].includes(nameOf(f) ?? '');
+
 function describeMicroOp(microOp: Value, returned: boolean): string {
   if (!isArray(microOp) || microOp.length < 2 || microOp.length > 3) return displayValue(microOp, 2 * longestValue);
   const [f, key, value = null] = microOp as readonly [Value, Value, Value?];
   const asked = `${displayText(nameOf(f) ?? formatValue(f))} ${displayValue(key, longestValue)}`;
-  const isRead = nameOf(f) === 'r' || nameOf(f) === 'read';
-  if (isRead) return returned ? `${asked} → ${displayValue(value, longestValue)}` : asked;
+  if (isRead(microOp)) return returned ? `${asked} → ${displayValue(value, longestValue)}` : asked;
   return `${asked} ${displayValue(value, longestValue)}`;
 }

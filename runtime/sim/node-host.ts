@@ -405,13 +405,8 @@ export class NodeHost {
     const moments = this.isStandIn ? undefined : this.#moments;
     moments?.before(this.description);
     const effects = this.#stepOrThrow(event);
-    this.#surroundings.trace?.stepped(
-      this.#surroundings.now,
-      this.id,
-      event,
-      effects,
-      this.#machine.describe(this.#state),
-    );
+    const { now, trace } = this.#surroundings;
+    trace?.stepped(now, this.id, event, effects, this.#machine.describe(this.#state));
     this.#takePlace(effects, moments);
   }
 

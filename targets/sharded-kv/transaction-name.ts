@@ -9,7 +9,5 @@ export const transactionName = ({ node, life }: Origin, number: number): string 
 /** Asked for each part of a transaction, on every node. */
 export function originOf(tx: string): Origin {
   const end = tx.indexOf('.');
-  let life = 0;
-  for (let i = end + 1; i < tx.length && tx[i] !== '.'; i++) life = 10 * life + tx.charCodeAt(i) - 48;
-  return { node: tx.slice(0, end), life };
+  return { node: tx.slice(0, end), life: Number.parseInt(tx.slice(end + 1), 10) };
 }
