@@ -133,14 +133,14 @@ function processOf(value: Value): Process | undefined {
 
 function typeOf(value: Value): OpType | undefined {
   const name = nameOf(value);
-  if (name === 'invoke' || name === 'ok' || name === 'fail' || name === 'info') return name;
-  const plain = name
-    ?.normalize('NFKC')
-    .trim()
-    .replace(/^:|\.$/g, '')
-    .toLowerCase();
-  return plain === name || plain === undefined ? undefined : typeOf(plain);
+  if (isType(name)) return name;
+  const plain = name?.normalize('NFKC').trim().toLowerCase();
+  const word = /^[:\s]*([a-z]+)[.\s]*$/.exec(plain ?? '')?.[1];
+  return isType(word) ? word : undefined;
 }
+
+const isType = (name: string | undefined): name is OpType =>
+  name === 'invoke' || name === 'ok' || name === 'fail' || name === 'info';
 
 /** Nanoseconds; a date counts from 1970. */
 function timeOf(value: Value): number | bigint | undefined {

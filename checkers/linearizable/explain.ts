@@ -92,7 +92,8 @@ export function explain(search: BoundedSearch, failing: Failing): KeyFailure {
   const lineOf = (number: number): number => calls.invocation[number]!;
   const firstValue = story.perhapsFirst();
   const clash = told === undefined ? undefined : story.clash(told);
-  const first = size === undefined ? Math.min(call, ...(conflict ?? [])) : until.length - size;
+  const involved = [call, ...(conflict ?? [])];
+  const first = size === undefined ? involved.reduce((least, one) => Math.min(least, one)) : until.length - size;
   const longestFirst = configurations
     .map(({ path, order }, index) => ({ path, order, why: whyDead[index]! }))
     .sort((a, b) => b.order.length - a.order.length);
@@ -101,7 +102,7 @@ export function explain(search: BoundedSearch, failing: Failing): KeyFailure {
     completion: calls.completion[call]!,
     minimal: minimal.map(lineOf),
     ...(told === undefined ? {} : { conflict: told.map(lineOf) }),
-    window: { from: lineOf(first), to: Math.max(...[call, ...(conflict ?? [])].map((one) => calls.completion[one]!)) },
+    window: { from: lineOf(first), to: calls.completion[lastReturned(calls, involved)]! },
     basis: traced?.basis ?? 'history',
     prefix: [...new Set(longestFirst[0]?.order)].slice(-stepsMax).map(lineOf),
     configurations: distinct(

@@ -197,7 +197,7 @@ class Growing {
       if (type === 'invoke') begun.set(process, line);
       else if (type === 'ok') spans.push({ from: begun.get(process)!, to: line });
     });
-    const lastBegun = Math.max(-1, ...spans.map(({ from }) => from));
+    const lastBegun = spans.reduce((last, { from }) => Math.max(last, from), -1);
     const last = done.filter((_, i) => spans[i]!.to > lastBegun);
     const left = [...last, ...crashed].map(({ f, value }) => leftBy(f, value));
     return done.length === 0 ? [...this.#held, ...left] : left;
@@ -205,7 +205,7 @@ class Growing {
 
   /** Whether somebody who reads it now may find this. */
   #mayHold(value: Value): LinearizableVerdict['valid'] {
-    const process = 1 + Math.max(0, ...[...this.#crashed, ...this.#lines].map((op) => Number(op.process)));
+    const process = 1 + [...this.#crashed, ...this.#lines].reduce((last, op) => Math.max(last, Number(op.process)), 0);
     const read = { index: 0, time: 0, process, f: 'read', value: null } as const;
     const lines: Op[] = [...this.#lines, { ...read, type: 'invoke' }, { ...read, type: 'ok', value }];
     const verdicts = this.#held.map((held) => this.#verdict(held, lines).valid);

@@ -197,7 +197,7 @@ const byPlace = (a: { readonly place: number }, b: { readonly place: number }): 
 /** The line by which it was known. */
 function failedAt(calls: Calls, { call, core }: Judged): number {
   if (call !== undefined) return calls.completion[call]!;
-  return Math.max(...core!.map((one) => calls.completion[one]!));
+  return core!.reduce((last, one) => Math.max(last, calls.completion[one]!), -1);
 }
 
 function linearizationsOf(search: Search, findings: readonly Finding[]): Linearization[] {

@@ -53,7 +53,10 @@ function coreOf(elements: Elements, left: Int32Array): number[] {
     .flat()
     .filter((call) => call >= 0);
   const unreturned = few.filter((element) => take[element]! < 0).length;
-  const end = Math.max(...calls.map((call) => returned[call]!).filter((position) => position !== NEVER));
+  const end = calls.reduce(
+    (last, call) => (returned[call] === NEVER ? last : Math.max(last, returned[call]!)),
+    -Infinity,
+  );
   // More crashed pops cannot have taken anything, nor later ones in time.
   return [...calls, ...lost.subarray(0, unreturned).filter((call) => invoked[call]! < end)];
 }
