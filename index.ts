@@ -43,6 +43,7 @@ export type { RunOutcome } from './harness/run.ts';
 export { SpecError, type TestSpec } from './harness/spec.ts';
 export type { Credentials, TlsFiles } from './harness/tls.ts';
 export type { Call } from './history/calls.ts';
+export type { Gap } from './history/gaps.ts';
 export { History } from './history/history.ts';
 export { HistoryError, MalformedHistory } from './history/malformed.ts';
 export type { Op, OpType, Process } from './history/op.ts';

@@ -74,7 +74,7 @@ describe('a folder', () => {
     });
     const { code, text } = await check('report');
     expect(code).toBe(1);
-    expect(text).toContain('report/client-*/operations.json: INVALID, 2 ops of a register');
+    expect(text).toContain('report/client-*/operations.json: INVALID, 2 ops of an etcd-store');
   });
 });
 

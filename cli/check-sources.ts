@@ -1,6 +1,7 @@
 /** What the arguments of `ftest check` stand for: files, standard input, runs, and all histories in a folder. */
-import { createReadStream, type Dirent, existsSync, readdirSync, statSync } from 'node:fs';
+import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { isClientFolder, operationFilesIn, reportOf } from '../history/etcd-report.ts';
 import { BadInput } from '../judging/bad-input.ts';
 import { NotARun, type RecordedRun, readRun } from '../reports/recorded-run.ts';
 
@@ -37,50 +38,65 @@ export function sourcesOf(path: string): readonly Source[] {
     );
   }
   if (!stat.isDirectory()) return [{ name: path, input: path, found: false }];
-  const sources = within(path, false);
+  const sources = within(path);
   if (sources.length > 0) return sources;
   throw new BadInput(`${path} should hold histories or be a run's folder with a test.json, but is empty`);
 }
 
-function within(folder: string, found: boolean): readonly Source[] {
-  if (existsSync(join(folder, 'test.json'))) return [runIn(folder, found)];
+/** A folder that is still to be searched. */
+interface Folder {
+  readonly path: string;
+  /** Whether it is below the folder of a Jepsen run, where files other than history.edn are the logs of nodes. */
+  readonly isInJepsenRun: boolean;
+}
+
+/** Searches depth first, in the order of names. */
+function within(root: string): readonly Source[] {
+  const sources: Source[] = [];
+  const stack: (Source | Folder)[] = [{ path: root, isInJepsenRun: false }];
+  for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
+    if (!('path' in next)) sources.push(next);
+    else if (existsSync(join(next.path, 'test.json'))) sources.push(runIn(next.path, next.path !== root));
+    else for (const item of contentsOf(next).toReversed()) stack.push(item);
+  }
+  return sources;
+}
+
+function contentsOf({ path: folder, isInJepsenRun }: Folder): readonly (Source | Folder)[] {
   const entries = entriesOf(folder)
     .filter(({ name }) => !name.startsWith('.'))
     .sort((a, b) => (a.name < b.name ? -1 : 1));
-  const reports = reportsOfEtcd(folder, entries);
-  const others = entries.filter(({ name }) => !reports.includes(join(folder, name, operationsFile)));
+  const isReport = operationFilesIn(folder).length > 0;
   const isJepsen = entries.some(({ name }) => jepsenHistory.test(name));
-  return [
-    ...(reports.length === 0
-      ? []
-      : [{ name: join(folder, `client-*/${operationsFile}`), input: joined(reports), found: false } as const]),
-    ...others
-      .filter(({ name }) => !isJepsen || !besideHistory.has(name))
-      .flatMap((entry) => sourcesOfEntry(folder, entry)),
-  ];
+  const contents = entries.flatMap((entry): readonly (Source | Folder)[] => {
+    const { name } = entry;
+    const path = join(folder, name);
+    if (isReport && (isClientFolder(name) || besideClients.test(name))) return [];
+    if (entry.isDirectory()) return [{ path, isInJepsenRun: isInJepsenRun || isJepsen }];
+    const isFile = entry.isFile() || (entry.isSymbolicLink() && statSync(path, { throwIfNoEntry: false })?.isFile());
+    if (!isFile || (isJepsen && besideHistory.has(name))) return [];
+    if (isInJepsenRun && !name.startsWith('history.')) return [{ name: path, input: nothing(), found: 'by-content' }];
+    return [{ name: path, input: path, found: historyFile.test(name) ? 'by-name' : 'by-content' }];
+  });
+  return isReport ? [reportIn(folder), ...contents] : contents;
 }
+
+/** The content of a file that is only named as skipped. */
+async function* nothing(): AsyncGenerator<Uint8Array, void, void> {}
 
 const jepsenHistory = /^history\.edn(?:\.gz)?$/;
 
 /** What Jepsen writes beside history.edn: the same ops once more, and what its checkers said. */
 const besideHistory = new Set(['history.txt', 'jepsen.log', 'test.jepsen', 'results.edn', 'test.fressian']);
 
-const operationsFile = 'operations.json';
+/** The parts of an etcd report that no client recorded: data folders, the visualization, and settings. */
+const besideClients = /^(?:server-.*|history\.html|traffic\.json)$/;
 
-/** The reports of etcd's robustness tests have a folder for each client; together they are one history. */
-const reportsOfEtcd = (folder: string, entries: readonly Dirent[]): readonly string[] =>
-  entries
-    .filter((entry) => entry.isDirectory() && /^client-\d+$/.test(entry.name))
-    .map(({ name }) => join(folder, name, operationsFile))
-    .filter((file) => existsSync(file));
-
-/** The files one after the other, with a line end between. */
-async function* joined(files: readonly string[]): AsyncGenerator<Uint8Array, void, void> {
-  for (const file of files) {
-    yield* createReadStream(file) as AsyncIterable<Uint8Array>;
-    yield Uint8Array.of(0x0a);
-  }
-}
+const reportIn = (folder: string): Source => ({
+  name: join(folder, 'client-*/operations.json'),
+  input: folder,
+  found: false,
+});
 
 function entriesOf(folder: string): readonly Dirent[] {
   try {
@@ -108,21 +124,14 @@ const refusing = (message: string): AsyncIterable<Uint8Array> => ({
   [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new BadInput(message)) }),
 });
 
-function sourcesOfEntry(folder: string, entry: Dirent): readonly Source[] {
-  const path = join(folder, entry.name);
-  if (entry.isDirectory()) return within(path, true);
-  const isFile = entry.isFile() || (entry.isSymbolicLink() && statSync(path, { throwIfNoEntry: false })?.isFile());
-  if (!isFile) return [];
-  return [{ name: path, input: path, found: historyFile.test(entry.name) ? 'by-name' : 'by-content' }];
-}
-
 /** All of them as one history. */
-export const mergedSource = (paths: readonly string[], logs: readonly Source[]): Source => ({
-  name: paths.join(', '),
-  input: '',
-  logs,
-  found: false,
-});
+export function mergedSource(paths: readonly string[], logs: readonly Source[]): Source {
+  const reports = logs.map(({ input }) => (typeof input === 'string' ? reportOf(input) : undefined));
+  const [report] = reports;
+  const isWholeReport =
+    report !== undefined && reports.every((one) => one === report) && operationFilesIn(report).length === logs.length;
+  return isWholeReport ? reportIn(report) : { name: paths.join(', '), input: '', logs, found: false };
+}
 
 /** `a, b, and 3 more`, without the folders before the names. */
 export function namesOf(paths: readonly string[], most = 40): string {

@@ -103,7 +103,8 @@ function firstValueOf({ firstValue, key = null }: Partial<Pick<KeyFailure, 'firs
 function linesOf({ conflict = [] }: KeyFailure, history: History): string[] {
   const lines = conflict.map((line) => {
     const completion = history.completionOf(line);
-    return completion < 0 ? `${history.line(line)}` : `${history.line(line)}-${history.line(completion)}`;
+    const isOneLine = completion < 0 || history.line(completion) === history.line(line);
+    return isOneLine ? `${history.line(line)}` : `${history.line(line)}-${history.line(completion)}`;
   });
   return lines.length === 0 ? [] : [`  These ops are on lines ${lines.join(', ')}.`];
 }
@@ -164,5 +165,5 @@ export function describeAll(valids: readonly Validity[], refused: number): strin
   const count = (valid: Validity): number => valids.filter((each) => each === valid).length;
   const unread = refused === 0 ? '' : `, ${refused} refused`;
   const all = valids.length + refused;
-  return `${all} histories: ${count(true)} valid, ${count(false)} invalid, ${count('unknown')} unknown${unread}`;
+  return `${all} ${all === 1 ? 'history' : 'histories'}: ${count(true)} valid, ${count(false)} invalid, ${count('unknown')} unknown${unread}`;
 }

@@ -13,9 +13,10 @@ import { BadInput } from '../judging/bad-input.ts';
 import { findWorkload } from '../judging/find-workload.ts';
 import { GivenUp } from '../judging/given-up.ts';
 import type { Given, Judge } from '../judging/judge.ts';
-import { provedBy } from '../judging/judge-history.ts';
+import { noOps, provedBy } from '../judging/judge-history.ts';
 import { judgeReadings } from '../judging/judge-readings.ts';
 import { lookalikeIn } from '../judging/lookalikes.ts';
+import type { OpNames } from '../judging/prepare.ts';
 import { heldStrictly, type ProofKind, proofOf } from '../judging/proof.ts';
 import { readChecked } from '../judging/read-history.ts';
 import {
@@ -262,8 +263,9 @@ class Check {
     try {
       const lines = await readChecked(source, {
         order: order ?? (source.logs === undefined ? 'line' : 'time'),
-        workload: this.#options.workload,
+        workload: this.#opNamesOf(source),
         key: this.#options.key,
+        initial: this.#given.objects.initial,
         onProgress: (bytes) => {
           bytesRead = bytes;
           deadline.check('the history was read');
@@ -280,8 +282,18 @@ class Check {
     }
   }
 
+  /** The workload whose names the ops should get. A run's own checkers get the ops as they were recorded. */
+  #opNamesOf({ run }: Source): string | OpNames | undefined {
+    const { workload } = this.#options;
+    if (workload !== undefined) return judgedWorkloads.has(workload) ? workload : this.#own.get(workload);
+    return run === undefined ? undefined : (workloadOfRun(run.spec.workload) ?? { fs: [] });
+  }
+
   async #judgeLines(source: Source, lines: TimeOrder, parseMs: number, deadline: Deadline): Promise<JudgedHistory> {
     const { history } = lines;
+    if (source.found === 'by-content' && history.length === 0 && history.gaps.length === 0) {
+      throw new NoHistory(source.name, 1, 1, 'a history', 'no ops');
+    }
     if (source.run === undefined) this.#isOfOneClient.push(isOfOneClient(history));
     const beganMs = performance.now();
     const elapsed = () => ({ parseMs, checkMs: Math.round(performance.now() - beganMs), history });
@@ -293,7 +305,7 @@ class Check {
     }
     const workload = this.#workloadOf(source, history);
     if (workload === null) {
-      const verdict = { valid: 'unknown', reason: 'there is no op of a client in it, so nothing was proved' } as const;
+      const verdict = provedBy(history, noOps, false);
       return { checked: this.#checked(source, { verdict, ...elapsed() }), history };
     }
     const judge = await this.#judgeOf(source, history, workload);

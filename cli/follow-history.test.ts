@@ -67,3 +67,14 @@ test('what cannot be followed is refused with its line', async () => {
     expect([code, stderr]).toEqual([254, expect.stringContaining(`ftest: -:3: --follow ${why}`)]);
   }
 });
+
+test.each([
+  ['keys in values', done(0, 'write', [1, 5]) + done(0, 'write', [2, 6]) + done(1, 'read', [1, null], [1, 5]), 0],
+  ['a cas answered with false', done(0, 'write', 5) + done(1, 'cas', [7, 8], false) + done(1, 'read', null, 5), 0],
+  ['other names', done(0, 'SET', 5, 'OK') + done(1, 'GET', null, 6), 1],
+  ['a completion of another op', line(0, 'invoke', 'write', 1) + line(0, 'ok', 'read', 1), 254],
+  ['values in another field', done(0, 'write', 1).replaceAll('value', 'val'), 2],
+])('check and check --follow agree on %s', async (_, input, code) => {
+  for (const args of [[], ['--follow']])
+    expect((await ftestHere(['check', '-', ...args], { cwd, input })).code).toBe(code);
+});

@@ -6,11 +6,10 @@ import type { Validity } from '../checkers/checker.ts';
 import { type GrowingFailure, GrowingRegisters } from '../checkers/linearizable/growing-registers.ts';
 import { isUnknown } from '../checkers/models/first-values.ts';
 import { displayText, plural } from '../history/display.ts';
-import { parseJson } from '../history/formats/json.ts';
-import { MalformedHistory } from '../history/malformed.ts';
-import type { Op, OpType, Process } from '../history/op.ts';
-import { entriesOf, fieldOf, formatValue, type Value } from '../history/value.ts';
+import { entriesOf, formatValue } from '../history/value.ts';
 import { BadInput } from '../judging/bad-input.ts';
+import { limitedByGaps } from '../judging/gaps.ts';
+import { GrowingHistory } from '../judging/growing-history.ts';
 import { findHistory } from '../reports/recorded-run.ts';
 import { readValue } from './check-value.ts';
 import { type ExitCode, exitCodeOf } from './exit.ts';
@@ -61,28 +60,35 @@ export async function followHistory(paths: readonly string[], options: CheckOpti
   }
   const registers = new GrowingRegisters(initial);
   const interrupt = onInterrupt(() => process.stderr.write('stopping: says what was found\n'));
-  let lines = 0;
-  let failure: GrowingFailure | undefined;
+  const history = new GrowingHistory(path);
+  let found: GrowingFailure | undefined;
   let saidMs = performance.now();
   try {
     for await (const piece of path === '-' ? linesOfInput(interrupt.signal) : linesOfFile(path, interrupt.signal)) {
-      for (const line of piece) registers.push(opOf(line, ++lines, path));
-      failure = registers.judge();
-      if (failure !== undefined) break;
+      if (piece.length > 0) for (const op of history.add(piece)) registers.push(op);
+      found = registers.judge();
+      if (found !== undefined) break;
       if (options.quiet || performance.now() - saidMs < sayEveryMs) continue;
       saidMs = performance.now();
-      process.stderr.write(`valid so far: ${describe(registers)}\n`);
+      const { valid } = limitedByGaps({ valid: true }, history.gaps);
+      process.stderr.write(`${valid === true ? 'valid' : 'unknown'} so far: ${describe(registers)}\n`);
     }
   } finally {
     interrupt.release();
   }
   const { ops, succeeded, keys, undecided, isFull } = registers;
-  const valid = failure !== undefined ? false : undecided > 0 || isFull || succeeded === 0 ? 'unknown' : true;
-  const reason = failure?.verdict.reason ?? whyUnknown(registers);
+  const { lines } = history;
+  const why = found?.verdict.reason ?? whyUnknown(registers);
+  const checked = found !== undefined ? false : undecided > 0 || isFull || succeeded === 0 ? 'unknown' : true;
+  const { valid, reason } = limitedByGaps(
+    { valid: checked, ...(why === undefined ? {} : { reason: why }) },
+    history.gaps,
+  );
+  const failure = valid === false ? found : undefined;
   if (options.json) {
     const told = failure === undefined ? null : { ...failure, line: lines };
-    const why = reason === undefined ? {} : { reason };
-    const results: FollowedHistory = { file: path, valid, ...why, lines, ops, keys, undecided, failure: told };
+    const reasons = reason === undefined ? {} : { reason };
+    const results: FollowedHistory = { file: path, valid, ...reasons, lines, ops, keys, undecided, failure: told };
     printJson(results);
   } else {
     const word = valid === true ? 'valid' : valid === false ? 'INVALID' : 'unknown';
@@ -111,51 +117,24 @@ function tellFailure({ verdict, held }: GrowingFailure, lines: number): string {
   return `${told}${before}  Known by line ${lines}.\n`;
 }
 
-const types: readonly unknown[] = ['invoke', 'ok', 'fail', 'info'] satisfies readonly OpType[];
-const known: readonly string[] = ['read', 'write', 'cas'];
-
-function opOf(line: string, number: number, path: string): Op {
-  const refuse = (why: string): never => {
-    throw new BadInput(`${displayText(path)}:${number}: --follow ${why}: judge this history when it is over`);
-  };
-  const read = jsonOf(line) ?? refuse('reads ops as JSON lines, as ftest writes them');
-  const field = (name: string): Value | undefined => fieldOf(read, name);
-  const [process, type, f, time] = ['process', 'type', 'f', 'time'].map(field);
-  if (!isProcess(process) || !isType(type) || typeof f !== 'string') {
-    return refuse('reads ops as JSON lines, as ftest writes them');
-  }
-  if (process !== 'nemesis' && !known.includes(f))
-    refuse(`judges registers, whose ops are read, write, and cas, not ${f}`);
-  const key = field('key');
-  const place = { index: number - 1, time: typeof time === 'number' ? time : Number.NaN };
-  return { ...place, process, type, f, value: field('value') ?? null, ...(key === undefined ? {} : { key }) };
-}
-
-const isProcess = (value: Value | undefined): value is Process => typeof value === 'number' || value === 'nemesis';
-const isType = (value: Value | undefined): value is OpType => types.includes(value);
-
-/** What JSON itself does not tell: keywords, values as EDN, and integers beyond 2^53. */
-const special = /"#edn"|[:,[{]\s*":|\d{16}/;
-
-function jsonOf(line: string): Value | undefined {
-  try {
-    if (!special.test(line)) return JSON.parse(line) as Value;
-    return parseJson(line);
-  } catch (error) {
-    if (error instanceof MalformedHistory || error instanceof SyntaxError) return undefined;
-    throw error;
-  }
-}
-
 /** Whole lines, as they come. */
 class Lines {
   #rest = '';
-  readonly #decoder = new TextDecoder();
+  /** Replacing invalid bytes could make different values equal. */
+  readonly #decoder = new TextDecoder('utf-8', { fatal: true });
 
   take(bytes: Uint8Array): readonly string[] {
-    const parts = (this.#rest + this.#decoder.decode(bytes, { stream: true })).split('\n');
+    const parts = (this.#rest + this.#text(bytes)).split('\n');
     this.#rest = parts.pop()!;
-    return parts.filter((line) => line.trim() !== '');
+    return parts;
+  }
+
+  #text(bytes: Uint8Array): string {
+    try {
+      return this.#decoder.decode(bytes, { stream: true });
+    } catch {
+      throw new BadInput('--follow reads uncompressed UTF-8, but the input has other bytes: check it without --follow');
+    }
   }
 
   /** The last line need not end. */

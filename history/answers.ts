@@ -9,7 +9,18 @@ import { isArray, nameOf, type Value, valuesEqual } from './value.ts';
 export const givesItsValue: ReadonlySet<string> = new Set(['write', 'cas', 'enqueue', 'add', 'push', 'put', 'append']);
 
 /** Fields in which clients write down what came back. */
-const resultNames = ['result', 'output', 'response', 'return', 'returned', 'ret', 'res', 'reply', 'answer', 'read'];
+export const resultNames = [
+  'result',
+  'output',
+  'response',
+  'return',
+  'returned',
+  'ret',
+  'res',
+  'reply',
+  'answer',
+  'read',
+];
 
 /** Answers that say that it was done, in lower case. */
 const acknowledgements = new Set([

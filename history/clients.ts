@@ -7,8 +7,8 @@ import { OpenCalls } from './open-calls.ts';
 /**
  * The history with a number for each client that has a name. `client-3` is 3, where all names end in numbers of their
  * own and have the same beginning; else clients are numbered in the order in which they appear, above those that have
- * numbers. A name that stands on lines of type info only is no client, as the nemesis is none. Linear; without such
- * names it costs nothing.
+ * numbers. A name that occurs only on lines of type info is not a client, unless the history has no invocations and
+ * clients do the same ops. Linear; without such names it costs nothing.
  */
 export function withNumberedClients(history: History): History {
   const { processes, types, processNames } = history;
@@ -19,6 +19,12 @@ export function withNumberedClients(history: History): History {
     const process = processes[i]!;
     if (process >= next) next = process + 1;
     else if (process < nemesisCode && types[i] !== infoCode) isClient[-1 - process] = 1;
+  }
+  if (!types.includes(invokeCode)) {
+    const { fIds } = history;
+    const fs = new Set(fIds.filter((_, i) => types[i] !== infoCode && processes[i] !== nemesisCode));
+    for (const [i, process] of processes.entries())
+      if (process < nemesisCode && fs.has(fIds[i]!)) isClient[-1 - process] = 1;
   }
   const codes = [...isClient.keys()].filter((code) => isClient[code] === 1);
   if (codes.length === 0) return history;

@@ -1,25 +1,36 @@
-/** Logs of several clients, set one after the other: the order of their lines means nothing. */
+/** Detects logs of several clients that were joined one after the other, so that the order of lines means nothing. */
 import type { History } from './history.ts';
 
-/**
- * Whether the lines of each of several clients stand in one block, and the times begin anew with each: `cat
- * client-*.jsonl` gives such files. A clock that jumps back among lines of several clients is no such case. Linear.
- */
-export function isConcatenated(history: History): boolean {
-  const { times, processes } = history;
-  const seen = new Set<number>();
-  let last = -1;
-  for (let i = 0; i < history.length; i++) {
-    if (processes[i]! < 0) continue;
-    if (last >= 0 && processes[i] === processes[last]) {
-      last = i;
-      continue;
+/** Takes the clients' lines in order. */
+export class Concatenation {
+  readonly #seen = new Set<number>();
+  #isPossible = true;
+  #process = -1;
+  #time = Number.NaN;
+
+  /** Returns false once the lines cannot be such logs. */
+  add(process: number, time: number): boolean {
+    if (this.#isPossible && process !== this.#process) {
+      // A comparison with NaN is false, so a history without times does not qualify.
+      this.#isPossible = (this.#process < 0 || time < this.#time) && !this.#seen.has(process);
+      this.#seen.add(process);
     }
-    // A comparison with NaN is false: without times there is nothing to say.
-    const beginsAnew = last < 0 || times[i]! < times[last]!;
-    if (!beginsAnew || seen.has(processes[i]!)) return false;
-    seen.add(processes[i]!);
-    last = i;
+    this.#process = process;
+    this.#time = time;
+    return this.#isPossible;
   }
-  return seen.size > 1;
+
+  get isConcatenated(): boolean {
+    return this.#isPossible && this.#seen.size > 1;
+  }
+}
+
+/**
+ * Whether the lines of each of several clients form one block, and the times start again with each block, as after
+ * `cat client-*.jsonl`. A clock that jumps back between interleaved clients does not qualify. Linear.
+ */
+export function isConcatenated({ length, times, processes }: History): boolean {
+  const concatenation = new Concatenation();
+  for (let i = 0; i < length; i++) if (processes[i]! >= 0 && !concatenation.add(processes[i]!, times[i]!)) break;
+  return concatenation.isConcatenated;
 }

@@ -3,6 +3,7 @@
  * are small integers; what else a line carries (times of its own numbering, errors, nodes, unknown fields) costs memory
  * only in histories that have it.
  */
+import { type Gap, Gaps } from './gaps.ts';
 import { HistoryError } from './malformed.ts';
 import type { Op, OpType, Process } from './op.ts';
 import { OpenCalls } from './open-calls.ts';
@@ -53,6 +54,9 @@ interface Columns {
   readonly realTime?: boolean;
   readonly notes?: readonly string[];
   readonly epoch?: bigint;
+  readonly gaps?: readonly Gap[];
+  readonly lacksExtras?: boolean;
+  readonly nilWasZero?: boolean;
 }
 
 const noNames: ReadonlyMap<number, string> = new Map();
@@ -92,6 +96,12 @@ export class History {
   readonly notes: readonly string[];
   /** What times count from, in the nanoseconds of the file. */
   readonly epoch: bigint;
+  /** The parts of the input that were not understood and that could change the verdict. */
+  readonly gaps: readonly Gap[];
+  /** Whether the format omits fields such as `final?` that the ops may have had, as Jepsen's history.txt does. */
+  readonly lacksExtras: boolean;
+  /** Whether the format writes the initial value as 0, and the reader replaced it with nil. */
+  readonly nilWasZero: boolean;
   readonly #columns: Columns;
   #pairs: Int32Array | undefined;
   #hasCompounds: boolean | undefined;
@@ -115,6 +125,9 @@ export class History {
     this.realTime = columns.realTime ?? true;
     this.notes = columns.notes ?? [];
     this.epoch = columns.epoch ?? 0n;
+    this.gaps = columns.gaps ?? [];
+    this.lacksExtras = columns.lacksExtras ?? false;
+    this.nilWasZero = columns.nilWasZero ?? false;
     this.#pairs = columns.pairs;
   }
 
@@ -151,6 +164,27 @@ export class History {
     const [errorIds, errorTable] = [columns.errorIds?.slice() ?? new Int32Array(this.length), [...columns.errors]];
     for (const [line, error] of errors) errorIds[line] = errorTable.push(error);
     return this.revised({ valueCodes, values, errorIds, errors: errorTable });
+  }
+
+  /** The same lines, with `fields` added to the extra fields of the given lines. */
+  withExtra(lines: Iterable<number>, fields: Extra): History {
+    const extraIds = this.#columns.extraIds?.slice() ?? new Int32Array(this.length);
+    const extras = [...this.#columns.extras];
+    for (const line of lines) extraIds[line] = extras.push({ ...this.extra(line), ...fields });
+    return this.revised({ extraIds, extras });
+  }
+
+  /** The same lines, with more gaps. */
+  withGaps(gaps: readonly Gap[]): History {
+    return gaps.length === 0 ? this : this.revised({ gaps: [...this.gaps, ...gaps] });
+  }
+
+  /** The lines of `builder`, with everything that is known about the input of this history. */
+  rebuilt(builder: HistoryBuilder): History {
+    const { clientNames, realTime, notes, epoch, gaps, lacksExtras, nilWasZero } = this;
+    return builder
+      .build(this.cutAtLine)
+      .revised({ clientNames, realTime, notes, epoch, gaps, lacksExtras, nilWasZero });
   }
 
   /** The same lines, each `f` under the name that is given for it, if any. */
@@ -484,6 +518,13 @@ export class HistoryBuilder {
   readonly notes: string[] = [];
   /** See History.epoch. */
   epoch = 0n;
+  #gaps: Gaps | undefined;
+
+  /** See History.gaps. */
+  get gaps(): Gaps {
+    this.#gaps ??= new Gaps();
+    return this.#gaps;
+  }
 
   get length(): number {
     return this.#length;
@@ -511,6 +552,14 @@ export class HistoryBuilder {
       this.#nodeIds[i] = this.#nodeId(op.node) + 1;
     }
     this.#length = i + 1;
+  }
+
+  /** Adds line `i` of a history, with its place in the file and its extra fields. `op` replaces its other fields. */
+  copy(history: History, i: number, op: OpFields = history.op(i)): void {
+    this.push(op);
+    this.setLine(history.line(i));
+    const extra = history.extra(i);
+    if (extra !== undefined) this.setExtra(extra);
   }
 
   /**
@@ -592,6 +641,7 @@ export class HistoryBuilder {
       realTime: this.realTime,
       notes: this.notes,
       epoch: this.epoch,
+      gaps: this.#gaps?.list ?? [],
     });
   }
 

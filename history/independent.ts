@@ -1,5 +1,5 @@
 /** Jepsen's independent objects: the value of each client op is a tuple `[key value]`. */
-import { type Extra, type History, HistoryBuilder, type OpFields, okCode } from './history.ts';
+import { type History, HistoryBuilder, okCode } from './history.ts';
 import { isArray, Keyword, nameOf, type Value, valuesEqual } from './value.ts';
 
 /**
@@ -55,14 +55,9 @@ export function splitIndependent(history: History): History {
   for (let i = 0; i < history.length; i++) {
     const op = history.op(i);
     const tuple = history.isClient(i) ? splitOf(history, i) : undefined;
-    const fields: OpFields = tuple === undefined ? op : { ...op, key: tuple[0], value: tuple[1] };
-    builder.push(fields);
-    builder.setLine(history.line(i));
-    const extra: Extra | undefined = history.extra(i);
-    if (extra !== undefined) builder.setExtra(extra);
+    builder.copy(history, i, tuple === undefined ? op : { ...op, key: tuple[0], value: tuple[1] });
   }
-  const { clientNames, realTime, notes, epoch } = history;
-  return builder.build(history.cutAtLine).revised({ clientNames, realTime, notes, epoch });
+  return history.rebuilt(builder);
 }
 
 function splitOf(history: History, i: number): Tuple | undefined {

@@ -20,17 +20,10 @@ export function withInvocations(history: History): History {
   for (let i = 0; i < history.length; i++) {
     const given = history.op(i);
     const op = isNamed || !history.isClient(i) ? given : { ...given, process: i };
-    if (history.isClient(i)) {
-      builder.push({ ...op, type: 'invoke', value: askedOf(op.f, op.value) });
-      builder.setLine(history.line(i));
-    }
-    builder.push(op);
-    builder.setLine(history.line(i));
-    const extra = history.extra(i);
-    if (extra !== undefined) builder.setExtra(extra);
+    if (history.isClient(i)) builder.copy(history, i, { ...op, type: 'invoke', value: askedOf(op.f, op.value) });
+    builder.copy(history, i, op);
   }
-  const { clientNames, notes, epoch } = history;
-  return builder.build(history.cutAtLine).revised({ clientNames, notes, epoch, realTime: false });
+  return history.rebuilt(builder).revised({ realTime: false });
 }
 
 const reads = new Set(['r', 'read', 'get', 'dequeue', 'pop', 'drain', 'generate', 'poll']);

@@ -2,29 +2,61 @@
 import { type History, invokeCode } from './history.ts';
 import { Keyword, type Value, valueKey } from './value.ts';
 
-/** Where the names of objects stand, if not in `key`: in a field that ftest does not know, or in `value`. */
-const likelyFields = [
-  'value',
-  ...['register', 'object', 'obj', 'item', 'lock', 'mutex', 'resource', 'account', 'queue', 'topic', 'counter', 'set'],
-  ...['table', 'row', 'id', 'name', 'k', 'entity', 'bucket', 'path', 'variable', 'var', 'cell', 'document', 'record'],
+/** Fields whose names say that they hold the object of an op. */
+const objectFields = [
+  'register',
+  'object',
+  'obj',
+  'lock',
+  'mutex',
+  'resource',
+  'queue',
+  'topic',
+  'counter',
+  'k',
+  'variable',
+  'var',
 ];
 
-/**
- * The fields in which each invocation of a client names something, and not all the same, where there are no keys.
- * `value` counts for locks only, whose ops are about nothing else. Linear.
- */
-export function fieldsWithKeys(history: History, isLock: boolean): readonly string[] {
-  if (history.keys.length > 0) return [];
-  const fields = likelyFields.filter((field) => (field === 'value' ? isLock : history.hasExtras));
-  return fields.filter((field) => {
-    const names = new Set<string>();
-    for (const line of history.clientInvocations()) {
-      const key = keyIn(history, line, field);
-      if (key === undefined) return false;
-      names.add(valueKey(key));
+/** Fields that may hold the object of an op, in place of `key`. */
+const likelyFields = [
+  ...['value', ...objectFields, 'item', 'account', 'set', 'table', 'row', 'id', 'name', 'entity', 'bucket', 'path'],
+  ...['cell', 'document', 'record'],
+];
+
+/** Whether a field is so likely to name the object that a valid verdict must hold under that reading too. */
+export const namesObject = (field: string): boolean => objectFields.includes(field);
+
+/** Finds the fields in which every invocation of a client names something, if the history has no keys. */
+export class KeyFields {
+  /** For each field that still qualifies, up to two of the names in it. */
+  readonly #names: Map<string, Set<string>>;
+
+  /** `value` counts only for locks, whose ops have no other argument. */
+  constructor(isLock: boolean) {
+    this.#names = new Map(
+      likelyFields.filter((field) => isLock || field !== 'value').map((field) => [field, new Set()]),
+    );
+  }
+
+  /** Takes a history, or the next part of one. Linear. */
+  add(history: History): this {
+    if (history.keys.length > 0) this.#names.clear();
+    for (const [field, names] of this.#names) {
+      const isEverywhere = history.clientInvocations().every((line) => {
+        const key = keyIn(history, line, field);
+        if (key !== undefined && names.size < 2) names.add(valueKey(key));
+        return key !== undefined;
+      });
+      if (!isEverywhere) this.#names.delete(field);
     }
-    return names.size > 1;
-  });
+    return this;
+  }
+
+  /** The fields that hold more than one name. */
+  get fields(): readonly string[] {
+    return [...this.#names].filter(([, names]) => names.size > 1).map(([field]) => field);
+  }
 }
 
 function keyIn(history: History, line: number, field: string): Value | undefined {

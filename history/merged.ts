@@ -17,16 +17,16 @@ export function merged(histories: readonly History[]): History {
       const op = history.op(i);
       if (history.isClient(i)) clients = Math.max(clients, history.processes[i]! + 1);
       const process = history.isClient(i) ? history.processes[i]! + processes : op.process;
-      builder.push({ ...op, process, time: op.time + offset });
+      builder.copy(history, i, { ...op, process, time: op.time + offset });
       builder.setLine(history.line(i) + lines);
       last = Math.max(last, history.line(i));
-      const extra = history.extra(i);
-      if (extra !== undefined) builder.setExtra(extra);
     }
     for (const [process, name] of history.clientNames) clientNames.set(process + processes, name);
     for (const note of history.notes) notes.add(note);
+    for (const { blocks, reason } of history.gaps) builder.gaps.add(blocks, reason);
     processes += clients;
     lines += last;
   }
-  return builder.build().revised({ clientNames, notes: [...notes], epoch });
+  const lacksExtras = histories.some((history) => history.lacksExtras);
+  return builder.build().revised({ clientNames, notes: [...notes], epoch, lacksExtras });
 }

@@ -250,6 +250,11 @@ export abstract class OpReader implements FormatReader {
     return this.#draft.epoch;
   }
 
+  /** The unknown fields of the current op so far. */
+  protected get extra(): Extra | undefined {
+    return this.#draft.extra;
+  }
+
   /** Whether nothing so far says that the file holds ops. */
   protected get isStrange(): boolean {
     return this.builder.length === 0 && !this.#draft.hasProcess && !this.#draft.hasType;

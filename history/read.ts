@@ -1,9 +1,10 @@
 /** Reads a history whatever its format, its encoding, and its compression. */
 import { Buffer } from 'node:buffer';
-import { createReadStream } from 'node:fs';
+import { createReadStream, statSync } from 'node:fs';
 import { withNumberedClients } from './clients.ts';
 import { decompressed } from './compression.ts';
 import { type Decode, decoderOf, encodingHeadLength } from './encoding.ts';
+import { operationFilesIn, reportOf, unreadFilesIn } from './etcd-report.ts';
 import { AwditTestReader } from './formats/awdit-test.ts';
 import { CsvReader, isOtherTable } from './formats/csv.ts';
 import { DbcopReader } from './formats/dbcop.ts';
@@ -38,7 +39,8 @@ const expansionMax = 500;
 const expandedMin = 256 * 1024 * 1024;
 
 /**
- * Reads a history from a file or from chunks of bytes, which must not change afterwards. An empty one has no lines.
+ * Reads a history from a file, from the folder of an etcd report, or from chunks of bytes, which must not change
+ * afterwards. An empty one has no lines.
  *
  * Throws MalformedHistory, with the place, for anything that is no history: of a compressed file, the place in its
  * content. Errors of the file system come as they are.
@@ -47,9 +49,25 @@ export async function readHistory(
   input: string | AsyncIterable<Uint8Array>,
   options: ReadHistoryOptions = {},
 ): Promise<History> {
-  const fromFile = typeof input === 'string';
-  const chunks = fromFile ? createReadStream(input, { highWaterMark: chunkLength }) : input;
-  const reader = new HistoryReader({ ...(fromFile ? { file: input } : {}), ...options });
+  if (typeof input !== 'string') return readChunks(input, options);
+  const clients = statSync(input).isDirectory() ? operationFilesIn(input) : [];
+  const chunks = clients.length > 0 ? joined(clients) : createReadStream(input, { highWaterMark: chunkLength });
+  const history = await readChunks(chunks, { file: input, ...options });
+  if (clients.length > 0) return history.withGaps(unreadFilesIn(input, clients));
+  const report = reportOf(input);
+  return report === undefined ? history : history.withGaps(unreadFilesIn(report, [input]));
+}
+
+/** The files one after the other, with a line end between. */
+async function* joined(files: readonly string[]): AsyncGenerator<Uint8Array, void, void> {
+  for (const file of files) {
+    yield* createReadStream(file, { highWaterMark: chunkLength }) as AsyncIterable<Uint8Array>;
+    yield Uint8Array.of(0x0a);
+  }
+}
+
+async function readChunks(chunks: AsyncIterable<Uint8Array>, options: ReadHistoryOptions): Promise<History> {
+  const reader = new HistoryReader(options);
   let [bytes, fed, cut] = [0, 0, false];
   const count = (length: number): void => {
     bytes += length;

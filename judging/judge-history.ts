@@ -5,6 +5,7 @@ import type { TimeOrder } from '../history/by-time.ts';
 import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
 import { BadInput } from './bad-input.ts';
+import { limitedByGaps } from './gaps.ts';
 import { GivenUp } from './given-up.ts';
 import type { Effort, Judge } from './judge.ts';
 
@@ -61,11 +62,15 @@ function mismatch(
   return new BadInput(displayText(`${file}:${history.line(index)}: ${what}`));
 }
 
+/** The verdict on a history without client ops. */
+export const noOps: Verdict = { valid: 'unknown', reason: 'there is no op of a client in it, so nothing was proved' };
+
 /**
- * A history in which no op succeeded proves nothing of the system that a run tested; of itself it is valid, as nothing
- * contradicts it.
+ * Limits a checker's verdict to what the history proves. Gaps in the history can make it unknown. A history in which
+ * no op succeeded is valid because nothing contradicts it, but for a run it is unknown because nothing was tested.
  */
-export function provedBy(history: History, verdict: Verdict, isRun: boolean): Verdict {
+export function provedBy(history: History, checked: Verdict, isRun: boolean): Verdict {
+  const verdict = limitedByGaps(checked, history.gaps);
   if (verdict.valid !== true) return verdict;
   const invocations = history.clientInvocations();
   if (invocations.some((line) => history.types[history.completionOf(line)] === okCode)) return verdict;

@@ -30,11 +30,12 @@ export async function judgeReadings(
   const judgement = await judgeHistory(lines, judge, effort, file);
   const byTime = question.isOrderOpen && judge.realTime ? byTimeIfConcatenated(lines, file) : undefined;
   if (byTime !== undefined) return judgeByTime(judgement, byTime, judge, effort, file);
-  if (!question.isWorkloadOpen || judgement.verdict.valid !== false) return { ...judgement, notes: [] };
-  for (const reading of otherReadings(lines, judge.workload)) {
+  const { valid } = judgement.verdict;
+  if (!question.isWorkloadOpen || valid === 'unknown') return { ...judgement, notes: [] };
+  for (const reading of otherReadings(lines, judge.workload, valid)) {
     const other = await judgeHistory(reading.lines, question.judgeOf(reading.workload), effort, file);
-    if (other.verdict.valid !== true) continue;
-    const reason = askWhich(judge.workload, reading, 'flags');
+    if (other.verdict.valid !== !valid) continue;
+    const reason = askWhich(judge.workload, reading, valid, 'flags');
     return { verdict: { valid: 'unknown', reason }, history: lines.history, notes: [] };
   }
   return { ...judgement, notes: [] };

@@ -1,5 +1,7 @@
 /** The names of ops in databases and their clients, and in workloads. */
-import type { History } from '../history/history.ts';
+import type { Gap } from '../history/gaps.ts';
+import { type History, nemesisCode, okCode } from '../history/history.ts';
+import { isArray } from '../history/value.ts';
 import { fsOf, isOfAccounts } from './ops.ts';
 
 /** By kind of object: the names of its ops here, each with its synonyms. */
@@ -23,7 +25,7 @@ const families: readonly Readonly<Record<string, readonly string[]>>[] = [
   },
   {
     enqueue: ['enq', 'offer', 'produce', 'publish', 'send', 'put'],
-    dequeue: ['deq', 'poll', 'consume', 'receive', 'take'],
+    dequeue: ['deq', 'poll', 'consume', 'receive', 'take', 'fetch', 'nextmessage'],
   },
   { acquire: ['obtain', 'trylock', 'tryacquire', 'lock'], release: ['unlock', 'free'] },
   { get: ['read', 'load', 'fetch'], put: ['set', 'write', 'store'], append: ['concat'] },
@@ -31,27 +33,75 @@ const families: readonly Readonly<Record<string, readonly string[]>>[] = [
 
 const plain = (name: string): string => name.toLowerCase().replace(/[\s_-]+/g, '');
 
+/** `final-read`, `read-final`, and `strong-read`: an op of the final phase, by its plain name. */
+const finalName = /^(?:final(.+)|(.+)final|strong(read))$/;
+
 /**
- * The history with the ops named as workloads name them, where they have other names for the same: `GET`, `set`,
- * `compareAndSet`. `known` are the ops of each workload that may be meant. The notes say what was read as what.
+ * Gives ops the names that workloads use, if they have other names for the same thing: `GET`, `set`, `compareAndSet`.
+ * An op such as `final-read` becomes a `read` with the extra field `final?`. `known` lists the ops of each workload
+ * that may be meant. A note reports each new name.
  */
-export function withKnownOps(history: History, known: readonly (readonly string[])[]): History {
-  const fs = fsOf(history);
+export function withKnownOps(recorded: History, known: readonly (readonly string[])[]): History {
   const isKnown = (names: readonly string[]): boolean =>
     known.some((of) => of.length === 0 || names.every((name) => of.includes(name)));
-  if (fs.length === 0 || isKnown(fs) || isOfAccounts(history)) return history;
+  if (fsOf(recorded).length === 0 || isKnown(fsOf(recorded))) return recorded;
+  const history = withoutCrashes(recorded);
+  const fs = fsOf(history);
   const canonical = new Map(known.flat().map((name) => [plain(name), name]));
+  const baseOf = (f: string): string =>
+    (canonical.has(plain(f)) ? undefined : finalName.exec(plain(f))?.slice(1).find(Boolean)) ?? f;
+  const finals = fs.filter((f) => baseOf(f) !== f);
+  if (isOfAccounts(history)) return history;
   for (const family of [{}, ...families]) {
-    const names = fs.map((f) => nameIn(family, f, canonical) ?? f);
+    const names = fs.map((f) => {
+      const name = nameIn(family, baseOf(f), canonical) ?? f;
+      return name === 'dequeue' && f !== name && returnsBatches(history, f) ? 'drain' : name;
+    });
     if (!isKnown(names)) continue;
     const renamed = new Map(fs.flatMap((f, i) => (f === names[i] ? [] : [[f, names[i]!] as const])));
     const notes = [...renamed]
       .filter(([f, name]) => plain(f) !== plain(name))
-      .map(([f, name]) => `${f} was read as ${name}`);
-    const revised = history.renamed(renamed);
+      .map(([f, name]) => `${f} was read as ${finals.includes(f) ? 'a final ' : ''}${name}`);
+    const batches = fs.filter((f) => renamed.get(f) === 'drain' && plain(baseOf(f)) !== 'drain');
+    const revised = withFinalMarks(history, finals).withGaps(batchGaps(history, batches)).renamed(renamed);
     return notes.length === 0 ? revised : revised.revised({ notes: [...history.notes, notes.join(', ')] });
   }
-  return history;
+  return recorded;
+}
+
+function withFinalMarks(history: History, fs: readonly string[]): History {
+  if (fs.length === 0) return history;
+  const lines = [...history.fIds.keys()].filter((line) => history.isClient(line) && fs.includes(history.f(line)));
+  return history.withExtra(lines, { 'final?': true });
+}
+
+/** Jepsen tests make a client reconnect with an op `crash`, which touches no data. Such lines become the nemesis's. */
+function withoutCrashes(history: History): History {
+  const crash = history.fNames.indexOf('crash');
+  if (crash < 0) return history;
+  return history.revised({
+    processes: history.processes.map((process, line) => (history.fIds[line] === crash ? nemesisCode : process)),
+  });
+}
+
+/** The successful ops with one of these names, by their completions, in the order of their invocations. */
+const completionsOf = (history: History, fs: readonly string[]): readonly number[] =>
+  Array.from(history.clientInvocations(), (line) => history.completionOf(line)).filter(
+    (line) => history.types[line] === okCode && fs.includes(history.f(line)),
+  );
+
+/** Whether the op returns lists of messages: it returns lists, and no op sends one. */
+const returnsBatches = (history: History, f: string): boolean =>
+  completionsOf(history, [f]).some((line) => isArray(history.value(line))) &&
+  !history.clientInvocations().some((line) => history.f(line) !== f && isArray(history.value(line)));
+
+/** A drain returns all that is left, but a batch shows that only if it is empty. */
+function batchGaps(history: History, fs: readonly string[]): readonly Gap[] {
+  const last = completionsOf(history, fs).at(-1);
+  const batch = last === undefined ? [] : history.value(last);
+  if (!isArray(batch) || batch.length === 0) return [];
+  const reason = `the last ${history.f(last!)} (line ${history.line(last!)}) returned messages, so more may be left: repeat it until it returns none`;
+  return [{ blocks: 'invalid', reason }];
 }
 
 function nameIn(

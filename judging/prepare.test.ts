@@ -5,7 +5,7 @@ import { parseHistory } from '../history/read.ts';
 import { prepared } from './prepare.ts';
 
 const opsOf = (text: string, workload?: string): readonly string[] =>
-  [...prepared(parseHistory(text), workload, 'h').ops()].map(({ process, type, f, key, value, error }) =>
+  [...prepared(parseHistory(text), workload, { file: 'h' }).ops()].map(({ process, type, f, key, value, error }) =>
     [process, type, f, encodeValue(key ?? null), encodeValue(value), ...(error === undefined ? [] : [error])].join(' '),
   );
 

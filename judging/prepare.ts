@@ -2,31 +2,65 @@
 import { withAnswersRead } from '../history/answers.ts';
 import { validateUnnamedClient } from '../history/clients.ts';
 import { validateCompletions } from '../history/completions.ts';
+import { withZeroReads } from '../history/formats/sessions.ts';
+import { unreadInitial } from '../history/gaps.ts';
 import { type History, validatePairing } from '../history/history.ts';
 import { isIndependent, splitIndependent } from '../history/independent.ts';
 import { withInvocations } from '../history/invocations.ts';
 import { withMicroOps } from '../history/micro-ops.ts';
+import { MisplacedValues } from '../history/misplaced-values.ts';
+import type { Value } from '../history/value.ts';
+import { eventualWorkloads, withFinalReadsInferred } from './final-reads.ts';
 import { withKnownOps } from './op-names.ts';
+import { refuseUnsupported } from './unsupported.ts';
 import { judgedWorkloads } from './workloads.ts';
 
+export interface PrepareOptions {
+  /** The name of the history in messages. */
+  readonly file?: string;
+  /** The initial value that the caller named. */
+  readonly initial?: Value | undefined;
+}
+
 /**
- * Reads what files say in their own ways, takes tuples `[key value]` apart, and throws a HistoryError where lines do
- * not fit together. `workload` is what the caller says the ops are of, a name or a model; `file` is how messages name
- * the history. Linear.
+ * Normalizes the ops of a history; see `normalized`. Takes tuples `[key value]` apart, and throws a HistoryError if
+ * lines do not fit together or need a checker that ftest lacks. `workload` is the name or the model that the caller
+ * gave. Linear.
  */
-export function prepared(recorded: History, workload: string | OpNames | undefined, file = 'history'): History {
+export function prepared(
+  recorded: History,
+  workload: string | OpNames | undefined,
+  { file = 'history', initial }: PrepareOptions = {},
+): History {
+  const normal = normalized(withInitial(recorded, initial), workload, file);
+  const objects = isIndependent(normal) ? splitIndependent(normal) : normal;
+  // A custom model or checker defines the meaning of its ops and fields.
+  const isCustom =
+    workload !== undefined && !(typeof workload === 'string' && judgedWorkloads.get(workload)?.fs.length);
+  if (!isCustom) refuseUnsupported(objects, file);
+  validateCompletions(objects, file);
+  if (isCustom) return objects;
+  const marked = eventualWorkloads.has(workload as string) ? withFinalReadsInferred(objects) : objects;
+  return objects.hasExtras ? marked.withGaps(new MisplacedValues().add(objects).gaps) : marked;
+}
+
+/** An initial value from the caller replaces what the file or its format says about it. */
+function withInitial(history: History, initial: Value | undefined): History {
+  if (initial === undefined) return history;
+  const gaps = history.gaps.filter(({ reason }) => reason !== unreadInitial);
+  return (initial === null ? history : withZeroReads(history)).revised({ gaps });
+}
+
+/** Replaces the spellings that files use for names, micro-ops, and answers with those that checkers expect. */
+export function normalized(recorded: History, workload: string | OpNames | undefined, file: string): History {
   validateUnnamedClient(recorded, file);
   const whole = withInvocations(recorded);
   validatePairing(whole, file);
-  const named = withMicroOps(withKnownOps(whole, knownOps(workload)));
-  const answered = withAnswersRead(named);
-  const objects = isIndependent(answered) ? splitIndependent(answered) : answered;
-  validateCompletions(objects, file);
-  return objects;
+  return withAnswersRead(withMicroOps(withKnownOps(whole, knownOps(workload))));
 }
 
 /** What knows ops by these names. */
-interface OpNames {
+export interface OpNames {
   readonly fs: readonly string[];
 }
 

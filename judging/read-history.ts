@@ -5,9 +5,10 @@ import type { History } from '../history/history.ts';
 import { withKeysFrom } from '../history/keys.ts';
 import { merged } from '../history/merged.ts';
 import { readHistory } from '../history/read.ts';
+import type { Value } from '../history/value.ts';
 import { BadInput } from './bad-input.ts';
 import { leaveMemory } from './given-up.ts';
-import { prepared } from './prepare.ts';
+import { type OpNames, prepared } from './prepare.ts';
 
 /** The share of Node's memory that the history may take: checkers need as much again, or more. */
 const heapShareMax = 0.4;
@@ -25,9 +26,11 @@ export interface HistorySource {
 export interface HistoryOptions {
   readonly order: 'line' | 'time';
   /** What the caller says that the ops are of. */
-  readonly workload?: string | undefined;
+  readonly workload?: string | OpNames | undefined;
   /** The field that names the object, if it is not `key`. */
   readonly key?: string | undefined;
+  /** The initial value that the caller named. */
+  readonly initial?: Value | undefined;
   /** Receives how many bytes have been read; an exception from it ends the reading. */
   onProgress(bytes: number): void;
 }
@@ -38,9 +41,9 @@ export interface HistoryOptions {
  */
 export async function readChecked(
   source: HistorySource,
-  { order, workload, key, onProgress }: HistoryOptions,
+  { order, workload, key, initial, onProgress }: HistoryOptions,
 ): Promise<TimeOrder> {
-  const recorded = prepared(await readAll(source, onProgress), workload, source.name);
+  const recorded = prepared(await readAll(source, onProgress), workload, { file: source.name, initial });
   const objects = key === undefined || key === 'key' ? recorded : withKeysFrom(recorded, key);
   if (objects !== recorded && objects.keys.length === 0) {
     throw new BadInput(`${source.name}: no op names its object in ${displayText(`"${key}"`)}`);

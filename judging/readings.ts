@@ -1,11 +1,12 @@
 /**
- * Histories with two possible meanings. The user is asked only where it matters: where the usual reading finds a
- * violation, and another one does not.
+ * Histories with two possible meanings. The user is asked only if it matters, because the default reading and another
+ * one give opposite verdicts.
  */
 import { inTimeOrder, type TimeOrder } from '../history/by-time.ts';
 import { isConcatenated } from '../history/concatenated.ts';
-import { fieldsWithKeys, withKeysFrom } from '../history/keys.ts';
+import { KeyFields, namesObject, withKeysFrom } from '../history/keys.ts';
 import { HistoryError } from '../history/malformed.ts';
+import { withFinalReadsInferred } from './final-reads.ts';
 
 /** What asks for a reading: the flags of the command line, and the options of the library. */
 export interface Asking {
@@ -24,25 +25,41 @@ export interface Reading {
 
 const locks = new Set(['mutex', 'owner-mutex', 'lock-ownership']);
 
+/** The eventually consistent workload that has the same ops as each linearizable one. */
+const eventualOf: ReadonlyMap<string, string> = new Map([
+  ['counter', 'pn-counter'],
+  ['set', 'g-set'],
+]);
+
 const named = (workload: string): Asking => ({ flags: `--workload ${workload}`, fields: `workload: '${workload}'` });
 
-/** The other readings of a history whose ops show that they are of this workload. Linear. */
-export function otherReadings(lines: TimeOrder, workload: string): readonly Reading[] {
+/** The readings that could reverse the verdict `valid` on a history whose workload was inferred. Linear. */
+export function otherReadings(lines: TimeOrder, workload: string, valid: boolean): readonly Reading[] {
   const isLock = locks.has(workload);
-  const readings: Reading[] = fieldsWithKeys(lines.history, isLock).map((field) => ({
+  if (valid && !lines.history.hasExtras) return [];
+  const fields = new KeyFields(isLock).add(lines.history).fields.filter((field) => !valid || namesObject(field));
+  const readings: Reading[] = fields.map((field) => ({
     lines: { history: withKeysFrom(lines.history, field) },
     workload,
     as: `if "${field}" names the ${isLock ? 'lock' : 'object'}`,
     asking: { flags: `--key ${field}`, fields: 'a history that has those names as `key`' },
   }));
+  if (valid) return readings;
+  const eventual = eventualOf.get(workload);
+  const marked = eventual === undefined ? lines.history : withFinalReadsInferred(lines.history);
+  if (eventual !== undefined && marked !== lines.history && marked.hasExtras) {
+    const as = 'if it only has to converge (history.edn marks the final reads, but this format does not)';
+    readings.push({ lines: { history: marked }, workload: eventual, as, asking: named(eventual) });
+  }
   if (workload !== 'queue') return readings;
   return [...readings, { lines, workload: 'unordered-queue', as: 'in any order', asking: named('unordered-queue') }];
 }
 
-/** Says why the verdict is unknown where the usual reading finds a violation and another one does not. */
-export function askWhich(workload: string, { as, asking }: Reading, spelling: keyof Asking): string {
+/** Explains an unknown verdict: the default reading gave `valid`, and another reading gave the opposite. */
+export function askWhich(workload: string, { as, asking }: Reading, valid: boolean, spelling: keyof Asking): string {
   const usual = named(workload)[spelling];
-  return `it is invalid as one ${workload}, and valid ${as}: give ${usual} or ${asking[spelling]}`;
+  const [first, second] = valid ? ['valid', 'invalid'] : ['invalid', 'valid'];
+  return `it is ${first} as one ${workload}, and ${second} ${as}: give ${usual} or ${asking[spelling]}`;
 }
 
 /** The history in the order of its times, if it looks like logs of several clients one after the other. */

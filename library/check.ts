@@ -11,12 +11,12 @@ import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts
 import type { History } from '../history/history.ts';
 import { findWorkload } from '../judging/find-workload.ts';
 import type { Given } from '../judging/judge.ts';
-import { provedBy } from '../judging/judge-history.ts';
+import { noOps, provedBy } from '../judging/judge-history.ts';
 import { createObject } from '../judging/object-workloads.ts';
 import { type PropertyOptions, warnOfIdle } from '../judging/options.ts';
 import { prepared } from '../judging/prepare.ts';
 import { askWhich, otherReadings } from '../judging/readings.ts';
-import { judgedWorkloads, judgeFor, judgeOf, modelsNamed } from '../judging/workloads.ts';
+import { judgedWorkloads, judgeFor, modelsNamed } from '../judging/workloads.ts';
 
 /** What to judge a history by. */
 export interface CheckHistoryOptions extends ModelOptions {
@@ -77,23 +77,25 @@ export function check(
 export function check(recorded: History, options: CheckClassicOptions): Verdict;
 export function check(recorded: History): Verdict;
 export function check(recorded: History, given?: AnyCheckOptions): Verdict {
-  const history = prepared(recorded, given?.workload);
+  const history = prepared(recorded, given?.workload, { initial: (given as ModelOptions | undefined)?.initial });
   const workload = given?.workload ?? findWorkload(history, [], 'the history');
-  if (workload === null) return { valid: 'unknown', reason: 'there is no op of a client in it, so nothing was proved' };
+  if (workload === null) return provedBy(history, noOps, false);
   const options = { ...given, workload };
   const isObject = typeof workload !== 'string' || judgedWorkloads.get(workload)?.kind === 'object';
   const verdict = isObject
     ? checkObjects(history, options as CheckHistoryOptions)
     : checkOthers(history, options as CheckTransactionsOptions);
   const proved = provedBy(history, verdict, false);
-  return given === undefined && proved.valid === false ? orQuestion(history, workload as string, proved) : proved;
+  return given === undefined ? orQuestion(history, workload as string, proved) : proved;
 }
 
-/** The verdict, or unknown where the history can also be read in a way in which it is valid. */
+/** The verdict, or unknown where the history can also be read in a way that reverses it. */
 function orQuestion(history: History, workload: string, verdict: Verdict): Verdict {
-  for (const reading of otherReadings({ history }, workload)) {
+  const { valid } = verdict;
+  if (valid === 'unknown') return verdict;
+  for (const reading of otherReadings({ history }, workload, valid)) {
     const other = check(reading.lines.history, { workload: reading.workload });
-    if (other.valid === true) return { valid: 'unknown', reason: askWhich(workload, reading, 'fields') };
+    if (other.valid === !valid) return { valid: 'unknown', reason: askWhich(workload, reading, valid, 'fields') };
   }
   return verdict;
 }
@@ -125,7 +127,7 @@ function checkObjects(
     ...(nilReadIsUnknown === undefined ? {} : { nilReadIsUnknown }),
   };
   if (typeof workload === 'string') {
-    judgeOf(workload, [consistency], { objects, transactions: {}, spelling: 'fields' });
+    judgeFor(history, workload, [consistency], { objects, transactions: {}, spelling: 'fields' });
     warnOfIdle(Object.keys(others), workload);
   }
   const more = {

@@ -1,5 +1,6 @@
 /** The models by name. */
 import { counter } from './counter.ts';
+import { etcdStore } from './etcd/etcd.ts';
 import { fencedMutex } from './fenced-mutex.ts';
 import { fifoQueue } from './fifo-queue.ts';
 import { kv } from './kv.ts';
@@ -11,6 +12,7 @@ import { casRegister, register } from './register.ts';
 import { set } from './set.ts';
 import { stack } from './stack.ts';
 import { unorderedQueue } from './unordered-queue.ts';
+import { versionedKv } from './versioned-kv.ts';
 
 const factories: readonly ((options?: ModelOptions) => Model)[] = [
   register,
@@ -27,6 +29,8 @@ const factories: readonly ((options?: ModelOptions) => Model)[] = [
   set,
   counter,
   kv,
+  versionedKv,
+  etcdStore,
 ];
 
 /** Each as it is without options. */

@@ -1,12 +1,16 @@
 /**
  * Tables with a header, as spreadsheets save them: a line for each op, its fields with commas, semicolons, tabs, or
  * bars between. A cell is JSON or EDN where it can be read as that, else text; an empty one is nothing.
+ * Only values are quantities. In other columns `1.1` and `1.10`, or `7` and `007`, are different names.
  */
+import { resultNames } from '../answers.ts';
+import { fieldOfName } from '../atoms.ts';
 import { type Extra, type History, HistoryBuilder } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { OpDraft, processNames, typeNames } from '../op-draft.ts';
 import type { ReadOptions } from '../op-reader.ts';
-import { exactInteger, formatValue, setField, type Value } from '../value.ts';
+import { formatValue, setField, type Value } from '../value.ts';
+import { CsvNumbers, numberInName } from './csv-numbers.ts';
 import { parseEdn } from './edn.ts';
 import { parseJson } from './json.ts';
 import { LineReader } from './line-reader.ts';
@@ -37,7 +41,7 @@ export function isOtherTable(text: string): boolean {
   return separators.some((separator) => {
     const cells = cellsOf(first, separator) ?? [];
     const isHeader = cells.every((cell) => /^[\p{L}_][\p{L}\d _-]*$/u.test(cell.text));
-    return cells.length > 2 && (isHeader || cells.some((cell) => /^:?(?:invoke|ok|fail|info)$/i.test(cell.text)));
+    return cells.length > 2 && (isHeader || cells.some(isOpType));
   });
 }
 
@@ -90,10 +94,16 @@ function cellsOf(line: string, separator: string): readonly Cell[] | undefined {
 
 const lineLengthMax = 1 << 20;
 
+const isOpType = ({ text }: Cell): boolean => /^:?(?:invoke|ok|fail|info)$/i.test(text);
+
+/** The columns in which a number means the same however it is spelled. */
+const quantities: ReadonlySet<string> = new Set(['value', ...resultNames]);
+
 export class CsvReader extends LineReader {
   readonly #builder = new HistoryBuilder();
   readonly #draft = new OpDraft();
   readonly #options: ReadOptions;
+  readonly #numbers = new CsvNumbers();
   #columns: Columns | undefined;
   /** The lines of a row so far, a cell of which holds line ends. */
   #open = '';
@@ -105,10 +115,7 @@ export class CsvReader extends LineReader {
 
   protected override readLine(text: string): void {
     if (this.#columns === undefined) {
-      this.#columns = columnsIn(text);
-      if (this.#columns === undefined && this.line > aboveMax) {
-        this.malformed(1, 'a header that names process, type, f, and value', text.slice(0, 40));
-      }
+      this.#readHead(text);
       return;
     }
     const { separator, names } = this.#columns;
@@ -128,6 +135,23 @@ export class CsvReader extends LineReader {
       );
     }
     this.#push(names, cells);
+  }
+
+  /** Reads a line up to and including the header. */
+  #readHead(text: string): void {
+    this.#columns = columnsIn(text);
+    if (this.#columns !== undefined) {
+      const twice = this.#columns.names.find((name, i, names) => fieldOfName(name) !== 0 && names.indexOf(name) < i);
+      if (twice !== undefined) this.malformed(1, 'each column once', `a second ${twice}`);
+      return;
+    }
+    if (this.line > aboveMax) this.malformed(1, 'a header that names process, type, f, and value', text.slice(0, 40));
+    const isOp = separators.some((separator) => {
+      const cells = cellsOf(text, separator) ?? [];
+      return cells.length > 2 && cells.some(isOpType);
+    });
+    if (isOp)
+      this.#builder.gaps.add('both', 'an op above the header was not read: move the header to the top', this.line);
   }
 
   #push(names: readonly string[], cells: readonly Cell[]): void {
@@ -151,7 +175,9 @@ export class CsvReader extends LineReader {
       case 'index':
         return;
       case 'process':
-        if (!draft.setProcess(value)) this.malformed(1, 'a number or a name for process', formatValue(value, 40));
+        // pandas writes a column of integers as 1.0 if one of its cells is empty.
+        if (!draft.setProcess(typeof value === 'string' ? value.replace(/^(\d+)\.0$/, '$1') : value))
+          this.malformed(1, 'a number or a name for process', formatValue(value, 40));
         return;
       case 'type':
         if (!draft.setType(value)) this.malformed(1, 'invoke, ok, fail, or info for type', formatValue(value, 40));
@@ -183,7 +209,6 @@ export class CsvReader extends LineReader {
   #valueOf(text: string, name: string): Value {
     const plain = text.trim();
     if (plain === '') return text;
-    if (/^-?\d+$/.test(plain)) return exactInteger(BigInt(plain));
     const short = /^-?\d(?:[.,](\d+))?E[+]?(\d+)$/.exec(plain);
     if (short !== null && Number(short[2]) > (short[1] ?? '').length) {
       this.malformed(
@@ -192,7 +217,10 @@ export class CsvReader extends LineReader {
         `${plain}, as spreadsheets shorten numbers: format the column as text`,
       );
     }
-    if (short !== null || /^-?\d+\.\d+$/.test(plain)) return Number(plain.replace(',', '.'));
+    const number = quantities.has(name)
+      ? this.#numbers.read(plain, this.#columns!.separator, this.line)
+      : numberInName(plain);
+    if (number !== undefined) return number;
     if (/^(?:nil|null)$/i.test(plain)) return null;
     if (/^(?:true|false)$/i.test(plain)) return plain.toLowerCase() === 'true';
     if (!/^[[{:"(#]/.test(plain)) return text;
@@ -208,6 +236,12 @@ export class CsvReader extends LineReader {
 
   protected override build(cutAtLine?: number): History {
     if (this.#open !== '') this.malformed(1, 'the end of a quoted cell', 'the end of the file');
+    const { ambiguous } = this.#numbers;
+    if (ambiguous !== undefined) {
+      this.line = ambiguous.line;
+      const found = `${ambiguous.text}, which may have a thousands separator or three decimals: save the table without digit grouping, or as JSON lines`;
+      this.malformed(1, 'a number with one meaning', found);
+    }
     this.#builder.epoch = this.#draft.epoch;
     return this.#builder.build(cutAtLine);
   }

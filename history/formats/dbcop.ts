@@ -4,10 +4,11 @@
  * "variable": 0, "value": 1, "success": true}`. The version null is what was there first, in old files 0.
  */
 import { Buffer } from 'node:buffer';
+import { Gaps } from '../gaps.ts';
 import type { History } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
 import type { FormatReader, ReadOptions } from '../op-reader.ts';
-import { fieldOf, formatValue, isArray, nameOf, type Value } from '../value.ts';
+import { entriesOf, fieldOf, formatValue, isArray, nameOf, type Value } from '../value.ts';
 import { JsonReader } from './json.ts';
 import { historyOfSessions, type SessionEvent, type SessionTransaction } from './sessions.ts';
 
@@ -18,6 +19,7 @@ export class DbcopReader implements FormatReader {
   readonly #file: string;
   readonly #options: ReadOptions;
   readonly #chunks: Uint8Array[] = [];
+  readonly #gaps = new Gaps();
   #length = 0;
 
   constructor(options: ReadOptions) {
@@ -34,11 +36,12 @@ export class DbcopReader implements FormatReader {
   finish(cut: boolean): History {
     if (cut) this.refuse('the rest of the compressed file', 'its end: it is cut off');
     const whole = new JsonReader(this.#options).single(Buffer.concat(this.#chunks).toString('utf8'));
+    this.#expectFields(whole, ['params', 'info', 'start', 'end', 'data']);
     const sessions = fieldOf(whole, 'data') ?? whole;
     const transactions = this.#items(sessions, 'sessions').flatMap((session, number) =>
       this.#items(session, 'a session: an array of transactions').map((one) => this.#transaction(one, number)),
     );
-    return historyOfSessions(transactions);
+    return historyOfSessions(transactions).withGaps(this.#gaps.list);
   }
 
   refuse(expected: string, found: string): never {
@@ -49,22 +52,39 @@ export class DbcopReader implements FormatReader {
     return isArray(value) ? value : this.refuse(expected, formatValue(value, 40));
   }
 
+  #expectFields(value: Value, known: readonly string[]): void {
+    for (const [key] of entriesOf(value) ?? []) {
+      if (!known.includes(nameOf(key) ?? '')) this.#gaps.addField(formatValue(key, 40));
+    }
+  }
+
+  #flag(value: Value, name: string): boolean | undefined {
+    const flag = fieldOf(value, name);
+    return flag === undefined || typeof flag === 'boolean'
+      ? flag
+      : this.refuse(`true or false for "${name}"`, formatValue(flag, 40));
+  }
+
   #transaction(value: Value, session: number): SessionTransaction {
+    this.#expectFields(value, ['events', 'committed', 'success']);
     const events = this.#items(fieldOf(value, 'events') ?? value, 'a transaction with events');
-    const committed = (fieldOf(value, 'committed') ?? fieldOf(value, 'success') ?? true) !== false;
-    const done = events.filter((event) => fieldOf(event, 'success') !== false);
+    const committed = this.#flag(value, 'committed') ?? this.#flag(value, 'success') ?? true;
+    const done = events.filter((event) => this.#flag(event, 'success') !== false);
     return { session, line: 1, committed, events: done.map((event) => this.#event(event)) };
   }
 
   #event(event: Value): SessionEvent {
-    if (isArray(event) && event.length === 3) {
-      return { isWrite: nameOf(event[0]) === 'w', key: event[1]!, value: event[2]! };
+    const f = isArray(event) && event.length === 3 ? nameOf(event[0])?.toLowerCase() : undefined;
+    if (isArray(event) && ['r', 'read', 'w', 'write'].includes(f ?? '')) {
+      return { isWrite: f!.startsWith('w'), key: event[1]!, value: event[2]! };
     }
     const write = fieldOf(event, 'Write');
     const fields = write ?? fieldOf(event, 'Read') ?? event;
     const key = fieldOf(fields, 'variable');
     if (key === undefined) this.refuse('an event: Read or Write of a variable', formatValue(event, 40));
-    const isWrite = write !== undefined || fieldOf(event, 'write') === true;
+    if (fields !== event) this.#expectFields(event, [write === undefined ? 'Read' : 'Write', 'success']);
+    this.#expectFields(fields, ['variable', 'version', 'value', ...(fields === event ? ['write', 'success'] : [])]);
+    const isWrite = write !== undefined || this.#flag(event, 'write') === true;
     return { isWrite, key, value: fieldOf(fields, 'version') ?? fieldOf(fields, 'value') ?? null };
   }
 }

@@ -86,6 +86,16 @@ export class EdnReader extends OpReader {
     return value;
   }
 
+  /** The first value, which is nil if there is none, and the text after it. */
+  first(text: string): { readonly value: Value; readonly rest: string } {
+    this.bytes = Buffer.from(text);
+    this.end = this.bytes.length;
+    this.final = true;
+    this.#skip(0);
+    const value = this.pos < this.end ? this.#value(1) : null;
+    return { value, rest: this.bytes.toString('utf8', this.pos) };
+  }
+
   #op(): void {
     if (this.bytes[this.pos] === hash) {
       this.pos++;
@@ -535,3 +545,6 @@ function characterLiteral(character: string): Literal {
 export function parseEdn(text: string, options: ReadOptions = {}): Value {
   return new EdnReader(options).single(text);
 }
+
+/** Reads the first value of an EDN text, and returns it with the remaining text. Throws MalformedHistory. */
+export const parseFirstEdn = (text: string): ReturnType<EdnReader['first']> => new EdnReader({}).first(text);

@@ -110,20 +110,16 @@ const formats: readonly (readonly [name: string, text: string, ops: readonly str
         Type: 'txn',
         Txn: { OperationsOnSuccess: [{ Type: 'put-operation', Put: { Key: 'a', Value: { Value: '1' } } }] },
       },
-      { Type: 'range', Range: { Start: 'a', End: 'c' } },
-      { Type: 'txn', Txn: { OperationsOnSuccess: [{ Type: 'delete-operation', Delete: { Key: 'a' } }] } },
-      { Type: 'range', Range: { Start: 'a', End: '', Revision: 3 } },
-      { Type: 'range', Range: { Start: 'b', End: '' } },
+      { Type: 'range', Range: { Start: 'b', End: '' }, Txn: null },
+      { Type: 'defragment', Defragment: {} },
       { Type: 'compact', Compact: { Revision: 2 } },
     ]
       .map((Input, i) => {
         const outputs = [
-          { Txn: { Failure: false, Results: [{}] }, Revision: 2 },
-          { Range: { KVs: [{ Key: 'a', Value: { Value: '1' }, ModRevision: 2 }], Count: 1 }, Revision: 2 },
+          { Txn: { Failure: false, Results: [{}] }, Revision: 2, 'member-id': '8e9e05c52164694d' },
+          { Range: { KVs: null, Count: 0 }, Revision: 2 },
+          { Defragment: {}, Revision: -1 },
           { Error: 'timed out' },
-          { Range: { KVs: [] } },
-          { Range: { KVs: null, Count: 0 } },
-          {},
         ];
         return JSON.stringify(
           { ClientId: 4, Input, Call: 10 * i, Output: outputs[i], Return: 10 * i + 5, Metadata: null },
@@ -133,15 +129,11 @@ const formats: readonly (readonly [name: string, text: string, ops: readonly str
       })
       .join('\n'),
     [
-      '0 invoke write "a" "1"',
-      '0 ok write "a" "1"',
-      '0 invoke read "a" null',
-      '1 invoke read "b" null',
-      '0 ok read "a" "1"',
-      '1 ok read "b" null',
-      '0 invoke write "a" null',
-      '1 invoke read "b" null',
-      '1 ok read "b" null',
+      '0 invoke etcd-txn {"Type":"txn","Txn":{"OperationsOnSuccess":[{"Type":"put-operation","Put":{"Key":"a","Value":{"Value":"1"}}}]}}',
+      '0 ok etcd-txn {"Txn":{"Results":[{}]},"Revision":2}',
+      '0 invoke etcd-range {"Type":"range","Range":{"Start":"b"}}',
+      '0 ok etcd-range {"Range":{"Count":0},"Revision":2}',
+      '0 invoke etcd-compact {"Type":"compact","Compact":{"Revision":2}}',
     ],
   ],
 ];

@@ -1,33 +1,37 @@
 /**
  * Jepsen's history.txt, and the same lines in jepsen.log and in what people print: process, type, f, value, and the
- * error, with tabs between: `0 :invoke :write 3`. In a log other lines are passed over.
+ * error, with tabs between: `0 :invoke :write 3`. The error is free text, and may continue on the next lines. In a log
+ * other lines are skipped. The format omits all other fields of an op.
  */
 import { type History, HistoryBuilder } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { OpDraft } from '../op-draft.ts';
-import { isArray, type Value } from '../value.ts';
-import { parseEdn } from './edn.ts';
+import { Literal, type Value } from '../value.ts';
+import { parseEdn, parseFirstEdn } from './edn.ts';
 import { LineReader } from './line-reader.ts';
 
-/** Editors make spaces of tabs. */
+/** Editors replace tabs with spaces. The `:type :ok :f` in a printed map is not an op. */
 export const jepsenLine =
-  /(?:^|[\s:\]-])(:?[\w.-]+)[\t ]+:(invoke|ok|fail|info)[\t ]+(:[^\s,;"(){}[\]]+|nil)(?:[\t ]+(.*))?$/m;
+  /(?:^|[\s:\]-])(?!:?type\s)(:?[\w.-]+)[\t ]+:(invoke|ok|fail|info)[\t ]+(:[^\s,;"(){}[\]]+|nil)(?:[\t ]+(.*))?$/m;
+
+/** Matches the type column of an op whose other columns are damaged or unusual. */
+const typeColumn = /(?:\t|^\d+ +):(?:invoke|ok|fail|info)(?:\s|$)/;
 
 const stamp = /^\d{4}-\d\d-\d\d[ T]+\d\d:\d\d:\d\d[.,]\d+(?:\{GMT\}|Z)?/;
+
+/** Clojure prints `...` in place of the elements beyond `*print-length*`. */
+const elision = /\s\.\.\.[\])}]/;
 
 export class JepsenTextReader extends LineReader {
   readonly #builder = new HistoryBuilder();
   readonly #draft = new OpDraft();
-  /** What stands before each op, if it is a log. */
+  /** Whether the text is a log, which has other lines between the ops. Undefined before the first line. */
   #isLog: boolean | undefined;
 
   protected override readLine(text: string): void {
     const match = jepsenLine.exec(text);
     if (match === null) {
-      if (this.#isLog === false && text.trim() !== '' && !text.startsWith(';')) {
-        this.malformed(1, 'process, type, f, and value, with tabs between', text.trim().slice(0, 40));
-      }
-      this.#isLog ??= text.trim() === '' ? undefined : true;
+      this.#skip(text);
       return;
     }
     const [, process, type, f, rest = ''] = match as unknown as [string, string, string, string, string | undefined];
@@ -39,28 +43,64 @@ export class JepsenTextReader extends LineReader {
     draft.setF(f === 'nil' ? null : f.slice(1));
     const time = this.#isLog ? stamp.exec(text)?.[0] : undefined;
     if (time !== undefined) draft.setTime(time);
-    const [value = null, error] = this.#forms(rest, process, text.length - rest.length + 1);
-    draft.value = value;
-    draft.error = error;
+    this.#readColumns(rest, text.length - rest.length + 1);
     if (draft.resolve() !== undefined) this.malformed(match.index + 1, 'an op with an f', 'one without');
     this.#builder.push(draft);
     this.#builder.setLine(this.line);
   }
 
-  /** The value and the error. What the nemesis did may be anything that Clojure prints. */
-  #forms(text: string, process: string, column: number): readonly Value[] {
+  #skip(text: string): void {
+    if (text.trim() === '') return;
+    const isOp = typeColumn.test(text);
+    const continuesError = this.#draft.error !== undefined && !isOp;
+    if (this.#isLog === false && !text.startsWith(';') && !continuesError) {
+      this.malformed(1, 'process, type, f, and value, with tabs between', text.trim().slice(0, 40));
+    }
+    this.#isLog ??= true;
+    if (isOp && !/^;|nemesis\t/.test(text))
+      this.#builder.gaps.add('both', 'an op in the log cannot be read', this.line);
+  }
+
+  /** Reads the value and the error. The value of the nemesis may be anything that Clojure prints. */
+  #readColumns(text: string, column: number): void {
+    const draft = this.#draft;
+    const isNemesis = /nemesis$/.test(`${draft.process}`);
     try {
-      const forms = parseEdn(`[${text}\n]`);
-      return isArray(forms) ? forms : [forms];
+      const { value, rest } = parseFirstEdn(text);
+      draft.value = value;
+      if (rest.trim() !== '') draft.error = errorOf(rest.trim());
+      const printed = text.slice(0, text.length - rest.length);
+      if (isNemesis) return;
+      if (elision.test(printed) && elision.test(printed.replace(/"(?:[^"\\]|\\.)*"/g, ''))) {
+        this.#builder.gaps.add('both', 'a value is abbreviated with "...": check history.edn instead', this.line);
+      }
+      const mayHaveError = draft.type === 'fail' || draft.type === 'info' || /^\s*(?:$|[;:])|^ *\t/.test(rest);
+      if (!mayHaveError) this.#builder.gaps.add('both', 'the value of an op is not a single EDN form', this.line);
     } catch (error) {
       if (!(error instanceof MalformedHistory)) throw error;
-      if (/nemesis$/.test(process)) return [];
-      return this.malformed(column + Math.max(error.column - 2, 0), error.expected, error.found);
+      if (!isNemesis) this.malformed(column + error.column - 1, error.expected, error.found);
+      draft.error = text;
     }
   }
 
   protected override build(cutAtLine?: number): History {
-    this.#builder.epoch = this.#draft.epoch;
-    return this.#builder.build(cutAtLine);
+    const builder = this.#builder;
+    builder.epoch = this.#draft.epoch;
+    if (builder.fNames.includes('poll') && builder.fNames.some((f) => f === 'assign' || f === 'subscribe')) {
+      const reason = 'this format does not record seeks and rebalances of consumers: check history.edn instead';
+      builder.gaps.add('both', reason);
+    }
+    return builder.build(cutAtLine).revised({ lacksExtras: true });
+  }
+}
+
+/** Returns the error as a value if it is one EDN form other than a bare word, and otherwise as text. */
+function errorOf(text: string): Value {
+  try {
+    const error = parseEdn(text);
+    return error instanceof Literal ? text : error;
+  } catch (error) {
+    if (error instanceof MalformedHistory) return text;
+    throw error;
   }
 }

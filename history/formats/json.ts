@@ -4,10 +4,11 @@
  */
 import { Buffer } from 'node:buffer';
 import { Atom, emptyHash, FieldAtoms, fieldOfName, nextHash } from '../atoms.ts';
+import { unreadInitial } from '../gaps.ts';
 import { ednField, looksLikeKeyword } from '../jsonl.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { digitsMax, linesMax, OpReader, type ReadOptions } from '../op-reader.ts';
-import { exactInteger, Keyword, nameOf, type Value } from '../value.ts';
+import { exactInteger, fieldOf, isArray, Keyword, nameOf, type Value } from '../value.ts';
 import { parseEdn } from './edn.ts';
 import { PlainLines } from './plain-lines.ts';
 
@@ -152,11 +153,23 @@ export class JsonReader extends OpReader {
     }
     if (byte !== comma) this.unexpected(', or }', this.pos - 1);
     if (this.#next('the name of a field, in quotes') !== quote) this.unexpected('the name of a field, in quotes');
-    this.#string();
+    const { name } = this.#string();
     if (this.#next(':') !== colon) this.unexpected(':');
     this.pos++;
     this.#next('a value');
-    this.#value(2);
+    this.#skipField(name, this.#value(2));
+  }
+
+  /** Skips a field beside the array of ops. It is a gap if it holds more ops or an initial state. */
+  #skipField(name: string, value: Value): void {
+    const isOp = (item: Value): boolean =>
+      fieldOf(item, 'type') !== undefined && (fieldOf(item, 'process') ?? fieldOf(item, 'f')) !== undefined;
+    const { gaps } = this.builder;
+    if (isArray(value) && value.some((item) => isOp(item) && fieldOf(item, 'process') !== 'nemesis')) {
+      gaps.add('both', `the ops in the field "${name}" were not read: put all ops in one array`);
+    } else if (/^init(?:ial)?(?:[_-]?(?:state|values?))?$/i.test(name) && value !== null) {
+      gaps.add('both', unreadInitial);
+    }
   }
 
   /** Passes whitespace, line ends, comments, and byte-order marks between ops. */
@@ -230,6 +243,7 @@ export class JsonReader extends OpReader {
         this.pos++;
         this.#array = 'begun';
         this.#wrapped = true;
+        for (const [name, value] of Object.entries(this.extra ?? {})) this.#skipField(name, value);
         return;
       }
       const at = this.pos;

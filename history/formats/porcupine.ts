@@ -1,52 +1,54 @@
 /**
  * Porcupine's operations as Go writes them to JSON: one object for each, `{"ClientId": 1, "Input": …, "Call": 10,
- * "Output": …, "Return": 20}`, one after the other or in an array. Times decide; an op lasts from its call to its
- * return, both included. The input is that of Porcupine's key-value model, or a request of etcd's robustness tests, in
- * which each key is an object.
+ * "Output": …, "Return": 20}`, one after the other or in an array. An op lasts from its call to its return, both
+ * included. The meaning of `Input` and `Output` depends on the model; see porcupine-kv.ts and porcupine-etcd.ts.
  */
-import { type History, HistoryBuilder } from '../history.ts';
+import type { History, HistoryBuilder } from '../history.ts';
 import type { OpType } from '../op.ts';
-import type { ReadOptions } from '../op-reader.ts';
-import { entriesOf, formatValue, nameOf, type Value } from '../value.ts';
-import { EtcdRequests } from './etcd-requests.ts';
+import { fieldName } from '../shape.ts';
+import { formatValue, type Value } from '../value.ts';
 import { JsonReader } from './json.ts';
+import { EtcdDialect, isEtcdRequest } from './porcupine-etcd.ts';
+import { KeyValueDialect } from './porcupine-kv.ts';
 
-/** What an operation did to one key. */
-export interface KeyOp {
-  readonly f: string;
-  readonly key: Value;
-  /** What it was done with. */
-  readonly input: Value;
-  /** What came of it. */
-  readonly output: Value;
-  /** An operation of unknown outcome is `info`. */
-  readonly type: 'ok' | 'info';
-}
-
-interface Operation {
+/** The place of an operation in time and in the file. */
+export interface Span {
   readonly client: Value;
   readonly call: bigint;
-  readonly return: bigint;
+  /** Undefined if the operation never returned. */
+  readonly return: bigint | undefined;
   readonly line: number;
-  readonly ops: readonly KeyOp[];
 }
 
-/** Fields of any object, whatever the case of their names. */
-export function fieldsOf(value: Value): ReadonlyMap<string, Value> {
-  return new Map((entriesOf(value) ?? []).map(([name, field]) => [(nameOf(name) ?? '').toLowerCase(), field]));
+/** An operation as an op of a history. */
+export interface Translated {
+  readonly span: Span;
+  readonly f: string;
+  readonly key?: Value;
+  readonly input: Value;
+  /** Undefined if the outcome is unknown. */
+  readonly output: Value | undefined;
 }
+
+/** Translates the operations of one Porcupine model. */
+export interface Dialect {
+  /** Takes the next operation. Returns false if its input does not belong to this model. */
+  add(span: Span, input: Value, output: Value): boolean;
+  /** Returns the ops, after the last operation was added. */
+  finish(): readonly Translated[];
+}
+
+/** Porcupine's checker does not read `Metadata`. */
+const knownFields = new Set(['clientid', 'input', 'call', 'output', 'return', 'metadata']);
+
+/** Recorders use the largest int64, or a number close to it, for an operation that never returned. */
+const never = 2n ** 62n;
 
 export class PorcupineReader extends JsonReader {
-  readonly #operations: Operation[] = [];
-  readonly #etcd = new EtcdRequests();
+  #dialect: Dialect | undefined;
   #fields = new Map<string, Value>();
   #at = 0;
   #line = 1;
-
-  constructor(options: ReadOptions) {
-    // Operations begin with any of their fields.
-    super(options);
-  }
 
   protected override get canReadLines(): boolean {
     return false;
@@ -62,22 +64,28 @@ export class PorcupineReader extends JsonReader {
     this.#line = this.line;
   }
 
-  protected override assign({ name }: { readonly name: string }, value: Value): void {
-    this.#fields.set(name.toLowerCase(), value);
+  protected override assign({ name }: { readonly name: string }, value: Value, nameAt: number): void {
+    const field = fieldName(name);
+    if (this.#fields.has(field)) this.malformed(nameAt, 'each field once', `a second "${name}"`);
+    if (!knownFields.has(field)) this.builder.gaps.addField(name, this.#line);
+    this.#fields.set(field, value);
   }
 
   protected override endOp(): void {
-    const fields = this.#fields;
-    const input = fields.get('input') ?? null;
-    const output = fields.get('output') ?? null;
-    const ops = this.#etcd.keyOpsOf(input, output) ?? this.#keyValueOp(input, output);
-    this.#operations.push({
-      client: fields.get('clientid') ?? fields.get('client_id') ?? 0,
-      call: this.#timeOf('call'),
-      return: this.#timeOf('return'),
-      line: this.#line,
-      ops,
-    });
+    const input = this.#fields.get('input') ?? null;
+    const output = this.#fields.get('output') ?? null;
+    this.#dialect ??= isEtcdRequest(input) ? new EtcdDialect(this.builder) : new KeyValueDialect(this.builder.gaps);
+    if (this.#dialect.add(this.#span(output), input, output)) return;
+    const expected = 'an "Input" with "Op" (0 get, 1 put, 2 append), "Key", and "Value", or only requests of etcd';
+    this.malformed(this.#at, expected, formatValue(input, 60));
+  }
+
+  #span(output: Value): Span {
+    const [call, end] = [this.#timeOf('call'), this.#timeOf('return')];
+    // A recorder that fills in the response later leaves both fields unset if none arrives.
+    const isOpen = end >= never || (end < call && end <= 0n && output === null);
+    if (end < call && !isOpen) this.malformed(this.#at, `a "Return" of at least ${call}, the "Call"`, `${end}`);
+    return { client: this.#fields.get('clientid') ?? 0, call, return: isOpen ? undefined : end, line: this.#line };
   }
 
   #timeOf(name: string): bigint {
@@ -90,70 +98,45 @@ export class PorcupineReader extends JsonReader {
     );
   }
 
-  #keyValueOp(input: Value, output: Value): readonly KeyOp[] {
-    const fields = fieldsOf(input);
-    const op = fields.get('op');
-    const f = typeof op === 'number' ? keyValueFs[op] : nameOf(op)?.toLowerCase();
-    if (f === undefined || !keyValueFs.includes(f)) {
-      const expected = 'an "Input" with "Op" (0 get, 1 put, 2 append), "Key", and "Value", or a request of etcd';
-      this.malformed(this.#at, expected, formatValue(input, 60));
-    }
-    const result = fieldsOf(output).get('value') ?? (typeof output === 'string' ? output : null);
-    const type = output === null ? 'info' : 'ok';
-    return [
-      {
-        f,
-        key: fields.get('key') ?? null,
-        input: f === 'get' ? null : (fields.get('value') ?? null),
-        output: f === 'get' ? result : null,
-        type,
-      },
-    ];
-  }
-
   override finish(cut: boolean): History {
-    const cutAtLine = super.finish(cut).cutAtLine;
-    return historyOf(this.#operations, this.#etcd, cutAtLine);
+    const { cutAtLine } = super.finish(cut);
+    pushEvents(this.builder, this.#dialect?.finish() ?? []);
+    return this.builder.build(cutAtLine);
   }
 }
-
-const keyValueFs = ['get', 'put', 'append'];
 
 interface Event {
   readonly time: bigint;
   readonly type: OpType;
   readonly process: number;
-  readonly op: KeyOp;
-  readonly line: number;
+  readonly op: Translated;
 }
 
-function historyOf(operations: readonly Operation[], etcd: EtcdRequests, cutAtLine: number | undefined): History {
-  const builder = new HistoryBuilder();
-  const events = eventsOf(operations, etcd);
-  const begin = events[0]?.time ?? 0n;
-  for (const { time, type, process, op, line } of events) {
-    const value = type === 'ok' && op.output !== null ? op.output : op.input;
-    builder.push({ time: Number(time - begin), process, type, f: op.f, key: op.key, value });
-    builder.setLine(line);
+function pushEvents(builder: HistoryBuilder, ops: readonly Translated[]): void {
+  const events = eventsOf(ops);
+  builder.epoch = events[0]?.time ?? 0n;
+  for (const { time, type, process, op } of events) {
+    const value = type === 'ok' ? op.output! : op.input;
+    builder.push({ time: Number(time - builder.epoch), process, type, f: op.f, key: op.key, value });
+    builder.setLine(op.span.line);
   }
-  builder.epoch = begin;
-  builder.notes.push(...etcd.notes());
-  return builder.build(cutAtLine);
 }
 
-/** Invocations and completions by time; at one time what begins comes first, so that ops which touch are concurrent. */
-function eventsOf(operations: readonly Operation[], etcd: EtcdRequests): readonly Event[] {
-  const sorted = operations.toSorted((a, b) => Number(a.call - b.call));
+/** Sorts invocations and completions by time. At equal times invocations come first, so ops that touch are concurrent. */
+function eventsOf(ops: readonly Translated[]): readonly Event[] {
   const processes = new Processes();
   const events: Event[] = [];
-  for (const operation of sorted) {
-    for (const op of etcd.completed(operation.ops)) {
-      const { line } = operation;
-      const end = op.type === 'info' ? undefined : operation.return;
-      const process = processes.of(operation.client, operation.call, end);
-      events.push({ time: operation.call, type: 'invoke', process, op, line });
-      if (end !== undefined) events.push({ time: end, type: op.type, process, op, line });
-    }
+  let last = -never;
+  for (const { span } of ops) {
+    const time = span.return ?? span.call;
+    if (time > last) last = time;
+  }
+  for (const op of ops.toSorted((a, b) => Number(a.span.call - b.span.call))) {
+    // An op with a known outcome but no return time is concurrent with everything after its call.
+    const end = op.output === undefined ? undefined : (op.span.return ?? last);
+    const process = processes.of(op.span.client, op.span.call, end);
+    events.push({ time: op.span.call, type: 'invoke', process, op });
+    if (end !== undefined) events.push({ time: end, type: 'ok', process, op });
   }
   const kind = ({ type }: Event): number => (type === 'invoke' ? 0 : 1);
   return events.sort((a, b) => Number(a.time - b.time) || kind(a) - kind(b));

@@ -1,0 +1,141 @@
+/** The requests and responses in the reports of etcd's robustness tests (etcd, tests/robustness/model/types.go). */
+import type { Shaped } from './shape.ts';
+
+/** etcd records a value of 20 bytes or more by its hash. */
+const stored = { Value: 'text', Hash: 'integer' } as const;
+
+const range = { Start: 'text', End: 'text', Limit: 'integer', KeysOnly: 'boolean' } as const;
+
+const operation = {
+  Type: 'text',
+  Range: range,
+  Put: { Key: 'text', Value: stored, LeaseID: 'id' },
+  Delete: { Key: 'text' },
+} as const;
+
+export const requestShape = {
+  Type: 'text',
+  Range: { ...range, Revision: 'integer' },
+  Txn: {
+    Conditions: [{ Key: 'text', ExpectedRevision: 'integer', ExpectedVersion: 'integer' }],
+    OperationsOnSuccess: [operation],
+    OperationsOnFailure: [operation],
+  },
+  LeaseGrant: { LeaseID: 'id' },
+  LeaseRevoke: { LeaseID: 'id' },
+  Compact: { Revision: 'integer' },
+  Defragment: {},
+} as const;
+
+const result = {
+  KVs: [{ Key: 'text', Value: stored, ModRevision: 'measure', Version: 'measure' }],
+  Count: 'measure',
+  Deleted: 'integer',
+} as const;
+
+export const responseShape = {
+  Range: result,
+  Txn: { Failure: 'boolean', Results: [result] },
+  // The request has the same id.
+  LeaseGrant: { LeaseID: 'ignored' },
+  LeaseRevoke: {},
+  Compact: {},
+  Defragment: {},
+  Revision: 'measure',
+  ClientError: 'text',
+  Error: 'text',
+  Persisted: 'boolean',
+  PersistedRevision: 'integer',
+  MemberID: 'ignored',
+} as const;
+
+export type EtcdRequest = Shaped<typeof requestShape>;
+export type EtcdResponse = Shaped<typeof responseShape>;
+export type EtcdOperation = Shaped<typeof operation>;
+export type EtcdRange = Shaped<typeof range>;
+export type EtcdResult = Shaped<typeof result>;
+export type EtcdValue = Shaped<typeof stored>;
+
+/** The `f` of each request type that the model checks. */
+export const etcdFs: ReadonlyMap<string, string> = new Map([
+  ['range', 'etcd-range'],
+  ['txn', 'etcd-txn'],
+  ['leaseGrant', 'etcd-grant'],
+  ['leaseRevoke', 'etcd-revoke'],
+  ['compact', 'etcd-compact'],
+]);
+
+const operationTypes: readonly (string | undefined)[] = ['range-operation', 'put-operation', 'delete-operation'];
+
+/** The operations of both branches of a transaction. */
+export const operationsOf = ({ Txn }: EtcdRequest): readonly EtcdOperation[] => [
+  ...(Txn?.OperationsOnSuccess ?? []),
+  ...(Txn?.OperationsOnFailure ?? []),
+];
+
+/** The operations of the branch that a transaction took. */
+export const branchOf = ({ Txn }: EtcdRequest, hasFailed: boolean | undefined): readonly EtcdOperation[] =>
+  (hasFailed === true ? Txn?.OperationsOnFailure : Txn?.OperationsOnSuccess) ?? [];
+
+export const unknownOperationIn = (request: EtcdRequest): EtcdOperation | undefined =>
+  operationsOf(request).find(({ Type }) => !operationTypes.includes(Type));
+
+/** Whether a request cannot change the store. */
+export const isRead = (request: EtcdRequest): boolean =>
+  request.Type === 'range' ||
+  (request.Type === 'txn' && operationsOf(request).every(({ Type }) => Type === 'range-operation'));
+
+/** Classifies the error with which etcd refuses a range or a compaction. Returns undefined for any other response. */
+export function refusalOf(
+  { Type }: EtcdRequest,
+  { ClientError = '' }: EtcdResponse,
+): 'compacted' | 'future' | undefined {
+  if (Type !== 'range' && Type !== 'compact') return undefined;
+  if (ClientError.includes('has been compacted')) return 'compacted';
+  return ClientError.includes('future rev') ? 'future' : undefined;
+}
+
+/** A request with its response. */
+export interface Exchange {
+  readonly request: EtcdRequest;
+  /** Undefined if the outcome is unknown. */
+  readonly response: EtcdResponse | undefined;
+  /** When it was invoked and when it returned, in any unit. `end` is infinite if it did not return. */
+  readonly start: number;
+  readonly end: number;
+}
+
+/** Whether the request certainly changed a key. A put with a lease changes nothing if the lease does not exist. */
+export const createsRevision = ({ request, response }: Exchange): boolean =>
+  response !== undefined &&
+  branchOf(request, response.Txn?.Failure).some(
+    ({ Type, Put }, i) =>
+      (Type === 'put-operation' && Put?.LeaseID === undefined) || response.Txn?.Results?.[i]?.Deleted !== undefined,
+  );
+
+/** The time of the first response that has a revision. */
+export const firstResponseOf = (exchanges: readonly Exchange[]): number =>
+  exchanges.reduce(
+    (first, { response, end }) => ((response?.Revision ?? 0) > 0 ? Math.min(first, end) : first),
+    Number.POSITIVE_INFINITY,
+  );
+
+/**
+ * The revision of the store before these requests: 1, as in a new cluster, if the earliest responses allow that, and
+ * otherwise the revision that they imply.
+ */
+export function firstRevisionOf(exchanges: readonly Exchange[]): number {
+  const firstResponse = firstResponseOf(exchanges);
+  let [first, uncertainWrites] = [Number.POSITIVE_INFINITY, 0];
+  for (const exchange of exchanges) {
+    const { request, response, start } = exchange;
+    if (start > firstResponse) continue;
+    const isCertain = createsRevision(exchange);
+    const revision = response?.Revision ?? 0;
+    if (revision > 0) first = Math.min(first, isCertain ? revision - 1 : revision);
+    const usesLease = request.Type === 'leaseRevoke' || operationsOf(request).some(({ Put }) => Put?.LeaseID);
+    if (revision > 0 ? usesLease && !isCertain : usesLease || (request.Type === 'txn' && !isRead(request)))
+      uncertainWrites++;
+  }
+  return first === Number.POSITIVE_INFINITY || first - uncertainWrites <= 1 ? 1 : first;
+}

@@ -1,0 +1,60 @@
+/** Numbers in the cells of a table, whose spelling depends on the locale of the program that saved it. */
+import { exactInteger, type Value } from '../value.ts';
+
+/** Returns the number in a name such as a key, unless another spelling of the number could be another name. */
+export function numberInName(text: string): Value | undefined {
+  if (/^(?:0|-?[1-9]\d*)$/.test(text)) return exactInteger(BigInt(text));
+  return /^-?\d+\.\d+$/.test(text) && String(Number(text)) === text ? Number(text) : undefined;
+}
+
+/** `1,000,000`, `1.000`, `1'000`, `1 000`, or `1,234.50`. */
+const grouped = /^-?[1-9]\d{0,2}(?:([.,'’ \u00a0\u202f])\d{3})(?:\1\d{3}){0,12}(?:(?!\1)[.,](\d+))?$/;
+
+interface Place {
+  readonly text: string;
+  readonly line: number;
+}
+
+/**
+ * Reads the quantities of one table. `1.000` is 1 or 1000, depending on the locale. It is read as 1, and `ambiguous`
+ * reports it unless the rest of the table supports that reading.
+ */
+export class CsvNumbers {
+  /** The first number with a point and three digits after it. */
+  #point: Place | undefined;
+  /** The first number such as `1,000` in a table that is not separated by commas. */
+  #comma: Place | undefined;
+  #hasDecimalPoints = false;
+  #mayGroupByPoints = false;
+
+  /** Returns undefined if the text is not a number. */
+  read(text: string, separator: string, line: number): Value | undefined {
+    // A program that prints three decimals does so for whole numbers too, and semicolons go with decimal commas.
+    if (separator === ';') this.#mayGroupByPoints = true;
+    if (/^-?\d+$/.test(text)) {
+      this.#mayGroupByPoints = true;
+      return exactInteger(BigInt(text));
+    }
+    const match = grouped.exec(text);
+    if (match === null) {
+      const isDecimal = /^-?\d+\.\d+$/.test(text);
+      this.#hasDecimalPoints ||= isDecimal;
+      return isDecimal || /^-?\d(?:[.,]\d+)?E\+?\d+$/.test(text) ? Number(text.replace(',', '.')) : undefined;
+    }
+    const [, mark, decimals] = match;
+    const hasOneMark = /^-?\d+[.,]\d{3}$/.test(text);
+    if (hasOneMark && mark === '.') {
+      this.#point ??= { text, line };
+      return Number(text);
+    }
+    if (hasOneMark && separator !== ',') this.#comma ??= { text, line };
+    this.#mayGroupByPoints ||= mark === '.';
+    const whole = (decimals === undefined ? text : text.slice(0, -decimals.length - 1)).replace(/[^\d-]/g, '');
+    return decimals === undefined ? exactInteger(BigInt(whole)) : Number(`${whole}.${decimals}`);
+  }
+
+  /** A number that has two meanings, given all that were read. */
+  get ambiguous(): Place | undefined {
+    return this.#hasDecimalPoints ? undefined : (this.#comma ?? (this.#mayGroupByPoints ? this.#point : undefined));
+  }
+}

@@ -1,0 +1,64 @@
+/** Finds ops whose arguments or results are in a field that ftest does not read, such as `val` or `data`. */
+import { givesItsValue, resultNames } from './answers.ts';
+import type { Gap } from './gaps.ts';
+import { type History, invokeCode, okCode } from './history.ts';
+
+const reads: ReadonlySet<string> = new Set(['read', 'get', 'dequeue', 'pop']);
+
+/** Ops that need no argument: an `add` of Jepsen's monotonic test learns its value from the result. */
+const hasArgument = (f: string): boolean => givesItsValue.has(f) && f !== 'add';
+
+/**
+ * Reports a gap if no write has a value but writes have other fields, or if no read has a value but reads have a field
+ * that other ops lack. Without the gap such ops would count as writes and reads of nil.
+ */
+export class MisplacedValues {
+  readonly #writes = new Side();
+  readonly #reads = new Side();
+  readonly #otherFields = new Set<string>(['final?', 'final', ...resultNames]);
+  /** Without other completions, a field such as a latency cannot be told from a result. */
+  #hasOtherCompletions = false;
+
+  /** Takes a history, or the next part of one. Linear. */
+  add(history: History): this {
+    for (let line = 0; line < history.length && (this.#writes.isOpen || this.#reads.isOpen); line++) {
+      if (!history.isClient(line)) continue;
+      const [f, type] = [history.f(line), history.types[line]];
+      if (type === invokeCode && hasArgument(f)) this.#writes.add(history, line);
+      if (type === okCode && reads.has(f)) this.#reads.add(history, line);
+      else if (this.#reads.isOpen) {
+        this.#hasOtherCompletions ||= type === okCode;
+        for (const field of fieldsOf(history, line)) this.#otherFields.add(field);
+      }
+    }
+    return this;
+  }
+
+  get gaps(): readonly Gap[] {
+    const ofReads = this.#hasOtherCompletions ? this.#reads.gaps('read', this.#otherFields) : [];
+    return [...this.#writes.gaps('write', new Set()), ...ofReads];
+  }
+}
+
+function fieldsOf(history: History, line: number): readonly string[] {
+  const extra = history.extra(line) ?? {};
+  return Object.keys(extra).filter((field) => extra[field] !== null);
+}
+
+/** The extra fields of some lines, as long as none of those lines has a value. */
+class Side {
+  isOpen = true;
+  readonly #fields = new Set<string>();
+
+  add(history: History, line: number): void {
+    this.isOpen &&= history.isNil(line);
+    if (this.isOpen) for (const field of fieldsOf(history, line)) this.#fields.add(field);
+  }
+
+  gaps(noun: string, ignored: ReadonlySet<string>): readonly Gap[] {
+    const fields = this.isOpen ? [...this.#fields].filter((field) => !ignored.has(field)).slice(0, 5) : [];
+    if (fields.length === 0) return [];
+    const named = fields.map((field) => JSON.stringify(field.slice(0, 40))).join(' or ');
+    return [{ blocks: 'both', reason: `no ${noun} has a "value": if it is in the field ${named}, rename that field` }];
+  }
+}

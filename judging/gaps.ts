@@ -1,0 +1,32 @@
+/** Limits a verdict to what the understood part of the input proves; see history/gaps.ts. */
+import type { Verdict } from '../checkers/checker.ts';
+import type { Gap } from '../history/gaps.ts';
+
+/** The gaps that could change this verdict. Every gap is relevant to an unknown verdict. */
+const affecting = (gaps: readonly Gap[], { valid }: Verdict): readonly Gap[] =>
+  gaps.filter(({ blocks }) => valid === 'unknown' || blocks === 'both' || blocks === (valid ? 'valid' : 'invalid'));
+
+/** Returns the verdict, or an unknown verdict that names the gaps that could change it. */
+export function limitedByGaps(verdict: Verdict, gaps: readonly Gap[]): Verdict {
+  const reasons = affecting(gaps, verdict).map(({ reason }) => reason);
+  if (reasons.length === 0) return verdict;
+  const named = reasons.join('; ');
+  if (verdict.valid === 'unknown') {
+    return { ...verdict, reason: verdict.reason === undefined ? named : `${verdict.reason}; ${named}` };
+  }
+  const found = verdict.valid ? 'no violation was found, but the check is incomplete' : 'the history cannot be decided';
+  return { ...withoutEvidence(verdict), valid: 'unknown', reason: `${found}: ${named}` };
+}
+
+/**
+ * Removes the evidence for a verdict that was withdrawn, because it would explain something that may be false. Lists
+ * and counts of ops stay in place, so that the verdict keeps its type.
+ */
+function withoutEvidence(verdict: Verdict): object {
+  const fields = Object.entries(verdict).flatMap(([name, value]) => {
+    if (Array.isArray(value)) return [[name, []]];
+    if (name === 'evidence') return [[name, {}]];
+    return typeof value === 'number' && name !== 'failureCount' ? [[name, value]] : [];
+  });
+  return Object.fromEntries(fields);
+}
