@@ -17,8 +17,10 @@ import {
   unlinkSync,
   writeSync,
 } from 'node:fs';
+import { appendFile, type FileHandle, open as openFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { randomStream } from '../../harness/random.ts';
 import { seeds } from '../../testing/cases.ts';
@@ -44,6 +46,11 @@ function open(path: string, flags: string | number, use: (file: number) => void 
     closeSync(file);
   }
 }
+
+const isWaitingForDisk = (): boolean =>
+  readdirSync('/proc/self/task').some(
+    (thread) => readFileSync(`/proc/self/task/${thread}/wchan`, 'utf8') === 'request_wait_answer',
+  );
 
 class MountedFiles implements Subject {
   readonly #disk: NodeDisk;
@@ -143,6 +150,68 @@ os.kill(os.getpid(), 9)`;
     expect(readFileSync(path, 'latin1').slice(0, 10)).toBe('keptlost..');
     await disk.failPower();
     expect(readFileSync(path, 'latin1')).toBe(`kept${'.'.repeat(8188)}`);
+  });
+
+  async function withHandle(path: string, flags: string | number, use: (file: FileHandle) => Promise<unknown>) {
+    const file = await openFile(path, flags);
+    await use(file).finally(() => file.close().catch(() => {}));
+  }
+
+  /** Ways to make a change durable. Each starts from a folder with an empty, synced file `log`. */
+  const syncs: Readonly<Record<string, (folder: string) => Promise<void>>> = {
+    fsync: (folder) => withHandle(join(folder, 'log'), 'a', (file) => file.write('new').then(() => file.sync())),
+    fdatasync: (folder) =>
+      withHandle(join(folder, 'log'), 'a', (file) => file.write('new').then(() => file.datasync())),
+    O_DSYNC: (folder) =>
+      withHandle(join(folder, 'log'), constants.O_WRONLY | constants.O_DSYNC, (file) => file.write('new')),
+    'fsync of a folder': (folder) => {
+      renameSync(join(folder, 'log'), join(folder, 'renamed'));
+      return withHandle(folder, 'r', (file) => file.sync());
+    },
+  };
+
+  async function slowDisk(name: string, delayMs: number) {
+    const disk = await disks.add(name, 1);
+    open(join(disk.folders[0] as string, 'log'), 'w', fsyncSync);
+    await disk.inject({ f: 'slow-disk', nodes: [name], factor: delayMs });
+    return { disk, folder: disk.folders[0] as string, files: () => new MountedFiles(disk).files };
+  }
+
+  test.for(Object.entries(syncs))('lose a change whose %s is in flight at the power failure', async ([name, sync]) => {
+    const { disk, folder, files } = await slowDisk(`in flight ${name}`, 3_600_000);
+    const before = files();
+    const syncing = sync(folder).catch((error) => error.code);
+    await sleep(100);
+    await disk.failPower(async () => expect(await syncing).toBe('EIO'));
+    expect(files()).toEqual(before);
+  });
+
+  test.for(Object.entries(syncs))('keep a change whose slow %s has returned', async ([name, sync]) => {
+    const { disk, folder, files } = await slowDisk(`returned ${name}`, 20);
+    const before = files();
+    await sync(folder);
+    const after = files();
+    await disk.failPower();
+    expect(files()).toEqual(after);
+    expect(after).not.toEqual(before);
+  });
+
+  test('lose a write that began while a slow sync was in flight', async () => {
+    const { disk, folder } = await slowDisk('overlapping', 1000);
+    const path = join(folder, 'log');
+    await withHandle(path, 'a', async (file) => {
+      await file.write('kept');
+      const syncing = file.sync();
+      // Waits until a thread of this process is blocked in the request, or the request is over.
+      let isOver = false;
+      const over = syncing.then(() => {
+        isOver = true;
+      });
+      while (!isOver && !isWaitingForDisk()) await sleep(5);
+      await Promise.all([over, appendFile(path, ' and lost')]);
+    });
+    await disk.failPower();
+    expect(readFileSync(path, 'utf8')).toBe('kept');
   });
 
   test('answer what fails with the error of a disk, and go on', async () => {

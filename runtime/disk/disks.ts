@@ -33,8 +33,11 @@ export interface NodeDisk {
   keep(): Promise<void>;
   /** The node is about to be started: what failed syncs have lost is gone. */
   reread(): Promise<void>;
-  /** The node has been killed. What it had not synced is gone. */
-  failPower(): Promise<void>;
+  /**
+   * Loses everything that no completed sync has made durable. The disk has no power while `kill` runs, so the node can
+   * make nothing more durable between the failure and its exit.
+   */
+  failPower(kill?: () => Promise<void>): Promise<void>;
 }
 
 /** What only a disk of ours can do to a third-party system. */
@@ -108,7 +111,11 @@ export class Disks {
       },
       keep: () => this.#order({ do: 'keep', node }),
       reread: () => this.#order({ do: 'reread', node }),
-      failPower: () => this.#order({ do: 'fail-power', node }),
+      failPower: async (kill) => {
+        await this.#order({ do: 'cut-power', node });
+        await kill?.();
+        await this.#order({ do: 'restart', node });
+      },
     };
   }
 

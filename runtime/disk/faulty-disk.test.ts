@@ -196,11 +196,11 @@ describe('power that fails in the middle of a write', () => {
     log.inject({ f: 'torn-write', nodes });
     log.write(1, 'X');
     log.write(2, 'cdef');
-    expect(log.disk.isDead).toBe(false);
+    expect(log.disk.diedAtMs).toBeUndefined();
     log.sync();
-    expect(log.disk.isDead).toBe(true);
+    expect(log.disk.diedAtMs).toBeDefined();
     log.disk.restart();
-    expect([log.disk.isDead, log.pages]).toEqual([false, 'aXcd']);
+    expect([log.disk.diedAtMs, log.pages]).toEqual([undefined, 'aXcd']);
     log.disk.restart();
     expect(log.pages).toBe('aXcd');
   });

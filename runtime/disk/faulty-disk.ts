@@ -4,7 +4,7 @@
  * - `eio`: this part of all syncs fails, and what they were to keep is lost to later syncs too. `failed-fsync`: the next
  *   sync that has something to write does.
  * - `enospc`: nothing gets more room: no new file, and no write but into what a file has.
- * - `slow-disk`: each sync takes as many milliseconds longer as it is to take times as long.
+ * - `slow-disk`: each sync takes `factor` milliseconds, and its data is not durable until then.
  * - `torn-write`: the power fails in the middle of the next sync. Of the last write a part is on disk.
  * - `misdirect`: of what the next sync writes, a page lands elsewhere in the file. `ignored-fsync`: syncs do nothing. Both
  *   show once the power has failed.
@@ -27,8 +27,8 @@ export class FaultyDisk extends Disk {
   #hasLost = false;
   /** How much longer syncs take. */
   delayMs = 0;
-  /** The power has failed, and the node may not know it yet. */
-  isDead = false;
+  /** When the power failed, by `performance.now()`. Undefined while the disk has power. */
+  diedAtMs: number | undefined;
 
   inject(fault: DiskFault): void {
     switch (fault.f) {
@@ -81,8 +81,7 @@ export class FaultyDisk extends Disk {
       throw new FileError('EIO');
     }
     if (next === 'torn-write') {
-      this.isDead = true;
-      this.failPower(true);
+      this.#die(true);
       return;
     }
     super.sync(node, next === 'misdirect');
@@ -103,10 +102,20 @@ export class FaultyDisk extends Disk {
     super.failPower(torn);
   }
 
-  /** Its node has been killed. The power fails now, if it has not already, and is there again. */
-  restart(): void {
-    if (!this.isDead) this.failPower(this.#next === 'torn-write');
+  /** Fails the power, unless it is off already. */
+  cutPower(): void {
+    if (this.diedAtMs === undefined) this.#die(this.#next === 'torn-write');
     if (this.#next === 'torn-write') this.#next = undefined;
-    this.isDead = false;
+  }
+
+  /** Fails the power, unless it is off already, and restores it. */
+  restart(): void {
+    this.cutPower();
+    this.diedAtMs = undefined;
+  }
+
+  #die(torn: boolean): void {
+    this.diedAtMs = performance.now();
+    this.failPower(torn);
   }
 }

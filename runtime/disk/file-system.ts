@@ -1,6 +1,9 @@
 /**
  * Answers the kernel: a file system that has a folder for each node, with a folder for each of its volumes. All requests
- * are answered from memory, at once, but for syncs of a slow disk and what a node asks whose power has failed.
+ * are answered from memory, at once, except for syncs on a slow disk and requests to a disk without power.
+ *
+ * A sync takes effect when it is answered, so a power failure loses the data of every sync that is still in flight. A
+ * slow sync covers no later write, because the kernel locks the file until the sync returns.
  *
  * The kernel keeps pages of files, also those that are mapped to memory, and sends what is written at once; of a mapping it
  * sends it with the next sync. What names mean it asks each time, for a power failure changes that.
@@ -13,7 +16,10 @@ import { Answer, opcodes, Request, writeBytesMax } from './fuse-messages.ts';
 /** By which the kernel knows the uppermost folder. */
 const rootId = 1;
 
-/** A node that the power has left is about to be killed: so long its requests wait, and then fail. */
+/**
+ * How long after a power failure requests hang before they fail. The node is killed in that time, so it never sees the
+ * error. They must fail eventually, because a killed process cannot exit while it has a request in flight.
+ */
 const deadMs = 1000;
 
 const kinds = { folder: 0o040000, file: 0o100000, link: 0o120000 } as const;
@@ -58,6 +64,10 @@ export class FileSystem {
   readonly #root = new Folder(newAttributes(kinds.folder | 0o700));
   readonly #disks = new Map<string, FaultyDisk>();
   readonly #known = new Map<number, Known>();
+  /** For each slow sync in flight, the function that completes it, and its disk. */
+  readonly #slowSyncs = new Map<() => void, FaultyDisk>();
+  /** Files whose last request was a write with O_DSYNC. */
+  readonly #syncedByWrite = new Set<number>();
   readonly #answer = new Answer();
   readonly #reply: (answer: Buffer) => void;
   /** What is not here the kernel does itself, or says that it cannot be had. */
@@ -132,29 +142,59 @@ export class FileSystem {
     return this.#disks.get(name) as FaultyDisk;
   }
 
+  /** Fails the power of a disk, which stays off until it is restarted. Syncs in flight have no effect. */
+  cutPower(name: string): void {
+    const disk = this.diskOf(name);
+    disk.cutPower();
+    for (const [complete, owner] of this.#slowSyncs) if (owner === disk) complete();
+  }
+
   /** @param message what the kernel asks; it is not needed any more afterwards. */
   handle(message: Buffer): void {
     const request = new Request(message);
     const { opcode, node } = request;
+    const disk = this.#known.get(node)?.disk;
     if (opcode === opcodes.forget) this.#forget(node, request.uint64());
     else if (opcode === opcodes.batchForget) this.#forgetAll(request);
-    else this.#carryOut(request, this.#known.get(node)?.disk);
+    else if (disk !== undefined && this.#isSlowSync(message, disk)) this.#delay(Buffer.from(message), disk);
+    else this.#carryOut(request, disk);
+  }
+
+  #isSlowSync(message: Buffer, { delayMs, diedAtMs }: FaultyDisk): boolean {
+    if (delayMs === 0 || diedAtMs !== undefined) return false;
+    const request = new Request(message);
+    const { opcode, node } = request;
+    // Most kernels follow a write with O_DSYNC by an fsync, which must not double the delay.
+    if (opcode === opcodes.fsync) return !this.#syncedByWrite.delete(node);
+    if (opcode !== opcodes.write) return opcode === opcodes.fsyncdir;
+    const { isSync } = writeOf(request);
+    if (isSync) this.#syncedByWrite.add(node);
+    else this.#syncedByWrite.delete(node);
+    return isSync;
+  }
+
+  #delay(message: Buffer, disk: FaultyDisk): void {
+    const complete = (): void => {
+      clearTimeout(timer);
+      this.#slowSyncs.delete(complete);
+      this.#carryOut(new Request(message), disk);
+    };
+    const timer = setTimeout(complete, disk.delayMs);
+    this.#slowSyncs.set(complete, disk);
   }
 
   #carryOut(request: Request, disk: FaultyDisk | undefined): void {
     const { opcode, unique } = request;
-    const isDead = (): boolean => disk?.isDead === true && !harmless.has(opcode);
-    const failed = isDead() ? undefined : this.#errorOf(request);
-    // It may have died of this very request.
-    const error = isDead() ? 'EIO' : failed;
-    const delayMs = isDead() ? deadMs : opcode === opcodes.fsync ? (disk?.delayMs ?? 0) : 0;
-    const answer = this.#answer.finish(unique, error === undefined ? 0 : constants.errno[error]);
-    if (delayMs === 0) {
-      this.#reply(answer);
+    const diedAtMs = (): number | undefined => (harmless.has(opcode) ? undefined : disk?.diedAtMs);
+    const error = diedAtMs() === undefined ? this.#errorOf(request) : undefined;
+    // This request may have caused the power failure.
+    const sinceMs = diedAtMs();
+    if (sinceMs === undefined) {
+      this.#reply(this.#answer.finish(unique, error === undefined ? 0 : constants.errno[error]));
       return;
     }
-    const later = Buffer.from(answer);
-    setTimeout(() => this.#reply(later), delayMs);
+    const failure = Buffer.from(this.#answer.finish(unique, constants.errno.EIO));
+    setTimeout(() => this.#reply(failure), Math.max(0, sinceMs + deadMs - performance.now()));
   }
 
   /** Carries a request out, and fills the answer; gives the error where it fails. */
@@ -227,13 +267,12 @@ export class FileSystem {
   #write(request: Request, answer: Answer): void {
     const disk = this.#diskWith(request.node);
     const file = this.#nodeOf(request.node) as File;
-    const [, offset, length] = [request.uint64(), request.uint64(), request.uint32(), request.uint32()];
-    const [, flags] = [request.uint64(), request.uint32(), request.uint32()];
+    const { offset, length, isSync } = writeOf(request);
     disk.takeRoom(file.content.growth(offset, length));
     disk.write(file, offset, request.rest(length));
     file.attributes.changedMs = Date.now();
     // Some kernels ask for the sync as well.
-    if ((flags & durably) !== 0) disk.sync(file);
+    if (isSync) disk.sync(file);
     answer.uint32(length, 0);
   }
 
@@ -286,6 +325,13 @@ export class FileSystem {
     if (disk === undefined) throw new FileError('EPERM');
     return disk;
   }
+}
+
+/** Reads the fields of a write request, up to its data. */
+function writeOf(request: Request): { readonly offset: number; readonly length: number; readonly isSync: boolean } {
+  const [, offset, length] = [request.uint64(), request.uint64(), request.uint32(), request.uint32()];
+  const [, flags] = [request.uint64(), request.uint32(), request.uint32()];
+  return { offset, length, isSync: (flags & durably) !== 0 };
 }
 
 function initialize(request: Request, answer: Answer): void {

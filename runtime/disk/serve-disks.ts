@@ -16,7 +16,7 @@ import { fuseDevice } from './missing.ts';
 /** What the harness asks for, as a line of JSON; answered by the line `done`. */
 export type DiskOrder =
   | { readonly do: 'add'; readonly node: string; readonly volumes: number }
-  | { readonly do: 'keep' | 'reread' | 'fail-power'; readonly node: string }
+  | { readonly do: 'keep' | 'reread' | 'cut-power' | 'restart'; readonly node: string }
   | { readonly do: 'inject'; readonly node: string; readonly fault: DiskFault };
 
 /** While one request is answered, the next is on its way. */
@@ -43,7 +43,8 @@ function carryOut(system: FileSystem, order: DiskOrder): void {
   if (order.do === 'add') system.addDisk(node, order.volumes);
   if (order.do === 'keep') system.diskOf(node).syncAll();
   if (order.do === 'reread') system.diskOf(node).reread();
-  if (order.do === 'fail-power') system.diskOf(node).restart();
+  if (order.do === 'cut-power') system.cutPower(node);
+  if (order.do === 'restart') system.diskOf(node).restart();
   if (order.do === 'inject') system.diskOf(node).inject(order.fault);
 }
 

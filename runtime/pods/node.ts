@@ -123,7 +123,7 @@ export abstract class PodNode {
     const code = await this.#box.wait();
     await askSystem(lastWordsTimeoutMs, () => Promise.all([life.ended, this.lastHeard()]));
     await expectState(this.#box, this.id, (state) => !state.running, 'killed');
-    if (code !== killedCode) {
+    if (!this.wasKilled(code)) {
       this.#hasEndedByItself(code);
       return false;
     }
@@ -227,6 +227,11 @@ export abstract class PodNode {
   get lastWords(): string {
     const lines = this.#lastLines;
     return lines.length === 0 ? 'Its log is empty.' : `The end of its log:\n${lines.join('\n')}`;
+  }
+
+  /** Whether a program that exited with this code during a kill counts as killed, and not as crashed. */
+  protected wasKilled(code: number): boolean {
+    return code === killedCode;
   }
 
   /** Called before the program is started. */

@@ -13,17 +13,20 @@ beforeAll(() => new Promise<void>((resolve) => server.listen(0, '127.0.0.1', res
 afterAll(() => server.close());
 
 /** A node that serves, and what its disk is asked for from then on. */
-async function servingNode() {
+async function servingNode(exitCode = 137) {
+  const asked: string[] = [];
   let end = (): void => {};
   const box: Partial<Box> = {
     create: async () => {},
     attach: async () => ({ write() {}, ended: new Promise<void>((resolve) => (end = resolve)) }),
     start: async () => {},
-    kill: async () => end(),
-    wait: async () => 137,
+    kill: async () => {
+      asked.push('kill');
+      end();
+    },
+    wait: async () => exitCode,
     state: async () => ({ running: false, paused: false, words: 'exited' }),
   };
-  const asked: string[] = [];
   const ask = (what: string) => async () => void asked.push(what);
   const disk = {
     ended: new Promise<void>(() => {}),
@@ -32,7 +35,11 @@ async function servingNode() {
     inject: ({ f }: { f: string }) => ask(f)(),
     keep: ask('keep'),
     reread: ask('reread'),
-    failPower: ask('fail-power'),
+    async failPower(kill?: () => Promise<void>) {
+      asked.push('power off');
+      await kill?.();
+      asked.push('power on');
+    },
   };
   const { port } = server.address() as { port: number };
   const pod = { host: '127.0.0.1', ports: { 8080: port }, address: '127.0.0.1' } as Partial<Pod> as Pod;
@@ -60,14 +67,14 @@ test('a torn write does nothing to a node that is down, and nothing later', asyn
   const { node, asked, byId } = await servingNode();
   await node.kill();
   expect(await injectIntoNodes({ f: 'torn-write', nodes }, byId)).toEqual({ f: 'torn-write', nodes: [] });
-  expect(asked).toEqual([]);
+  expect(asked).toEqual(['kill']);
 });
 
 test('a power failure hits a node that is down, too, and a kill does not', async () => {
   const { node, asked, byId } = await servingNode();
   expect(await node.kill()).toBe(true);
   expect(await injectIntoNodes({ f: 'lose-unfsynced', nodes }, byId)).toEqual({ f: 'lose-unfsynced', nodes });
-  expect(asked).toEqual(['fail-power']);
+  expect(asked).toEqual(['kill', 'power off', 'power on']);
   expect(await injectIntoNodes({ f: 'kill', nodes }, byId)).toEqual({ f: 'kill', nodes: [] });
 });
 
@@ -75,6 +82,18 @@ test('a start makes nothing durable that a former life has not synced', async ()
   const { node, asked } = await servingNode();
   await node.kill();
   expect(await node.start()).toBe(true);
-  expect(asked).toEqual(['reread']);
+  expect(asked).toEqual(['kill', 'reread']);
   await node.kill();
+});
+
+test('a power failure cuts the disk before it kills the node', async () => {
+  const { asked, byId } = await servingNode();
+  await injectIntoNodes({ f: 'lose-unfsynced', nodes }, byId);
+  expect(asked).toEqual(['power off', 'kill', 'power on']);
+});
+
+test('a node that exits with an error during a power failure has not crashed', async () => {
+  const { node } = await servingNode(1);
+  await node.failPower();
+  expect(node.hasEndedByItself).toBe(false);
 });

@@ -65,6 +65,7 @@ export class SystemNode extends PodNode {
   isAway = false;
   #hasServed = false;
   #retired = false;
+  #hasPower = true;
   /** If it ends by itself: its disk is whole again. */
   #isToComeBack = false;
 
@@ -115,17 +116,32 @@ export class SystemNode extends PodNode {
   }
 
   /** What its disk has lost shows when the power fails. */
-  override async kill(): Promise<boolean> {
-    const isKilled = await super.kill();
-    if (this.#options.disk?.hasLost === true) await this.#options.disk.failPower();
-    return isKilled;
+  override kill(): Promise<boolean> {
+    return this.#options.disk?.hasLost === true ? this.#killByPowerFailure() : super.kill();
   }
 
   /** Also of a node that is down, whose disk may have more to lose. */
   async failPower(): Promise<boolean> {
-    await super.kill();
-    await this.#options.disk?.failPower();
+    await this.#killByPowerFailure();
     return true;
+  }
+
+  /** The disk is cut first: a process cannot exit during an fsync, which would otherwise complete after the kill. */
+  async #killByPowerFailure(): Promise<boolean> {
+    const { disk } = this.#options;
+    if (disk === undefined) return super.kill();
+    let isKilled = false;
+    this.#hasPower = false;
+    await disk.failPower(async () => {
+      isKilled = await super.kill();
+    });
+    this.#hasPower = true;
+    return isKilled;
+  }
+
+  protected override wasKilled(code: number): boolean {
+    // If the kill is late, the program may exit first because its disk returns errors.
+    return !this.#hasPower || super.wasKilled(code);
   }
 
   async bump(deltaMs: number): Promise<void> {
