@@ -234,8 +234,9 @@ export interface ThirdPartySystem extends Target {
     options: Readonly<Record<string, string>>,
   ): Promise<boolean>;
   /**
-   * How long after the heal it may take to serve again, in milliseconds. Default 30,000: a kernel tries what it could
-   * not deliver less and less often, so that after a long cut some seconds pass before it tries again.
+   * How long the system may take to serve again once packets flow, in milliseconds. It must cover the system's own
+   * reconnect timers and an election. Default 30,000. After partitions and packet loss, ftest adds up to 120 s for TCP
+   * backoff.
    */
   readonly recoveryMs?: number;
   /**
@@ -305,6 +306,10 @@ export const isContainerSystem = (target: Target): target is ContainerSystem =>
 export type AnySystem = NodeSystem | ContainerSystem | ExternalCluster;
 
 const thirdPartyRecoveryMs = 30_000;
+
+/** A `recoveryMs` for a system that may wait out these timers, in milliseconds, before it starts to recover. */
+export const recoveryAfter = (timersMs: Readonly<Record<string, number>>): number =>
+  Object.values(timersMs).reduce((sum, ms) => sum + ms, thirdPartyRecoveryMs);
 
 /** How long after the heal a target may take to serve again, in milliseconds. */
 export const recoveryMsOf = (system: AnySystem): number =>

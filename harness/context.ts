@@ -237,10 +237,11 @@ export function fillIn(context: Context, draft: OpDraft): OpDraft {
 
 /** A copy to change. Field by field, which is several times faster than spreading. */
 export function copyDraft(draft: OpDraft): { -readonly [K in keyof OpDraft]: OpDraft[K] } {
-  const { f, key, value, process, time, type } = draft;
+  const { f, key, value, process, time, timeoutMs, type } = draft;
   const copy: { -readonly [K in keyof OpDraft]: OpDraft[K] } = { f, value };
   if (key !== undefined) copy.key = key;
   if (process !== undefined) copy.process = process;
+  if (timeoutMs !== undefined) copy.timeoutMs = timeoutMs;
   if (time !== undefined) copy.time = time;
   if (type !== undefined) copy.type = type;
   return copy;

@@ -17,6 +17,8 @@ export interface OpDraft {
   readonly process?: Process;
   /** Nanoseconds since the run began; not before this. */
   readonly time?: number;
+  /** Replaces the run's op timeout for this op. */
+  readonly timeoutMs?: number;
   /**
    * `sleep` (whose value is milliseconds) and `log` (text) are acted on by the interpreter and stay out of the
    * history.

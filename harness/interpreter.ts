@@ -4,7 +4,7 @@
  *
  * - Completions are taken in before anything is invoked, and every line has a later time than the one before.
  * - Thread i asks node i mod n; under load a balancer may choose another. A process whose op ends in `info` is dead: its thread goes on as process + concurrency.
- * - An op that takes longer than the op timeout is `info`; one that only reads, `fail`. What still comes is ignored.
+ * - An op that takes longer than its timeout is `info`; one that only reads, `fail`. What still comes is ignored.
  * - Ops of the nemesis are `info` both ways, one at a time, and do not time out. `phase` is done by being written.
  */
 import { type AskedNemesis, isBegunFault } from '../checkers/properties/faults.ts';
@@ -14,7 +14,7 @@ import { canStart, fillIn, RunContext } from './context.ts';
 import type { ClusterView, Generator, OpDraft, Thread } from './generator.ts';
 import { nothing } from './generators/ops.ts';
 import type { Balancer } from './load-balancing.ts';
-import type { Completion, Decider, Decision } from './ports.ts';
+import type { Completion, Decider, Decision, Invocation } from './ports.ts';
 
 export interface InterpreterOptions {
   readonly generator: Generator;
@@ -203,8 +203,10 @@ export class Interpreter implements Decider {
 
   #begin(draft: OpDraft, process: Process, thread: Thread): void {
     if (thread !== 'nemesis') {
-      this.#occupy(thread, this.#nextTime() + this.#timeout);
-      this.#invokeOp(thread, this.#write(process, 'invoke', draft, draft.value, undefined));
+      const { timeoutMs } = draft;
+      this.#occupy(thread, this.#nextTime() + (timeoutMs === undefined ? this.#timeout : timeoutMs * nsPerMs));
+      const op = this.#write(process, 'invoke', draft, draft.value, undefined);
+      this.#invokeOp(thread, timeoutMs === undefined ? op : { ...op, timeoutMs });
     } else if (draft.f === 'phase') {
       this.#isUnderLoad = draft.value === 'faults';
       this.#write(process, 'info', draft, draft.value, undefined);
@@ -215,7 +217,7 @@ export class Interpreter implements Decider {
     }
   }
 
-  #invokeOp(thread: Thread, invocation: Op): void {
+  #invokeOp(thread: Thread, invocation: Invocation): void {
     this.#outstanding[this.#context.slot(thread)] = invocation;
     this.#invoke.push(invocation);
   }

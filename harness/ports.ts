@@ -23,6 +23,12 @@ export interface Completion {
   readonly invocation?: number;
 }
 
+/** An op to carry out. */
+export interface Invocation extends Op {
+  /** Present if it differs from the run's op timeout. */
+  readonly timeoutMs?: number;
+}
+
 /** What the interpreter wants now. */
 export interface Decision {
   /** Lines for the journal, in order: the completions just taken in, then the invocations. */
@@ -30,7 +36,7 @@ export interface Decision {
   /**
    * The invocations among them, for the runtime to carry out: clients' ops and nemesis ops (whose value is a Fault).
    */
-  readonly invoke: readonly Op[];
+  readonly invoke: readonly Invocation[];
   /** Ask again no later than this, in nanoseconds since the run began, even if nothing completes; Infinity: no need. */
   readonly wakeAt: number;
   /** Nothing is outstanding and nothing will come. */

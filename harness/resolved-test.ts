@@ -13,25 +13,20 @@ import type { Guarantee, Moment, NodeSystem, Target } from '../protocol/system.t
 import {
   anyInOrder,
   clients,
-  delay,
-  eachThread,
   inTurn,
   nemesis,
-  nothing,
   phase,
   phases,
   sequence,
   sleep,
   stagger,
   timeLimit,
-  untilOk,
 } from './combinators.ts';
 import {
   type AnySystem,
   type ContainerSystem,
   isContainerSystem,
   isThirdParty,
-  recoveryMsOf,
   type ThirdPartySystem,
 } from './container-system.ts';
 import { processesOf, runtimesFor } from './define-target.ts';
@@ -46,11 +41,11 @@ import { readBalance } from './load-balancing.ts';
 import type { Runtime } from './ports.ts';
 import { programRun } from './program-run.ts';
 import { isNodeSystem, isProgram, programRecoveryMs, programSystem, type TestedSystem } from './program-system.ts';
+import { recoveryChecker, withRecovery } from './recovery-phases.ts';
 import { type RoleNodes, rolesOf, withNodeNames } from './roles.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { addedOps, scheduledOps } from './schedule/scheduled-ops.ts';
 import { givesTurn } from './schedule/step-words.ts';
-import { untilConverged, untilRoundsAgree } from './settling.ts';
 import {
   budgetOf,
   countedNodesOf,
@@ -96,6 +91,8 @@ export interface Workload {
 export interface Probe {
   readonly f: string;
   readonly generator: Generator;
+  /** Its cost may grow with the load. In real time, few clients perform it, and it has a longer timeout. */
+  readonly isScan?: boolean;
 }
 
 export interface WorkloadParts {
@@ -179,8 +176,6 @@ export interface Test extends Setting, Version {
   readonly hindrances?: readonly string[];
   readonly checkers: readonly Checker[];
 }
-
-const probeIntervalMs = 200;
 
 /**
  * Looks the spec's names up and puts the run together: faults and load, heal, recovery, final reads. Throws a
@@ -279,9 +274,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
 /** Of a program no more is asked than that some client is served again, and nothing where there was no fault. */
 function recoveryOf(spec: TestSpec, system: TestedSystem, probes: readonly Probe[]): readonly Checker[] {
   const { concurrency } = spec;
-  if (!isProgram(system)) {
-    return [recovery({ concurrency, recoveryMs: recoveryMsOf(system), fs: probes.map(({ f }) => f) })];
-  }
+  if (!isProgram(system)) return [recoveryChecker(spec, system, probes)];
   return hasFaults(spec) ? [recovery({ concurrency, recoveryMs: programRecoveryMs, ofOne: true })] : [];
 }
 
@@ -436,27 +429,9 @@ function wholeRun(
   const load = clients(loadOf(spec, workload));
   const faults = packages.map(({ generator }) => nemesis(generator));
   if (isProgram(system)) return programRun({ spec, load, faults, heal, workload, hasFaults: hasFaults(spec) });
-  const boundMs = recoveryMsOf(system) + spec.opTimeoutMs;
-  const probes = workload.probes.map(({ generator }) => untilOk(delay(probeIntervalMs, generator)));
-  const probing = clients(eachThread(sequence(...probes)));
-  const finalReads = workload.finalReads;
-  return phases(
-    phase('faults'),
-    timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults)),
-    heal,
-    phase('recovery'),
-    timeLimit(boundMs, probing),
-    convergence(spec, system),
-    finalReads === undefined
-      ? nothing
-      : sequence(phase('final-reads'), settledReads(timeLimit(boundMs, clients(finalReads)), spec, system)),
-  );
+  const underFaults = timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
+  return withRecovery([phase('faults'), underFaults, heal], spec, system, workload);
 }
-
-const convergence = ({ runtime }: TestSpec, system: AnySystem): Generator =>
-  isNodeSystem(system) && system.convergesWithinMs !== undefined && runtime === 'sim'
-    ? nemesis(sleep(system.convergesWithinMs))
-    : untilConverged(recoveryMsOf(system));
 
 function loadOf(spec: TestSpec, { generator }: WorkloadParts): Generator {
   const inTime = spec.rate === 0 ? sleep(spec.timeLimitMs) : stagger(1000 / spec.rate, generator);
@@ -469,17 +444,6 @@ function loadOf(spec: TestSpec, { generator }: WorkloadParts): Generator {
 const hasTurns = ({ nemesis, schedule }: TestSpec): boolean =>
   nemesis.includes('any-order') ||
   (schedule?.steps?.some(givesTurn) === true && schedule.faults.some((text) => text.endsWith(' any-order')));
-
-/**
- * Of a system that does not say whether it has converged, only repeated reads can show it. How long one of ftest's own may
- * take counts in the simulator alone: elsewhere the machine may be busy.
- */
-function settledReads(reads: Generator, { runtime }: TestSpec, system: AnySystem): Generator {
-  const says = isThirdParty(system)
-    ? system.settled !== undefined
-    : system.convergesWithinMs === undefined || runtime === 'sim';
-  return says ? reads : untilRoundsAgree(reads, recoveryMsOf(system));
-}
 
 /** These ops and the faults, and nothing else: no probes, and no final reads. */
 const givenRun = (ops: Generator, packages: readonly NemesisParts[], heal: Generator): Generator =>

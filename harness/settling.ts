@@ -33,14 +33,15 @@ export const notConverged = 'not-converged';
 
 /**
  * All of the reads again and again, until two rounds show the same, and no two nodes show different things. The last
- * round is what is judged. Half of the time that the system may take lies between two rounds: a primary that was cut off
- * may serve for many seconds before it is told that it is none.
+ * round is checked. Rounds are `pauseMs` apart, because a partitioned primary may serve for many seconds before it learns
+ * that it was replaced.
  */
-export function untilRoundsAgree(reads: Generator, withinMs: number): Generator {
+export function untilRoundsAgree(reads: Generator, withinMs: number, pauseMs = withinMs / 2): Generator {
   return new Rounds({
     reads,
     current: reads,
     withinNs: withinMs * 1e6,
+    pauseMs,
     endNs: undefined,
     events: null,
     before: undefined,
@@ -56,6 +57,7 @@ interface State {
   /** What is left of this one. */
   readonly current: Generator;
   readonly withinNs: number;
+  readonly pauseMs: number;
   readonly endNs: number | undefined;
   readonly events: Events;
   /** What the round before showed; undefined where nodes differed, and at first. */
@@ -70,14 +72,14 @@ class Rounds implements Generator {
   }
 
   op(context: Context): Emission {
-    const { current, reads, withinNs, endNs = context.time + withinNs, events, before } = this.#state;
+    const { current, reads, withinNs, pauseMs, endNs = context.time + withinNs, events, before } = this.#state;
     const emission = current.op(context);
     if (emission !== null) return rewrap(emission, (rest) => this.#with({ current: rest, endNs }));
     if (context.freeCount < context.threads.length) return ['pending', this];
     const shown = shownIn(events);
     if (shown !== undefined && shown === before) return null;
     if (context.time >= endNs) return phase(notConverged).op(context);
-    const pause = once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: withinNs / 2e6 });
+    const pause = once({ type: 'sleep', process: 'nemesis', f: 'sleep', value: pauseMs });
     const next = sequence(pause, synchronize(reads));
     return this.#with({ current: next, endNs, events: null, before: shown }).op(context);
   }

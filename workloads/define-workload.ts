@@ -118,7 +118,11 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     ...(check === undefined ? { judgesAnyOps: true } : {}),
     create: ({ spec }) => ({
       generator: turns({ next: (turn) => draftOf(definition.op(turn)), memory }, 0, []),
-      probes: probes.map((probe) => ({ f: draftOf(probe).f, generator: each(() => draftOf(probe)) })),
+      probes: probes.map((probe) => {
+        const { f } = draftOf(probe);
+        // A custom read may return everything that the run wrote.
+        return { f, generator: each(() => draftOf(probe)), isScan: f === 'read' || reads.includes(f) };
+      }),
       ...(definition.finalReads === undefined
         ? {}
         : { finalReads: lastReads(spec, (context) => definition.finalReads!(memory(context).count).map(draftOf)) }),

@@ -1,8 +1,10 @@
-/** Elements added to one set, each once, which all clients read at last, as Jepsen's `set` has it. */
+/** Elements added to one set, each once, which clients on every node read at the end, as Jepsen's `set` has it. */
 import { set } from '../checkers/properties/set.ts';
-import { each, eachThread, once } from '../harness/combinators.ts';
+import { each, eachThread, nothing, once, reserve } from '../harness/combinators.ts';
 import type { Context, OpDraft } from '../harness/generator.ts';
+import { scannersOf } from '../harness/recovery-phases.ts';
 import type { Workload } from '../harness/resolved-test.ts';
+import { retried } from './final-reads.ts';
 import { freshNumbers } from './run-memory.ts';
 
 const element = freshNumbers();
@@ -14,14 +16,14 @@ export const setWorkload: Workload = {
   name: 'set',
   summary: 'Adds to a set, and a read at the end, which must have every element whose add was acknowledged.',
   service: 'set',
-  create() {
+  create({ spec }) {
     return {
       generator: each(add),
       probes: [
         { f: 'add', generator: each(add) },
-        { f: 'read', generator: each(() => read) },
+        { f: 'read', generator: each(() => read), isScan: true },
       ],
-      finalReads: eachThread(once(read)),
+      finalReads: reserve([scannersOf(spec), eachThread(retried(once(read)))], nothing),
       checkers: [set],
     };
   },

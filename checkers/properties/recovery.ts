@@ -3,6 +3,7 @@ import { isUnsupported } from '../../history/refusal.ts';
 import { nameOf } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { lineOfPhase } from './phases.ts';
+import type { PastLoad, RecoveryLimits } from './recovery-limits.ts';
 import { unreadInTheEnd } from './unread.ts';
 
 export interface RecoveryOptions {
@@ -12,6 +13,10 @@ export interface RecoveryOptions {
   readonly recoveryMs?: number;
   /** Kinds of op of which each thread must have had one succeed; left out: any one op. */
   readonly fs?: readonly string[];
+  /** Limits that depend on the load. They replace `recoveryMs`. */
+  readonly limitsAfter?: (load: PastLoad) => RecoveryLimits;
+  /** Those of `fs` that read all data, and how many threads, counted from 0, perform them. */
+  readonly scans?: { readonly fs: readonly string[]; readonly threads: number };
   /** One thread is enough. */
   readonly ofOne?: boolean;
 }
@@ -21,6 +26,10 @@ export interface RecoveryVerdict extends Verdict {
   readonly recoveredAfterMs?: number;
   /** From the beginning of the phase until the nodes had converged; absent where nobody had to wait for that. */
   readonly convergedAfterMs?: number;
+  /** The deadline for recovery, if it depends on the load. It includes `backoffMs`. */
+  readonly limitMs?: number;
+  /** The time allowed for TCP backoff after partitions and packet loss. */
+  readonly backoffMs?: number;
   /** Threads that had no ok op in time, ascending. */
   readonly notRecovered: readonly number[];
 }
@@ -38,13 +47,21 @@ export function recovery(options: RecoveryOptions): Checker {
 }
 
 export function checkRecovery(history: History, options: RecoveryOptions): RecoveryVerdict {
-  const { concurrency, recoveryMs = recoveryMsDefault, fs = [], ofOne = false } = options;
+  const { concurrency, fs = [], scans = { fs: [], threads: 0 }, ofOne = false } = options;
   const begun = lineOfPhase(history, 'recovery');
   if (begun === undefined) {
     return { valid: 'unknown', reason: 'the run has no recovery phase, so recovery was not tested', notRecovered: [] };
   }
-  const firstOkMs = new Float64Array(concurrency).fill(Number.POSITIVE_INFINITY);
-  const missing = Array.from({ length: concurrency }, () => new Set(fs));
+  const limits = options.limitsAfter?.(loadBefore(history, begun));
+  const recoveryMs = limits?.recoveryMs ?? options.recoveryMs ?? recoveryMsDefault;
+  const limitMsOf = (f: string): number => (limits && scans.fs.includes(f) ? limits.scanRecoveryMs : recoveryMs);
+  const missing = Array.from(
+    { length: concurrency },
+    (_, thread) => new Set(fs.filter((f) => thread < scans.threads || !scans.fs.includes(f))),
+  );
+  // A thread without probes has nothing to show.
+  const firstOkMs = Float64Array.from(missing, ({ size }) => (size === 0 && fs.length > 0 ? 0 : Infinity));
+  const overdue = new Set<number>();
   const serves: boolean[] = [];
   const nodeOf = new Map<number, string>();
   const { types, processes, times, length } = history;
@@ -56,15 +73,19 @@ export function checkRecovery(history: History, options: RecoveryOptions): Recov
     const isOk = types[line] === okCode;
     if (!isOk && !isUnsupported(history.error(line))) continue;
     if (firstOkMs[thread]! < Number.POSITIVE_INFINITY) continue;
-    missing[thread]!.delete(history.f(line));
+    const afterMs = (times[line]! - times[begun]!) / 1e6;
+    const isAwaited = missing[thread]!.delete(history.f(line));
     serves[thread] ||= isOk;
-    if (missing[thread]!.size === 0 && serves[thread]) firstOkMs[thread] = (times[line]! - times[begun]!) / 1e6;
+    const isDone = missing[thread]!.size === 0 && serves[thread];
+    if ((isAwaited || isDone) && afterMs > limitMsOf(history.f(line))) overdue.add(thread);
+    if (isDone) firstOkMs[thread] = afterMs;
   }
-  const late = [...firstOkMs.keys()].filter((thread) => !(firstOkMs[thread]! <= recoveryMs));
+  const late = [...firstOkMs.keys()].filter((thread) => overdue.has(thread) || firstOkMs[thread] === Infinity);
   const slowestMs = Math.max(...firstOkMs);
   const settled = settledLine(history);
   const apart = settled === undefined ? undefined : history.error(settled);
   const recovered = {
+    ...(limits === undefined ? {} : { limitMs: limits.recoveryMs, backoffMs: limits.backoffMs }),
     ...(Number.isFinite(slowestMs) ? { recoveredAfterMs: slowestMs } : {}),
     ...(settled === undefined || apart !== undefined
       ? {}
@@ -86,6 +107,12 @@ export function checkRecovery(history: History, options: RecoveryOptions): Recov
     ...(differ ? ['final reads differed from node to node, or from round to round, until the time was over'] : []),
   ];
   return { valid: false, reason: reasons.join('; '), ...recovered, notRecovered: late };
+}
+
+function loadBefore(history: History, index: number): PastLoad {
+  const lines = history.nemesisLines().filter((line) => line < index);
+  const faults = Array.from(lines, (line) => ({ f: history.f(line), time: history.time(line) }));
+  return { index, time: history.time(index), faults };
 }
 
 /** Where the nemesis says that the wait for the nodes to converge is over: the second line of its op. */

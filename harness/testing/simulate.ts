@@ -10,6 +10,8 @@ interface Response {
   readonly type: Completion['type'];
   readonly value?: Value;
   readonly error?: Value;
+  /** Replaces the simulation's latency for this op. */
+  readonly latencyMs?: number;
 }
 
 export interface Simulation {
@@ -64,7 +66,7 @@ export function simulate(generator: Generator, simulation: Simulation = {}): Op[
       if (response === undefined) continue;
       const { type, value = op.value, error } = response;
       due.push({
-        time: now + latencyMs * nsPerMs,
+        time: now + (response.latencyMs ?? latencyMs) * nsPerMs,
         completion: { process: op.process, type, value, error, invocation: op.index },
       });
     }

@@ -4,9 +4,8 @@
  */
 import type { ClientSetting, Endpoint, SystemClient } from '../../harness/container-system.ts';
 import { NoAnswer } from '../../harness/http-client.ts';
-import type { Completion } from '../../harness/ports.ts';
+import type { Completion, Invocation } from '../../harness/ports.ts';
 import { SpecError } from '../../harness/spec.ts';
-import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import type { Outcome, ServiceName } from '../../protocol/service.ts';
 import { wordsOf } from './ask-system.ts';
@@ -43,17 +42,17 @@ export class SystemClients {
   }
 
   /**
-   * Resolves when the op has ended, after the op timeout at the latest. Rejects with a SpecError for an answer or a
+   * Resolves when the op has ended, after its timeout at the latest. Rejects with a SpecError for an answer or a
    * client that is none.
    */
-  async ask(op: Op, endpoint: Endpoint): Promise<Completion> {
+  async ask({ timeoutMs = this.#options.opTimeoutMs, ...op }: Invocation, endpoint: Endpoint): Promise<Completion> {
     const { name, service } = this.#options;
     const process = op.process as number;
     // What was asked before, if it has no answer yet, has taken too long: nobody waits for it any more.
     const earlier = this.#opened.get(process);
     if (earlier?.asking !== undefined) this.#close(process, earlier);
     const asking = new AbortController();
-    const timer = setTimeout(() => asking.abort(), this.#options.opTimeoutMs);
+    const timer = setTimeout(() => asking.abort(), timeoutMs);
     const givenUp = new Promise<never>((_, reject) => {
       asking.signal.addEventListener('abort', () => reject(timedOut), { once: true });
     });

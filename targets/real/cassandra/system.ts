@@ -1,5 +1,5 @@
 /** Cassandra as it is: a ring in which each row has three replicas. */
-import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
+import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/container-system.ts';
 import { until } from '../until.ts';
 import { clientThat } from './client.ts';
 import { type Connection, connect, nativePort } from './connection.ts';
@@ -49,9 +49,8 @@ export const cassandra: ContainerSystem = {
   sizes: [3, 5],
   clientPorts: [nativePort],
   peerPorts: [storagePort],
-  // The heal may start all nodes at once, each of which replays its commit log before it listens.
-  recoveryMs: 30_000,
   tls: true,
+  recoveryMs: recoveryAfter({ internode_tcp_user_timeout: 30_000 }),
   plan,
   async setUp(endpoints) {
     const waitFor = (what: string, isSo: () => Promise<boolean>): Promise<void> =>

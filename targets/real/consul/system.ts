@@ -1,5 +1,11 @@
 /** Consul as it is: a server on each node. */
-import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/container-system.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
@@ -74,6 +80,8 @@ export const consul: ContainerSystem = {
   clientPorts: [httpPort],
   peerPorts: [rpcPort, serfPort],
   tls: true,
+  // Serf contacts a failed member only once per interval. Autopilot then delays the server's promotion to a voter.
+  recoveryMs: recoveryAfter({ ReconnectInterval: 30_000, TCPTimeout: 10_000, ServerStabilizationTime: 10_000 }),
   plan,
   setUp: (endpoints) =>
     until(() => settled(endpoints), meetingMs, `the servers have found no leader within ${meetingMs / 1000} s`),

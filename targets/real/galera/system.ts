@@ -1,5 +1,5 @@
 /** MariaDB with Galera, as it is: all nodes take reads and writes, and agree on transactions when they commit. */
-import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
+import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/container-system.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, database, isRolledBack, mariadbPort } from './connection.ts';
@@ -67,6 +67,7 @@ export const galera: ContainerSystem = {
   clientPorts: [mariadbPort],
   peerPorts,
   tls: true,
+  recoveryMs: recoveryAfter({ 'evs.inactive_timeout': 15_000 }),
   plan,
   ready: async (endpoint) => (await askStatus(endpoint)).get('wsrep_ready') === 'ON',
   async setUp([endpoint]) {

@@ -1,5 +1,5 @@
 /** Kafka, as it is, in KRaft mode: each node is a broker and a controller. */
-import type { ContainerSystem } from '../../../harness/container-system.ts';
+import { type ContainerSystem, recoveryAfter } from '../../../harness/container-system.ts';
 import { clientPort, openLog } from './client.ts';
 import { acks, isolationLevel } from './client-options.ts';
 import { settled, setUpWith } from './cluster.ts';
@@ -40,6 +40,7 @@ export const kafka: ContainerSystem = {
   clientPorts: [clientPort],
   peerPorts: [brokerPort, controllerPort],
   clientsSpeakTo: 'cluster',
+  recoveryMs: recoveryAfter({ 'socket.connection.setup.timeout.max.ms': 30_000 }),
   plan,
   tls: true,
   setUp: setUpWith('__consumer_offsets', '__transaction_state'),

@@ -1,7 +1,14 @@
 /** MongoDB as it is: a replica set, with a member on each node. */
+
 import { dirname, join } from 'node:path';
 import type { Document } from 'mongodb';
-import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/container-system.ts';
 import { bankAccounts, bankTotal } from '../../../protocol/services/bank.ts';
 import { onPath } from '../on-path.ts';
 import { until } from '../until.ts';
@@ -57,6 +64,8 @@ export const mongodb: ContainerSystem = {
   peerPorts: [mongodPort],
   clientsSpeakTo: 'cluster',
   tls: true,
+  // A secondary may wait this long for a sync source that became unreachable.
+  recoveryMs: recoveryAfter({ oplogInitialFindMaxSeconds: 60_000 }),
   plan,
   async setUp(endpoints) {
     const [first] = endpoints as [Endpoint];

@@ -1,6 +1,12 @@
 /** NATS with JetStream, as it is: a stream with a replica on each node. */
 
-import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/container-system.ts';
 import { HttpClient } from '../../../harness/http-client.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { withoutPowerFailure } from '../fault-sets.ts';
@@ -56,6 +62,8 @@ export const nats: ContainerSystem = {
   sizes: [3, 5, 1],
   clientPorts: [clientPort, monitoringPort],
   peerPorts: [clusterPort],
+  // Routes usually outlast a partition, so most of the wait is TCP backoff, which the harness adds.
+  recoveryMs: recoveryAfter({ maxElectionTimeout: 9000 }),
   plan,
   async setUp(endpoints) {
     const reason = `no stream could be made within ${firstElectionMs / 1000} s`;

@@ -1,7 +1,13 @@
 /**
  * Redis with Sentinel, as it is. Each node has a Redis and a Sentinel, unless Sentinels have nodes of their own.
  */
-import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  type Placement,
+  recoveryAfter,
+} from '../../../harness/container-system.ts';
 import { reachPort } from '../../../harness/reach.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
@@ -74,6 +80,8 @@ export const redis: ContainerSystem = {
   peerPorts: [redisPort, sentinelPort],
   clientsSpeakTo: 'cluster',
   tls: true,
+  // A Sentinel that was paused starts no fail-over during TILT mode, and retries one after twice its timeout.
+  recoveryMs: recoveryAfter({ tiltPeriod: 30_000, failoverRetry: 12_000 }),
   plan,
   setUp: (endpoints) =>
     until(() => haveMet(endpoints), meetingMs, 'the Sentinels have not found each other and all replicas'),

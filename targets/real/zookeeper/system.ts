@@ -1,13 +1,15 @@
 /** ZooKeeper, as it is. */
+
 import { existsSync } from 'node:fs';
 import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import type {
-  ContainerPlan,
-  ContainerSystem,
-  Endpoint,
-  ImageSource,
-  Placement,
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  type ImageSource,
+  type Placement,
+  recoveryAfter,
 } from '../../../harness/container-system.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
@@ -23,9 +25,6 @@ import { openSet } from './set.ts';
 
 const quorumPort = 2888;
 const electionPort = 3888;
-
-/** After a long cut a server that looks for a leader may wait so long before it asks the others again. */
-const electionPauseMsMax = 60_000;
 
 const volume = '/data';
 const configuration = '/conf/zoo.cfg';
@@ -95,6 +94,8 @@ export const zookeeper: ContainerSystem = {
   clientPorts: [clientPort],
   peerPorts: [quorumPort, electionPort],
   tls: true,
+  // A server that is looking for a leader backs off between its notifications.
+  recoveryMs: recoveryAfter({ maxNotificationInterval: 60_000 }),
   plan,
   ready: async (endpoint, signal) => (await statusOf(endpoint, signal)).role !== 'looking',
   async status(endpoint, signal) {
@@ -106,7 +107,6 @@ export const zookeeper: ContainerSystem = {
     await Promise.all(endpoints.map(catchUp));
     return all.filter(({ role }) => role === 'leader').length === 1;
   },
-  recoveryMs: electionPauseMsMax,
   clients: { register: openRegister, set: openSet, lock: openLock },
 };
 

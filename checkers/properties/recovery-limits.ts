@@ -1,0 +1,83 @@
+/**
+ * Time limits for recovery and final reads in real time. They depend on what the run did, because neither TCP backoff
+ * nor the size of the data is a fault of the system. The run and the recovery checker share this calculation.
+ */
+import type { Op } from '../../history/op.ts';
+
+/** The load of a run, at the start of the recovery phase. */
+export interface PastLoad {
+  /** Nanoseconds since the run began. */
+  readonly time: number;
+  /** Number of history lines so far. */
+  readonly index: number;
+  /** Both lines of every nemesis op, in order. */
+  readonly faults: readonly Pick<Op, 'f' | 'time'>[];
+}
+
+export interface RecoveryRules {
+  /** The target's own limit. */
+  readonly recoveryMs: number;
+  readonly opTimeoutMs: number;
+  /** Whether nodes may keep TCP connections open through a partition. */
+  readonly hasTcpBackoff: boolean;
+}
+
+export interface RecoveryLimits {
+  /** The longest time that TCP may still wait before it retransmits. */
+  readonly backoffMs: number;
+  /** Deadline for ordinary probes, including `backoffMs`. */
+  readonly recoveryMs: number;
+  /** Deadline for scans and for convergence, which take longer with more data. */
+  readonly scanRecoveryMs: number;
+  readonly probeTimeoutMs: number;
+  /** Timeout of one scan or final read. */
+  readonly scanTimeoutMs: number;
+}
+
+/** A short op timeout suits the load, but would make a busy system look unavailable afterwards. */
+const probeTimeoutMsMin = 5000;
+const scanMsPerOp = 1;
+const scanTimeoutMsMax = 600_000;
+
+export function recoveryLimits(rules: RecoveryRules, load: PastLoad): RecoveryLimits {
+  const backoffMs = rules.hasTcpBackoff ? tcpBackoffMs(load) : 0;
+  const recoveryMs = rules.recoveryMs + backoffMs;
+  const probeTimeoutMs = Math.max(rules.opTimeoutMs, probeTimeoutMsMin);
+  const ops = Math.floor(load.index / 2);
+  const scanTimeoutMs = Math.max(probeTimeoutMs, Math.min(ops * scanMsPerOp, scanTimeoutMsMax));
+  // Twice, because a scan that was sent just before the system recovered may have to time out first.
+  const scanRecoveryMs = recoveryMs + 2 * (scanTimeoutMs - probeTimeoutMs);
+  return { backoffMs, recoveryMs, scanRecoveryMs, probeTimeoutMs, scanTimeoutMs };
+}
+
+/** Linux's TCP_TIMEOUT_INIT and TCP_RTO_MAX. */
+const retransmissionMs = { first: 1000, max: 120_000 };
+
+/** Faults that drop packets, with the fault that ends each. */
+const inverses: ReadonlyMap<string, string> = new Map([
+  ['partition', 'heal'],
+  ['loss', 'restore-packets'],
+]);
+
+/**
+ * TCP doubles its retransmission timeout after each loss (RFC 6298, section 5.5), so a link that was blocked for some
+ * time may stay silent for as long again. A heal resets the timeout only if it lasts until the next retransmission, so
+ * partitions with short gaps count as one.
+ */
+function tcpBackoffMs({ faults, time }: PastLoad): number {
+  const awaited = new Set<string>();
+  let blockedSinceMs = 0;
+  let retransmittedByMs = Number.NEGATIVE_INFINITY;
+  faults.forEach(({ f, time: lineNs }, line) => {
+    const nowMs = lineNs / 1e6;
+    const inverse = inverses.get(f);
+    const isCompletion = line % 2 === 1;
+    if (inverse !== undefined) {
+      if (awaited.size === 0 && nowMs > retransmittedByMs) blockedSinceMs = nowMs;
+      awaited.add(inverse);
+    } else if (isCompletion && awaited.delete(f)) {
+      retransmittedByMs = nowMs + Math.min(nowMs - blockedSinceMs + retransmissionMs.first, retransmissionMs.max);
+    }
+  });
+  return Math.max(0, Math.round(retransmittedByMs - time / 1e6));
+}

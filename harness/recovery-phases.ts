@@ -1,0 +1,126 @@
+/** The end of a run, after the heal: probes, a wait for convergence, and final reads. */
+import type { Checker } from '../checkers/checker.ts';
+import { recovery } from '../checkers/properties/recovery.ts';
+import { type PastLoad, type RecoveryLimits, recoveryLimits } from '../checkers/properties/recovery-limits.ts';
+import {
+  clients,
+  delay,
+  eachThread,
+  map,
+  nemesis,
+  nothing,
+  phase,
+  phases,
+  reserve,
+  sequence,
+  sleep,
+  timeLimit,
+  untilOk,
+} from './combinators.ts';
+import { type AnySystem, isThirdParty, recoveryMsOf } from './container-system.ts';
+import type { Generator } from './generator.ts';
+import { rewrap } from './generators/ops.ts';
+import { isNodeSystem } from './program-system.ts';
+import type { Probe, WorkloadParts } from './resolved-test.ts';
+import { untilConverged, untilRoundsAgree } from './settling.ts';
+import { nodeIdsOf, type TestSpec } from './spec.ts';
+
+const probeIntervalMs = 200;
+
+/**
+ * How many clients, counted from 0, perform ops that read all data. In real time these are two for each node, because
+ * scans by hundreds of clients would overload a healthy system.
+ */
+export const scannersOf = (spec: TestSpec): number =>
+  spec.runtime === 'sim' ? spec.concurrency : Math.min(spec.concurrency, 2 * nodeIdsOf(spec).length);
+
+const limitsAfter = (spec: TestSpec, system: AnySystem) => (load: PastLoad) =>
+  recoveryLimits(
+    // The reference systems reconnect instead of waiting for TCP.
+    { recoveryMs: recoveryMsOf(system), opTimeoutMs: spec.opTimeoutMs, hasTcpBackoff: isThirdParty(system) },
+    load,
+  );
+
+/** Creates the checker for the phases of `withRecovery`. */
+export function recoveryChecker(spec: TestSpec, system: AnySystem, probes: readonly Probe[]): Checker {
+  const common = { concurrency: spec.concurrency, fs: probes.map(({ f }) => f) };
+  if (spec.runtime === 'sim') return recovery({ ...common, recoveryMs: recoveryMsOf(system) });
+  const scans = { fs: probes.filter(({ isScan }) => isScan).map(({ f }) => f), threads: scannersOf(spec) };
+  return recovery({ ...common, scans, limitsAfter: limitsAfter(spec, system) });
+}
+
+/** The phases of load and heal, followed by recovery and final reads. */
+export function withRecovery(
+  before: readonly Generator[],
+  spec: TestSpec,
+  system: AnySystem,
+  workload: WorkloadParts,
+): Generator {
+  const rest = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
+  if (spec.runtime !== 'sim') {
+    return afterLoad(phases(...before, phase('recovery')), (load) => phases(...rest(limitsAfter(spec, system)(load))));
+  }
+  // Simulated time does not depend on the size of the data.
+  const [recoveryMs, timeoutMs] = [recoveryMsOf(system), spec.opTimeoutMs];
+  const timeouts = { probeTimeoutMs: timeoutMs, scanTimeoutMs: timeoutMs };
+  return phases(
+    ...before,
+    phase('recovery'),
+    ...rest({ backoffMs: 0, recoveryMs, scanRecoveryMs: recoveryMs, ...timeouts }),
+  );
+}
+
+function recoveryPhases(
+  spec: TestSpec,
+  system: AnySystem,
+  { probes, finalReads }: WorkloadParts,
+  { recoveryMs, scanRecoveryMs, probeTimeoutMs, scanTimeoutMs }: RecoveryLimits,
+): readonly Generator[] {
+  const withTimeout = (timeoutMs: number, generator: Generator): Generator =>
+    timeoutMs === spec.opTimeoutMs ? generator : map((op) => ({ ...op, timeoutMs }), generator);
+  const attempts = ({ generator, isScan }: Probe): Generator =>
+    untilOk(delay(probeIntervalMs, withTimeout(isScan ? scanTimeoutMs : probeTimeoutMs, generator)));
+  const inTurn = (some: readonly Probe[]): Generator => eachThread(sequence(...some.map(attempts)));
+  const cheap = probes.filter(({ isScan }) => !isScan);
+  const hasScans = cheap.length < probes.length && spec.runtime !== 'sim';
+  const probing = hasScans ? reserve([scannersOf(spec), inTurn(probes)], inTurn(cheap)) : inTurn(probes);
+  const reading = (reads: Generator): Generator => {
+    const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, reads)));
+    return reportsConvergence(spec, system) ? round : untilRoundsAgree(round, scanRecoveryMs, recoveryMsOf(system) / 2);
+  };
+  return [
+    timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing)),
+    isNodeSystem(system) && system.convergesWithinMs !== undefined && spec.runtime === 'sim'
+      ? nemesis(sleep(system.convergesWithinMs))
+      : untilConverged(scanRecoveryMs),
+    finalReads === undefined ? nothing : sequence(phase('final-reads'), reading(finalReads)),
+  ];
+}
+
+/**
+ * Whether the run knows when the system has converged. Otherwise only repeated reads can show it. A reference system's
+ * `convergesWithinMs` holds only in the simulator, because a real machine may be busy.
+ */
+const reportsConvergence = ({ runtime }: TestSpec, system: AnySystem): boolean =>
+  isThirdParty(system) ? system.settled !== undefined : system.convergesWithinMs === undefined || runtime === 'sim';
+
+/** Runs `first`, and then the generator that `next` builds from a summary of its events. */
+function afterLoad(
+  first: Generator,
+  next: (load: PastLoad) => Generator,
+  load: PastLoad = { time: 0, index: 0, faults: [] },
+): Generator {
+  return {
+    quietUntil: first.quietUntil,
+    op(context) {
+      const emission = first.op(context);
+      return emission === null ? next(load).op(context) : rewrap(emission, (rest) => afterLoad(rest, next, load));
+    },
+    update(context, event) {
+      const { process, time, index } = event;
+      // The last event of `first` is the nemesis line that starts the recovery phase.
+      const later = process === 'nemesis' ? { time, index, faults: [...load.faults, event] } : load;
+      return afterLoad(first.update(context, event), next, later);
+    },
+  };
+}
