@@ -25,16 +25,37 @@ runs:
         FTEST_ACTION: ${{ github.action_path }}
       run: |
         read -r -d '' -a words <<< "$FTEST_RUN" || true
-        # What the project has installed; else the copy that came with this action, built at its first use.
-        program=node_modules/.bin/ftest
-        if [ ! -x "$program" ]; then
-          program="$FTEST_ACTION/dist/cli/main.js"
-          [ -e "$program" ] || npm ci --prefix "$FTEST_ACTION" --no-audit --no-fund
-        fi
+        finish() {
+          echo "exit-code=$1" >> "$GITHUB_OUTPUT"
+          exit "$1"
+        }
+        fail() {
+          echo "::error::$1"
+          finish 255
+        }
+        # Prefer the project's ftest, which a workspace may have installed in a parent folder.
+        ftest=()
+        folder=$PWD
+        while [ ${#ftest[@]} = 0 ]; do
+          if [ -e "$folder/node_modules/.bin/ftest" ]; then
+            # npm installs a link to JavaScript here, and pnpm a shell script.
+            ftest=("$folder/node_modules/.bin/ftest")
+          elif [ -e "$folder/.pnp.cjs" ] && yarn bin ftest > /dev/null 2>&1; then
+            ftest=(yarn run --binaries-only ftest)
+          elif [ -z "$folder" ]; then
+            ftest=(node "$FTEST_ACTION/dist/cli/main.js")
+            [ -e "${ftest[1]}" ] || npm ci --prefix "$FTEST_ACTION" --no-audit --no-fund || fail 'ftest could not be built.'
+          fi
+          folder=${folder%/*}
+        done
+        # A launcher that crashes exits with 1, which would mean "invalid".
+        "${ftest[@]}" --version > /dev/null || fail 'ftest could not be started.'
         code=0
-        node "$program" "${words[@]}" || code=$?
-        echo "exit-code=$code" >> "$GITHUB_OUTPUT"
-        exit "$code"
+        "${ftest[@]}" "${words[@]}" || code=$?
+        case $code in
+          0 | 1 | 2 | 254 | 255) finish "$code" ;;
+          *) fail "ftest ended with exit code $code before there was a verdict." ;;
+        esac
     - if: ${{ always() && inputs.artifact != '' }}
       uses: actions/upload-artifact@v4
       with:

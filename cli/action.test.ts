@@ -1,7 +1,7 @@
 /** The action for GitHub: its form, as GitHub documents it, and its script, as a runner would run it. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -17,15 +17,15 @@ const output = join(cwd, 'output');
 const inputs = (text: string, run: string): string =>
   text.replace(/\$\{\{ inputs\.run \}\}/, run).replace(/\$\{\{ github\.action_path \}\}/, root);
 
-function runStep(run: string) {
+function runStep(run: string, folder = cwd, path = process.env.PATH) {
   rmSync(output, { force: true });
   const env = Object.fromEntries(
     Object.entries(script.env as Record<string, string>).map(([k, v]) => [k, inputs(v, run)]),
   );
   // As GitHub starts bash.
   const { status, stdout, stderr } = spawnSync('bash', ['--noprofile', '--norc', '-eo', 'pipefail', '-c', script.run], {
-    cwd,
-    env: { ...environmentOf({}), ...env, GITHUB_OUTPUT: output },
+    cwd: folder,
+    env: { ...environmentOf({}), ...env, PATH: path, GITHUB_OUTPUT: output },
     encoding: 'utf8',
   });
   return { status, stdout, stderr, output: readFileSync(output, 'utf8') };
@@ -50,10 +50,45 @@ test('runs the copy beside it, and gives its exit code', () => {
   expect([refused.status, refused.output]).toEqual([254, 'exit-code=254\n']);
 });
 
-test('runs what the project has installed', () => {
-  mkdirSync(join(cwd, 'node_modules/.bin'), { recursive: true });
-  writeFileSync(join(cwd, 'node_modules/.bin/ftest'), 'console.log(process.argv.slice(2)); process.exit(1);', {
-    mode: 0o755,
-  });
-  expect(runStep('a *  b')).toMatchObject({ status: 1, stdout: "[ 'a', '*', 'b' ]\n", output: 'exit-code=1\n' });
+/** Creates a project with these executable files, and returns its folder. */
+function projectWith(name: string, files: Readonly<Record<string, string>>): string {
+  for (const [path, text] of Object.entries(files)) {
+    mkdirSync(dirname(join(cwd, name, path)), { recursive: true });
+    writeFileSync(join(cwd, name, path), text, { mode: 0o755 });
+  }
+  return join(cwd, name);
+}
+
+const bin = 'node_modules/.bin/ftest';
+const invalid = `#!/usr/bin/env node
+if (process.argv[2] !== '--version') console.log(process.argv.slice(2)), process.exit(1);`;
+const judged = { status: 1, stdout: "[ 'a', '*', 'b' ]\n", output: 'exit-code=1\n' };
+
+test('runs the ftest that npm installed', () => {
+  expect(runStep('a *  b', projectWith('npm', { [bin]: invalid }))).toMatchObject(judged);
+});
+
+test("runs pnpm's shell script, even from a package of a workspace", () => {
+  const script = '#!/bin/sh\nexec node "$(dirname "$0")/../main.js" "$@"';
+  const folder = projectWith('pnpm', { [bin]: script, 'node_modules/main.js': invalid, 'packages/a/file': '' });
+  expect(runStep('a *  b', join(folder, 'packages/a'))).toMatchObject(judged);
+});
+
+test("runs ftest through Yarn in a Plug'n'Play project", () => {
+  const yarn = '#!/bin/sh\n[ "$1" = bin ] || { shift 3; exec node main.js "$@"; }';
+  const folder = projectWith('yarn', { '.pnp.cjs': '', 'main.js': invalid, 'tools/yarn': yarn });
+  expect(runStep('a *  b', folder, `${folder}/tools:${process.env.PATH}`)).toMatchObject(judged);
+});
+
+test.for([
+  ['cannot start', '#!/usr/bin/env node\nthrow new Error("broken")'],
+  ['is killed', '#!/bin/sh\n[ "$1" = --version ] || kill -9 $$'],
+])('an ftest that %s is a failure and not a verdict', ([name, text]) => {
+  const ended = runStep('raft', projectWith(name as string, { [bin]: text as string }));
+  expect(ended).toMatchObject({ status: 255, output: 'exit-code=255\n' });
+});
+
+test.for([0, 1])('a config that exits with %d is a failure and not a verdict', (code) => {
+  const ended = runStep('raft', projectWith('exits', { 'ftest.config.js': `process.exit(${code});` }));
+  expect(ended).toMatchObject({ status: 255, stderr: expect.stringContaining('before there was a verdict') });
 });

@@ -1,13 +1,26 @@
 #!/usr/bin/env node
 /** The program `ftest`: gives its words to execute.ts, and ends with the exit code. */
+import { writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ExitCode } from './exit.ts';
 import { tolerateClosedPipes } from './output.ts';
 
+/** `exitCodes.harnessFailed`. This file imports as little as possible, because an import that fails exits with 1. */
+const failed = 255;
+let hasResult = false;
+
 /** Ends the process once what was written has left it. */
 function exit(code: ExitCode): void {
+  hasResult = true;
   process.exitCode = code;
   process.stdout.write('', () => process.stderr.write('', () => process.exit(code)));
+}
+
+/** Exit codes up to 2 are verdicts. A crash of Node, or a `process.exit()` in the user's config, must not pass for one. */
+function refuseVerdict(code: number): void {
+  if (hasResult || Number(process.exitCode ?? code) > 2) return;
+  process.exitCode = failed;
+  writeSync(2, `ftest: the process ended before there was a verdict (Node ${process.versions.node})\n`);
 }
 
 /**
@@ -16,15 +29,20 @@ function exit(code: ExitCode): void {
  */
 function keepCompiledCode(): void {
   if (Number.parseInt(process.versions.node, 10) < 22) return;
-  const { enableCompileCache } = process.getBuiltinModule('node:module') as {
+  // Node has had getBuiltinModule since 22.3, and the cache since 22.8.
+  const { enableCompileCache } = (process.getBuiltinModule?.('node:module') ?? {}) as {
     enableCompileCache?(folder: string): void;
   };
   enableCompileCache?.(fileURLToPath(new URL('../compiled', import.meta.url)));
 }
 
+process.on('exit', refuseVerdict);
 tolerateClosedPipes();
 keepCompiledCode();
-const { codeOfFailure, execute } = await import('./execute.ts');
+const { codeOfFailure, execute } = await import('./execute.ts').catch((error: Error) => {
+  writeSync(2, `ftest: could not be loaded on Node ${process.versions.node}: ${error.message}\n`);
+  return process.exit(failed);
+});
 process.on('uncaughtException', (error) => process.exit(codeOfFailure(error)));
 process.on('unhandledRejection', (error) => process.exit(codeOfFailure(error)));
 exit(await execute(process.argv.slice(2)));

@@ -48,7 +48,7 @@ async function performWith(
   if (known === undefined) throw new Error(`the registry has no runtime ${spec.runtime}`);
   const runtime = changed(known);
   const test = resolveTest(spec, registry);
-  process.on('exit', refuseVerdict);
+  process.prependListener('exit', refuseVerdict);
   try {
     const outcome = await runTest(test, runtime, journal, signal);
     return { ...outcome, results: withHeadline(outcome.results, outcome.history), spec };
