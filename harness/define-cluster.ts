@@ -13,10 +13,13 @@ type Usual = 'summary' | 'sources' | 'services' | 'bugs' | 'invariants' | 'promi
 export type ClusterDefinition = Omit<ExternalCluster, Usual | 'nodes'> &
   Partial<Pick<ExternalCluster, Usual>> & {
     /**
-     * Where clients reach each node: `host:port`, or a host with several ports, the main one first. The first is n1, the
-     * next n2, …
+     * Where clients reach each node: `host:port`, or a host with several ports. Its main port is the one in `address`,
+     * or otherwise the lowest. The first node is n1, the next n2, …
      */
-    readonly nodes: readonly (string | Pick<Endpoint, 'host' | 'ports' | 'inside'>)[];
+    readonly nodes: readonly (
+      | string
+      | (Pick<Endpoint, 'host' | 'ports' | 'inside'> & Partial<Pick<Endpoint, 'address'>>)
+    )[];
   };
 
 const known: Readonly<Record<keyof ExternalCluster, true>> = {

@@ -54,3 +54,9 @@ test('an op has not happened only if none of its requests can have changed anyth
   await http.send('PUT', '/a', 1, signal);
   await expect(nobody.send('PUT', '/b', 1, signal)).rejects.toMatchObject({ sent: false, unsentFor: undefined });
 });
+
+test('the default port is the main port, not the lowest', async () => {
+  const { port } = server.address() as AddressInfo;
+  const client = new HttpClient({ host: '127.0.0.1', ports: { 80: 1, 8080: port }, address: `127.0.0.1:${port}` });
+  expect(await client.send('GET', '/main').finally(() => client.close())).toMatchObject({ status: 200 });
+});

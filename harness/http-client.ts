@@ -5,6 +5,7 @@
 import { Agent, request } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import type { Endpoint } from './container-system.ts';
+import { partsOf } from './reach.ts';
 import { secureOptions } from './secure-context.ts';
 
 /**
@@ -45,11 +46,11 @@ export class HttpClient {
   readonly #headers: Readonly<Record<string, string>>;
 
   /**
-   * @param port where the node has several; default: its first
+   * @param port a port as the target names it; default: the node's main port
    * @param headers are sent with each request
    */
   constructor(
-    { host, ports, tls }: Pick<Endpoint, 'host' | 'ports' | 'tls'>,
+    { host, ports, address = '', tls }: Pick<Endpoint, 'host' | 'ports' | 'tls'> & Partial<Pick<Endpoint, 'address'>>,
     port?: number,
     headers: Readonly<Record<string, string>> = {},
   ) {
@@ -57,7 +58,10 @@ export class HttpClient {
     this.#isSecure = tls !== undefined;
     this.#agent = tls ? new TlsAgent({ keepAlive: true, ...secureOptions(tls) }) : new Agent({ keepAlive: true });
     this.#host = host;
-    this.#port = (port === undefined ? Object.values(ports)[0] : ports[port]) as number;
+    // The keys of `ports` are in numerical order, so only the address shows which port is the main one.
+    const all = Object.values(ports);
+    const main = all.find((each) => each === partsOf(address)?.port) ?? all[0];
+    this.#port = (port === undefined ? main : ports[port]) as number;
   }
 
   /**
