@@ -6,6 +6,12 @@ import { durabilityFaults, type Fault, faultNames } from './fault.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { budgetOf, type TestSpec } from './spec.ts';
 
+/** A guarantee of a system that may lose an unacknowledged transaction after others have read it. */
+export interface LossyGuarantee extends Guarantee {
+  /** Anomalies that such a loss causes. If one appears in a run with faults, `still` does not apply. */
+  readonly signsOfLoss?: readonly string[];
+}
+
 /** All but those that no node can notice. */
 const noticedFaults = faultNames.filter((name) => !['truncate', 'ignored-fsync'].includes(name));
 
@@ -94,7 +100,7 @@ export const reasonsNeverPromised = (
 /** `bug` when one is switched on; `limit` when every violation is a stated limit of the target; else null. */
 export function expectedOutcome(
   bug: string | null,
-  promises: readonly Guarantee[],
+  promises: readonly LossyGuarantee[],
   verdicts: Readonly<Record<string, Verdict>>,
   faults: Iterable<string>,
 ): 'bug' | 'limit' | null {
@@ -102,9 +108,11 @@ export function expectedOutcome(
   const violated = Object.keys(verdicts).filter((name) => verdicts[name]?.valid === false);
   const happened = [...faults];
   const ruledOut = (name: string): readonly unknown[] => [verdicts[name]?.not, verdicts[name]?.alsoNot].flat();
-  const weaker = promises.flatMap(({ property, still }) =>
-    still !== undefined && ruledOut(property).includes(still.model) ? [{ property, under: still.under }] : [],
-  );
+  const weaker = promises.flatMap(({ property, still, signsOfLoss = [] }) => {
+    if (still === undefined || !ruledOut(property).includes(still.model)) return [];
+    const anomalies: readonly unknown[] = [verdicts[property]?.anomalies].flat();
+    return [{ property, under: signsOfLoss.some((sign) => anomalies.includes(sign)) ? [] : still.under }];
+  });
   const limits =
     violated.length > 0 && violated.every((name) => isStatedLimit([...promises, ...weaker], name, happened));
   return limits ? 'limit' : null;

@@ -1,7 +1,7 @@
 /** What PostgreSQL promises under Patroni, by how it replicates and who is asked. */
 
+import type { LossyGuarantee } from '../../../harness/promises.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
-import { ofNetwork } from '../fault-sets.ts';
 import { promisesAt } from '../postgres/promises.ts';
 
 type Options = Readonly<Record<string, string>>;
@@ -16,9 +16,16 @@ const losing = {
   except: 'a fail-over loses acknowledged transactions that the new primary has not received',
 } as const;
 const behind = { under: 'never', except: 'replicas answer with what they know, which may be old' } as const;
-const deposed = {
-  under: [...ofNetwork, 'kill'],
-  except: 'a primary that was paused answers beside the new one until its Patroni notices',
+/**
+ * The limitation that Patroni documents even for strict mode, and the stale reads of a replaced primary. Neither loses an
+ * acknowledged write.
+ *
+ * @see https://patroni.readthedocs.io/en/latest/replication_modes.html#synchronous-mode
+ */
+const unreplicated = {
+  under: [],
+  except:
+    'even in strict mode, a commit that is interrupted while it waits for the standby can be read and then lost in a fail-over; a paused primary also serves stale reads until Patroni stops it',
 } as const;
 
 function guaranteeOf(property: string, { synchronous_mode, synchronous_commit, reads }: Options): Guarantee {
@@ -26,17 +33,20 @@ function guaranteeOf(property: string, { synchronous_mode, synchronous_commit, r
   if (isFresh && reads === 'replica') return { property, ...behind };
   const waitsForNobody = synchronous_commit === 'local' || synchronous_commit === 'off';
   if (synchronous_mode === 'off' || waitsForNobody) return { property, ...losing };
-  return { property, ...(isFresh ? deposed : durable) };
+  return { property, ...(isFresh ? unreplicated : durable) };
 }
 
-export const promisesWith = (options: Options): readonly Guarantee[] => [
-  ...promisesAt(options, durable).map((guarantee) => {
+export const promisesWith = (options: Options): readonly LossyGuarantee[] => [
+  ...promisesAt(options, durable).map((guarantee): LossyGuarantee => {
     const replicated = guaranteeOf(guarantee.property, options);
     const { under, still } = guarantee;
-    if (under === 'never') return { ...guarantee, still: still && { ...still, under: replicated.under } };
-    // What such a primary answers is old, and nothing else is wrong with it.
-    const isOnlyOld = replicated.except === deposed.except && ofTransactions.includes(guarantee.property);
-    return isOnlyOld ? { ...replicated, still: { model: 'serializable', under: durable.under } } : replicated;
+    const stated = under === 'never' ? guarantee : replicated;
+    if (replicated.except !== unreplicated.except || !ofTransactions.includes(guarantee.property)) {
+      return still === undefined ? stated : { ...stated, still: { ...still, under: replicated.under } };
+    }
+    // The isolation level still holds, without real-time order, unless a list shows that a visible append was lost.
+    const model = still?.model.replace('strong-', '') ?? 'serializable';
+    return { ...stated, still: { model, under: durable.under }, signsOfLoss: ['incompatible-order'] };
   }),
   { property: 'recovery', ...durable },
 ];
