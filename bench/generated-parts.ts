@@ -36,7 +36,9 @@ function partNamed(name: string, registry: Registry, measured: Measured): string
   const { findings, campaigns, explored, patched, soaks, safe } = measured;
   const systems = [...registry.targets.values()];
   if (name === 'services') return servicesTable(registry);
-  if (name === 'overview') return overview(systems);
+  const isUntested = (system: AnySystem): boolean => isThirdParty(system) && system.untested === true;
+  if (name === 'overview') return overview(systems.filter((system) => !isUntested(system)));
+  if (name === 'untested') return overview(systems.filter(isUntested));
   if (name === 'campaigns') return campaignsTable(campaigns);
   if (name === 'explored') return exploredTable(explored);
   if (name === 'patched') return patchedTable(patched);

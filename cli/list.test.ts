@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { nodesOf } from '../harness/container-system.ts';
+import { nodesOf, untestedWarnings } from '../harness/container-system.ts';
 import { defaultSpec, nodeIdsOf } from '../harness/spec.ts';
 import { createRegistry } from '../library/registry.ts';
 import { ftestHere } from './testing/here.ts';
@@ -51,4 +51,14 @@ describe('what a target promises', () => {
     const [{ limits }] = JSON.parse((await ftestHere(['list', 'targets', 'dynamo', '--json'])).stdout).targets;
     expect(limits).toEqual([expect.stringMatching(/^with conflicts=last-write-wins siblings under no circumstances/)]);
   });
+});
+
+test('untested targets are listed apart, and carry a warning', async () => {
+  const names = ['redpanda', 'cockroachdb', 'tidb', 'yugabyte'];
+  const [tested, untested = ''] = (await ftestHere(['list', 'targets'])).stdout.split(/^Untested targets.*$/m);
+  expect(untested.match(/(?<=^ {2})\S+$/gm)).toEqual(names);
+  expect(tested).not.toContain('tidb');
+  const rows = JSON.parse((await ftestHere(['list', 'targets', '--json'])).stdout).targets;
+  expect(rows.filter((row) => row.untested).map((row) => row.name)).toEqual(names);
+  expect([...targets.values()].flatMap(untestedWarnings)).toEqual(names.map((name) => expect.stringContaining(name)));
 });

@@ -23,7 +23,7 @@ import { indented, lineWidth, table, wrap } from './layout.ts';
 import { printJson } from './output.ts';
 import { type ConfigOption, type JsonOption, type ListKind, listKinds } from './program.ts';
 
-type Row = Readonly<Record<string, string | readonly string[]>>;
+type Row = Readonly<Record<string, string | boolean | readonly string[]>>;
 
 /** Which runtimes can do what, as far as is known without asking this machine: `ftest doctor` asks it. */
 async function runtimesByFault({ runtimes }: Registry): Promise<(fault: FaultName) => readonly RuntimeName[]> {
@@ -57,6 +57,7 @@ const rowsOf: Readonly<
         bugs: String(bugs.length),
         promises: promisesByFaults(promises),
         limits: limitsOf(target).map(([choice, words]) => `with ${choice} ${words}`),
+        ...(isThirdParty(target) && target.untested ? { untested: true } : {}),
         summary,
       };
     }),
@@ -202,7 +203,13 @@ function onlyOf(registry: Registry, kind: ListKind | undefined, name: string): R
 
 /** What people read of each kind, at most `width` characters wide. */
 const textOf: Readonly<Record<ListKind, (rows: readonly Row[], width: number, registry: Registry) => string>> = {
-  targets: (rows, width) => rows.map((row) => describeTarget(row, width)).join('\n\n'),
+  targets: (rows, width) => {
+    const untested = rows.filter((row) => row.untested).map((row) => indented(describeTarget(row, width - 2)));
+    return [
+      ...rows.filter((row) => !row.untested).map((row) => describeTarget(row, width)),
+      ...(untested.length === 0 ? [] : ['Untested targets (never run against a real server)', ...untested]),
+    ].join('\n\n');
+  },
   workloads: (rows, width) =>
     table(
       rows.map((row) => [
@@ -243,7 +250,7 @@ const textOf: Readonly<Record<ListKind, (rows: readonly Row[], width: number, re
 const text = (row: Row, field: string): string => [row[field] ?? ''].flat().join(', ');
 
 function describeTarget(row: Row, width: number): string {
-  const { name, summary, ...fields } = row;
+  const { name, summary, untested: _, ...fields } = row;
   const known = Object.keys(fields).filter((field) => text(row, field) !== '');
   const details = table(
     known.map((field) => [field, text(row, field)]),

@@ -1,6 +1,7 @@
 /** `ftest <target>`: one run, stored and reported; with --runs or --for, many. */
 import { writeFileSync } from 'node:fs';
 import type { CommandUnknownOpts as Command } from '@commander-js/extra-typings';
+import { untestedWarnings } from '../harness/container-system.ts';
 import { type Registry, resolveTest } from '../harness/resolved-test.ts';
 import { describeNemeses, type TestSpec } from '../harness/spec.ts';
 import { displayMs } from '../history/display.ts';
@@ -66,7 +67,7 @@ async function run<Options extends AnyRunOptions>(
   const { registry, spec: asked } = await create(options, seeds.first);
   const spec = schedule?.addTo(asked) ?? asked;
   // A misspelt name ends the command here, before it makes a folder or announces a seed.
-  const { hindrances = [] } = resolveTest(spec, registry);
+  const { hindrances = [], system } = resolveTest(spec, registry);
   if (
     options.queue !== undefined &&
     (options.runs === undefined || options.for !== undefined || spec.runtime !== 'sim')
@@ -87,6 +88,7 @@ async function run<Options extends AnyRunOptions>(
   try {
     if (!options.quiet) process.stderr.write(`${describeStart(spec, seeds, options)}\n`);
     for (const hindrance of hindrances) process.stderr.write(`warning: ${hindrance}: the verdict may be unknown\n`);
+    for (const warning of untestedWarnings(system)) process.stderr.write(`warning: ${warning}\n`);
     if (!seeds.isMany) return await runOne(spec, registry, options, interrupt.signal);
     const { runSeeds } = await import('./run-seeds.ts');
     return await runSeeds(spec, seeds, registry, options, interrupt.signal);

@@ -27,12 +27,31 @@ export type ImageSource =
       readonly files?: readonly string[];
       /**
        * By name, the image in which the system's makers publish it, and in which the plan's command works too. It is taken
-       * instead where Docker has it, and pulled where this machine lacks a program.
+       * instead if Docker has it. It is pulled if this machine lacks a program, or if its installation is unsupported.
        */
       readonly official?: string;
+      readonly installation?: Installation;
       /** What messages call that which is made of it, where that is no node. */
       readonly of?: string;
     };
+
+/** Describes the server that is installed on this machine, and what the plan requires of it. */
+export interface Installation {
+  /** The program or folder that the summary names: an absolute path, or a name on the PATH. */
+  readonly server: string;
+  /** A command that prints a version, and the lowest version that the plan supports. */
+  readonly version?: { readonly command: readonly string[]; readonly from: string };
+  /** Absolute paths that must exist before an image can be built from the installation. */
+  readonly layout?: readonly string[];
+  /** The user selected this installation, so it wins even if Docker has the official image. */
+  readonly isSelected?: boolean;
+}
+
+/** Describes a server on the PATH that prints its version when it is run with `flag`. */
+export const installed = (server: string, from: string, flag = '--version'): Installation => ({
+  server,
+  version: { command: [server, flag], from },
+});
 
 /** The image that a test asks for, in the place of the usual one. */
 export function namedImage({ options }: Pick<TestSpec, 'options'>): ImageSource | undefined {
@@ -221,6 +240,13 @@ export interface ThirdPartySystem extends Target {
   ready?(endpoint: Endpoint, signal: AbortSignal): Promise<boolean>;
   /** Once, when all nodes are ready for the first time. */
   setUp?(endpoints: readonly Endpoint[], options: Readonly<Record<string, string>>): Promise<void>;
+  /**
+   * Returns the version that a node runs, for the summary and the stored results. Called when the node is ready and after
+   * an upgrade, and retried if it rejects. Returns undefined for a node that cannot report a version.
+   */
+  version?(endpoint: Endpoint, signal: AbortSignal): Promise<string | undefined>;
+  /** The target has never run against the real system, so every run carries a warning. */
+  readonly untested?: true;
   /** What the node is now; asked about twice a second. Without it no fault can aim at primaries. */
   status?(endpoint: Endpoint, signal: AbortSignal): Promise<MemberStatus>;
   /**
@@ -269,6 +295,8 @@ export type BalancedPorts = Readonly<Record<number, BalancedPort>>;
 export interface ContainerSystem extends ThirdPartySystem {
   /** That it takes `--tls`: its plan heeds `tls` of the placement, and its clients that of their endpoints. */
   readonly tls?: boolean;
+  /** An alternative to `version`. Its first group captures the version from a line of the node's log. */
+  readonly versionInLog?: RegExp;
   /** Left out where all nodes always belong to the cluster. */
   readonly membership?: SystemMembership;
   /**
@@ -338,3 +366,11 @@ export const ownFolder = '/data';
 /** The client port by which a node shows that it is there. */
 export const mainPortOf = (system: Pick<ContainerSystem, 'clientPorts' | 'clientPortsOf'>, id: string): number =>
   system.clientPortsOf?.(id).find((port) => system.clientPorts.includes(port)) ?? (system.clientPorts[0] as number);
+
+/** Returns the warning for a target that has never run against the real system. */
+export const untestedWarnings = (target: Target): readonly string[] =>
+  isThirdParty(target) && target.untested
+    ? [
+        `The ${target.name} target has never been run against a real server. Check a failure or a violation against the server's logs before you report it.`,
+      ]
+    : [];

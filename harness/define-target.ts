@@ -41,6 +41,8 @@ export const thirdPartyFields: Readonly<Record<keyof ThirdPartySystem, true>> = 
   setUp: true,
   clientsSpeakTo: true,
   status: true,
+  version: true,
+  untested: true,
   settled: true,
   recoveryMs: true,
   clients: true,
@@ -55,6 +57,7 @@ const known: Readonly<Record<keyof ContainerSystem, true>> = {
   roles: true,
   hostNames: true,
   membership: true,
+  versionInLog: true,
   tls: true,
   balancedPorts: true,
   plan: true,
@@ -110,6 +113,8 @@ export function checkSystem(system: ContainerSystem): void {
   for (const size of sizes) {
     if (!isWhole(size, 1, 99)) throw wrong(`must have sizes from 1 to 99 nodes, not ${shown(size)}`);
   }
+  if (system.versionInLog !== undefined && !(system.versionInLog instanceof RegExp))
+    throw wrong(`must have a regular expression for versionInLog, not ${shown(system.versionInLog)}`);
   checkClients(system);
   checkRoles(system, wrong);
   checkPlan(system.name, firstPlan(system));
@@ -172,6 +177,9 @@ export function checkClients(system: ThirdPartySystem): void {
   const wrong = (what: string): SpecError => new SpecError(`the target ${name} ${what}`);
   if (recoveryMs !== undefined && !(recoveryMs > 0)) {
     throw wrong(`must have a recoveryMs above 0, not ${shown(recoveryMs)}`);
+  }
+  if (system.version !== undefined && typeof system.version !== 'function') {
+    throw wrong(`must have a function for version, not ${shown(system.version)}`);
   }
   if (clientsSpeakTo !== undefined && clientsSpeakTo !== 'node' && clientsSpeakTo !== 'cluster') {
     throw wrong(`must have node or cluster for clientsSpeakTo, not ${shown(clientsSpeakTo)}`);

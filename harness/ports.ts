@@ -132,6 +132,15 @@ export interface Traffic {
 /** Whether the nodes came to rest once the last client had its answer. */
 export type Rest = { readonly afterMs: number } | { readonly reason: string };
 
+/** The software that some nodes of a third-party system ran. */
+export interface Server {
+  /** As the nodes reported it. Null if they did not. */
+  readonly version: string | null;
+  /** The image or the path of the installed program. Null if it is unknown. */
+  readonly source: string | null;
+  readonly nodes: readonly string[];
+}
+
 /** What a runtime saw besides the history. */
 export interface Execution {
   /** Nanoseconds from the first event to the last, in the runtime's own time. */
@@ -151,6 +160,8 @@ export interface Execution {
   readonly misdeeds?: readonly Misdeed[];
   /** For a diagram; left out where the runtime does not see them, or nobody wants one. */
   readonly messages?: RecordedMessages;
+  /** For third-party systems. A node that was upgraded appears in several entries. */
+  readonly servers?: readonly Server[];
   /** What else was strange, a sentence each. */
   readonly remarks?: readonly string[];
   /** By node the last lines of its log, where a verdict may need them. */

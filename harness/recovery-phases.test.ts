@@ -58,8 +58,11 @@ describe('the recovery limit', () => {
     ['partitions with a long gap', ['partition', 20, 'heal', 25, 'partition', 10, 'heal'], 41],
     ['a partition that was healed long ago', ['partition', 20, 'heal', 40, 'heal'], 30],
   ] as const)('after %s', ([, steps, limitS]) => {
-    expect(verdictAfter(steps, limitS - 1)).toMatchObject({ valid: true, limitMs: limitS * 1000 });
-    expect(verdictAfter(steps, limitS + 1)).toMatchObject({ valid: false, notRecovered: [0, 1] });
+    expect(verdictAfter(steps, limitS - 1)).toMatchObject({ valid: true });
+    expect(verdictAfter(steps, limitS + 1)).toMatchObject({
+      valid: false,
+      reason: expect.stringContaining(`within ${limitS * 1000} ms`),
+    });
   });
 });
 

@@ -6,7 +6,8 @@ import { unservedUnderLoad } from '../checkers/properties/outages.ts';
 import type { History } from '../history/history.ts';
 import { isRefusal } from '../history/refusal.ts';
 import type { Guarantee } from '../protocol/system.ts';
-import type { BrokenInvariant, Execution, NodeChange } from './ports.ts';
+import { untestedWarnings } from './container-system.ts';
+import type { BrokenInvariant, Execution, NodeChange, Server } from './ports.ts';
 import { expectedOutcome, promisesUnderDrift, reasonsNeverPromised } from './promises.ts';
 import type { Test } from './resolved-test.ts';
 import { shellWord } from './shell-word.ts';
@@ -57,6 +58,8 @@ export interface Results {
   readonly workload: string;
   readonly nemesis: readonly string[];
   readonly runtime: RuntimeName;
+  /** The versions of a third-party system, and their sources. Absent if neither is known. */
+  readonly servers?: readonly Server[];
   readonly seed: number;
   readonly bug: string | null;
   readonly valid: Validity;
@@ -114,7 +117,12 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
   const faults = countFaults(history);
   const { byType } = execution.traffic ?? {};
   const tested = testedBy(test, history, execution);
-  const warnings = [...warningsOf(history, run.checkers.availability), ...(execution.remarks ?? [])];
+  const { servers = [] } = execution;
+  const warnings = [
+    ...untestedWarnings(test.system),
+    ...warningsOf(history, run.checkers.availability),
+    ...(execution.remarks ?? []),
+  ];
   const checkers =
     spec.options.strict === 'true'
       ? { ...run.checkers, strict: strictly([...warnings, ...gapsOf(tested)]) }
@@ -131,6 +139,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     workload: spec.workload,
     nemesis: spec.nemesis,
     runtime: spec.runtime,
+    ...(servers.length === 0 ? {} : { servers }),
     seed: spec.seed,
     bug,
     valid,

@@ -57,6 +57,7 @@ const inWords: Readonly<Record<string, string>> = {
   denied: 'of these not served',
   recoveredAfterMs: 'all clients served again after',
   convergedAfterMs: 'nodes equally far after',
+  backoffMs: 'including TCP backoff',
   restedAfterMs: 'nodes idle after',
 };
 

@@ -32,6 +32,7 @@ import {
   describeExpected,
   describeFaults,
   describeRun,
+  describeServers,
   describeTested,
   describeVerdict,
   findingsBeside,
@@ -265,7 +266,7 @@ function heading({ results, spec }: ReportInput): Markup {
   ];
   return markup`<header class="${classOf[`${results.valid}`]}"><p class="identity">${results.target}<span>${results.workload}</span><span>${describeNemeses(
     spec,
-  )}</span><span>seed ${results.seed}</span>${results.bug === null ? null : markup`<span>bug ${results.bug}</span>`}</p><h1><span class="sign" aria-hidden="true">${verdictSign(results.valid)}</span>${wordOf[`${results.valid}`]}</h1><p class="why">${describeVerdict(results)}.</p>${results.headline === undefined ? null : markup`<p class="shown">${sentencesOf(results.headline).join(' ')}</p>`}${(results.warnings ?? []).map((warning) => markup`<p class="warning">Warning: ${warning}</p>`)}<p class="what">${describeRun(results, spec)}.</p>${
+  )}</span><span>seed ${results.seed}</span>${results.bug === null ? null : markup`<span>bug ${results.bug}</span>`}</p><h1><span class="sign" aria-hidden="true">${verdictSign(results.valid)}</span>${wordOf[`${results.valid}`]}</h1><p class="why">${describeVerdict(results)}.</p>${results.headline === undefined ? null : markup`<p class="shown">${sentencesOf(results.headline).join(' ')}</p>`}${(results.warnings ?? []).map((warning) => markup`<p class="warning">Warning: ${warning}</p>`)}<p class="what">${describeRun(results, spec)}.${results.servers === undefined ? null : ` Server: ${describeServers(results)}.`}</p>${
     expected === undefined ? null : markup`<p class="expected">${expected}</p>`
   }<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>${playground(results, spec)}<dl class="figures">${figures.map(
     ([number, name]) => markup`<div><dt>${name}</dt><dd>${number}</dd></div>`,

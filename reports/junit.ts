@@ -15,6 +15,7 @@ import {
   describeCost,
   describeExpected,
   describeRun,
+  describeServers,
   describeTested,
   summarizeVerdict,
   violationsOf,
@@ -114,6 +115,7 @@ function testsuite(results: Results, spec: TestSpec): string {
   const properties = {
     seed: results.seed,
     runtime: results.runtime,
+    ...(results.servers === undefined ? {} : { server: describeServers(results) }),
     bug: results.bug ?? '',
     tested: describeTested(results),
     cost: describeCost(results),

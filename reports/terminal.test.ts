@@ -28,6 +28,17 @@ describe('the summary', () => {
     `);
   });
 
+  test('names the server of a third-party system', () => {
+    const run = sampleRun();
+    const summaryWith = (...servers) =>
+      renderSummary({ ...run, results: { ...run.results, target: 'db', servers } }, plain);
+    const installed = { version: '3.4.23', source: '/usr/bin/db', nodes: ['n1'] };
+    expect(summaryWith(installed)).toContain('  server    db 3.4.23 from /usr/bin/db\n');
+    expect(summaryWith(installed, { version: null, source: 'the image db:4', nodes: ['n2'] })).toContain(
+      'db 3.4.23 from /usr/bin/db on n1; of unknown version from the image db:4 on n2',
+    );
+  });
+
   test('of an invalid run', () => {
     expect(renderSummary(sampleRun({ valid: false }), plain)).toMatchInlineSnapshot(`
       "INVALID ✗

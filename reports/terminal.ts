@@ -18,6 +18,7 @@ import {
   describeExpected,
   describeFaults,
   describeMessages,
+  describeServers,
   describeSpread,
   describeTested,
   describeVerdict,
@@ -183,6 +184,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
     'test',
     `${results.target}, ${results.workload}, ${spec.nemesis.length > 0 ? 'nemesis ' : ''}${displayText(describeNemeses(spec))}${bug}, ${plural(nodeIdsOf(spec).length, 'node')}, ${plural(spec.concurrency, 'client')}, seed ${results.seed}`,
   );
+  if (results.servers !== undefined) writer.field('server', describeServers(results));
   writer.field(
     'time',
     results.runtime === 'sim'

@@ -276,3 +276,12 @@ export function describeExpected(results: Results): string | undefined {
   if (limits.length > 0) return `${limit}, for ${displayList(limits)}.`;
   return `${limit} under the faults that happened (${describeFaults(results.faults)}).`;
 }
+
+/** Describes the software of a third-party system, as `etcd 3.4.23 from /usr/bin/etcd`. Empty if it is unknown. */
+export function describeServers({ target, servers = [] }: Results): string {
+  const parts = servers.map(({ version, source, nodes }) => {
+    const where = servers.length === 1 ? '' : ` on ${nodes.join(', ')}`;
+    return `${version ?? 'of unknown version'}${source === null ? '' : ` from ${source}`}${where}`;
+  });
+  return parts.length === 0 ? '' : displayText(`${target} ${parts.join('; ')}`);
+}

@@ -1,11 +1,31 @@
 /** What is installed on this machine. */
 import { existsSync, readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { isAbsolute, join } from 'node:path';
+import type { ContainerPlan, Installation } from '../harness/container-system.ts';
+import { isOlder, versionIn } from '../harness/version-numbers.ts';
 
 /** The path of a program; undefined where there is none. */
 export function findProgram(name: string): string | undefined {
   const folders = [...(process.env.PATH ?? '').split(':'), '/usr/sbin', '/sbin'];
   return folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+}
+
+/** Returns the path of an installation's server. */
+export const pathOf = ({ server }: Installation): string =>
+  isAbsolute(server) ? server : (findProgram(server) ?? server);
+
+/** Returns the path of the server that a plan starts on this machine, if the plan names one. */
+export const serverOf = ({ image }: ContainerPlan): string | undefined =>
+  image !== undefined && 'programs' in image && image.installation !== undefined
+    ? pathOf(image.installation)
+    : undefined;
+
+/** Given the output of an installation's version command, returns a clause that says why it is too old, if it is. */
+export function whyTooOld(installation: Installation, output: string): string | undefined {
+  const [found, from] = [versionIn(output), installation.version?.from];
+  if (found === undefined || from === undefined || !isOlder(found, from)) return undefined;
+  const program = installation.version?.command[0] === 'sh' ? installation.server : installation.version?.command[0];
+  return `${pathOf({ server: program as string })} is version ${found}, and the target needs ${from} or later`;
 }
 
 /** The Debian package that has libfaketime. */

@@ -26,7 +26,7 @@ export interface RecoveryVerdict extends Verdict {
   readonly recoveredAfterMs?: number;
   /** From the beginning of the phase until the nodes had converged; absent where nobody had to wait for that. */
   readonly convergedAfterMs?: number;
-  /** The deadline for recovery, if it depends on the load. It includes `backoffMs`. */
+  /** The deadline for recovery, including `backoffMs`. Both are absent if TCP backoff does not extend it. */
   readonly limitMs?: number;
   /** The time allowed for TCP backoff after partitions and packet loss. */
   readonly backoffMs?: number;
@@ -85,11 +85,11 @@ export function checkRecovery(history: History, options: RecoveryOptions): Recov
   const settled = settledLine(history);
   const apart = settled === undefined ? undefined : history.error(settled);
   const recovered = {
-    ...(limits === undefined ? {} : { limitMs: limits.recoveryMs, backoffMs: limits.backoffMs }),
     ...(Number.isFinite(slowestMs) ? { recoveredAfterMs: slowestMs } : {}),
     ...(settled === undefined || apart !== undefined
       ? {}
       : { convergedAfterMs: (times[settled]! - times[begun]!) / 1e6 }),
+    ...(limits?.backoffMs ? { limitMs: limits.recoveryMs, backoffMs: limits.backoffMs } : {}),
   };
   const differ = lineOfPhase(history, 'not-converged') !== undefined;
   if (ofOne && late.length < concurrency) return { valid: true, ...recovered, notRecovered: late };

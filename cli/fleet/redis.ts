@@ -1,6 +1,7 @@
 /** The Redis, or Valkey, through which ftest speaks to its workers on other machines, and the packages for that. */
 import type * as BullMQ from 'bullmq';
 import type { Redis } from 'ioredis';
+import { checkPeerVersion } from '../../harness/peer-packages.ts';
 import { BadInput } from '../../judging/bad-input.ts';
 import { RuntimeFailed } from '../../runtime/failure.ts';
 
@@ -64,6 +65,8 @@ function placeOf(url: string): string {
 
 /** They are no dependencies of ftest: few need them. */
 async function loadPackages(): Promise<{ readonly bull: Bull; readonly Redis: typeof Redis }> {
+  checkPeerVersion('bullmq');
+  checkPeerVersion('ioredis');
   try {
     const [bull, { Redis }] = await Promise.all([import('bullmq'), import('ioredis')]);
     return { bull, Redis };

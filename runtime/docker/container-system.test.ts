@@ -205,7 +205,9 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     const built = await ensureImageOf(docker, image, (words) => said.push(words));
     expect(await ensureImageOf(docker, image, (words) => said.push(words))).toEqual(built);
     expect(said).toHaveLength(1);
-    expect(await ensureImageOf(docker, { ...machineNode, official: built.name }, () => {})).toEqual(built);
+    expect(await ensureImageOf(docker, { ...machineNode, official: built.name }, () => {})).toMatchObject({
+      name: built.name,
+    });
     const command = ['server.js', 'n1', 'n1', 'sound'];
     let inspected: readonly Docker.ContainerInspectInfo[] = [];
     const setUp = async (): Promise<void> => {
@@ -218,6 +220,21 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
     expect(seen.logs).toContain('n1: secrets: src/open');
     expect(stats.ok).toBeGreaterThan(0);
     await docker.getImage(built.name).remove();
+  });
+
+  test('runs an installed server only if its version and layout are supported', async () => {
+    const official = 'localhost:1/ftest-nowhere:1';
+    const imageWith = (from: string, command = ['node', '--version'], layout: string[] = []) =>
+      ensureImageOf(
+        docker,
+        { ...machineNode, official, installation: { server: 'node', version: { command, from }, layout } },
+        () => {},
+      );
+    expect(await imageWith('20')).toMatchObject({ ofMachine: true, source: expect.stringMatching(/\/node$/) });
+    // Each falls back to the official image, which cannot be pulled here.
+    await expect(imageWith('999')).rejects.toThrow(/could not pull.*node is version .* needs 999 or later/);
+    await expect(imageWith('20', undefined, ['/no/such'])).rejects.toThrow(/could not pull.*\/no\/such is missing/);
+    await expect(imageWith('20', ['sh', '-c', ':'])).rejects.toThrow(/could not pull.*does not run in an image/);
   });
 
   test('of an image that is nowhere says so', async () => {

@@ -81,7 +81,7 @@ export class Containers implements PodMaker, SystemMaker {
 
   async boxOf(id: string, plan: ContainerPlan, needsClock: boolean, signal: AbortSignal): Promise<SystemBox> {
     const { docker, labels, podImage, disks } = this.#options;
-    const firstImage = await unlessAborted(this.ensureImage(plan.image), signal);
+    let latestImage = await unlessAborted(this.ensureImage(plan.image), signal);
     const { volumes: folders = [], logFiles: files = [] } = plan;
     const disk = await disks?.add(id, folders.length);
     const volumes = folders.map((folder, index) => ({
@@ -99,14 +99,16 @@ export class Containers implements PodMaker, SystemMaker {
         const configuration = configurationOf(each, image, labels, clock);
         return new ContainerBox({ id, docker, pod: this.#podOf(id), name, configuration, volumes, files: each.files });
       });
-    let made = make(plan, firstImage);
+    let made = make(plan, latestImage);
     const logs = { image: podImage, name: this.#name(`${id}-logs`), labels, volumes, files };
     return {
       box: made.box,
       upgraded: async (next) => {
-        made = make(next, await this.ensureImage(next.image));
+        latestImage = await this.ensureImage(next.image);
+        made = make(next, latestImage);
         return made.box;
       },
+      source: () => latestImage.source,
       disk,
       clock: clock === undefined ? undefined : clockOf(clock, () => made.first.container, id),
       followLogs: async (line) => {

@@ -1,16 +1,17 @@
 /** From what a person names as an image to the name of one that this machine has. */
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import type Docker from 'dockerode';
-import { type ImageSource, type MachineProgram, toHave } from '../../harness/container-system.ts';
-import { findProgram } from '../installed.ts';
+import { type ImageSource, type Installation, type MachineProgram, toHave } from '../../harness/container-system.ts';
+import { findProgram, pathOf, whyTooOld } from '../installed.ts';
 import { BuildContext } from './build-context.ts';
 import { openBuildSession } from './build-session.ts';
 import { ask, DockerFailed, reasonOf } from './engine.ts';
-import { ensureImageWith, ensureMachineImage, exists, follow } from './images.ts';
+import { ensureImageWith, ensureMachineImage, exists, follow, type Placed } from './images.ts';
 import { loginTo, registryOf } from './logins.ts';
 import { machineFiles } from './machine-files.ts';
+import { runOnce } from './run-once.ts';
 
 /** What a registry sends, or what a Dockerfile asks for, may take its time. */
 const pullTimeoutMs = 600_000;
@@ -22,6 +23,8 @@ export interface PreparedImage {
    * Made of this machine's programs and nothing else: what runs in it needs no privileges, and writes to volumes only.
    */
   readonly ofMachine: boolean;
+  /** Names the image or the installed server, for the summary. */
+  readonly source: string | undefined;
   /** Where its programs begin, if the plan does not say. */
   readonly workingFolder?: string;
 }
@@ -31,40 +34,95 @@ export type Announce = (words: string) => void;
 
 /** Throws a DockerFailed, one sentence that says what to do, where there is no way to have it. */
 export async function ensureImageOf(docker: Docker, source: ImageSource, announce: Announce): Promise<PreparedImage> {
-  if ('programs' in source) {
-    const { programs, files = [], official, of } = source;
-    const made = of === undefined ? 'the nodes are made' : `${of} is made`;
-    const missing = programs.filter(({ name }) => findProgram(name) === undefined);
-    if (official !== undefined && (missing.length > 0 || (await isThere(docker, official)))) {
-      const name = await ofName(docker, official, announce).catch((error: Error) => {
-        throw new DockerFailed(`${error.message}; to do without it: ${missing.map(toHave).join(', ')}`);
-      });
-      announce(`${made} of the image ${name}\n`);
-      return { name, ofMachine: false };
-    }
-    const name = await ofPrograms(docker, programs, files);
-    if (official !== undefined) announce(`${made} of this machine's programs: Docker has no ${official}\n`);
-    return { name, ofMachine: true, ...(files.length === 0 ? {} : { workingFolder: process.cwd() }) };
-  }
-  if ('image' in source) return { name: await ofName(docker, source.image, announce), ofMachine: false };
-  return { name: await ofDockerfile(docker, source.dockerfile, source.context, announce), ofMachine: false };
+  if ('programs' in source) return ofMachineOrOfficial(docker, source, announce);
+  if ('image' in source) return named(await ofName(docker, source.image, announce));
+  const name = await ofDockerfile(docker, source.dockerfile, source.context, announce);
+  return { name, ofMachine: false, source: `an image built from ${source.dockerfile}` };
 }
 
-async function ofPrograms(
+const named = (name: string): PreparedImage => ({ name, ofMachine: false, source: `the image ${name}` });
+
+type MachineSource = Extract<ImageSource, { readonly programs: unknown }>;
+
+async function ofMachineOrOfficial(docker: Docker, source: MachineSource, announce: Announce): Promise<PreparedImage> {
+  const { programs, official, installation, of } = source;
+  if (official === undefined) return ofMachine(docker, source);
+  const subject = of === undefined ? 'the nodes run' : `${of} runs`;
+  const ofOfficial = async (otherwise: string): Promise<PreparedImage> => {
+    const name = await ofName(docker, official, announce).catch((error: Error) => {
+      throw new DockerFailed(`${error.message}; ${otherwise}`);
+    });
+    announce(`${subject} the image ${name}\n`);
+    return named(name);
+  };
+  const missing = programs.filter(({ name }) => findProgram(name) === undefined);
+  if (missing.length > 0 || (!installation?.isSelected && (await isThere(docker, official)))) {
+    return ofOfficial(`to do without it: ${missing.map(toHave).join(', ')}`);
+  }
+  try {
+    const image = await ofMachine(docker, source);
+    announce(`${subject} ${image.source ?? "this machine's programs"}, not the image ${official}\n`);
+    return image;
+  } catch (error) {
+    if (!(error instanceof DockerFailed)) throw error;
+    const reason = `the installed server was not used: ${error.message}`;
+    announce(`${reason}\n`);
+    const image = await ofOfficial(reason);
+    return { ...image, source: `${image.source} (${reason})` };
+  }
+}
+
+/** Builds an image from this machine's programs. Throws a DockerFailed if the installation is unsupported. */
+async function ofMachine(
   docker: Docker,
-  programs: readonly MachineProgram[],
-  files: readonly string[],
-): Promise<string> {
-  const placed = programs.map((program) => {
-    const { name } = program;
-    const from = findProgram(name);
-    if (from !== undefined) return { from, to: `/bin/${name}` };
+  { programs, files = [], installation }: MachineSource,
+): Promise<PreparedImage> {
+  const placed = programs.flatMap(placesOf);
+  const absent = installation?.layout?.find((path) => !existsSync(path));
+  if (installation !== undefined && absent !== undefined) {
+    throw new DockerFailed(`${pathOf(installation)} has an unsupported layout, because ${absent} is missing`);
+  }
+  const base = await ensureMachineImage(docker, 'ftest/machine', placed);
+  const name = files.length === 0 ? base : await ensureImageWith(docker, base, await machineFiles(files));
+  if (installation !== undefined) await checkInImage(docker, name, installation);
+  return {
+    name,
+    ofMachine: true,
+    source: installation && pathOf(installation),
+    ...(files.length === 0 ? {} : { workingFolder: process.cwd() }),
+  };
+}
+
+/** A program outside the system's folders may find its libraries by a relative path, so it also keeps its own place. */
+function placesOf(program: MachineProgram): readonly Placed[] {
+  const { name } = program;
+  const from = findProgram(name);
+  if (from === undefined) {
     throw new DockerFailed(
       `the image is made of this machine's ${name}, which it has not: ${toHave(program)}, or name an image with --image`,
     );
-  });
-  const base = await ensureMachineImage(docker, 'ftest/machine', placed);
-  return files.length === 0 ? base : ensureImageWith(docker, base, await machineFiles(files));
+  }
+  const [real, to] = [realpathSync(from), `/bin/${name}`];
+  if (/^\/(usr\/)?(s?bin|lib)\//.test(real)) return [{ from, to }];
+  return [
+    { from: real, to: real },
+    { from: real, to, link: real },
+  ];
+}
+
+/** Runs the version command inside the image, where a wrapper script or a shim fails. */
+async function checkInImage(docker: Docker, image: string, installation: Installation): Promise<void> {
+  if (installation.version === undefined) return;
+  const { command } = installation.version;
+  const { code, lines } = await runOnce(docker, { Image: image, Cmd: [...command] }).catch((error) => ({
+    code: 127,
+    lines: [reasonOf(error)],
+  }));
+  const reason =
+    code === 0
+      ? whyTooOld(installation, lines.join('\n'))
+      : `${pathOf(installation)} does not run in an image of its own files (${lines.at(-1) ?? `exit code ${code}`})`;
+  if (reason !== undefined) throw new DockerFailed(reason);
 }
 
 const isThere = (docker: Docker, name: string): Promise<boolean> =>

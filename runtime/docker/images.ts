@@ -78,7 +78,7 @@ export const programInImage = async (program: string): Promise<string> =>
   join(programFolder, relative(commonFolder(await closureOf(program)), program));
 
 /** A program of this machine, and where it is to be in an image. */
-interface Placed {
+export interface Placed {
   readonly from: string;
   readonly to: string;
   /** Where it leads, if it is to be a link. */

@@ -11,6 +11,7 @@ import { whyNoMoments } from '../node-faults.ts';
 import { machineNs, Observer } from '../observer.ts';
 import { newRunLabels, runLabel } from '../pods/labels.ts';
 import { onFatalSignal } from '../pods/signals.ts';
+import { ServerVersion, serversOf } from '../server-versions.ts';
 import { setUp } from '../set-up.ts';
 import { StandstillWatch } from '../standstill.ts';
 import { ClusterInUse } from './cluster.ts';
@@ -70,12 +71,14 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
   try {
     await unlessAborted(inUse.ready(signal), signal);
     await unlessAborted(setUp(cluster, cluster.nodes, test.targetOptions), signal);
+    const versions = cluster.nodes.map(({ node }) => new ServerVersion(node, undefined));
+    await Promise.all(cluster.nodes.map((endpoint, i) => versions[i]?.ask(cluster, endpoint)));
     observer.begin();
     inUse.watch();
     const watch = new StandstillWatch();
     const invoke = (op: Parameters<ClusterInUse['invoke']>[0]) => inUse.invoke(op, signal);
     const duration = await driveRealTime({ decider: begin(inUse), journal, signal, clock: machineNs, invoke });
-    return { duration, ...observer.observed(), remarks: watch.end() };
+    return { duration, ...observer.observed(), remarks: watch.end(), servers: serversOf(versions) };
   } catch (error) {
     if (signal === undefined || error !== signal.reason) throw error;
     // Interrupted before it began.

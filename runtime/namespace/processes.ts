@@ -1,17 +1,9 @@
-/**
- * The processes of one run, without containers: a pod for each node is a network namespace of its own, on a bridge that
- * lies in a further one. A link leads from there to this machine, by which the harness reaches the nodes; there is no
- * way beyond it. All of that ends with this process. What stays then is a folder with the nodes' files: leftovers.ts
- * removes it.
- */
-import { existsSync } from 'node:fs';
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { type ContainerPlan, toHave } from '../../harness/container-system.ts';
-import { SpecError } from '../../harness/spec.ts';
+import type { ContainerPlan } from '../../harness/container-system.ts';
 import type { Disks } from '../disk/disks.ts';
 import { RuntimeFailed } from '../failure.ts';
-import { findProgram } from '../installed.ts';
+import { serverOf } from '../installed.ts';
 import { settleAll } from '../interruption.ts';
 import type { Box } from '../pods/box.ts';
 import { proxyGroupId } from '../pods/delay-proxies.ts';
@@ -25,6 +17,7 @@ import type { SystemMaker } from '../pods/system-nodes.ts';
 import { ProcessBox, type ProcessOptions } from './box.ts';
 import { ProcessClock } from './clock.ts';
 import type { Volume } from './files.ts';
+import { checkInstallation } from './installation.ts';
 import { folderOf, linkOf, ownerFile } from './leftovers.ts';
 import { startProgram } from './program.ts';
 import { prefixLength, Range } from './range.ts';
@@ -125,6 +118,7 @@ export class Processes implements PodMaker, SystemMaker {
   }
 
   async boxOf(id: string, plan: ContainerPlan, needsClock: boolean): Promise<SystemBox> {
+    await checkInstallation(id, plan);
     const { volumes: folders = [], logFiles = [] } = plan;
     const clock =
       plan.clock === undefined || !needsClock
@@ -145,12 +139,12 @@ export class Processes implements PodMaker, SystemMaker {
           environment: { ...each.environment, ...clock?.environment(each.environment) },
           user: each.user,
           workingFolder: each.workingFolder,
-          command: commandOf(id, each),
+          command: [...(each.entrypoint ?? []), ...(each.command ?? [])],
           ...(isFirst ? { files: each.files } : {}),
           sharesFiles: isUpgrade || !isFirst,
         }),
       );
-    let made = make(plan, false);
+    let [made, latest] = [make(plan, false), plan];
     const followLogs = (line: (line: string) => void): Promise<void> => {
       const followed = logFiles.map((file) => sourceOf(file, volumes));
       if (followed.length > 0) startProgram(this.#spaceOf(id).enterNetwork([...followCommand, ...followed]), line);
@@ -158,10 +152,12 @@ export class Processes implements PodMaker, SystemMaker {
     };
     return {
       box: made.box,
-      upgraded: (next) => {
-        made = make(next, true);
-        return Promise.resolve(made.box);
+      upgraded: async (next) => {
+        await checkInstallation(id, next);
+        [made, latest] = [make(next, true), next];
+        return made.box;
       },
+      source: () => serverOf(latest),
       disk,
       clock: clock?.of(() => made.first),
       followLogs,
@@ -199,19 +195,6 @@ export class Processes implements PodMaker, SystemMaker {
   #spaceOf(id: string): Space {
     return this.#spaces.get(id) as Space;
   }
-}
-
-/** What a plan starts on this machine. */
-function commandOf(id: string, { image, entrypoint = [], command = [] }: ContainerPlan): Command {
-  if (image !== undefined && !('programs' in image))
-    throw new SpecError(`the plan of ${id} names an image, which needs a container: add --runtime docker`);
-  const missing = image?.programs.find(({ name }) => findProgram(name) === undefined);
-  if (missing !== undefined) {
-    throw new RuntimeFailed(`the nodes run this machine's ${missing.name}, which it has not: ${toHave(missing)}`);
-  }
-  const absent = image?.files?.find((path) => !existsSync(path));
-  if (absent !== undefined) throw new RuntimeFailed(`the plan of ${id} names ${absent}, and there is no such file`);
-  return [...entrypoint, ...command];
 }
 
 /** Where a file of a node lies on this machine. */

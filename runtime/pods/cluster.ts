@@ -11,7 +11,7 @@
  */
 import type { Fault, Link } from '../../harness/fault.ts';
 import type { ClusterView, NodeState } from '../../harness/generator.ts';
-import type { Completion, NodeExit } from '../../harness/ports.ts';
+import type { Completion, NodeExit, Server } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
@@ -70,6 +70,8 @@ export interface Hosting {
   endedByItself(node: PodNode, code: number): void;
   /** Those of which the run went on. */
   readonly exits?: readonly NodeExit[];
+  /** The software that the nodes of a third-party system have run so far. */
+  readonly servers?: readonly Server[];
   /** Nobody waits any more for what was asked: because of an error, or because the run is over. */
   close(error: Error | undefined): void;
 }

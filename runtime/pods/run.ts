@@ -13,11 +13,12 @@ import type { Cluster, Hosting } from './cluster.ts';
 export async function runOn(
   cluster: Cluster,
   { journal, signal, begin }: Session,
-  { exits }: Hosting,
+  hosting: Hosting,
   observer: Observer,
 ): Promise<Execution> {
   await unlessAborted(cluster.start(), signal);
   observer.begin();
+  const { exits } = hosting;
   // Only of third-party systems clients run in this process.
   const watch = exits === undefined ? undefined : new StandstillWatch();
   const decider = begin(cluster);
@@ -30,5 +31,11 @@ export async function runOn(
   });
   const remarks = watch?.end() ?? [];
   cluster.check();
-  return { duration, ...observer.observed(), remarks, ...(exits === undefined ? {} : { exits }) };
+  return {
+    duration,
+    ...observer.observed(),
+    remarks,
+    servers: hosting.servers ?? [],
+    ...(exits === undefined ? {} : { exits }),
+  };
 }

@@ -45,8 +45,17 @@ async function servingNode(exitCode = 137) {
   const pod = { host: '127.0.0.1', ports: { 8080: port }, address: '127.0.0.1' } as Partial<Pod> as Pod;
   const { status: _, ...system } = tinyRegister();
   const node = new SystemNode(
-    system,
-    { id: 'n1', role: undefined, restarts: false, pod, box: box as Box, disk, followLogs: async () => {} },
+    { ...system, versionInLog: /version (\S+)/ },
+    {
+      id: 'n1',
+      role: undefined,
+      restarts: false,
+      pod,
+      box: box as Box,
+      disk,
+      upgraded: async () => box as Box,
+      followLogs: async () => {},
+    },
     {
       isDamaged: () => false,
       log() {},
@@ -96,4 +105,13 @@ test('a node that exits with an error during a power failure has not crashed', a
   const { node } = await servingNode(1);
   await node.failPower();
   expect(node.hasEndedByItself).toBe(false);
+});
+
+test('records the version before and after an upgrade', async () => {
+  const { node } = await servingNode();
+  node.log('version 1');
+  await node.follow({});
+  node.log('version 2');
+  expect(node.versions.map(({ version }) => version)).toEqual(['1', '2']);
+  await node.kill();
 });

@@ -1,9 +1,11 @@
 /** A node of a third-party system: a program, of which ftest knows what the author of the target says. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type ContainerPlan, type ContainerSystem, type Endpoint, mainPortOf } from '../../harness/container-system.ts';
+import { SpecError } from '../../harness/spec.ts';
 import type { NodeDisk } from '../disk/disks.ts';
 import type { DiskFault } from '../disk/faulty-disk.ts';
 import { RuntimeFailed } from '../failure.ts';
+import { ServerVersion } from '../server-versions.ts';
 import { takesConnections } from '../takes-connections.ts';
 import { askSystem, wordsOf } from './ask-system.ts';
 import type { Box } from './box.ts';
@@ -41,6 +43,8 @@ export interface SystemBox {
   readonly box: Box;
   /** By another plan, which has the same volumes and files: what the node's program runs in from then on. */
   upgraded(plan: ContainerPlan): Promise<Box>;
+  /** Names the image or installed program of the latest plan, for the summary. */
+  source?(): string | undefined;
   /** Where its files are, if that is to fail. */
   readonly disk?: NodeDisk | undefined;
   /** Where its clock is to be faked. */
@@ -50,7 +54,7 @@ export interface SystemBox {
 }
 
 /** What tells how a node is doing. */
-type Watched = Pick<ContainerSystem, 'clientPorts' | 'clientPortsOf' | 'ready' | 'status'>;
+type Watched = Pick<ContainerSystem, 'clientPorts' | 'clientPortsOf' | 'ready' | 'status' | 'version' | 'versionInLog'>;
 
 type SystemNodeOptions = NodeOptions &
   SystemBox &
@@ -63,9 +67,13 @@ export class SystemNode extends PodNode {
   readonly #surroundings: Surroundings;
   /** It does not belong to the cluster: nothing starts it. */
   isAway = false;
+  /** The software that it has run, the current one last. */
+  readonly versions: ServerVersion[];
   #hasServed = false;
   #retired = false;
   #hasPower = true;
+  /** The software that it will run from its next start. */
+  #upgrade: ServerVersion | undefined;
   /** If it ends by itself: its disk is whole again. */
   #isToComeBack = false;
 
@@ -83,6 +91,7 @@ export class SystemNode extends PodNode {
       inside,
       ...(tls && { tls }),
     };
+    this.versions = [new ServerVersion(id, options.source?.())];
     this.#system = system;
     this.#options = options;
     this.#surroundings = surroundings;
@@ -162,7 +171,19 @@ export class SystemNode extends PodNode {
 
   /** From now on it is started by this plan: see `upgrade`. */
   async follow(plan: ContainerPlan): Promise<void> {
-    await this.upgrade(await this.#options.upgraded(plan));
+    const box = await this.#options.upgraded(plan);
+    this.#upgrade = new ServerVersion(this.id, this.#options.source?.());
+    await this.upgrade(box);
+  }
+
+  /** Asks for the node's version, unless it is known. Resolves with false if the node did not answer. */
+  askVersion(): Promise<boolean> {
+    return (this.versions.at(-1) as ServerVersion).ask(this.#system, this.endpoint);
+  }
+
+  override log(line: string): void {
+    this.versions.at(-1)?.read(line, this.#system.versionInLog);
+    super.log(line);
   }
 
   /** It has ended by itself: its plan may have it started again, unless that is what damage to its files is to show. */
@@ -181,6 +202,8 @@ export class SystemNode extends PodNode {
 
   protected override async starting(): Promise<void> {
     this.#isToComeBack = false;
+    if (this.#upgrade !== undefined) this.versions.push(this.#upgrade);
+    this.#upgrade = undefined;
     await this.#options.disk?.reread();
     await this.#options.clock?.starting();
   }
@@ -200,6 +223,8 @@ export class SystemNode extends PodNode {
   protected async serves(life: Life): Promise<boolean> {
     const serves = this.#hasServed ? await this.comesBack(life) : await this.#getsReady(life);
     if (!serves) return false;
+    // The first version is requested when the whole system is set up.
+    if (this.#hasServed) void this.#awaitVersion(life);
     this.#hasServed = true;
     this.#watch(life).catch((error) => this.#surroundings.fail(error));
     return true;
@@ -219,6 +244,8 @@ export class SystemNode extends PodNode {
         if (isReady) return this.isNow(life);
         if (ready !== undefined) reason = 'it says that it is not';
       } catch (error) {
+        // Waiting does not install a missing client library.
+        if (error instanceof SpecError) throw new RuntimeFailed(error.message);
         reason = wordsOf(error);
       }
       if (performance.now() >= due) {
@@ -243,6 +270,12 @@ export class SystemNode extends PodNode {
       await sleep(readyEveryMs);
     }
     return false;
+  }
+
+  async #awaitVersion(life: Life): Promise<void> {
+    while (this.isNow(life) && !this.#retired && !(await this.askVersion())) {
+      await sleep(statusEveryMs, undefined, { ref: false });
+    }
   }
 
   /** Asks the node what it is, for as long as this life goes on. */

@@ -13,7 +13,7 @@ import { checkPlan } from '../../harness/define-target.ts';
 import type { Link } from '../../harness/fault.ts';
 import { haproxyId } from '../../harness/haproxy.ts';
 import { readBalance } from '../../harness/load-balancing.ts';
-import type { Completion, NodeExit } from '../../harness/ports.ts';
+import type { Completion, NodeExit, Server } from '../../harness/ports.ts';
 import { type Reach, reachAmong } from '../../harness/reach.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import { roleOf } from '../../harness/roles.ts';
@@ -24,6 +24,7 @@ import { RuntimeFailed } from '../failure.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
 import { machineNs } from '../observer.ts';
 import type { MembershipFault } from '../operator.ts';
+import { serversOf } from '../server-versions.ts';
 import { setUp } from '../set-up.ts';
 import { settledOf } from '../settle.ts';
 import { type Certificates, filesOf, makeCertificates } from './certificates.ts';
@@ -153,6 +154,7 @@ export class SystemNodes implements Hosting {
 
   async setUp(): Promise<void> {
     await unlessAborted(setUp(this.#system, this.#endpoints, this.#test.targetOptions), this.#closing.signal);
+    await Promise.all(this.#nodes.map(async (node) => (await node.askVersion()) || node.askVersion()));
     // What a system has written to begin with is not what a power failure is to test.
     await Promise.all(this.#nodes.map((node) => node.keepFiles()));
     await this.balancer?.start();
@@ -161,6 +163,10 @@ export class SystemNodes implements Hosting {
 
   get settled(): (() => Promise<boolean>) | undefined {
     return settledOf(this.#system, this.#endpoints, this.#test.targetOptions);
+  }
+
+  get servers(): readonly Server[] {
+    return serversOf(this.#nodes.flatMap(({ versions }) => versions));
   }
 
   ask(op: Op, node: PodNode): Promise<Completion> {

@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
+import { firstPlan } from '../../harness/define-target.ts';
 import { expectedOutcome } from '../../harness/promises.ts';
 import { History } from '../../history/history.ts';
 import { createRegistry } from '../../library/registry.ts';
 import { partsOf } from '../../workloads/testing/imagined.ts';
+import { realSystems } from './index.ts';
 
 const promisesOf = (target, options = {}) => createRegistry().targets.get(target).promisesWith(options);
 
@@ -48,7 +50,6 @@ test.each(['postgres', 'patroni', 'mysql', 'mongodb', 'galera'])('%s may not rea
 
 test.each([
   ['postgres', { synchronous_commit: 'off' }],
-  ['patroni', { synchronous_mode: 'off' }],
   ['mongodb', { w: '1' }],
 ])('a lost append is a limit of %s only with %j', (name, unsafe) => {
   const lost = judgedInTurn('list-append', ['ok', ['append', 1, 1]], ['ok', ['r', 1, null]]);
@@ -91,4 +92,33 @@ test.each([
 ])('a loss of %d Redis with appendfsync %s, whose power fails, is expected as %s', (nodes, appendfsync, expected) => {
   const promises = createRegistry().targets.get('redis').promisesWith({ appendfsync }, 'set', false, nodes);
   expect(expectedOutcome(null, promises, { set: { valid: false } }, ['kill', 'lose-unfsynced'])).toBe(expected);
+});
+
+test.each(['serializable', 'repeatable-read'])(
+  'patroni at %s may lose a commit that was read, but not acknowledged',
+  (isolation) => {
+    const expected = (verdicts, faults = ['kill'], options = {}) =>
+      expectedOutcome(null, promisesOf('patroni', { isolation, ...options }), verdicts, faults);
+    const readThenLost = judgedInTurn(
+      'list-append',
+      ['info', ['append', 1, 1]],
+      ['ok', ['r', 1, [1]]],
+      ['ok', ['append', 1, 2]],
+      ['ok', ['r', 1, [2]]],
+    );
+    expect(expected(readThenLost)).toBe('limit');
+    expect(expected(readThenLost, [])).toBe(null);
+    expect(expected({ linearizable: { valid: false } })).toBe('limit');
+    expect(expected({ set: { valid: false } })).toBe(null);
+    expect(expected({ set: { valid: false } }, ['kill'], { synchronous_mode: 'off' })).toBe('limit');
+  },
+);
+
+test('every real system reports its version', () => {
+  const silent = [...realSystems.values()].filter(({ version, versionInLog }) => !version && !versionInLog);
+  expect(silent.map(({ name }) => name)).toEqual([]);
+});
+
+test('mongod starts without the per-CPU caches that fail on Linux 6.19', () => {
+  expect(firstPlan(realSystems.get('mongodb')).environment).toEqual({ GLIBC_TUNABLES: 'glibc.pthread.rseq=1' });
 });

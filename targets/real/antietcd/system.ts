@@ -60,6 +60,8 @@ export const antietcd: ContainerSystem = {
   clientPorts: [clientPort],
   peerPorts: [clientPort],
   plan,
+  version: async (endpoint, signal) =>
+    (await ask<Status>(endpoint, 'maintenance/status', signal)).version.replace('antietcd ', ''),
   setUp: (endpoints) =>
     until(
       (signal) => serve(endpoints, signal),
@@ -75,6 +77,7 @@ export const antietcd: ContainerSystem = {
 };
 
 interface Status {
+  readonly version: string;
   readonly raftState: string;
   readonly raftTerm: number;
 }
@@ -128,4 +131,8 @@ function installed(): readonly string[] {
 const image = (folders: readonly string[]): ImageSource =>
   folders.length === 0
     ? { programs: [{ name: 'antietcd', toHaveIt: 'npm install antietcd' }] }
-    : { programs: [{ name: 'node', toHaveIt: 'install Node.js of https://nodejs.org' }], files: folders };
+    : {
+        programs: [{ name: 'node', toHaveIt: 'install Node.js of https://nodejs.org' }],
+        files: folders,
+        installation: { server: folders[0] as string },
+      };

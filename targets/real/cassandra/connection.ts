@@ -1,7 +1,7 @@
 /** Connections to one node, by Cassandra's own driver, which here neither repeats a statement nor turns to another node. */
 import type { Client, types } from 'cassandra-driver';
 import type { Endpoint } from '../../../harness/container-system.ts';
-import { optionalPackage } from '../optional-package.ts';
+import { optionalPackage } from '../../../harness/peer-packages.ts';
 
 export const nativePort = 9042;
 
@@ -22,7 +22,11 @@ const connectTimeoutMs = 2000;
  * @param timestamps whose clock stamps writes: `client` or `server`.
  */
 export async function connect({ host, ports, tls }: Endpoint, timestamps = 'client'): Promise<Connection> {
-  const driver = await optionalPackage('cassandra-driver', 'the clients of cassandra', import('cassandra-driver'));
+  const driver = await optionalPackage(
+    'cassandra-driver',
+    'the clients of cassandra',
+    () => import('cassandra-driver'),
+  );
   const { loadBalancing, retry } = driver.default.policies;
   const { consistencies } = driver.default.types;
   const address = `${host}:${ports[nativePort]}`;

@@ -96,7 +96,7 @@ export function plan(placement: Placement): ContainerPlan {
   };
   const main = `${flags.join(' ')} org.apache.cassandra.service.CassandraDaemon`;
   return {
-    image: imageOfJars({ system: 'cassandra', jars, official: 'cassandra:5.0' }),
+    image: imageOfJars({ system: 'cassandra', jars, official: 'cassandra:5.0', javaFrom: 11 }),
     entrypoint: ['sh', '-c', javaCommand(main, { classpath: `${jars}/*`, heapMb: 768, volume })],
     // Else libfaketime ends each timed wait of Java's at once, and all its threads spin.
     environment: { FAKETIME_FORCE_MONOTONIC_FIX: '0' },

@@ -52,6 +52,11 @@ export const cassandra: ContainerSystem = {
   tls: true,
   recoveryMs: recoveryAfter({ internode_tcp_user_timeout: 30_000 }),
   plan,
+  async version(endpoint) {
+    const { ask, close } = await connect(endpoint);
+    const { rows } = await ask('one', 'SELECT release_version FROM system.local').finally(close);
+    return rows[0]?.release_version;
+  },
   async setUp(endpoints) {
     const waitFor = (what: string, isSo: () => Promise<boolean>): Promise<void> =>
       until(isSo, meetingMs, `the nodes do not know of ${what} after ${meetingMs / 1000} s`);

@@ -3,7 +3,7 @@ import type { ContainerSystem, Endpoint } from '../../../harness/container-syste
 import type { Guarantee } from '../../../protocol/system.ts';
 import { connect as connectPostgres, isolationOption, isRolledBack } from '../postgres/connection.ts';
 import { promisesAt } from '../postgres/promises.ts';
-import { askOnce, using } from '../sql/connection.ts';
+import { askOnce, askValue, using } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/promises.ts';
 import { clientsOf, ofSql } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
@@ -39,6 +39,8 @@ export const cockroachdb: ContainerSystem = {
   peerPorts: [peerPort],
   recoveryMs: 120_000,
   plan,
+  untested: true,
+  version: (endpoint) => askValue(connect(endpoint), 'SELECT version()'),
   ready: async (endpoint) => (await askOnce(connect(endpoint), lackingReplicas)).length === 0,
   setUp: ([first]) => using(connect(first as Endpoint), makeTables),
   // Its codes are PostgreSQL's: 40001 for what may be tried again, 40003 for "result is ambiguous".

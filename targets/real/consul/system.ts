@@ -3,6 +3,7 @@ import {
   type ContainerPlan,
   type ContainerSystem,
   type Endpoint,
+  installed,
   type Placement,
   recoveryAfter,
 } from '../../../harness/container-system.ts';
@@ -83,6 +84,7 @@ export const consul: ContainerSystem = {
   // Serf contacts a failed member only once per interval. Autopilot then delays the server's promotion to a voter.
   recoveryMs: recoveryAfter({ ReconnectInterval: 30_000, TCPTimeout: 10_000, ServerStabilizationTime: 10_000 }),
   plan,
+  version: async (endpoint, signal) => (await selfOf(endpoint, signal)).Config.Version,
   setUp: (endpoints) =>
     until(() => settled(endpoints), meetingMs, `the servers have found no leader within ${meetingMs / 1000} s`),
   async status(endpoint, signal) {
@@ -94,14 +96,17 @@ export const consul: ContainerSystem = {
 };
 
 interface Self {
+  readonly Config: { readonly Version: string };
   /** All of it text. */
   readonly Stats: { readonly raft: { readonly state: string; readonly term: string; readonly applied_index: string } };
 }
 
-async function raftOf(endpoint: Endpoint, signal?: AbortSignal): Promise<Self['Stats']['raft']> {
+const raftOf = async (endpoint: Endpoint, signal?: AbortSignal) => (await selfOf(endpoint, signal)).Stats.raft;
+
+async function selfOf(endpoint: Endpoint, signal?: AbortSignal): Promise<Self> {
   const agent = new Agent(endpoint);
   try {
-    return ((await agent.ask<Self>('agent/self', signal)) as Self).Stats.raft;
+    return (await agent.ask<Self>('agent/self', signal)) as Self;
   } finally {
     agent.close();
   }
@@ -127,7 +132,11 @@ function plan({ id, address, members, tls }: Placement): ContainerPlan {
   const toHaveIt =
     'micromamba create --prefix ~/consul --channel conda-forge consul, and have ~/consul/bin on the path';
   return {
-    image: { programs: [{ name: 'consul', toHaveIt }], official: 'hashicorp/consul:1.20' },
+    image: {
+      programs: [{ name: 'consul', toHaveIt }],
+      official: 'hashicorp/consul:1.20',
+      installation: installed('consul', '1.7'),
+    },
     entrypoint: ['consul'],
     command: [
       ...['agent', '-server', `-bootstrap-expect=${members.length}`, `-node=${id}`, `-data-dir=${volume}`],

@@ -1,5 +1,11 @@
 /** etcd: a key-value store replicated by Raft, as it is. */
-import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  installed,
+  type Placement,
+} from '../../../harness/container-system.ts';
 import { HttpClient } from '../../../harness/http-client.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
@@ -80,6 +86,7 @@ export const etcd: ContainerSystem = {
   membership: { remove: removeMember, add: addMember },
   tls: true,
   plan,
+  version: async (endpoint, signal) => (await askStatus(endpoint, signal)).version,
   // Any answer will do: without a quorum it says that it is not healthy, and is as ready as it can be.
   async ready(endpoint, signal) {
     const http = new HttpClient(endpoint, healthPort);
@@ -135,7 +142,11 @@ function plan({ id, address, members, joined, tls }: Placement): ContainerPlan {
     ...tlsFlags(tls),
   };
   return {
-    image: { programs: [{ name: 'etcd', debianPackage: 'etcd-server' }], official: 'quay.io/coreos/etcd:v3.5.21' },
+    image: {
+      programs: [{ name: 'etcd', debianPackage: 'etcd-server' }],
+      official: 'quay.io/coreos/etcd:v3.5.21',
+      installation: installed('etcd', '3.4'),
+    },
     // By name: in images of others it lies elsewhere.
     entrypoint: ['etcd'],
     command: Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
@@ -159,6 +170,7 @@ interface StatusAnswer {
   readonly header: { readonly member_id: string };
   /** Left out where there is none. */
   readonly leader?: string;
+  readonly version: string;
   readonly raftTerm: string;
   readonly raftAppliedIndex?: string;
 }
@@ -171,8 +183,9 @@ async function askStatus(endpoint: Endpoint, signal: AbortSignal) {
       leader = '0',
       raftTerm,
       raftAppliedIndex,
+      version,
     } = (await gateway.call('maintenance/status', {}, signal)) as StatusAnswer;
-    return { id: header.member_id, leader, term: Number(raftTerm), applied: raftAppliedIndex };
+    return { id: header.member_id, leader, term: Number(raftTerm), applied: raftAppliedIndex, version };
   } finally {
     gateway.close();
   }

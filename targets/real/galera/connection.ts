@@ -1,7 +1,7 @@
 /** A connection to one MariaDB, by mysql2, which neither connects again nor repeats a statement. */
 import type { ConnectionOptions, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
 import type { Endpoint } from '../../../harness/container-system.ts';
-import { optionalPackage } from '../optional-package.ts';
+import { optionalPackage } from '../../../harness/peer-packages.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
 export const mariadbPort = 3306;
@@ -13,7 +13,11 @@ const connectTimeoutMs = 2000;
 
 /** Rejects where the server does not take the client. */
 export async function connect({ host, ports, tls }: Endpoint, options: ConnectionOptions = {}): Promise<SqlConnection> {
-  const { createConnection } = await optionalPackage('mysql2', 'the clients of MariaDB', import('mysql2/promise'));
+  const { createConnection } = await optionalPackage(
+    'mysql2',
+    'the clients of MariaDB',
+    () => import('mysql2/promise'),
+  );
   const connection = await createConnection({
     host,
     port: ports[mariadbPort] as number,

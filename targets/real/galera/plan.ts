@@ -1,6 +1,6 @@
 /** How a node of MariaDB with Galera is started: for the first time with an empty database, later where it was. */
 import { existsSync } from 'node:fs';
-import type { ContainerPlan, ImageSource, Placement } from '../../../harness/container-system.ts';
+import { type ContainerPlan, type ImageSource, installed, type Placement } from '../../../harness/container-system.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
 import { mariadbPort } from './connection.ts';
 
@@ -129,8 +129,14 @@ const image = (): ImageSource => ({
     // Root by its name.
     '/etc/passwd',
     '/usr/share/mysql',
+    '/usr/share/mariadb',
     '/usr/lib/mysql/plugin',
     '/usr/lib/galera',
   ].filter((path) => existsSync(path)),
   official: 'mariadb:10.11',
+  installation: {
+    // innodb_snapshot_isolation exists since 10.6.18.
+    ...installed('mariadbd', '10.6.18'),
+    layout: ['/usr/sbin/mariadbd', '/usr/bin/mariadb-install-db', '/usr/lib/galera/libgalera_smm.so'],
+  },
 });

@@ -1,5 +1,7 @@
 /** MariaDB with Galera, as it is: all nodes take reads and writes, and agree on transactions when they commit. */
+
 import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/container-system.ts';
+import { askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, database, isRolledBack, mariadbPort } from './connection.ts';
@@ -69,6 +71,10 @@ export const galera: ContainerSystem = {
   tls: true,
   recoveryMs: recoveryAfter({ 'evs.inactive_timeout': 15_000 }),
   plan,
+  async version(endpoint) {
+    const mariadb = await askValue(connect(endpoint), 'SELECT VERSION()');
+    return `${(await askStatus(endpoint)).get('wsrep_provider_version')} with ${mariadb}`;
+  },
   ready: async (endpoint) => (await askStatus(endpoint)).get('wsrep_ready') === 'ON',
   async setUp([endpoint]) {
     const connection = await connect(endpoint as Endpoint);

@@ -17,7 +17,12 @@ function imageOf(systems: readonly System[]): ImageSource {
     .map((system) => imageOfJars({ system, jars: jarsOf[system], official: '' }))
     .filter((image) => 'programs' in image);
   const programs = new Map(images.flatMap((image) => image.programs).map((program) => [program.name, program]));
-  return { programs: [...programs.values(), ...tools], files: [...new Set(images.flatMap(({ files = [] }) => files))] };
+  const installation = images.find((_, i) => systems[i] === 'spark')?.installation ?? images[0]?.installation;
+  return {
+    ...(installation && { installation }),
+    programs: [...programs.values(), ...tools],
+    files: [...new Set(images.flatMap(({ files = [] }) => files))],
+  };
 }
 
 interface Node {

@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { shellWord } from '../../../harness/shell-word.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
-import { javaCommand } from '../java/java.ts';
+import { jarVersion, javaCommand } from '../java/java.ts';
 import { gatewayPort } from './gateway.ts';
 
 export const volume = '/data';
@@ -15,6 +15,11 @@ export const workshop = '/ftest-java';
 
 /** By system, where its pom.xml puts them. */
 export const jarsOf = { hdfs: '/opt/hadoop/jars', spark: '/opt/spark/jars' } as const;
+
+export const versionOf = {
+  hdfs: jarVersion(jarsOf.hdfs, 'hadoop-common'),
+  spark: jarVersion(jarsOf.spark, 'spark-core_*'),
+} as const;
 
 /** Has the node's key, and the authority to trust. The format asks for a password. */
 export const keyStore = { path: `${workshop}/node.jks`, password: 'unguarded' };
@@ -73,5 +78,5 @@ export function commandOf(program: Program): string {
   const once = preparations.map(
     (command, i) => `[ -e ${classes}.${i} ] || { (${command}) && : > ${classes}.${i}; } || exit`,
   );
-  return [...(system === 'hdfs' ? [plainDf] : []), ...once, java(main)].join('\n');
+  return [versionOf[system].command, ...(system === 'hdfs' ? [plainDf] : []), ...once, java(main)].join('\n');
 }

@@ -1,6 +1,8 @@
 /** HDFS, as it is, with high availability. */
+
 import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
+import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';
 import { peerPorts, plan } from './plan.ts';
 import { promisesWith } from './promises.ts';
@@ -46,6 +48,7 @@ export const hdfs: ContainerSystem = {
   peerPorts,
   tls: true,
   plan,
+  versionInLog: versionOf.hdfs.pattern,
   setUp: (endpoints) =>
     until(
       async (signal) => (await isWhole(endpoints, signal)) && haveWritten(endpoints, signal),

@@ -1,11 +1,27 @@
-import { existsSync } from 'node:fs';
-import { expect, test } from 'vitest';
+import { execSync } from 'node:child_process';
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
 import { type MachineProgram, toHave } from '../../../harness/container-system.ts';
 import { imageOfJars } from './jars.ts';
+import { jarVersion } from './java.ts';
 
 test('where jars are missing, the command to have them names a folder with a pom.xml', () => {
   const image = imageOfJars({ system: 'kafka', jars: '/no/such/jars', official: 'apache/kafka' });
   const [missing] = (image as { programs: readonly MachineProgram[] }).programs;
   const [, folder] = /mvn -f '?([^']+)/.exec(toHave(missing!))!;
   expect(existsSync(`${folder}/pom.xml`)).toBe(true);
+});
+
+test.for([
+  ['kafka-clients', 'kafka-clients-4.1.0.jar', '4.1.0'],
+  ['spark-core_*', 'spark-core_2.13-4.0.1.jar', '4.0.1'],
+  ['kafka-clients', 'other-1.0.jar', undefined],
+] as const)('the version of %s beside %s is %s', ([artifact, jar, version]) => {
+  const folder = mkdtempSync(join(tmpdir(), 'ftest-jars-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, jar), '');
+  const { command, pattern } = jarVersion(folder, artifact);
+  expect(pattern.exec(execSync(command, { encoding: 'utf8' }))?.[1]).toBe(version);
 });

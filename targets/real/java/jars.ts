@@ -4,7 +4,7 @@ import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { ImageSource } from '../../../harness/container-system.ts';
 import { shellWord } from '../../../harness/shell-word.ts';
-import { javaFiles } from './java.ts';
+import { javaFiles, javaInstallation } from './java.ts';
 
 interface Jars {
   /** The name of its folder in targets/real. */
@@ -12,6 +12,8 @@ interface Jars {
   /** Where its pom.xml puts them. */
   readonly jars: string;
   readonly official: string;
+  /** The lowest version of Java that runs the jars. Default 17. */
+  readonly javaFrom?: number;
   /** Further files of this machine, each taken if it is there. */
   readonly besides?: readonly string[];
 }
@@ -22,10 +24,15 @@ function toHaveJars(system: string): string {
 }
 
 /** This machine's shell, Java, and jars; where one is missing the official image, or else the command to have them. */
-export function imageOfJars({ system, jars, official, besides = [] }: Jars): ImageSource {
+export function imageOfJars({ system, jars, official, javaFrom = 17, besides = [] }: Jars): ImageSource {
   const java = javaFiles();
   if (java === undefined || !existsSync(jars))
     return { programs: [{ name: `jars of ${system}`, toHaveIt: toHaveJars(system) }], official };
   const files = [...java, jars, ...besides.filter((path) => existsSync(path))];
-  return { programs: [{ name: 'sh', debianPackage: 'dash' }], files, official };
+  return {
+    programs: [{ name: 'sh', debianPackage: 'dash' }],
+    files,
+    official,
+    installation: javaInstallation(jars, javaFrom),
+  };
 }

@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { machine } from 'node:os';
 import { dirname, join } from 'node:path';
+import type { Installation } from '../../../harness/container-system.ts';
 import { onPath } from '../on-path.ts';
 
 /** Native libraries in jars ask for these, though libc has long had all that was in them. */
@@ -14,6 +15,21 @@ export function javaFiles(): readonly string[] | undefined {
   const home = dirname(dirname(java));
   return [java, join(home, 'lib'), join(home, 'conf'), ...stubs].filter((path) => existsSync(path));
 }
+
+/** Describes jars that need at least this version of Java. */
+export const javaInstallation = (jars: string, javaFrom: number): Installation => ({
+  server: jars,
+  version: { command: [onPath('java') ?? 'java', '-version'], from: String(javaFrom) },
+});
+
+/**
+ * For servers whose protocol has no version. `command` logs the name of the jar `ARTIFACT-VERSION.jar` on a node, and
+ * `pattern` finds the version in that line.
+ */
+export const jarVersion = (folder: string, artifact: string) => ({
+  command: `echo jar: ${folder}/${artifact}-[0-9]*.jar`,
+  pattern: new RegExp(`jar: ${folder}/${artifact.replace('*', '\\S*?')}-(\\d\\S*)\\.jar`),
+});
 
 interface JavaOptions {
   readonly classpath: string;

@@ -2,7 +2,7 @@
 import type { ContainerPlan, Placement } from '../../../harness/container-system.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
 import { imageOfJars } from '../java/jars.ts';
-import { javaCommand } from '../java/java.ts';
+import { jarVersion, javaCommand } from '../java/java.ts';
 import { clientPort } from './client.ts';
 
 export const brokerPort = 9093;
@@ -15,6 +15,8 @@ const configuration = '/conf/server.properties';
 const jars = '/opt/kafka/libs';
 const archive = '/opt/kafka/kafka.jsa';
 const official = 'apache/kafka:4.1.0';
+
+export const kafkaVersion = jarVersion(jars, 'kafka-clients');
 
 /** Of all clusters: nobody but the run's own nodes hears of it. */
 const clusterId = 'ftestftestftestftestfg';
@@ -33,7 +35,7 @@ const encryptionBy = ({ keyAndCertFile, caFile }: TlsFiles) => ({
 function script(): string {
   const java = (main: string): string => javaCommand(main, { classpath: `${jars}/*`, heapMb: 512, volume, archive });
   const format = java(`kafka.tools.StorageTool format --cluster-id ${clusterId} --config ${configuration}`);
-  return `[ -e ${volume}/logs/meta.properties ] || (${format}) || exit\n${java(`kafka.Kafka ${configuration}`)}`;
+  return `${kafkaVersion.command}\n[ -e ${volume}/logs/meta.properties ] || (${format}) || exit\n${java(`kafka.Kafka ${configuration}`)}`;
 }
 
 export function plan({ id, address, members, options, tls }: Placement): ContainerPlan {

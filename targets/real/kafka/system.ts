@@ -3,7 +3,7 @@ import { type ContainerSystem, recoveryAfter } from '../../../harness/container-
 import { clientPort, openLog } from './client.ts';
 import { acks, isolationLevel } from './client-options.ts';
 import { settled, setUpWith } from './cluster.ts';
-import { brokerPort, controllerPort, plan } from './plan.ts';
+import { brokerPort, controllerPort, kafkaVersion, plan } from './plan.ts';
 import { promisesWith } from './promises.ts';
 import { openStream } from './stream.ts';
 
@@ -42,6 +42,7 @@ export const kafka: ContainerSystem = {
   clientsSpeakTo: 'cluster',
   recoveryMs: recoveryAfter({ 'socket.connection.setup.timeout.max.ms': 30_000 }),
   plan,
+  versionInLog: kafkaVersion.pattern,
   tls: true,
   setUp: setUpWith('__consumer_offsets', '__transaction_state'),
   settled,

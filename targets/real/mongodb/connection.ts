@@ -2,9 +2,9 @@
 
 import type { Document, MongoClient } from 'mongodb';
 import type { ClientSetting, Endpoint } from '../../../harness/container-system.ts';
+import { optionalPackage } from '../../../harness/peer-packages.ts';
 import { secureOptions } from '../../../harness/secure-context.ts';
 import { SpecError } from '../../../harness/spec.ts';
-import { optionalPackage } from '../optional-package.ts';
 
 export const mongodPort = 27017;
 
@@ -15,7 +15,7 @@ const connectTimeoutMs = 1000;
 
 /** Rejects where nobody answers. */
 export async function connect({ host, ports, tls }: Endpoint): Promise<MongoClient> {
-  const driver = await optionalPackage('mongodb', 'the clients of mongodb', import('mongodb'));
+  const driver = await optionalPackage('mongodb', 'the clients of mongodb', () => import('mongodb'));
   const mongo = new driver.MongoClient(`mongodb://${host}:${ports[mongodPort]}`, {
     // The members know each other by addresses that clients may not reach.
     directConnection: true,

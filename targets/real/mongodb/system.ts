@@ -1,16 +1,15 @@
 /** MongoDB as it is: a replica set, with a member on each node. */
 
-import { dirname, join } from 'node:path';
 import type { Document } from 'mongodb';
 import {
   type ContainerPlan,
   type ContainerSystem,
   type Endpoint,
+  installed,
   type Placement,
   recoveryAfter,
 } from '../../../harness/container-system.ts';
 import { bankAccounts, bankTotal } from '../../../protocol/services/bank.ts';
-import { onPath } from '../on-path.ts';
 import { until } from '../until.ts';
 import { clientThat } from './client.ts';
 import { ask, connectPrimary, database, letGo, mongodPort } from './connection.ts';
@@ -67,6 +66,7 @@ export const mongodb: ContainerSystem = {
   // A secondary may wait this long for a sync source that became unreachable.
   recoveryMs: recoveryAfter({ oplogInitialFindMaxSeconds: 60_000 }),
   plan,
+  version: async (endpoint) => (await ask(endpoint, { buildInfo: 1 })).version,
   async setUp(endpoints) {
     const [first] = endpoints as [Endpoint];
     await ask(first, { replSetInitiate: configurationOf(endpoints) });
@@ -133,11 +133,10 @@ async function makeCollections(endpoints: readonly Endpoint[]): Promise<void> {
 }
 
 function plan({ tls }: Placement): ContainerPlan {
-  const program = onPath('mongod');
   const toHaveIt =
     'micromamba create --prefix ~/mongodb --channel conda-forge mongodb, and have ~/mongodb/bin on the path';
   return {
-    image: { programs: [{ name: 'mongod', toHaveIt }], official: 'mongo:8' },
+    image: { programs: [{ name: 'mongod', toHaveIt }], official: 'mongo:8', installation: installed('mongod', '4.2') },
     entrypoint: ['mongod'],
     command: [
       ...['--replSet', replicaSet, '--dbpath', volume, '--port', String(mongodPort), '--bind_ip_all', '--nounixsocket'],
@@ -148,8 +147,9 @@ function plan({ tls }: Placement): ContainerPlan {
         ? []
         : ['--tlsMode', 'requireTLS', '--tlsCAFile', tls.caFile, '--tlsCertificateKeyFile', tls.keyAndCertFile]),
     ],
-    // Beside it where it does not come from Debian.
-    ...(program === undefined ? {} : { environment: { LD_LIBRARY_PATH: join(dirname(dirname(program)), 'lib') } }),
+    // MongoDB 8 crashes or refuses to start on Linux 6.19 and later if TCMalloc uses per-CPU caches (SERVER-121912).
+    // The official image enables them with rseq=0. If glibc registers rseq itself, TCMalloc falls back to thread caches.
+    environment: { GLIBC_TUNABLES: 'glibc.pthread.rseq=1' },
     volumes: [volume],
   };
 }

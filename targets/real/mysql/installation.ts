@@ -1,7 +1,7 @@
 /** Where MySQL lies on this machine. Debian's `mysqld` is a link to MariaDB, which must not be tested under this name. */
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
-import type { ImageSource } from '../../../harness/container-system.ts';
+import { type ImageSource, installed } from '../../../harness/container-system.ts';
 
 const official = 'mysql:8.4';
 
@@ -29,5 +29,7 @@ export function imageOf(server: string | undefined): ImageSource {
     programs: [{ name: 'sh', debianPackage: 'dash' }],
     files: [server, ...beside.map((path) => join(server, '../..', path)).filter((path) => existsSync(path))],
     official,
+    // innodb_redo_log_capacity exists since 8.0.30.
+    installation: installed(server, '8.0.30'),
   };
 }

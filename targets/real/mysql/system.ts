@@ -3,7 +3,7 @@ import { type ContainerSystem, type Endpoint, ownFolder } from '../../../harness
 import { tlsFilesBeside } from '../../../harness/tls.ts';
 import { connect, database, isRolledBack, mariadbPort as port } from '../galera/connection.ts';
 import { isolationOption } from '../postgres/connection.ts';
-import { askOnce, using } from '../sql/connection.ts';
+import { askOnce, askValue, using } from '../sql/connection.ts';
 import { clientsOf, ofSql } from '../sql/services.ts';
 import { until } from '../until.ts';
 import { makeDatabase } from './database.ts';
@@ -40,6 +40,7 @@ export const mysql: ContainerSystem = {
   peerPorts: [port],
   clientsSpeakTo: 'cluster',
   plan,
+  version: (endpoint) => askValue(connect(endpoint), 'SELECT VERSION()'),
   ready: async (endpoint) => (await variableOf(endpoint, 'gtid_mode')) === 'ON',
   async setUp(endpoints) {
     const [source, ...replicas] = endpoints as [Endpoint, ...Endpoint[]];

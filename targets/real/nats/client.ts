@@ -5,10 +5,10 @@
 import type { JetStreamClient } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/container-system.ts';
+import { optionalPackage } from '../../../harness/peer-packages.ts';
 import { SpecError } from '../../../harness/spec.ts';
 import type { Json } from '../../../protocol/message.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
-import { optionalPackage } from '../optional-package.ts';
 
 export const clientPort = 4222;
 export const streamName = 'ftest';
@@ -21,8 +21,8 @@ const answerTimeoutMs = 60_000;
 
 const load = () =>
   Promise.all([
-    optionalPackage('@nats-io/transport-node', 'the clients of nats', import('@nats-io/transport-node')),
-    optionalPackage('@nats-io/jetstream', 'the clients of nats', import('@nats-io/jetstream')),
+    optionalPackage('@nats-io/transport-node', 'the clients of nats', () => import('@nats-io/transport-node')),
+    optionalPackage('@nats-io/jetstream', 'the clients of nats', () => import('@nats-io/jetstream')),
   ]);
 
 /** Rejects where nobody answers: nothing has been sent then. */

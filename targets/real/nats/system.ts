@@ -4,6 +4,7 @@ import {
   type ContainerPlan,
   type ContainerSystem,
   type Endpoint,
+  installed,
   type Placement,
   recoveryAfter,
 } from '../../../harness/container-system.ts';
@@ -65,6 +66,11 @@ export const nats: ContainerSystem = {
   // Routes usually outlast a partition, so most of the wait is TCP backoff, which the harness adds.
   recoveryMs: recoveryAfter({ maxElectionTimeout: 9000 }),
   plan,
+  async version(endpoint, signal) {
+    const http = new HttpClient(endpoint, monitoringPort);
+    const { json } = await http.send('GET', '/varz', undefined, signal).finally(() => http.close());
+    return (json as { readonly version: string }).version;
+  },
   async setUp(endpoints) {
     const reason = `no stream could be made within ${firstElectionMs / 1000} s`;
     const make = () => makeStream(endpoints[0] as Endpoint, endpoints.length).then(() => true);
@@ -130,7 +136,11 @@ ${secure}jetstream {
 ${sync}}
 ${members.length === 1 ? '' : cluster}`;
   return {
-    image: { programs: [{ name: 'nats-server', debianPackage: 'nats-server' }], official: 'nats:2.12' },
+    image: {
+      programs: [{ name: 'nats-server', debianPackage: 'nats-server' }],
+      official: 'nats:2.12',
+      installation: installed('nats-server', '2.2'),
+    },
     entrypoint: ['nats-server', '--config', configuration],
     files: { [configuration]: settings },
     volumes: [volume],

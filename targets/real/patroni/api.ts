@@ -13,6 +13,9 @@ export interface Member {
   readonly state: string;
   /** `master` up to 3, `primary` from 4 on, `replica`, … */
   readonly role: string;
+  readonly patroni?: { readonly version: string };
+  /** PostgreSQL's version, as 150018 for 15.18. */
+  readonly server_version?: number;
   readonly timeline?: number;
   /** `location` of a primary, `replayed_location` of a replica: bytes of the log. */
   readonly xlog?: { readonly location?: number; readonly replayed_location?: number };

@@ -1,5 +1,4 @@
 /** What each node runs: a member of etcd, and Patroni, which starts and stops its PostgreSQL. */
-import { existsSync, readdirSync } from 'node:fs';
 import type { ContainerPlan, ImageSource, Placement } from '../../../harness/container-system.ts';
 import { tlsFlags, urlOf } from '../etcd/tls.ts';
 import { postgresPort } from '../postgres/connection.ts';
@@ -7,6 +6,7 @@ import {
   addToPath,
   admissionTo,
   asPostgres,
+  listed,
   machineImage,
   serverSettings,
   tlsSettings,
@@ -39,7 +39,7 @@ export function plan(placement: Placement): ContainerPlan {
     entrypoint: ['sh', '-c'],
     processes: {
       etcd: { command: [etcd] },
-      patroni: { command: [`${addToPath} exec patroni ${volume}/patroni.yml`] },
+      patroni: { command: [`${addToPath()} exec patroni ${volume}/patroni.yml`] },
     },
     // JSON is YAML.
     files: { ...asPostgres.files, [`${volume}/patroni.yml`]: JSON.stringify(configuration(placement), null, 2) },
@@ -98,16 +98,10 @@ function configuration({ id, address, members, options, tls }: Placement): objec
 const packages =
   /^(patroni|psycopg2|etcd|urllib3|dns|dateutil|six|yaml|_yaml|psutil|click|prettytable|wcwidth|cdiff|pkg_resources)\b/;
 
-/** What is in a folder of this machine, by absolute paths; nothing where there is none. */
-const listed = (folder: string, names: RegExp): readonly string[] =>
-  existsSync(folder)
-    ? readdirSync(folder)
-        .filter((name) => names.test(name))
-        .map((name) => `${folder}/${name}`)
-    : [];
-
 const image = (): ImageSource =>
   machineImage(
+    // Clients find the primary by in_hot_standby, which exists since version 14.
+    '14',
     [
       { name: 'etcd', debianPackage: 'etcd-server' },
       { name: 'patroni', debianPackage: 'patroni' },

@@ -65,6 +65,11 @@ export const patroni: ContainerSystem = {
   clientsSpeakTo: 'cluster',
   tls: true,
   plan,
+  async version(endpoint, signal) {
+    const { patroni, server_version: number } = await askMember(endpoint, signal);
+    if (number === undefined) throw new Error(`PostgreSQL on ${endpoint.node} is not running yet`);
+    return `${patroni?.version} with PostgreSQL ${Math.floor(number / 10_000)}.${number % 10_000}`;
+  },
   // The first to be there makes the database, which the others copy in `setUp`.
   ready: knowsPrimary,
   async setUp(endpoints) {

@@ -1,8 +1,8 @@
 /** A connection to one PostgreSQL, by pg, which neither connects again nor repeats a statement. */
 import type { ClientConfig } from 'pg';
 import type { Endpoint } from '../../../harness/container-system.ts';
+import { optionalPackage } from '../../../harness/peer-packages.ts';
 import type { TargetOption } from '../../../protocol/system.ts';
-import { optionalPackage } from '../optional-package.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
 export const postgresPort = 5432;
@@ -22,7 +22,7 @@ export async function connect(
   { isolation = 'serializable' }: Readonly<Record<string, string>> = {},
   otherwise: ClientConfig = {},
 ): Promise<SqlConnection> {
-  const { Client } = (await optionalPackage('pg', 'the clients of PostgreSQL', import('pg'))).default;
+  const { Client } = (await optionalPackage('pg', 'the clients of PostgreSQL', () => import('pg'))).default;
   const client = new Client({
     host,
     port: ports[postgresPort] as number,

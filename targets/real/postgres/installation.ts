@@ -1,7 +1,16 @@
 /** Where PostgreSQL lies on this machine, and what its programs need to run as somebody who is not root. */
+
 import { existsSync, readdirSync } from 'node:fs';
-import type { ContainerPlan, ImageSource, MachineProgram } from '../../../harness/container-system.ts';
+import { basename, dirname, join } from 'node:path';
+import {
+  type ContainerPlan,
+  type ImageSource,
+  installed,
+  type MachineProgram,
+} from '../../../harness/container-system.ts';
+import { shellWord } from '../../../harness/shell-word.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
+import { onPath } from '../on-path.ts';
 
 /** Debian has a folder for each major version. */
 const versions = '/usr/lib/postgresql';
@@ -34,28 +43,72 @@ export const tlsSettings = (tls: TlsFiles | undefined) =>
 export const admissionTo = (database: string, tls: TlsFiles | undefined): string =>
   tls === undefined ? `host ${database} all all trust` : `hostssl ${database} all all trust clientcert=verify-ca`;
 
-/** For a shell: puts the programs on the path, also in the official images that are Debian's. */
-export const addToPath = `PATH=$PATH:$(echo ${versions}/*/bin)`;
+/** The first `postgres` on the PATH, or otherwise the newest version in Debian's folders. */
+function findServer(): string | undefined {
+  const newestFirst = existsSync(versions) ? readdirSync(versions).sort((a, b) => Number(b) - Number(a)) : [];
+  return onPath('postgres') ?? newestFirst.map((each) => `${versions}/${each}/bin/postgres`).find(existsSync);
+}
 
-/** This machine's newest PostgreSQL, and further programs and files. */
+/** For a shell: puts this machine's PostgreSQL first on the PATH. An image that lacks it falls back to its own. */
+export function addToPath(): string {
+  const server = findServer();
+  return `PATH=${server === undefined ? '' : `${shellWord(dirname(server))}:`}$PATH:$(echo ${versions}/*/bin)`;
+}
+
+const programs = [
+  'postgres',
+  'initdb',
+  'pg_ctl',
+  'pg_controldata',
+  'pg_isready',
+  'pg_basebackup',
+  'pg_rewind',
+  'pg_waldump',
+];
+
+/** The modules that initdb and replication load. Their folder may also hold unrelated libraries. */
+const modules = /^(plpgsql|dict_snowball|libpqwalreceiver|\w+_and_\w+|euc\w+)\.so$/;
+
+/**
+ * Describes an image of this machine's PostgreSQL, with further programs and files.
+ *
+ * @param from the lowest version that the plan supports.
+ */
 export function machineImage(
-  programs: readonly MachineProgram[] = [],
+  from: string,
+  others: readonly MachineProgram[] = [],
   files: readonly string[] = [],
 ): Extract<ImageSource, { readonly programs: unknown }> {
-  const installed = existsSync(versions) ? readdirSync(versions).sort((a, b) => Number(b) - Number(a)) : [];
-  const [version] = installed.filter((each) => existsSync(`${versions}/${each}/bin/postgres`));
+  const server = findServer();
   // Where it is missing, this says so, and what to install.
-  if (version === undefined) return { programs: [{ name: 'postgres', debianPackage: 'postgresql' }] };
-  const home = `${versions}/${version}`;
-  // Without its compiler, which is most of it, and is for long queries.
-  const libraries = readdirSync(`${home}/lib`).filter((name) => /^(?!llvmjit).*\.so$/.test(name));
+  if (server === undefined) return { programs: [{ name: 'postgres', debianPackage: 'postgresql' }] };
+  const home = dirname(dirname(server));
+  const holding = (file: string, ...folders: readonly string[]): string =>
+    join(folders.find((folder) => existsSync(join(folder, file))) ?? (folders[0] as string), file);
+  const below = (name: string): string[] => ['', 'postgresql', 'pgsql'].map((sub) => join(home, name, sub));
+  const catalog = holding('postgres.bki', ...below('share'), `/usr/share/postgresql/${basename(home)}`);
+  const language = holding('plpgsql.so', ...below('lib'), ...below('lib64'));
+  const own = [
+    ...programs.map((name) => join(dirname(server), name)),
+    ...listed(dirname(language), modules),
+    ...listed(dirname(catalog), /^(?!doc$|man$|info$|locale$|terminfo$)/),
+  ];
   return {
-    programs: [{ name: 'sh', debianPackage: 'dash' }, ...programs],
-    files: [
-      `${home}/bin`,
-      ...libraries.map((name) => `${home}/lib/${name}`),
-      `/usr/share/postgresql/${version}`,
-      ...files,
-    ],
+    programs: [{ name: 'sh', debianPackage: 'dash' }, ...others],
+    files: [...own.filter((path) => existsSync(path)), ...files],
+    installation: {
+      ...installed(server, from),
+      layout: [join(dirname(server), 'initdb'), catalog, language],
+      // Debian keeps its servers off the PATH, so one that is on it was put there on purpose.
+      isSelected: onPath('postgres') !== undefined,
+    },
   };
 }
+
+/** Returns the absolute paths of a folder's entries whose names match. A missing folder has none. */
+export const listed = (folder: string, names: RegExp): readonly string[] =>
+  existsSync(folder)
+    ? readdirSync(folder)
+        .filter((name) => names.test(name))
+        .map((name) => `${folder}/${name}`)
+    : [];

@@ -1,7 +1,9 @@
 /** One server of PostgreSQL, as it is: no replica, no fail-over. */
+
 import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { withoutDeath } from '../fault-sets.ts';
+import { askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, isolationOption, isRolledBack, postgresPort } from './connection.ts';
@@ -55,6 +57,7 @@ export const postgres: ContainerSystem = {
   peerPorts: [],
   tls: true,
   plan,
+  version: (endpoint) => askValue(connect(endpoint), 'SHOW server_version'),
   ready: serves,
   // There is nobody to agree with.
   settled: ([endpoint]) => serves(endpoint as Endpoint),
@@ -76,7 +79,7 @@ function plan({ options, tls }: Placement): ContainerPlan {
     synchronous_commit: options.synchronous_commit,
   };
   const flags = Object.entries(settings).map(([name, value]) => `-c ${name}='${value}'`);
-  const script = `${addToPath}
+  const script = `${addToPath()}
 [ -e ${volume}/postgres/PG_VERSION ] || {
   initdb --username=postgres --auth=trust --encoding=UTF8 --no-locale ${volume}/postgres
   echo '${admissionTo('all', tls)}' >> ${volume}/postgres/pg_hba.conf
@@ -84,7 +87,8 @@ function plan({ options, tls }: Placement): ContainerPlan {
 exec postgres -D ${volume}/postgres ${flags.join(' ')}`;
   return {
     ...asPostgres,
-    image: { ...machineImage(), official: 'postgres:15' },
+    // The jit setting exists since version 11.
+    image: { ...machineImage('11'), official: 'postgres:15' },
     entrypoint: ['sh', '-c', script],
     volumes: [volume],
   };

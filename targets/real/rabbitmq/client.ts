@@ -6,9 +6,9 @@
  */
 import type { ConfirmChannel } from 'amqplib';
 import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
+import { optionalPackage } from '../../../harness/peer-packages.ts';
 import { SpecError } from '../../../harness/spec.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
-import { optionalPackage } from '../optional-package.ts';
 
 export const amqpPort = 5672;
 export const queueName = 'ftest';
@@ -46,7 +46,7 @@ class QueueClient implements SystemClient {
   }
 
   async #open(): Promise<ConfirmChannel> {
-    const { connect } = await optionalPackage('amqplib', 'the clients of rabbitmq', import('amqplib'));
+    const { connect } = await optionalPackage('amqplib', 'the clients of rabbitmq', () => import('amqplib'));
     const { host, ports, tls } = this.#setting.endpoint;
     const life = new AbortController();
     this.#connection = life;

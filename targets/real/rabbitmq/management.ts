@@ -36,6 +36,9 @@ async function call(endpoint: Endpoint, path: string, signal: AbortSignal, body?
 export const members = (endpoint: Endpoint, signal: AbortSignal): Promise<readonly Member[]> =>
   call(endpoint, 'nodes', signal) as Promise<readonly Member[]>;
 
+export const versionOf = async (endpoint: Endpoint, signal: AbortSignal): Promise<string> =>
+  ((await call(endpoint, 'overview', signal)) as { readonly rabbitmq_version: string }).rabbitmq_version;
+
 const pathOf = (queue: string): string => `queues/%2F/${queue}`;
 
 /** The node that leads a queue now. Without statistics, which are some seconds old. */

@@ -101,4 +101,10 @@ const image = (): ImageSource => ({
   ],
   files: [...tools.map((name) => `/usr/bin/${name}`), ...installed].filter((path) => existsSync(path)),
   official: 'rabbitmq:3.13',
+  installation: {
+    server: 'rabbitmq-server',
+    layout: installed.map((folder) => `${folder}/bin`),
+    // The server has no flag for its version. Quorum queues exist since 3.8.
+    version: { command: ['sh', '-c', `echo /usr/lib/rabbitmq/lib/rabbitmq_server-* | sed 's/.*-//'`], from: '3.8' },
+  },
 });

@@ -3,7 +3,7 @@ import type { ContainerSystem, Endpoint } from '../../../harness/container-syste
 import type { Guarantee } from '../../../protocol/system.ts';
 import { until } from '../until.ts';
 import { amqpPort, openQueue, queueName } from './client.ts';
-import { leaderOf, makePolicy, makeQueue, managementPort, members } from './management.ts';
+import { leaderOf, makePolicy, makeQueue, managementPort, members, versionOf } from './management.ts';
 import { nameOf, plan } from './plan.ts';
 
 /** Of Erlang's port mapper, and of the nodes among themselves. */
@@ -63,6 +63,7 @@ export const rabbitmq: ContainerSystem = {
   // A node that starts waits up to five minutes for the others.
   recoveryMs: 300_000,
   plan,
+  version: versionOf,
   async setUp(endpoints, options) {
     const reason = `the nodes have formed no cluster within ${meetingMs / 1000} s`;
     await until((signal) => haveMet(endpoints, signal), meetingMs, reason);

@@ -4,9 +4,9 @@
  */
 
 import type { Redis } from 'ioredis';
+import { optionalPackage } from '../../../harness/peer-packages.ts';
 import type { Reachable } from '../../../harness/reach.ts';
 import { secureOptions } from '../../../harness/secure-context.ts';
-import { optionalPackage } from '../optional-package.ts';
 
 export type { Redis };
 
@@ -14,7 +14,7 @@ const connectTimeoutMs = 1000;
 
 /** Rejects where nobody answers: nothing has been sent then. */
 export async function connect({ host, port, tls }: Reachable): Promise<Redis> {
-  const { Redis: Connection } = await optionalPackage('ioredis', 'the clients of redis', import('ioredis'));
+  const { Redis: Connection } = await optionalPackage('ioredis', 'the clients of redis', () => import('ioredis'));
   const redis = new Connection({
     host,
     port,

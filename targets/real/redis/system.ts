@@ -5,6 +5,7 @@ import {
   type ContainerPlan,
   type ContainerSystem,
   type Endpoint,
+  installed,
   type Placement,
   recoveryAfter,
 } from '../../../harness/container-system.ts';
@@ -83,6 +84,15 @@ export const redis: ContainerSystem = {
   // A Sentinel that was paused starts no fail-over during TILT mode, and retries one after twice its timeout.
   recoveryMs: recoveryAfter({ tiltPeriod: 30_000, failoverRetry: 12_000 }),
   plan,
+  async version(endpoint) {
+    const info = await ask<string>(
+      reachPort(endpoint, hasRedis(endpoint) ? redisPort : sentinelPort),
+      'INFO',
+      'server',
+    );
+    const valkey = /^valkey_version:(\S+)/m.exec(info)?.[1];
+    return valkey === undefined ? /^redis_version:(\S+)/m.exec(info)?.[1] : `Valkey ${valkey}`;
+  },
   setUp: (endpoints) =>
     until(() => haveMet(endpoints), meetingMs, 'the Sentinels have not found each other and all replicas'),
   async status(endpoint) {
@@ -161,7 +171,11 @@ function plan({ role, address, members, options, tls }: Placement): ContainerPla
   };
   const once = (lines: readonly string[]) => ({ text: `${lines.join('\n')}\n`, once: true }) as const;
   return {
-    image: { programs: [{ name: 'redis-server', debianPackage: 'redis-server' }], official: 'redis:7.4' },
+    image: {
+      programs: [{ name: 'redis-server', debianPackage: 'redis-server' }],
+      official: 'redis:7.4',
+      installation: installed('redis-server', '6.2'),
+    },
     entrypoint: ['redis-server'],
     ...(role === undefined ? { processes } : processes[role as keyof typeof processes]),
     files: { [`${volume}/redis.conf`]: once(ofRedis), [`${volume}/sentinel.conf`]: once(ofSentinel) },

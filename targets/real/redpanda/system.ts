@@ -45,6 +45,8 @@ export const redpanda: ContainerSystem = {
   clientsSpeakTo: 'cluster',
   tls: true,
   plan,
+  untested: true,
+  versionInLog: /Redpanda (?:- )?v(\d[\w.-]*)/,
   setUp: setUpWith(),
   settled,
   clients: { log, stream: (setting) => openStream(setting, log(setting), () => false) },

@@ -1,7 +1,9 @@
 /** Spark, as it is: a standalone cluster whose jobs commit their output to HDFS. */
+
 import type { ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
+import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';
 import { committer, peerPorts, plan, workerWebPort } from './plan.ts';
 
@@ -60,6 +62,7 @@ export const spark: ContainerSystem = {
   peerPorts,
   tls: true,
   plan,
+  versionInLog: versionOf.spark.pattern,
   setUp: (endpoints) =>
     until((signal) => settled(endpoints, signal), firstJobMs, `no job has succeeded after ${firstJobMs / 1000} s`),
   status: async ({ role }) => ({ role: role as string, term: 0, primary: role === 'driver' }),

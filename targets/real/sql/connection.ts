@@ -38,3 +38,7 @@ export async function using<Result>(
 /** The rows that one statement finds, on a connection of its own. */
 export const askOnce = (connecting: Promise<SqlConnection>, statement: string): Promise<SqlAnswer['rows']> =>
   using(connecting, async (connection) => (await connection.query(statement)).rows);
+
+/** Runs a statement that selects one value, on a connection of its own, and returns the value as text. */
+export const askValue = async (connecting: Promise<SqlConnection>, statement: string): Promise<string> =>
+  String(Object.values((await askOnce(connecting, statement))[0] ?? {})[0]);

@@ -3,7 +3,7 @@ import type { ContainerSystem, Endpoint } from '../../../harness/container-syste
 import type { Guarantee } from '../../../protocol/system.ts';
 import { makeDatabase } from '../mysql/database.ts';
 import { promisesAt } from '../postgres/promises.ts';
-import { askOnce, using } from '../sql/connection.ts';
+import { askOnce, askValue, using } from '../sql/connection.ts';
 import { durable, withLostUpdates } from '../sql/promises.ts';
 import { clientsOf, ofSql } from '../sql/services.ts';
 import { connect, connectClient, isRolledBack } from './connection.ts';
@@ -48,6 +48,8 @@ export const tidb: ContainerSystem = {
   peerPorts: [ports.tikv, ports.pd, pdPeerPort],
   recoveryMs: 120_000,
   plan,
+  untested: true,
+  version: async (endpoint) => (servesSql(endpoint) ? askValue(connect(endpoint), 'SELECT VERSION()') : undefined),
   // Servers of SQL answer for the others, without which they do not start.
   ready: async (endpoint) => !servesSql(endpoint) || (await askOnce(connect(endpoint), lackingReplicas)).length === 0,
   setUp: (endpoints) => using(connect(endpoints.find(servesSql) as Endpoint), makeDatabase),

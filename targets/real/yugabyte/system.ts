@@ -5,7 +5,7 @@ import type { Guarantee } from '../../../protocol/system.ts';
 import { ofClocks, withoutPowerFailure } from '../fault-sets.ts';
 import { connect as connectPostgres, isolationOption } from '../postgres/connection.ts';
 import { promisesAt } from '../postgres/promises.ts';
-import { using } from '../sql/connection.ts';
+import { askValue, using } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/promises.ts';
 import { clientsOf, ofSql } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
@@ -56,6 +56,8 @@ export const yugabyte: ContainerSystem = {
   peerPorts: Object.values(peerPorts),
   recoveryMs: 120_000,
   plan,
+  untested: true,
+  version: (endpoint) => askValue(connect(endpoint), 'SHOW server_version'),
   ready: (endpoint) => using(connect(endpoint), async () => true),
   setUp: ([first]) => using(connect(first as Endpoint), makeTables),
   clients: clientsOf({ connect: ({ endpoint, options }) => connect(endpoint, options), isRolledBack }),

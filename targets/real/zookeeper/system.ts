@@ -16,7 +16,7 @@ import type { ServiceName } from '../../../protocol/service.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { withoutSilence } from '../fault-sets.ts';
 import { openSocket } from '../framed/socket.ts';
-import { javaCommand, javaFiles } from '../java/java.ts';
+import { javaCommand, javaFiles, javaInstallation } from '../java/java.ts';
 import { clientPort, placeOf } from './client.ts';
 import { openLock } from './lock.ts';
 import { openRegister } from './register.ts';
@@ -97,6 +97,7 @@ export const zookeeper: ContainerSystem = {
   // A server that is looking for a leader backs off between its notifications.
   recoveryMs: recoveryAfter({ maxNotificationInterval: 60_000 }),
   plan,
+  version: async (endpoint, signal) => (await statusOf(endpoint, signal)).version,
   ready: async (endpoint, signal) => (await statusOf(endpoint, signal)).role !== 'looking',
   async status(endpoint, signal) {
     const { role, zxid } = await statusOf(endpoint, signal);
@@ -122,6 +123,7 @@ async function statusOf(endpoint: Endpoint, signal: AbortSignal) {
   socket.write('srvr');
   const answer = await text(socket);
   return {
+    version: /^Zookeeper version: ([\d.]+)/m.exec(answer)?.[1],
     /** `leader`, `follower`, or `looking` for who is to lead. */
     role: /^Mode: (\w+)/m.exec(answer)?.[1] ?? 'looking',
     /** Of the last transaction, above the number of the leader's term. */
@@ -170,5 +172,6 @@ function image(): ImageSource {
   const java = javaFiles();
   if (java === undefined || !existsSync(neededJars[0] as string))
     return { programs: [{ name: 'zookeeper', debianPackage: 'zookeeper' }], official };
-  return { programs: [{ name: 'sh', debianPackage: 'dash' }], files: [...java, ...neededJars], official };
+  const installation = javaInstallation(neededJars[0] as string, 11);
+  return { programs: [{ name: 'sh', debianPackage: 'dash' }], files: [...java, ...neededJars], official, installation };
 }

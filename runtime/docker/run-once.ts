@@ -1,0 +1,32 @@
+/** Runs one command in a container without a network. */
+import type Docker from 'dockerode';
+import { newRunLabels } from '../pods/labels.ts';
+import { attach, hostDefaults, stdinOf } from './attached.ts';
+import { ask, askOfGone } from './engine.ts';
+
+/** Resolves with the exit code and the lines of both output streams. Removes the container. */
+export async function runOnce(
+  docker: Docker,
+  { HostConfig, ...options }: Docker.ContainerCreateOptions,
+): Promise<{ readonly code: number; readonly lines: readonly string[] }> {
+  const labels = newRunLabels();
+  const container = await ask(
+    'create a container',
+    docker.createContainer({
+      ...stdinOf(labels),
+      ...options,
+      Labels: labels,
+      HostConfig: { ...hostDefaults(), ...HostConfig, NetworkMode: 'none' },
+    }),
+  );
+  const lines: string[] = [];
+  try {
+    const { ended } = await attach(docker, container, (line) => lines.push(line));
+    await ask('start a container', container.start());
+    await ask('run a command in a container', ended);
+    const { StatusCode: code } = await ask('wait for a container', container.wait());
+    return { code, lines };
+  } finally {
+    await askOfGone('remove a container', container.remove({ force: true, v: true }));
+  }
+}

@@ -1,0 +1,22 @@
+import { describe, expect, test } from 'vitest';
+import { whyNoNamespaces } from '../testing/namespaces.ts';
+import { checkInstallation } from './installation.ts';
+
+const planFrom = (from: string) => ({
+  image: {
+    programs: [{ name: 'bash', debianPackage: 'bash' }],
+    installation: { server: 'bash', version: { command: ['bash', '-c', 'echo db v3.3.25'], from } },
+  },
+});
+
+describe.skipIf(whyNoNamespaces !== undefined)('an installed server', () => {
+  test('is accepted from the lowest supported version on', async () => {
+    await expect(checkInstallation('n1', planFrom('3.3.25'))).resolves.toBeUndefined();
+  });
+
+  test('is refused if it is older', async () => {
+    await expect(checkInstallation('n1', planFrom('3.4'))).rejects.toThrow(
+      /bash is version 3\.3\.25, and the target needs 3\.4 or later/,
+    );
+  });
+});

@@ -1,0 +1,39 @@
+/** Checks that this machine can run a plan, before a node starts. */
+import { existsSync } from 'node:fs';
+import { type ContainerPlan, toHave } from '../../harness/container-system.ts';
+import { SpecError } from '../../harness/spec.ts';
+import { RuntimeFailed } from '../failure.ts';
+import { findProgram, pathOf, whyTooOld } from '../installed.ts';
+import { identityOf } from './identity.ts';
+import { startProgram } from './program.ts';
+
+/** The exit code of `env` for a program that it finds but may not execute. */
+const notExecutable = 126;
+
+/** Rejects if a program or file is missing, if the server is too old, or if the node's user may not run it. */
+export async function checkInstallation(id: string, { image, user }: ContainerPlan): Promise<void> {
+  if (image === undefined) return;
+  if (!('programs' in image))
+    throw new SpecError(`the plan of ${id} names an image, which needs a container: add --runtime docker`);
+  const missing = image.programs.find(({ name }) => findProgram(name) === undefined);
+  if (missing !== undefined) {
+    throw new RuntimeFailed(`the nodes run this machine's ${missing.name}, which it has not: ${toHave(missing)}`);
+  }
+  const absent = image.files?.find((path) => !existsSync(path));
+  if (absent !== undefined) throw new RuntimeFailed(`the plan of ${id} names ${absent}, and there is no such file`);
+  const { installation } = image;
+  if (installation?.version === undefined) return;
+  const { prefix, uid } = await identityOf(user);
+  const lines: string[] = [];
+  const program = startProgram([...prefix, 'env', ...installation.version.command], (line) => lines.push(line));
+  program.end();
+  const code = await program.code;
+  if (code === notExecutable && user !== undefined) {
+    throw new RuntimeFailed(
+      `the nodes run as user ${uid}, who may not execute ${pathOf(installation)}: install it in a folder that every user can read, or add --runtime docker`,
+    );
+  }
+  const reason = code === 0 ? whyTooOld(installation, lines.join('\n')) : undefined;
+  if (reason !== undefined)
+    throw new RuntimeFailed(`${reason}: put a newer version on the PATH, or add --runtime docker`);
+}
