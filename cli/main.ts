@@ -4,6 +4,7 @@ import { writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ExitCode } from './exit.ts';
 import { tolerateClosedPipes } from './output.ts';
+import { engines } from './version.ts';
 
 /** `exitCodes.harnessFailed`. This file imports as little as possible, because an import that fails exits with 1. */
 const failed = 255;
@@ -40,7 +41,8 @@ process.on('exit', refuseVerdict);
 tolerateClosedPipes();
 keepCompiledCode();
 const { codeOfFailure, execute } = await import('./execute.ts').catch((error: Error) => {
-  writeSync(2, `ftest: could not be loaded on Node ${process.versions.node}: ${error.message}\n`);
+  const supported = `It needs Node ${engines.node}, and this is ${process.versions.node}`;
+  writeSync(2, `ftest: could not be loaded: ${error.message}. ${supported}.\n`);
   return process.exit(failed);
 });
 process.on('uncaughtException', (error) => process.exit(codeOfFailure(error)));
