@@ -28,11 +28,10 @@ import { nodeIdsOf, type TestSpec } from './spec.ts';
 const probeIntervalMs = 200;
 
 /**
- * How many clients, counted from 0, perform ops that read all data. In real time these are two for each node, because
+ * How many clients, counted from 0, perform ops that read all data in real time. There are two for each node, because
  * scans by hundreds of clients would overload a healthy system.
  */
-export const scannersOf = (spec: TestSpec): number =>
-  spec.runtime === 'sim' ? spec.concurrency : Math.min(spec.concurrency, 2 * nodeIdsOf(spec).length);
+export const scannersOf = (spec: TestSpec): number => Math.min(spec.concurrency, 2 * nodeIdsOf(spec).length);
 
 const limitsAfter = (spec: TestSpec, system: AnySystem) => (load: PastLoad) =>
   recoveryLimits(

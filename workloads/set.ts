@@ -23,7 +23,10 @@ export const setWorkload: Workload = {
         { f: 'add', generator: each(add) },
         { f: 'read', generator: each(() => read), isScan: true },
       ],
-      finalReads: reserve([scannersOf(spec), eachThread(retried(once(read)))], nothing),
+      finalReads:
+        spec.runtime === 'sim'
+          ? eachThread(once(read))
+          : reserve([scannersOf(spec), eachThread(retried(once(read)))], nothing),
       checkers: [set],
     };
   },
