@@ -160,6 +160,17 @@ export abstract class OpReader implements FormatReader {
     this.#compared = 0;
   }
 
+  /** Starts again on a text that is complete, to read a single value from it. */
+  protected load(text: string): void {
+    this.bytes = Buffer.from(text);
+    this.end = this.bytes.length;
+    this.final = true;
+    this.pos = 0;
+    this.line = 1;
+    this.lineStart = 0;
+    this.mark();
+  }
+
   /** To be called after a line feed has been passed. */
   protected beginLine(): void {
     this.line++;

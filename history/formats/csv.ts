@@ -8,7 +8,6 @@ import { fieldOfName } from '../atoms.ts';
 import { type Extra, type History, HistoryBuilder } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { OpDraft, processNames, typeNames } from '../op-draft.ts';
-import type { ReadOptions } from '../op-reader.ts';
 import { formatValue, setField, type Value } from '../value.ts';
 import { CsvNumbers, numberInName } from './csv-numbers.ts';
 import { parseEdn } from './edn.ts';
@@ -102,16 +101,10 @@ const quantities: ReadonlySet<string> = new Set(['value', ...resultNames]);
 export class CsvReader extends LineReader {
   readonly #builder = new HistoryBuilder();
   readonly #draft = new OpDraft();
-  readonly #options: ReadOptions;
   readonly #numbers = new CsvNumbers();
   #columns: Columns | undefined;
   /** The lines of a row so far, a cell of which holds line ends. */
   #open = '';
-
-  constructor(options: ReadOptions) {
-    super(options);
-    this.#options = options;
-  }
 
   protected override readLine(text: string): void {
     if (this.#columns === undefined) {
@@ -226,9 +219,11 @@ export class CsvReader extends LineReader {
     if (!/^[[{:"(#]/.test(plain)) return text;
     for (const parse of [parseJson, parseEdn]) {
       try {
-        return parse(plain, this.#options);
+        return parse(plain);
       } catch (error) {
         if (!(error instanceof MalformedHistory)) throw error;
+        // A value beyond a limit is well formed, so it must not be taken for text.
+        if (/\bat most\b/.test(error.expected)) this.malformed(1, error.expected, error.found);
       }
     }
     return text;

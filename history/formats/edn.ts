@@ -2,9 +2,8 @@
  * The EDN reader, for histories as Jepsen's tools write them: maps, one after the other or within one list or vector,
  * with comments, discards, and tags such as `#jepsen.history.Op`. Which value stands for what: see value.ts.
  */
-import { Buffer } from 'node:buffer';
 import { Atom, emptyHash, FieldAtoms, fieldOfName, nextHash } from '../atoms.ts';
-import { digitsMax, OpReader, type ReadOptions } from '../op-reader.ts';
+import { digitsMax, OpReader } from '../op-reader.ts';
 import { exactInteger, Keyword, Literal, nameOf, Tagged, type Value, ValueSet, valueKey } from '../value.ts';
 
 const newline = 0x0a;
@@ -76,9 +75,7 @@ export class EdnReader extends OpReader {
 
   /** One value and nothing else. */
   single(text: string): Value {
-    this.bytes = Buffer.from(text);
-    this.end = this.bytes.length;
-    this.final = true;
+    this.load(text);
     this.#skip(0);
     const value = this.#value(1);
     this.#skip(0);
@@ -88,9 +85,7 @@ export class EdnReader extends OpReader {
 
   /** The first value, which is nil if there is none, and the text after it. */
   first(text: string): { readonly value: Value; readonly rest: string } {
-    this.bytes = Buffer.from(text);
-    this.end = this.bytes.length;
-    this.final = true;
+    this.load(text);
     this.#skip(0);
     const value = this.pos < this.end ? this.#value(1) : null;
     return { value, rest: this.bytes.toString('utf8', this.pos) };
@@ -541,10 +536,16 @@ function characterLiteral(character: string): Literal {
   return new Literal(printable ? `\\${character}` : `\\u${unit.toString(16).padStart(4, '0')}`);
 }
 
-/** The value that an EDN text holds. Throws MalformedHistory. */
-export function parseEdn(text: string, options: ReadOptions = {}): Value {
-  return new EdnReader(options).single(text);
+/** Creating a reader costs far more than reading a short value, and some formats have a value on every line. */
+let shared: EdnReader | undefined;
+
+function sharedReader(): EdnReader {
+  shared ??= new EdnReader({});
+  return shared;
 }
 
+/** The value that an EDN text holds. Throws MalformedHistory. */
+export const parseEdn = (text: string): Value => sharedReader().single(text);
+
 /** Reads the first value of an EDN text, and returns it with the remaining text. Throws MalformedHistory. */
-export const parseFirstEdn = (text: string): ReturnType<EdnReader['first']> => new EdnReader({}).first(text);
+export const parseFirstEdn = (text: string): ReturnType<EdnReader['first']> => sharedReader().first(text);

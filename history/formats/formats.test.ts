@@ -184,3 +184,26 @@ describe('what cannot be read is named with its place', () => {
     expect(() => parseHistory(Buffer.from(text, 'latin1'), { file: 'h' })).toThrow('h:3:1: expected text in UTF-8');
   });
 });
+
+describe('nesting beyond the limit is refused in', () => {
+  const deep = `${'['.repeat(100_000)}${']'.repeat(100_000)}`;
+  test.each([
+    ["Jepsen's text", `0\t:invoke\t:write\t${deep}\n`],
+    ["Porcupine's operations", `{"ClientId":1,"Input":${deep},"Call":1,"Return":2}`],
+    ["dbcop's sessions", `[[{"events":${deep}}]]`],
+    ['a table', `process,type,f,value\n0,invoke,write,${deep}\n`],
+  ])('%s', (_, text) => {
+    expect(() => parseHistory(text)).toThrow('at most 512 forms within each other');
+  });
+});
+
+test('the error column is a value if it is one EDN form, and text otherwise', () => {
+  const errorOf = (error: string) => parseHistory(`0\t:fail\t:cas\t[1 2]\t${error}\n`).error(0);
+  const errors = [':precondition-failed', '[:busy 3]', 'timeout', 'said "no'].map(errorOf);
+  expect(errors.map((error) => encodeValue(error!))).toEqual([
+    '":precondition-failed"',
+    '[":busy",3]',
+    '"timeout"',
+    '"said \\"no"',
+  ]);
+});

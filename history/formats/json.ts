@@ -2,12 +2,11 @@
  * The JSON reader: ops one after the other, one a line or in any layout, or in one array. What values stand for: see
  * jsonl.ts.
  */
-import { Buffer } from 'node:buffer';
 import { Atom, emptyHash, FieldAtoms, fieldOfName, nextHash } from '../atoms.ts';
 import { unreadInitial } from '../gaps.ts';
 import { ednField, looksLikeKeyword } from '../jsonl.ts';
 import { MalformedHistory } from '../malformed.ts';
-import { digitsMax, linesMax, OpReader, type ReadOptions } from '../op-reader.ts';
+import { digitsMax, linesMax, OpReader } from '../op-reader.ts';
 import { exactInteger, fieldOf, isArray, Keyword, nameOf, type Value } from '../value.ts';
 import { parseEdn } from './edn.ts';
 import { PlainLines } from './plain-lines.ts';
@@ -218,9 +217,7 @@ export class JsonReader extends OpReader {
 
   /** One value and nothing else. */
   single(text: string): Value {
-    this.bytes = Buffer.from(`${text}\n`);
-    this.end = this.bytes.length;
-    this.final = true;
+    this.load(`${text}\n`);
     this.#next('a value');
     const value = this.#value(1);
     if (this.bytes.toString('utf8', this.pos).trim() !== '') this.unexpected('the end of the value');
@@ -454,7 +451,11 @@ export class JsonReader extends OpReader {
   }
 }
 
+/** Creating a reader costs far more than reading a short value, and a table may have a value in every row. */
+let shared: JsonReader | undefined;
+
 /** The value that a JSON text holds, as in a history: `":a"` is the keyword. Throws MalformedHistory. */
-export function parseJson(text: string, options: ReadOptions = {}): Value {
-  return new JsonReader(options).single(text);
+export function parseJson(text: string): Value {
+  shared ??= new JsonReader({});
+  return shared.single(text);
 }
