@@ -256,6 +256,29 @@ describe('JSON', () => {
       'unknown',
       '--initial',
     ],
+    [
+      'a write that may have been refused',
+      JSON.stringify([...one, ...done('write', { value: 3 }, { result: 'BUSY' }), ...read]),
+      'unknown',
+      'results of write ops',
+    ],
+    [
+      'a write that returns a version',
+      JSON.stringify(done('write', { value: 3 }, { result: 7 })),
+      'unknown',
+      'results of write ops',
+    ],
+    [
+      'a violation beside such a write',
+      JSON.stringify([...done('write', { value: 3 }, { result: 7 }), ...read]),
+      false,
+    ],
+    [
+      'an ok that says it failed',
+      JSON.stringify(done('cas', { value: [1, 2] }, { swapped: false })),
+      'unknown',
+      '"swapped": false',
+    ],
     ['a title beside the ops', JSON.stringify({ title: 'x', history: one, nodes: ['n1'] }), true],
     ['results in another field', JSON.stringify([...one, ...done('read', {}, { data: 1 })]), 'unknown', '"data"'],
     [

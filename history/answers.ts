@@ -2,6 +2,7 @@
  * Answers of databases that clients recorded unchanged: a write ends with "OK", a cas with false, and the value of a
  * read is in a field `result`. This module turns them into the usual values and types.
  */
+import { Gaps } from './gaps.ts';
 import { failCode, type History, okCode } from './history.ts';
 import { isArray, nameOf, type Value, valuesEqual } from './value.ts';
 
@@ -39,15 +40,20 @@ const acknowledgements = new Set([
 const isAcknowledgement = (value: Value): boolean =>
   value === true || acknowledgements.has(nameOf(value)?.toLowerCase() ?? '');
 
+/** Fields that contradict the type `ok` if they are false. */
+const statusNames = ['ok', 'success', 'succeeded', 'swapped', 'applied', 'committed'];
+
 /** The error that a refused cas has; see `observeFailedCas`. */
 const refusedCas = 'precondition-failed';
 
 /**
  * The history with a completion's key where only the invocation has one; with what came back as the value; without mere
- * acknowledgements; and with a cas that was answered with false as one that failed. Linear.
+ * acknowledgements; and with a cas that was answered with false as one that failed. Any other answer to
+ * a write is a gap. Linear.
  */
 export function withAnswersRead(history: History): History {
   const edits = new Edits(history);
+  const gaps = new Gaps();
   const hasExtras = history.hasExtras;
   for (const invocation of history.clientInvocations()) {
     const completion = history.completionOf(invocation);
@@ -63,7 +69,18 @@ export function withAnswersRead(history: History): History {
     const value = history.value(completion);
     const result = hasExtras ? resultOf(history, completion) : undefined;
     const f = history.f(invocation);
+    const status = hasExtras ? statusNames.find((name) => history.extra(completion)?.[name] === false) : undefined;
+    if (status !== undefined) gaps.add('both', `an op of type ok has "${status}": false`, history.line(completion));
     if (givesItsValue.has(f)) {
+      if (result !== undefined && !confirms(f, result, given)) {
+        // A false, a 0, or a word may report a failure. Anything else, such as a version, is an observation.
+        const mayBeFailure = f !== 'add' && (!result || nameOf(result) !== undefined);
+        gaps.add(
+          mayBeFailure ? 'both' : 'valid',
+          `the results of ${f} ops are not supported`,
+          history.line(completion),
+        );
+      }
       const answer = result === undefined ? value : result;
       if (f === 'cas' && answer === false) edits.refuse(completion);
       else if (value !== null && value !== given && isAcknowledgement(value) && !valuesEqual(value, given)) {
@@ -74,8 +91,17 @@ export function withAnswersRead(history: History): History {
       edits.setValue(completion, tupled(given, result));
     }
   }
-  return edits.apply();
+  return edits.apply().withGaps(gaps.list);
 }
+
+/** Whether the result of a write says only whether it was done. A 1 is the count of changed rows. */
+const confirms = (f: string, result: Value, given: Value): boolean =>
+  result === null ||
+  result === '' ||
+  isAcknowledgement(result) ||
+  (f === 'cas' && result === false) ||
+  (f !== 'add' && result === 1) ||
+  valuesEqual(result, given);
 
 function resultOf(history: History, line: number): Value | undefined {
   const extra = history.extra(line);

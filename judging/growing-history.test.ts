@@ -97,6 +97,7 @@ const done = (f: string, asked: object, answered = asked): string[] => [
 ];
 
 test.each([
+  ['a result that may be an error', done('write', { value: 1 }, { result: 'BUSY' }), done('read', {})],
   ['pairs that turn out not to be keys', done('write', { value: [1, 2] }), done('read', {}, { value: [1, 2] })],
   ['registers named in another field', done('write', { id: 'x', value: 1 }), done('read', { id: 'y' })],
   ['values in another field', done('write', { val: 1 }), done('read', {}, { val: 2 })],

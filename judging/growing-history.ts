@@ -133,6 +133,7 @@ export class GrowingHistory {
 
   #normalized(recorded: History): History {
     const normal = normalized(recorded, register, this.#file);
+    for (const { blocks, reason } of normal.gaps) this.#gaps.add(blocks, reason);
     const invocations = normal.clientInvocations();
     if (!normal.realTime) this.#refuse(normal.line(invocations[0]!), 'needs an invocation before each completion');
     const other = invocations.find((line) => !register.fs.includes(normal.f(line)));

@@ -1,6 +1,6 @@
 /** The names of ops in databases and their clients, and in workloads. */
 import type { Gap } from '../history/gaps.ts';
-import { type History, nemesisCode, okCode } from '../history/history.ts';
+import { type History, okCode } from '../history/history.ts';
 import { isArray } from '../history/value.ts';
 import { fsOf, isOfAccounts } from './ops.ts';
 
@@ -75,12 +75,16 @@ function withFinalMarks(history: History, fs: readonly string[]): History {
   return history.withExtra(lines, { 'final?': true });
 }
 
-/** Jepsen tests make a client reconnect with an op `crash`, which touches no data. Such lines become the nemesis's. */
+/** Jepsen tests make a client reconnect with an op `crash`, which touches no data. Such lines stop being a client's. */
 function withoutCrashes(history: History): History {
   const crash = history.fNames.indexOf('crash');
   if (crash < 0) return history;
+  const processNames = [...history.processNames, 'crash'];
   return history.revised({
-    processes: history.processes.map((process, line) => (history.fIds[line] === crash ? nemesisCode : process)),
+    processNames,
+    processes: history.processes.map((process, line) =>
+      history.fIds[line] === crash ? -processNames.length : process,
+    ),
   });
 }
 

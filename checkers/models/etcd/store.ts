@@ -88,7 +88,7 @@ function transact(store: Store, request: EtcdRequest, response: EtcdResponse | u
   const operations = branchOf(request, hasFailed);
   const results = response?.Txn?.Results ?? [];
   if (response !== undefined && hasFailed !== (response.Txn?.Failure === true)) return undefined;
-  if (results.length > operations.length) return undefined;
+  if (results.length > 0 && results.length !== operations.length) return undefined;
   let { entries } = store;
   for (const [i, operation] of operations.entries()) {
     const before = entries;
