@@ -81,7 +81,7 @@ describe('the final polls', () => {
   });
 
   /** The verdict on logs whose answers to final polls are changed; `ms` counts from the first of these. */
-  function judged(change, options = {}) {
+  function judged(change, options = {}, settings = {}) {
     const good = logs();
     let beganNs: number | undefined;
     const respond = (op) => {
@@ -92,7 +92,7 @@ describe('the final polls', () => {
       const shown = change(polled[0] ?? [], (op.time - beganNs) / 1e6, op.process);
       return shown === null ? { type: 'fail' } : { type: 'ok', value: [['poll', { ...polled, 0: shown }]] };
     };
-    return kafka(options).check(History.from(ask('kafka', { respond }).history));
+    return kafka(options).check(History.from(ask('kafka', { ...settings, respond }).history));
   }
   const cut = (messages) => messages.filter(([offset]) => offset < 99);
 
@@ -125,12 +125,27 @@ describe('the final polls', () => {
     expect(kafka().check(History.from(history)).badErrorTypes).toEqual(['lost-end']);
   });
 
+  test('cover every log of a long run', () => {
+    const many = { ops: 3000, options: { 'max-writes-per-key': '4' } };
+    const verdict = judged((messages) => messages.filter(([offset]) => offset < 2), {}, many);
+    expect(verdict.keyCount).toBeGreaterThan(100);
+    expect(verdict).toMatchObject({ valid: false, counts: { 'lost-end': 1 } });
+    expect(judged((messages) => messages, {}, many)).toMatchObject({ valid: true, unseen: [] });
+  });
+
+  test('ask for fewer logs at a time if large polls fail', () => {
+    const good = logs();
+    const respond = (op) => (op.f === 'poll' && Object.keys(op.value[0][2]).length > 10 ? { type: 'fail' } : good(op));
+    const { history } = ask('kafka', { ops: 1000, options: { 'max-writes-per-key': '4' }, respond });
+    expect(kafka().check(History.from(history))).toMatchObject({ valid: true, unseen: [] });
+  });
+
   test('of a run that did nothing are none', () => {
     expect(ask('kafka', { ops: 0 }).final).toEqual([]);
   });
 });
 
-test('the probes send to a log that nobody polls, and poll nothing', () => {
+test('the probes send to a log that the load does not poll, and poll nothing', () => {
   const [sends, polls] = probed('kafka', 20);
   expect(new Set(sent(sends!).map(([, key]) => key))).toEqual(new Set(['recovery']));
   expect(asked(polls!).every((offsets) => Object.keys(offsets).length === 0)).toBe(true);

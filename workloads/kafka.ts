@@ -1,10 +1,12 @@
 /**
  * Messages sent to logs and polled from them, as Jepsen's tests/kafka.clj has them, without groups of consumers and
  * without transactions: each process polls every log that is in use from where it stands, and a new process begins at
- * the beginning. A log that has had enough messages is followed by another; at last some clients poll those that came
- * last from the beginning, until they have all that is known to be there or the time is over.
+ * the beginning. A log that has had enough messages is followed by another. Finally some clients poll every log from
+ * the beginning, until they have all known messages or time runs out.
  */
 import { kafka } from '../checkers/properties/kafka/kafka.ts';
+import { keyName } from '../checkers/properties/kafka/log-ops.ts';
+import { isOffset, nextOffset, type Offset } from '../checkers/properties/kafka/offsets.ts';
 import { each, eachThread } from '../harness/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generator.ts';
 import type { Workload, WorkloadParts } from '../harness/resolved-test.ts';
@@ -24,19 +26,20 @@ interface Size {
   readonly messagesPerLog: number;
 }
 
-/** How many clients poll each of the last logs after the heal. */
-const finalLogsMax = 32;
+/** The most logs in one final poll. */
+const logsPerFinalPoll = 64;
+/** The most clients that do final polls. */
 const finalReadersMax = 3;
-/** Between final polls that bring nothing. */
+/** The pause before final polls retry the logs that are still incomplete. */
 const againNs = 200e6;
 
 interface Consumed {
   /** Logs begun so far: they are numbered from 0. */
   logs: number;
   /** By process the next offset of each log. */
-  readonly positions: Map<Process, Map<string, number>>;
+  readonly positions: Map<Process, Map<string, Offset>>;
   /** By log the offset after the last message that was acknowledged or polled. */
-  readonly ends: Map<string, number>;
+  readonly ends: Map<string, Offset>;
 }
 
 export const consumed = runMemory((): Consumed => ({ logs: 0, positions: new Map(), ends: new Map() }));
@@ -48,11 +51,11 @@ export const messageTo = (key: string, context: Context): Value => ['send', key,
 
 const sending = (key: string, context: Context): OpDraft => ({ f: 'send', value: [messageTo(key, context)] });
 
-/** A poll of some logs by a process, from where it stands. */
-function polling(first: number, end: number, context: Context, process: Process): OpDraft {
+/** A poll of some logs from the process's position in each. */
+function polling(keys: readonly string[], context: Context, process: Process): OpDraft {
   const position = consumed(context).positions.get(process);
   const offsets: Record<string, Value> = {};
-  for (let log = first; log < end; log++) offsets[log] = position?.get(`${log}`) ?? 0;
+  for (const key of keys) offsets[key] = position?.get(key) ?? 0;
   return { f: 'poll', value: [['poll', null, offsets]], process };
 }
 
@@ -60,27 +63,35 @@ function polling(first: number, end: number, context: Context, process: Process)
 export const polledBy = ({ value }: Op): readonly (readonly [Value, Value])[] =>
   entriesOf((value as readonly (readonly Value[])[])[0]![1]!) ?? [];
 
-/** Notes how far a process has come. Once it is dead this is not needed. */
-function note(context: Context, event: Op): void {
-  if (event.f !== 'poll' || event.type !== 'ok') return;
+/** The offset of a pair `[offset message]`. */
+const offsetOf = (pair: Value | undefined): Offset | undefined =>
+  isArray(pair) && isOffset(pair[0]) ? pair[0] : undefined;
+
+/** Updates a process's positions after a poll. Returns the keys of the logs in which it moved forward. */
+function note(context: Context, event: Op): readonly string[] {
+  if (event.f !== 'poll' || event.type !== 'ok') return [];
   const { positions } = consumed(context);
   let position = positions.get(event.process);
   if (position === undefined) {
     position = new Map();
     positions.set(event.process, position);
   }
+  const advanced: string[] = [];
   for (const [key, messages] of polledBy(event)) {
-    const last = isArray(messages) ? messages.at(-1) : undefined;
-    if (isArray(last)) position.set(key as string, (last[0] as number) + 1);
+    const last = isArray(messages) ? offsetOf(messages.at(-1)) : undefined;
+    if (last === undefined || last < (position.get(keyName(key)) ?? 0)) continue;
+    position.set(keyName(key), nextOffset(last));
+    advanced.push(keyName(key));
   }
+  return advanced;
 }
 
 function noteEnds(context: Context, { f, type, value }: Op): void {
   if (type !== 'ok' || (f !== 'send' && f !== 'poll' && f !== 'txn') || !isArray(value)) return;
   const { ends } = consumed(context);
   const reach = (key: Value, pair: Value | undefined): void => {
-    const offset = isArray(pair) ? pair[0] : undefined;
-    if (typeof offset === 'number' && offset >= (ends.get(`${key}`) ?? 0)) ends.set(`${key}`, offset + 1);
+    const offset = offsetOf(pair);
+    if (offset !== undefined && offset >= (ends.get(keyName(key)) ?? 0)) ends.set(keyName(key), nextOffset(offset));
   };
   for (const [name, what = null, sent] of value.filter(isArray)) {
     if (name === 'send') reach(what, sent);
@@ -88,14 +99,8 @@ function noteEnds(context: Context, { f, type, value }: Op): void {
   }
 }
 
-/** Whether a process has all that is known to be in some logs. */
-function isThrough(first: number, end: number, context: Context, process: Process): boolean {
-  const { ends, positions } = consumed(context);
-  for (let log = first; log < end; log++) {
-    if ((positions.get(process)?.get(`${log}`) ?? 0) < (ends.get(`${log}`) ?? 0)) return false;
-  }
-  return true;
-}
+const numberedKeys = (first: number, count: number): string[] =>
+  Array.from({ length: count }, (_, i) => `${first + i}`);
 
 /** @param sent by log in use how many messages */
 function ops(firstLog: number, sent: readonly number[], messagesPerLog: number): Generator {
@@ -107,7 +112,7 @@ function ops(firstLog: number, sent: readonly number[], messagesPerLog: number):
       memory.logs = Math.max(memory.logs, firstLog + sent.length);
       if (random.chance(1, 2)) {
         const process = context.process(random.pick(context.free));
-        return [polling(firstLog, firstLog + sent.length, context, process), this];
+        return [polling(numberedKeys(firstLog, sent.length), context, process), this];
       }
       const place = random.below(sent.length);
       const counted = sent.with(place, sent[place]! + 1);
@@ -126,45 +131,74 @@ function ops(firstLog: number, sent: readonly number[], messagesPerLog: number):
 }
 
 /**
- * Polls by the one thread in reach. First it gives up its place in every log, since polls may have ended of which these
- * generators were not told any more, and begins at the beginning.
+ * One thread's final polls of every log. The first op is an assign of no keys, which resets the process's positions.
+ *
+ * @param giveUpMs how long it keeps trying without getting a new message. Default: until the harness stops it.
  */
-export function finalPolls(readers: number): Generator {
-  return {
+export function finalPolls(readers: number, giveUpMs = Number.POSITIVE_INFINITY): Generator {
+  const giveUpNs = giveUpMs * 1e6;
+  const assigning = (notBeforeNs: number, sinceNs: number | undefined): Generator => ({
     op(context) {
       const thread = context.threads[0];
-      const { logs } = consumed(context);
-      if (typeof thread !== 'number' || thread >= readers || logs === 0) return null;
-      return [{ f: 'assign', value: [] }, this];
+      if (typeof thread !== 'number' || thread >= readers || consumed(context).logs === 0) return null;
+      if (context.free.length === 0) return ['pending', this];
+      if (context.time - (sinceNs ?? context.time) >= giveUpNs) return null;
+      return [{ f: 'assign', value: [], time: Math.max(context.time, notBeforeNs) }, this];
     },
-    update(context, { f, type, process }) {
-      if (f !== 'assign' || type !== 'ok') return this;
-      const { logs, positions } = consumed(context);
+    update(context, { f, type, process, time }) {
+      if (f !== 'assign' || type === 'invoke') return this;
+      if (type !== 'ok') return assigning(time + againNs, sinceNs ?? time);
+      const { logs, ends, positions } = consumed(context);
       positions.delete(process);
-      return pollsFrom(Math.max(0, logs - finalLogsMax));
+      const keys = [...new Set([...numberedKeys(0, logs), ...ends.keys()])];
+      return sweeping({ keys, retries: [], width: logsPerFinalPoll, notBeforeNs: 0, progressNs: time, giveUpNs });
     },
-  };
+  });
+  return assigning(0, undefined);
 }
 
-/** Polls of some logs until nothing is left, then of the next. */
-function pollsFrom(first: number, notBeforeNs = 0): Generator {
+/** One pass of final polls over the logs that are incomplete. */
+interface Sweep {
+  /** The logs that are left in this pass. */
+  readonly keys: readonly string[];
+  /** The logs for the next pass, so that one log that does not answer cannot hold up the others. */
+  readonly retries: readonly string[];
+  /** The number of logs per poll. It shrinks while polls fail, in case they were too large. */
+  readonly width: number;
+  readonly notBeforeNs: number;
+  /** When a log last returned a new message or was completed. */
+  readonly progressNs: number;
+  readonly giveUpNs: number;
+}
+
+function sweeping(sweep: Sweep): Generator {
+  const { keys, width, notBeforeNs, progressNs, giveUpNs } = sweep;
+  const batch = keys.slice(0, width);
   return {
     op(context) {
       const [thread] = context.free;
-      const { logs } = consumed(context);
-      if (first >= logs) return null;
+      if (batch.length === 0 || context.time - progressNs >= giveUpNs) return null;
       if (thread === undefined) return ['pending', this];
-      const poll = polling(first, Math.min(first + logsInUse, logs), context, context.process(thread));
-      return [{ ...poll, time: Math.max(context.time, notBeforeNs) }, this];
+      return [{ ...polling(batch, context, context.process(thread)), time: Math.max(context.time, notBeforeNs) }, this];
     },
     update(context, event) {
-      note(context, event);
-      // Of a log without any, some say that there is an empty list.
-      const isEmpty = ([, messages]: readonly [Value, Value]): boolean => isArray(messages) && messages.length === 0;
       const { f, type, process, time } = event;
-      if (f !== 'poll' || type === 'invoke' || (type === 'ok' && !polledBy(event).every(isEmpty))) return this;
-      const isDone = type === 'ok' && isThrough(first, first + logsInUse, context, process);
-      return isDone ? pollsFrom(first + logsInUse) : pollsFrom(first, time + againNs);
+      if (f !== 'poll' || type === 'invoke') return this;
+      const { ends, positions } = consumed(context);
+      const advanced = new Set(note(context, event));
+      // A log is complete once a poll at its known end returns nothing: a crashed send may have added more.
+      const isShort = (key: string): boolean =>
+        type !== 'ok' || (positions.get(process)?.get(key) ?? 0) < (ends.get(key) ?? 0);
+      const stalled = batch.filter((key) => !advanced.has(key) && isShort(key));
+      const left = [...batch.filter((key) => advanced.has(key)), ...keys.slice(width)];
+      const retries = [...sweep.retries, ...stalled];
+      const next = {
+        ...sweep,
+        width: type === 'ok' ? Math.min(2 * width, logsPerFinalPoll) : Math.ceil(Math.min(width, batch.length) / 8),
+        progressNs: stalled.length < batch.length ? time : progressNs,
+        notBeforeNs: type === 'ok' && left.length > 0 ? 0 : time + againNs,
+      };
+      return sweeping(left.length > 0 ? { ...next, keys: left, retries } : { ...next, keys: retries, retries: [] });
     },
   };
 }

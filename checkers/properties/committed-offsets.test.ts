@@ -1,24 +1,57 @@
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { HistoryBuilder } from '../../history/history.ts';
+import { History } from '../../history/history.ts';
+import { exactInteger } from '../../history/value.ts';
+import { numRuns } from '../../testing/cases.ts';
 import { committedOffsets } from './committed-offsets.ts';
 
-test('nodes may say less than was committed, never more', () => {
-  const said = (offsets: object) => {
-    const builder = new HistoryBuilder();
-    const lines = [
-      ['invoke', 'commit', { a: 5 }],
-      ['ok', 'commit', { a: 5 }],
-      ['invoke', 'committed', ['a', 'b']],
-      ['ok', 'committed', offsets],
-    ] as const;
-    lines.forEach(([type, f, value], index) => {
-      builder.push({ index, time: index, process: 0, type, f, value } as never);
-    });
-    return committedOffsets.check(builder.build());
-  };
-  expect([said({ a: 5 }), said({ a: 3, b: 0 }), said({})].map(({ valid }) => valid)).toEqual([true, true, true]);
-  expect(said({ a: 6 }).reason).toContain(
-    'offset 6 of key a was committed, but the greatest that anybody had committed was 5',
+const did = (f, asked, answer = asked) => [
+  { type: 'invoke', f, value: asked },
+  { type: 'ok', f, value: answer },
+];
+const sent = (key, offset, message = offset) =>
+  did('send', [['send', key, message]], [['send', key, [offset, message]]]);
+const check = (...ops) =>
+  committedOffsets.check(
+    History.from(ops.flat().map((op, index) => ({ ...op, index, time: index * 1e9, process: 0 }))),
   );
-  expect(said({ b: 1 }).reason).toContain('offset 1 of key b was committed, but nobody had committed any');
+
+test('a node may list the committed offset, a lower one, or the next one', () => {
+  const log = [0, 1, 2, 3, 6, 7].flatMap((offset) => sent('a', offset));
+  const listed = (offset) => check(log, did('commit', { a: 3 }), did('committed', ['a'], { a: offset }));
+  expect([-1, 0, 3, 4, 6].map((offset) => listed(offset).valid)).toEqual([true, true, true, true, true]);
+  expect(listed(7).reason).toBe(
+    'uncommitted (1): A node listed offset 7 of key a as committed at 15 s. A consumer that resumes there skips the message at offset 6, which no client had committed.',
+  );
+});
+
+test('agrees with a search for an uncommitted message below a listed offset', () => {
+  const step = fc.record({
+    f: fc.constantFrom('send', 'commit', 'committed'),
+    key: fc.constantFrom('a', 'b'),
+    offset: fc.nat(5),
+  });
+  const verdicts = new Set();
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 10 }), fc.constantFrom(0n, 2n ** 53n - 3n), (steps, base) => {
+      const skips = (list, before) =>
+        steps.some(
+          (send) =>
+            send.f === 'send' &&
+            send.key === list.key &&
+            send.offset < list.offset &&
+            !before.some(({ f, key, offset }) => f === 'commit' && key === list.key && offset >= send.offset),
+        );
+      const isValid = !steps.some((each, i) => each.f === 'committed' && skips(each, steps.slice(0, i)));
+      const ops = steps.flatMap(({ f, key, offset }, i) => {
+        const exact = exactInteger(base + BigInt(offset));
+        if (f === 'send') return sent(key, exact, i);
+        return did(f, f === 'commit' ? { [key]: exact } : [key], { [key]: exact });
+      });
+      expect(check(ops).valid).toBe(isValid);
+      verdicts.add(isValid);
+    }),
+    { numRuns },
+  );
+  expect(verdicts.size).toBe(2);
 });

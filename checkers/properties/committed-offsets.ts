@@ -1,49 +1,53 @@
 /**
- * Committed offsets of Kafka-style logs, as Maelstrom's kafka has them: a consumer that goes on behind them must not leave
- * out what nobody has processed. So nodes may say less than was committed, never more.
+ * Committed offsets in Maelstrom's kafka workload. A consumer resumes at the offset that a node lists, so every message
+ * before that offset must have been committed. A node may therefore list the last committed offset, a lower one, or the
+ * next one to read.
+ *
+ * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#rpc-commit_offsets
  */
 import { type History, okCode } from '../../history/history.ts';
-import { entriesOf, formatValue, type Value } from '../../history/value.ts';
+import { entriesOf } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { momentOf } from '../moments.ts';
 import { type Finding, Findings } from './findings.ts';
+import { keyName, logOpsOf } from './kafka/log-ops.ts';
+import { committedOps, logsOf } from './kafka/logs.ts';
+import { isOffset, type Offset } from './kafka/offsets.ts';
 import { conclusion } from './object-checker.ts';
 
 export interface CommittedOffsetsVerdict extends Verdict {
-  /** How often nodes were asked for what is committed. */
+  /** How often nodes listed their committed offsets. */
   readonly askedCount: number;
   readonly findings: readonly Finding[];
 }
 
-/** Ops are `commit` of offsets by key, and `committed`, which finds them; others do not matter. */
+/** Ops are those of `kafka`, plus `commit` of offsets by key and `committed`, which lists them. n log n. */
 export const committedOffsets: Checker = { name: 'committed-offsets', check };
 
-const nameOfKey = (key: Value): string => (typeof key === 'string' ? key : formatValue(key));
-
 function check(history: History): CommittedOffsetsVerdict {
+  const logOps = logOpsOf(history);
+  const { logs } = logsOf(logOps, committedOps(logOps));
+  /** By key, the offsets of all known messages, and how many of them clients have tried to commit so far. */
+  const progress = new Map(logs.map(({ offsets }, key) => [logOps.messages.keys[key]!, { offsets, committed: 0 }]));
   const findings = new Findings();
   let askedCount = 0;
-  /** By key the greatest offset that a client has tried to commit so far. */
-  const greatest = new Map<string, number>();
   for (let line = 0; line < history.length; line++) {
-    if (!history.isClient(line)) continue;
-    const f = history.f(line);
-    if (f === 'commit') {
-      for (const [key, offset] of entriesOf(history.value(line)) ?? []) {
-        const name = nameOfKey(key);
-        greatest.set(name, Math.max(greatest.get(name) ?? 0, offset as number));
-      }
-    }
-    if (f !== 'committed' || history.types[line] !== okCode) continue;
-    askedCount++;
+    const f = history.isClient(line) ? history.f(line) : undefined;
+    const isList = f === 'committed' && history.types[line] === okCode;
+    if (!isList && f !== 'commit') continue;
+    if (isList) askedCount++;
     for (const [key, offset] of entriesOf(history.value(line)) ?? []) {
-      const most = greatest.get(nameOfKey(key));
-      // Of a key without any, some say 0.
-      if ((offset as number) <= (most ?? 0)) continue;
-      findings.add('uncommitted', () => ({
-        lines: [line],
-        sentence: `${history.node(line) ?? 'A node'} said ${momentOf(history, line)} that offset ${offset} of key ${nameOfKey(key)} was committed, but ${most === undefined ? 'nobody had committed any' : `the greatest that anybody had committed was ${most}`}.`,
-      }));
+      const log = progress.get(keyName(key));
+      if (log === undefined || !isOffset(offset)) continue;
+      const uncommitted = (): Offset => log.offsets[log.committed] ?? Number.POSITIVE_INFINITY;
+      // A commit of several keys may take effect in part, even if it fails.
+      if (!isList) while (uncommitted() <= offset) log.committed++;
+      else if (uncommitted() < offset) {
+        findings.add('uncommitted', () => ({
+          lines: [line],
+          sentence: `${history.node(line) ?? 'A node'} listed offset ${offset} of key ${keyName(key)} as committed ${momentOf(history, line)}. A consumer that resumes there skips the message at offset ${uncommitted()}, which no client had committed.`,
+        }));
+      }
     }
   }
   return { ...conclusion(findings.reason(['uncommitted'])), askedCount, findings: findings.told };

@@ -1,14 +1,17 @@
 /**
  * Maelstrom's kafka: the workload of that name, with offsets that consumers commit. What a poll brought is committed next.
- * Now and then a consumer gives up its place, and goes on behind what the nodes say is committed.
+ * Now and then a consumer gives up its place, and resumes at the offsets that a node lists as committed.
  */
 import { committedOffsets } from '../../checkers/properties/committed-offsets.ts';
 import { kafka } from '../../checkers/properties/kafka/kafka.ts';
+import { isOffset, type Offset } from '../../checkers/properties/kafka/offsets.ts';
+import { eachThread } from '../../harness/combinators.ts';
 import type { Context, Generator } from '../../harness/generator.ts';
+import { programRecoveryMs } from '../../harness/program-system.ts';
 import type { Workload } from '../../harness/resolved-test.ts';
 import type { Op, Process } from '../../history/op.ts';
 import { entriesOf, type Value } from '../../history/value.ts';
-import { consumed, kafkaParts, polledBy } from '../kafka.ts';
+import { consumed, finalPolls, kafkaParts, polledBy } from '../kafka.ts';
 import { stream } from '../run-memory.ts';
 import { withUsualSize } from './usual-size.ts';
 
@@ -56,12 +59,15 @@ function nextAfter(context: Context, event: Op): Next | undefined {
     return keys.length === 0 ? undefined : { f: 'committed', keys };
   }
   if (f === 'committed') {
-    const place = (entriesOf(value) ?? []).map(([key, offset]) => [key as string, (offset as number) + 1] as const);
+    // A node may list the last committed offset or the next one. Resuming at it skips nothing in either case.
+    const place = (entriesOf(value) ?? []).map(
+      ([key, offset]) => [key as string, isOffset(offset) ? offset : 0] as const,
+    );
     positions.set(process, new Map(place));
   }
   if (f !== 'poll' || polledBy(event).length === 0) return undefined;
   const last = polledBy(event).flatMap(([key, messages]) => {
-    const end = (messages as readonly (readonly [number, Value])[]).at(-1);
+    const end = (messages as readonly (readonly [Offset, Value])[]).at(-1);
     return end === undefined ? [] : [[key as string, end[0]] as const];
   });
   return last.length === 0 ? undefined : { f: 'commit', offsets: Object.fromEntries(last) };
@@ -78,6 +84,8 @@ export const maelstromKafkaWorkload: Workload = {
       generator: committing(generator, new Map()),
       // A message to a log that only the probes use would be one more log to those who show them all.
       probes: probes.filter(({ f }) => f === 'poll'),
+      // As in Maelstrom, a client of every node polls: a message is safe if any of them returns it.
+      finalReads: eachThread(finalPolls(spec.nodes, programRecoveryMs)),
       checkers: [kafka({ oneReaderIsEnough: true }), committedOffsets],
     };
   },

@@ -1,138 +1,275 @@
 /**
- * What polls of the phase `final-reads` say of both ends of each log, where they name the offsets from which they poll. An
- * empty poll alone says nothing: a new leader may have a message and not show it yet. So a log has lost its end only if a
- * reader has asked for it in vain for a while, and never got it.
+ * Final polls read every log from its beginning after the faults have healed. They must return every message that was
+ * acknowledged or polled before they began. In ftest's runs they are the polls of the phase `final-reads`. In Jepsen's and
+ * Maelstrom's histories they follow an assign with `seek-to-beginning?` after the last send.
+ *
+ * One empty poll proves nothing, because a new leader may have a message and not serve it yet. A message is lost only if a
+ * reader kept polling for it and got nothing. Otherwise a missing message makes the verdict unknown.
  */
+import { plural } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 import { entriesOf, type Value } from '../../../history/value.ts';
 import { momentOf } from '../../moments.ts';
 import type { Findings } from '../findings.ts';
-import { lineOfPhase } from '../phases.ts';
+import { lineOfHeal, lineOfPhase } from '../phases.ts';
 import { type Accesses, CRASHED, keyName, type LogOp, type LogOps, linesOf, NONE, OK } from './log-ops.ts';
+import { isOffset, nextOffset, type Offset } from './offsets.ts';
 
 const patienceNs = 5e9;
+/** The same for a history without times: Jepsen's final polls run five times a second. */
+const patiencePolls = 25;
 
-/** A message that was certainly in a log, and the ok op that says so. */
+/** A message that was certainly in a log, and the ok op that shows it. */
 interface Witness {
-  readonly offset: number;
+  readonly offset: Offset | undefined;
   readonly message: number;
   readonly op: LogOp;
   readonly did: 'sent' | 'polled';
 }
 
-/** How far a process has come in a log. */
+/** One process's progress in one log. */
 interface Reader {
-  /** Offset of the last message that it got. */
-  reached: number;
-  /** Polls since then that brought nothing of this log. */
-  inVain: LogOp[];
+  next: Offset;
+  /** The empty polls since it last got a message of this log. */
+  empty: { readonly first: LogOp; last: LogOp; count: number } | undefined;
 }
 
 interface Log {
-  first: Witness;
-  last: Witness;
+  /** The messages that final polls must return. */
+  readonly due: Witness[];
+  first: Witness | undefined;
+  last: Witness | undefined;
+  isAsked: boolean;
+  /** By process. */
   readonly readers: Map<number, Reader>;
+  /** A poll that asked for the first message, and got a later one. */
+  lateStart: { readonly op: LogOp; readonly from: Offset; readonly offset: Offset } | undefined;
 }
 
-/**
- * Adds findings of the kinds `lost-beginning` and `lost-end`, and returns the keys whose end no reader has seen though none
- * proves it lost. Linear.
- */
-export function judgeFinalPolls(
+/** The line on which the final polls begin, or undefined if the history has none. */
+export function lineOfFinalPolls(history: History, { ops, lastSend }: LogOps): number | undefined {
+  const isRewind = ({ invocation, assignment }: LogOp): boolean =>
+    invocation > lastSend && assignment?.fromBeginning === true;
+  return lineOfPhase(history, 'final-reads') ?? ops.find(isRewind)?.invocation;
+}
+
+export interface FinalPollsOptions {
+  /** The result of `lineOfFinalPolls`. */
+  readonly begin: number;
+  readonly oneReaderIsEnough: boolean;
+  /** By message, 1 if any poll of the history returned it. */
+  readonly isPolled: Uint8Array;
+}
+
+/** Messages that final polls neither returned nor proved lost. */
+export interface Unverified {
+  readonly key: string;
+  readonly count: number;
+}
+
+/** Adds the findings `lost-beginning` and `lost-end`. Linear in the messages, plus the keys of each empty poll. */
+export const judgeFinalPolls = (
   history: History,
   logOps: LogOps,
   findings: Findings,
-  oneReaderIsEnough: boolean,
-): readonly string[] {
-  const begun = lineOfPhase(history, 'final-reads');
-  if (begun === undefined) return [];
-  const { ops, messages } = logOps;
-  const logs = logsBefore(begun, logOps);
-  const told = ({ op, did, message, offset }: Witness): string =>
-    `Process ${op.process} ${did} ${messages.describe(message)} at offset ${offset} ${momentOf(history, op.completion)}`;
+  options: FinalPollsOptions,
+): readonly Unverified[] => new FinalPolls(history, logOps, findings, options).judge();
 
-  for (const op of ops) {
-    if (op.invocation < begun || op.assignment !== undefined) continue;
-    const brought = offsetsPolledBy(op, logOps);
-    for (const [key, from] of askedBy(history, op)) {
-      const log = logs.get(key);
-      if (log === undefined) continue;
-      const reader = log.readers.get(op.process) ?? { reached: NONE, inVain: [] };
-      log.readers.set(op.process, reader);
-      const [lowest, highest] = brought.get(key) ?? [];
-      if (lowest === undefined || highest === undefined) {
-        if (from <= log.last.offset) reader.inVain.push(op);
-        continue;
-      }
-      Object.assign(reader, { reached: highest, inVain: [] });
-      if (oneReaderIsEnough || from > log.first.offset || lowest <= log.first.offset) continue;
-      findings.add('lost-beginning', () => ({
-        lines: [...linesOf(log.first.op), ...linesOf(op)],
-        sentence: `${told(log.first)}, but when process ${op.process} polled from offset ${from} ${momentOf(history, op.completion)}, the log began at ${lowest}.`,
-      }));
+class FinalPolls {
+  readonly #history: History;
+  readonly #logOps: LogOps;
+  readonly #findings: Findings;
+  readonly #options: FinalPollsOptions;
+  /** By key. */
+  readonly #logs = new Map<string, Log>();
+  readonly #isReturned: Uint8Array;
+  readonly #crashed = new Set<number>();
+  #hasOkPoll = false;
+  #namesOffsets = false;
+
+  constructor(history: History, logOps: LogOps, findings: Findings, options: FinalPollsOptions) {
+    this.#history = history;
+    this.#logOps = logOps;
+    this.#findings = findings;
+    this.#options = options;
+    this.#isReturned = new Uint8Array(logOps.messages.count);
+  }
+
+  judge(): readonly Unverified[] {
+    this.#collectDue();
+    this.#followReaders();
+    // ftest's final polls, which name their offsets, cover every log unless time runs out. Another tool may leave out a
+    // log whose messages were all polled earlier.
+    const coversAll = this.#namesOffsets || !this.#hasOkPoll;
+    const heal = lineOfHeal(this.#history);
+    const unverified: Unverified[] = [];
+    for (const [key, log] of this.#logs) {
+      const missing = log.due.filter(({ message }) => this.#isReturned[message] === 0);
+      this.#judgeBeginning(log);
+      if (this.#judgeEnd(log, missing)) continue;
+      // Stored runs of earlier versions never poll the log that only the recovery probes use.
+      if (!log.isAsked && log.due.every(({ op }) => op.invocation > heal)) continue;
+      const open =
+        coversAll || log.isAsked ? missing : missing.filter(({ message }) => !this.#options.isPolled[message]);
+      if (open.length > 0) unverified.push({ key, count: open.length });
+    }
+    return unverified;
+  }
+
+  #collectDue(): void {
+    const { ops, sends, polls, messages } = this.#logOps;
+    const isDue = new Uint8Array(messages.count);
+    const note = (op: LogOp, did: Witness['did'], accesses: Accesses, access: number): void => {
+      const message = accesses.message[access]!;
+      const offset = messages.slotOffsets[accesses.slot[access]!];
+      // 1: known without an offset. 2: known with one.
+      const level = offset === undefined ? 1 : 2;
+      if (isDue[message]! >= level) return;
+      const log = this.#logOf(messages.keys[messages.keyOf[message]!]!);
+      const witness = { offset, message, op, did };
+      if (isDue[message] === 0) log.due.push(witness);
+      isDue[message] = level;
+      if (offset === undefined) return;
+      if (log.first === undefined || offset < log.first.offset!) log.first = witness;
+      if (log.last === undefined || offset > log.last.offset!) log.last = witness;
+    };
+    for (const op of ops) {
+      if (op.ends !== OK || op.completion > this.#options.begin) continue;
+      for (let send = op.sendsFrom; send < op.sendsTo; send++) note(op, 'sent', sends, send);
+      for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) note(op, 'polled', polls, poll);
     }
   }
 
-  const unseen: string[] = [];
-  for (const [key, { last, readers }] of logs) {
-    const all = [...readers.values()];
-    const isSeen = all.some(({ reached }) => reached >= last.offset);
-    if (isSeen && oneReaderIsEnough) continue;
-    const waitedNs = (polls: readonly LogOp[]): number =>
-      polls.length === 0 ? 0 : history.times[polls.at(-1)!.invocation]! - history.times[polls[0]!.invocation]!;
-    const empty = all
-      // The successor of one that crashed may have got it.
-      .filter(({ inVain }) => !isSeen || inVain.at(-1)?.ends !== CRASHED)
-      .map(({ inVain }) => inVain.filter(({ ends }) => ends === OK))
-      .find((polls) => waitedNs(polls) >= patienceNs);
-    if (empty !== undefined) {
-      const poll = empty.at(-1)!;
-      findings.add('lost-end', () => ({
-        lines: [...linesOf(last.op), ...linesOf(poll)],
-        sentence: `${told(last)}, but after the end of all faults the log ended before it: process ${poll.process} polled for it for ${Math.floor(waitedNs(empty) / 1e9)} s, last ${momentOf(history, poll.completion)}.`,
+  #logOf(key: string): Log {
+    let log = this.#logs.get(key);
+    if (log === undefined) {
+      log = { due: [], first: undefined, last: undefined, isAsked: false, readers: new Map(), lateStart: undefined };
+      this.#logs.set(key, log);
+    }
+    return log;
+  }
+
+  #followReaders(): void {
+    /** By process, the keys that it reads from their beginning. */
+    const rewound = new Map<number, ReadonlySet<string>>();
+    for (const op of this.#logOps.ops) {
+      if (op.invocation < this.#options.begin) continue;
+      const { process, ends, assignment } = op;
+      if (ends === CRASHED) this.#crashed.add(process);
+      if (assignment === undefined) {
+        this.#followPoll(op, rewound.get(process) ?? []);
+        continue;
+      }
+      if (assignment.fromBeginning) for (const key of assignment.keys) this.#logOf(key).isAsked = true;
+      if (ends === OK) rewound.set(process, assignment.fromBeginning ? assignment.keys : new Set());
+    }
+  }
+
+  #followPoll(op: LogOp, assigned: Iterable<string>): void {
+    const asked = offsetsAskedBy(this.#history, op);
+    if (asked.size > 0) this.#namesOffsets = true;
+    for (const key of asked.keys()) this.#logOf(key).isAsked = true;
+    if (op.ends !== OK) return;
+    if (op.pollsTo > op.pollsFrom) {
+      this.#hasOkPoll = true;
+      this.#followMessages(op, asked);
+    } else if (this.#history.f(op.invocation) === 'poll') {
+      // Only an empty poll counts against a log: one with messages of other logs may simply have been full.
+      this.#hasOkPoll = true;
+      for (const key of asked.size > 0 ? asked.keys() : assigned) {
+        const reader = readerOf(this.#logOf(key), op.process);
+        reader.next = asked.get(key) ?? reader.next;
+        reader.empty ??= { first: op, last: op, count: 0 };
+        reader.empty.last = op;
+        reader.empty.count++;
+      }
+    }
+  }
+
+  #followMessages(op: LogOp, asked: ReadonlyMap<string, Offset>): void {
+    const { polls, messages } = this.#logOps;
+    const begun = new Set<string>();
+    for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
+      const message = polls.message[poll]!;
+      const key = messages.keys[messages.keyOf[message]!]!;
+      const log = this.#logOf(key);
+      const reader = readerOf(log, op.process);
+      this.#isReturned[message] = 1;
+      reader.empty = undefined;
+      if (polls.slot[poll] === NONE) continue;
+      const offset = messages.slotOffsets[polls.slot[poll]!]!;
+      reader.next = nextOffset(offset);
+      if (begun.has(key)) continue;
+      begun.add(key);
+      const [from, first] = [asked.get(key), log.first?.offset];
+      if (from === undefined || first === undefined) continue;
+      if (from <= first && offset > first) log.lateStart ??= { op, from, offset };
+    }
+  }
+
+  #judgeBeginning({ first, lateStart }: Log): void {
+    if (first === undefined || lateStart === undefined) return;
+    if (this.#options.oneReaderIsEnough && this.#isReturned[first.message] === 1) return;
+    const { op, from, offset } = lateStart;
+    this.#findings.add('lost-beginning', () => ({
+      lines: [...linesOf(first.op), ...linesOf(op)],
+      sentence: `${this.#describe(first)}, but when process ${op.process} polled from offset ${from} ${momentOf(this.#history, op.completion)}, the log began at ${offset}.`,
+    }));
+  }
+
+  /** Returns whether the end of the log is lost. */
+  #judgeEnd({ readers, last }: Log, missing: readonly Witness[]): boolean {
+    const patient = [...readers].filter(([, { empty }]) => empty !== undefined && this.#hasWaited(empty));
+    const awaits = ({ next }: Reader, { offset }: Witness): boolean => offset === undefined || offset >= next;
+    for (const [process, reader] of patient) {
+      const lost = missing.filter((witness) => awaits(reader, witness));
+      // The successor of a crashed process may have got the message from the same node.
+      const mustSeeAll = !this.#options.oneReaderIsEnough && !this.#crashed.has(process);
+      const witness = lost.at(-1) ?? (mustSeeAll && last !== undefined && awaits(reader, last) ? last : undefined);
+      if (witness === undefined) continue;
+      const empty = reader.empty!;
+      const waitedNs = this.#waitedNs(empty);
+      const waited = Number.isFinite(waitedNs) ? `for ${Math.floor(waitedNs / 1e9)} s` : `${empty.count} times`;
+      const scope =
+        lost.length === 0
+          ? 'Another reader got it.'
+          : `No final poll returned ${lost.length === 1 ? 'it' : `it or ${plural(lost.length - 1, 'other message')} of this key`}.`;
+      this.#findings.add('lost-end', () => ({
+        lines: [...linesOf(witness.op), ...linesOf(empty.last)],
+        sentence: `${this.#describe(witness)}, but process ${process} polled for it ${waited} and got nothing, last ${momentOf(this.#history, empty.last.completion)}. ${scope}`,
       }));
-    } else if (!isSeen && all.length > 0) unseen.push(key);
+      return true;
+    }
+    return false;
   }
-  return unseen;
+
+  #hasWaited(empty: NonNullable<Reader['empty']>): boolean {
+    const waitedNs = this.#waitedNs(empty);
+    return Number.isFinite(waitedNs) ? waitedNs >= patienceNs : empty.count >= patiencePolls;
+  }
+
+  #waitedNs({ first, last }: NonNullable<Reader['empty']>): number {
+    return this.#history.time(last.invocation) - this.#history.time(first.invocation);
+  }
+
+  #describe({ op, did, message, offset }: Witness): string {
+    const place = offset === undefined ? '' : ` at offset ${offset}`;
+    return `Process ${op.process} ${did} ${this.#logOps.messages.describe(message)}${place} ${momentOf(this.#history, op.completion)}`;
+  }
 }
 
-/** By key, the first and the last message of which ok ops have told before a line. */
-function logsBefore(line: number, { ops, sends, polls, messages }: LogOps): ReadonlyMap<string, Log> {
-  const logs = new Map<string, Log>();
-  const note = (op: LogOp, did: Witness['did'], accesses: Accesses, access: number): void => {
-    const slot = accesses.slot[access]!;
-    if (slot === NONE) return;
-    const key = messages.keys[messages.slotKeys[slot]!]!;
-    const offset = messages.slotOffsets[slot]!;
-    const log = logs.get(key);
-    if (log !== undefined && offset >= log.first.offset && offset <= log.last.offset) return;
-    const witness = { offset, message: accesses.message[access]!, op, did };
-    if (log === undefined) logs.set(key, { first: witness, last: witness, readers: new Map() });
-    else log[offset < log.first.offset ? 'first' : 'last'] = witness;
-  };
-  for (const op of ops) {
-    if (op.ends !== OK || op.completion > line) continue;
-    for (let send = op.sendsFrom; send < op.sendsTo; send++) note(op, 'sent', sends, send);
-    for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) note(op, 'polled', polls, poll);
+function readerOf({ readers }: Log, process: number): Reader {
+  let reader = readers.get(process);
+  if (reader === undefined) {
+    reader = { next: 0, empty: undefined };
+    readers.set(process, reader);
   }
-  return logs;
+  return reader;
 }
 
-/** Of an invocation `[["poll" nil {key offset}]]`. */
-function askedBy(history: History, { invocation }: LogOp): readonly (readonly [key: string, from: number])[] {
-  if (history.f(invocation) !== 'poll') return [];
+/** The offsets of an invocation `[["poll" nil {key offset}]]`. Jepsen's polls name none. */
+function offsetsAskedBy(history: History, { invocation }: LogOp): ReadonlyMap<string, Offset> {
+  if (history.f(invocation) !== 'poll') return new Map();
   const offsets = (history.value(invocation) as readonly (readonly Value[])[] | null)?.[0]?.[2] ?? null;
-  return (entriesOf(offsets) ?? []).flatMap(([key, from]) => (typeof from === 'number' ? [[keyName(key), from]] : []));
-}
-
-/** By key, those of the first and of the last message. */
-function offsetsPolledBy(op: LogOp, { polls, messages }: LogOps): ReadonlyMap<string, readonly [number, number]> {
-  const offsets = new Map<string, readonly [number, number]>();
-  for (let poll = op.pollsFrom; op.ends === OK && poll < op.pollsTo; poll++) {
-    const slot = polls.slot[poll]!;
-    if (slot === NONE) continue;
-    const [key, offset] = [messages.keys[messages.slotKeys[slot]!]!, messages.slotOffsets[slot]!];
-    offsets.set(key, [offsets.get(key)?.[0] ?? offset, offset]);
-  }
-  return offsets;
+  return new Map((entriesOf(offsets) ?? []).flatMap(([key, from]) => (isOffset(from) ? [[keyName(key), from]] : [])));
 }

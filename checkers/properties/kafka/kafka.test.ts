@@ -5,7 +5,7 @@ import { History } from '../../../history/history.ts';
 import type { OpType } from '../../../history/op.ts';
 import { parseHistory } from '../../../history/read.ts';
 import type { Value } from '../../../history/value.ts';
-import { numRuns } from '../../../testing/cases.ts';
+import { numRuns, sized } from '../../../testing/cases.ts';
 import { plainOps } from '../testing/made-up.ts';
 import { type Asked, type Draw, type PlayedObject, playedHistories } from '../testing/played.ts';
 import { checkKafka, type KafkaOptions, type KafkaVerdict, kafka } from './kafka.ts';
@@ -304,8 +304,66 @@ describe('the kafka checker', () => {
 
   test('what is unseen is an error only after final polls', () => {
     const lines = did(0, 'ok', 'send', send('x', 1, 0));
-    expect(check(lines)).toMatchObject({ valid: true, unseen: [{ key: 'x', count: 1, messages: [1] }] });
+    expect(check(lines)).toMatchObject({
+      valid: true,
+      reason: '1 acknowledged message was never verified, because the history has no final polls',
+      unseen: [{ key: 'x', count: 1, messages: [1] }],
+    });
     expect(check(lines, { finalPolls: true })).toMatchObject({ valid: false, badErrorTypes: ['unseen'] });
+  });
+
+  test('is unknown if it depends on a seek to the beginning that history.txt does not record', () => {
+    const untimed = (lines: readonly Line[]) => {
+      const text = lines.map(([process, type, f, value]) => JSON.stringify({ process, type, f, value }));
+      return checkKafka(parseHistory(Buffer.from(text.join('\n'))));
+    };
+    const sends = [...did(0, 'ok', 'send', send('x', 'a', 0)), ...did(0, 'ok', 'send', send('x', 'b', 1))];
+    const assign = assigned(1, 'assign', 'ok', 'x');
+    const both = did(1, 'ok', 'poll', poll('x', [0, 'a'], [1, 'b']));
+    const hint = { valid: 'unknown', reason: expect.stringContaining('history.edn') };
+    expect(untimed([...sends, ...assign, ...both]).valid).toBe(true);
+    expect(untimed([...sends, ...both, ...assign, ...both])).toMatchObject(hint);
+    expect(untimed([...sends, ...assign, ...did(1, 'ok', 'poll', poll('x', [0, 'a']))])).toMatchObject(hint);
+    expect(untimed([...sends, ...both, ...assign, ...did(1, 'ok', 'poll', poll('x', [1, 'b']))]).valid).toBe(false);
+  });
+
+  test('final polls must cover every log of the load, but not that of the recovery probes', () => {
+    const phase = (name: string): Line[] => [0, 1].map(() => ['nemesis' as never, 'info', 'phase', name]);
+    const [x, y] = [did(0, 'ok', 'send', send('x', 1, 0)), did(0, 'ok', 'send', send('y', 2, 0))];
+    const final: Line[] = [
+      ...phase('final-reads'),
+      [1, 'invoke', 'poll', [['poll', null, { x: 0 }]]],
+      [1, 'ok', 'poll', [poll('x', [0, 1])]],
+    ];
+    expect(check([...x, ...y, ...phase('heal'), ...final])).toMatchObject({
+      valid: 'unknown',
+      reason: expect.stringContaining('no final poll returned 1 message of key y'),
+    });
+    expect(check([...x, ...phase('heal'), ...y, ...final])).toMatchObject({
+      valid: true,
+      reason: '1 acknowledged message was never verified by the final polls',
+    });
+  });
+
+  test('a poll between a failed send and its retry saw the failed one', () => {
+    const lines = [
+      ...did(0, 'fail', 'send', send('x', 1)),
+      ...did(1, 'ok', 'poll', poll('x', [0, 1])),
+      ...did(0, 'ok', 'send', send('x', 1, 0)),
+    ];
+    expect(check(lines).counts).toEqual({ G1a: 1 });
+  });
+
+  test('a long chain of transactions, each polling the next to begin, does not overflow the stack', () => {
+    const count = sized(15_000, 1_000_000);
+    const [begins, ends]: [Line[], Line[]] = [[], []];
+    for (let i = 0; i < count; i++) {
+      const polled = i + 1 < count ? [poll('x', [count - i - 2, i + 1])] : [];
+      const [begin, end] = did(i, 'ok', 'txn', ...polled, send('x', i, count - i - 1));
+      begins.push(begin!);
+      ends.push(end!);
+    }
+    expect(check(begins.concat(ends))).toMatchObject({ valid: true, polledCount: count - 1 });
   });
 
   test('what is polled was sent by some op', () => {

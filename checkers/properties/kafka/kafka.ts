@@ -10,9 +10,11 @@
  * | `G1a`                    | what was sent in an op that failed was polled                                               |
  * | `precommitted-read`      | a transaction polled what it sent itself                                                    |
  * | `unexpected`             | a message was polled that no op had sent                                                    |
+ * | `polled-before-sent`     | a poll returned a message before its send began                                             |
+ * | `G1c`, `G1c-realtime`    | transactions polled each other's messages in a cycle: see cycles.ts                         |
  * | `lost-write`             | an acknowledged message was never polled, although later ones of its log were               |
  * | `lost-beginning`         | a final poll from the beginning of a log did not bring its first message                    |
- * | `lost-end`               | final polls asked in vain for the last message that was acknowledged or polled              |
+ * | `lost-end`               | final polls kept asking for a message that was acknowledged or polled, and never got it     |
  * | `unseen`                 | an acknowledged message was never polled                                                    |
  * | `poll-skip`              | from one poll to the next a consumer left messages out                                      |
  * | `nonmonotonic-poll`      | from one poll to the next a consumer went back, or stayed where it was                      |
@@ -25,20 +27,21 @@
  * polled.
  *
  * Not all of that is wrong. Other messages may stand between those of a transaction (`int-send-skip`). A subscribed
- * consumer may lose keys and get them back, and then goes on elsewhere. What is unseen at the end may still be polled,
- * unless the history ends with polls of everything. Where a poll crashed, its messages are unknown: then a message
+ * consumer may lose keys and get them back, and then goes on elsewhere. An unseen message may still be polled later:
+ * final-polls.ts decides whether it is lost. If a poll crashed, its messages are unknown: then a message
  * counts as lost only if some consumer certainly left it out, and otherwise as possibly lost. A consumer that has read
  * nothing of a log is assumed to begin at its beginning.
- *
- * Cycles of transactions are not looked for.
  */
+import { plural } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 import { formatValue, type Json, toJson } from '../../../history/value.ts';
 import type { Checker } from '../../checker.ts';
 import { momentOf } from '../../moments.ts';
 import { Findings } from '../findings.ts';
 import { conclusion, judgeTogether, type ObjectVerdict, type Undecided } from '../object-checker.ts';
-import { judgeFinalPolls } from './final-polls.ts';
+import { lineOfPhase } from '../phases.ts';
+import { judgeCycles } from './cycles.ts';
+import { judgeFinalPolls, lineOfFinalPolls } from './final-polls.ts';
 import {
   type Accesses,
   type Assignment,
@@ -53,11 +56,15 @@ import {
   OK,
 } from './log-ops.ts';
 import { committedOps, type Logs, logsOf } from './logs.ts';
+import type { Offset } from './offsets.ts';
 
 export interface KafkaOptions {
-  /** Whether at the end everything was polled, so that what is unseen is an error. Default: no. */
+  /** Makes every `unseen` message a violation, whether or not the checker recognizes final polls. Default: false. */
   readonly finalPolls?: boolean;
-  /** Whether it is enough that one reader gets a message in the phase `final-reads`. Default: each must. */
+  /**
+   * Whether a message is safe once any final poll returns it, or every reader must get it. Default: every reader must in
+   * ftest's own workloads; one is enough in Maelstrom's workload and in histories that Jepsen or Maelstrom recorded.
+   */
   readonly oneReaderIsEnough?: boolean;
 }
 
@@ -73,6 +80,7 @@ export interface KafkaVerdict extends ObjectVerdict {
   readonly badErrorTypes: readonly string[];
   /** Messages that may be lost, or else were polled by calls that crashed. */
   readonly possiblyLostCount: number;
+  readonly hasFinalPolls: boolean;
   /** For each key, the messages that were acknowledged and never polled; the first 32. */
   readonly unseen: readonly { readonly key: string; readonly count: number; readonly messages: readonly Json[] }[];
 }
@@ -100,6 +108,9 @@ const alwaysWrong = [
   'G1a',
   'precommitted-read',
   'unexpected',
+  'polled-before-sent',
+  'G1c',
+  'G1c-realtime',
   'lost-write',
   'lost-beginning',
   'lost-end',
@@ -129,6 +140,8 @@ interface Position {
   readonly message: number;
   /** The op that brought the process there. */
   readonly op: LogOp;
+  /** Whether a later assign may have gone back to the beginning without saying so. */
+  readonly mayBeRewound?: true;
 }
 
 interface Client {
@@ -150,6 +163,13 @@ class Judge {
   readonly #findings = new Findings();
   /** By message, the number of the op that sent it: of several, one that did not fail. NONE where no op sent it. */
   readonly #writer: Int32Array;
+  /** By message, the first op that tried to send it, or NONE. */
+  readonly #firstWriter: Int32Array;
+  /** By message, 1 if several ops that did not fail sent it. */
+  readonly #hasSeveralWriters: Uint8Array;
+  /** Keys of assigns that may have begun final polls, in a history that cannot say so. */
+  readonly #mayBeRewound = new Set<string>();
+  #hasUnexplainedRewind = false;
   /** Messages that any poll had, even of an op that failed or crashed. */
   readonly #isPolled: Uint8Array;
   /**
@@ -172,41 +192,69 @@ class Judge {
     this.#isPolled = new Uint8Array(messages.count);
     for (const message of polls.message) this.#isPolled[message] = 1;
     this.#writer = new Int32Array(messages.count).fill(NONE);
+    this.#firstWriter = new Int32Array(messages.count).fill(NONE);
+    this.#hasSeveralWriters = new Uint8Array(messages.count);
     ops.forEach(({ sendsFrom, sendsTo, ends }, op) => {
       for (let send = sendsFrom; send < sendsTo; send++) {
         const message = sends.message[send]!;
         const known = ops[this.#writer[message]!];
+        if (known === undefined) this.#firstWriter[message] = op;
         if (known === undefined || (known.ends === FAIL && ends !== FAIL)) this.#writer[message] = op;
+        else if (ends !== FAIL) this.#hasSeveralWriters[message] = 1;
       }
     });
   }
 
-  judge({ finalPolls = false, oneReaderIsEnough = false }: KafkaOptions): KafkaVerdict {
+  judge({ finalPolls = false, oneReaderIsEnough = !isOwnWorkload(this.#history) }: KafkaOptions): KafkaVerdict {
     this.#judgeOffsets();
     this.#judgeSources();
+    const writerOf = (message: number): number => (this.#hasSeveralWriters[message] ? NONE : this.#writer[message]!);
+    judgeCycles(this.#history, this.#logOps, this.#committed, writerOf, this.#findings);
     this.#judgeOrder();
     const possiblyLostCount = this.#judgeLost();
-    const endless = judgeFinalPolls(this.#history, this.#logOps, this.#findings, oneReaderIsEnough);
+    const begin = lineOfFinalPolls(this.#history, this.#logOps);
+    const unfinished = begin === undefined ? undefined : this.#judgeFinalPolls(begin, oneReaderIsEnough);
     const unseen = this.#judgeUnseen();
     const wrong = finalPolls ? [...alwaysWrong, 'unseen'] : alwaysWrong;
     const found = [...alwaysWrong, ...neverWrong, 'unseen'].filter((kind) => this.#findings.count(kind) > 0);
     const unknown =
       possiblyLostCount > 0
         ? `${possiblyLostCount} acknowledged messages were never polled, although later ones were: polls that crashed may have had them`
-        : endless.length > 0
-          ? `no final poll got to the end of key ${endless.slice(0, namedMax).join(', ')}, so a loss would not show`
-          : undefined;
+        : (unfinished ?? this.#missingFlag(unseen));
+    const verdict = conclusion(this.#findings.reason(wrong), { unknown });
+    const unseenCount = this.#findings.count('unseen');
+    const why = begin === undefined ? ', because the history has no final polls' : ' by the final polls';
+    const caveat = `${plural(unseenCount, 'acknowledged message')} ${unseenCount === 1 ? 'was' : 'were'} never verified${why}`;
     return {
-      ...conclusion(this.#findings.reason(wrong), { unknown }),
+      ...verdict,
+      ...(verdict.valid === true && unseenCount > 0 ? { reason: caveat } : {}),
       keyCount: this.#logs.logs.length,
       acknowledgedCount: this.#countOk(this.#sends, ({ sendsFrom, sendsTo }) => [sendsFrom, sendsTo]),
       polledCount: this.#countOk(this.#polls, ({ pollsFrom, pollsTo }) => [pollsFrom, pollsTo]),
       counts: Object.fromEntries(found.map((kind) => [kind, this.#findings.count(kind)])),
       badErrorTypes: found.filter((kind) => wrong.includes(kind)),
       possiblyLostCount,
+      hasFinalPolls: begin !== undefined,
       unseen,
       findings: this.#findings.told,
     };
+  }
+
+  /** Returns the reason if the final polls leave the verdict unknown. */
+  #judgeFinalPolls(begin: number, oneReaderIsEnough: boolean): string | undefined {
+    const options = { begin, oneReaderIsEnough, isPolled: this.#isPolled };
+    const unverified = judgeFinalPolls(this.#history, this.#logOps, this.#findings, options);
+    if (unverified.length === 0) return undefined;
+    const count = unverified.reduce((sum, log) => sum + log.count, 0);
+    const keys = unverified.slice(0, namedMax).map(({ key }) => key);
+    const more = unverified.length > namedMax ? ` and ${unverified.length - namedMax} more` : '';
+    return `no final poll returned ${plural(count, 'message')} of key ${keys.join(', ')}${more}, and the polls failed or stopped too early to prove a loss`;
+  }
+
+  /** Returns the reason if the verdict depends on whether an assign had `seek-to-beginning?`. */
+  #missingFlag(unseen: KafkaVerdict['unseen']): string | undefined {
+    if (!this.#hasUnexplainedRewind && !unseen.some(({ key }) => this.#mayBeRewound.has(key))) return undefined;
+    return 'the verdict depends on whether an assign after the last send has :seek-to-beginning?, which history.txt omits; check history.edn instead';
   }
 
   /** Each offset has one message, and each message one offset. */
@@ -214,7 +262,7 @@ class Judge {
     const { logs, firstIndex, lastIndex } = this.#logs;
     logs.forEach(({ offsets, messages }, key) => {
       const name = this.#messages.keys[key]!;
-      const places = new Map<number, number[]>();
+      const places = new Map<number, Offset[]>();
       messages.forEach((standing, index) => {
         const offset = offsets[index]!;
         for (const message of standing) {
@@ -240,12 +288,15 @@ class Judge {
     });
   }
 
-  /** What was polled was sent: by another op, and not by one that failed. */
+  /** Every polled message was sent earlier, by another op that did not fail. */
   #judgeSources(): void {
     this.#ops.forEach((op, number) => {
       for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
         const message = this.#polls.message[poll]!;
-        const writer = this.#writer[message]!;
+        const isTooLate = (writer: number): boolean => this.#ops[writer]!.invocation > lastLineOf(op);
+        const known = this.#writer[message]!;
+        // If a failed send was retried after this poll, the poll saw the failed one.
+        const writer = known !== NONE && isTooLate(known) ? this.#firstWriter[message]! : known;
         const what = () => `Process ${op.process} polled ${this.#messages.describe(message)} ${this.#ended(op)}`;
         if (writer === number) {
           this.#findings.add('precommitted-read', () => ({
@@ -254,6 +305,12 @@ class Judge {
           }));
         } else if (writer === NONE) {
           this.#findings.add('unexpected', () => ({ lines: linesOf(op), sentence: `${what()}, but nobody sent it.` }));
+        } else if (isTooLate(writer)) {
+          const sender = this.#ops[writer]!;
+          this.#findings.add('polled-before-sent', () => ({
+            lines: [...linesOf(op), ...linesOf(sender)],
+            sentence: `${what()}, before process ${sender.process} began to send it ${momentOf(this.#history, sender.invocation)}.`,
+          }));
         } else if (this.#ops[writer]!.ends === FAIL && op.ends === OK) {
           const failed = this.#ops[writer]!;
           this.#findings.add('G1a', () => ({
@@ -290,6 +347,10 @@ class Judge {
     client.isSubscribed = isSubscription;
     client.polled = kept(client.polled);
     client.sent = kept(client.sent);
+    if (!isSubscription && op.invocation > this.#logOps.lastSend && mayLackFlags(this.#history)) {
+      for (const name of keys) this.#mayBeRewound.add(name);
+      for (const [key, position] of client.polled) client.polled.set(key, { ...position, mayBeRewound: true });
+    }
     if (!fromBeginning) return;
     for (const name of keys) client.polled.set(this.#messages.key(name), { index: BEGINNING, message: NONE, op });
   }
@@ -322,6 +383,10 @@ class Judge {
     const index = this.#pollIndex(poll);
     const from = before.index + 1;
     if (before.index === UNKNOWN || index === UNKNOWN || index === from) return;
+    if (before.mayBeRewound && index === 0) {
+      this.#hasUnexplainedRewind = true;
+      return;
+    }
     const message = this.#polls.message[poll]!;
     const lines = () => [...linesOf(before.op), ...linesOf(op)];
     if (index > from) {
@@ -506,6 +571,14 @@ class Judge {
       .flatMap(linesOf);
   }
 }
+
+/** Only ftest's runs have phases, and of these only Maelstrom's workload commits offsets. */
+const isOwnWorkload = (history: History): boolean =>
+  lineOfPhase(history, 'final-reads') !== undefined &&
+  !history.clientInvocations().some((line) => history.f(line) === 'commit');
+
+/** Jepsen's history.txt has neither times nor extra fields. */
+const mayLackFlags = (history: History): boolean => !history.hasExtras && !Number.isFinite(history.time(0));
 
 /** For each place, the sum of all up to it. */
 function runningSums(numbers: Int32Array): Int32Array {

@@ -3,6 +3,7 @@ import { failCode, type History, okCode } from '../../../history/history.ts';
 import { entriesOf, fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../../history/value.ts';
 import { ValueNumbers } from '../../models/value-numbers.ts';
 import { Unjudgeable, unknownCall } from '../object-checker.ts';
+import { isOffset, type Offset } from './offsets.ts';
 
 export const OK = 0;
 export const FAIL = 1;
@@ -68,12 +69,12 @@ export class Messages {
   readonly values: Value[] = [];
   /** For each slot, the number of its key, and its offset. */
   readonly slotKeys: number[] = [];
-  readonly slotOffsets: number[] = [];
+  readonly slotOffsets: Offset[] = [];
   readonly #keyNumbers = new Map<string, number>();
   readonly #numbers: {
     readonly values: ValueNumbers;
     readonly messages: number[];
-    readonly slots: Map<number, number>;
+    readonly slots: Map<Offset, number>;
   }[] = [];
 
   get count(): number {
@@ -101,7 +102,7 @@ export class Messages {
 
   /** NONE for an offset that is none. */
   slot(key: number, offset: Value): number {
-    if (typeof offset !== 'number' || !Number.isInteger(offset) || offset < 0) return NONE;
+    if (!isOffset(offset)) return NONE;
     const { slots } = this.#numbers[key]!;
     const known = slots.get(offset);
     if (known !== undefined) return known;
@@ -121,6 +122,8 @@ export interface LogOps {
   readonly sends: Accesses;
   readonly polls: Accesses;
   readonly messages: Messages;
+  /** The line of the last invocation that sends, or NONE. */
+  readonly lastSend: number;
 }
 
 /** These neither send nor poll. */
@@ -163,7 +166,8 @@ export function logOpsOf(history: History): LogOps {
       rebalanced: rebalancedIn(history, last),
     });
   }
-  return { ops, sends, polls, messages };
+  const lastSend = ops.findLast(({ sendsFrom, sendsTo }) => sendsTo > sendsFrom)?.invocation ?? NONE;
+  return { ops, sends, polls, messages, lastSend };
 }
 
 /** Records what an op sent and polled. Returns the number of polls whose results are not known. */
@@ -171,7 +175,7 @@ function take(
   history: History,
   invocation: number,
   last: number,
-  { messages, sends, polls }: Omit<LogOps, 'ops'>,
+  { messages, sends, polls }: Omit<LogOps, 'ops' | 'lastSend'>,
 ): number {
   const isCompleted = last !== invocation && history.value(last) !== null;
   const microOps = microOpsOf(history, invocation, isCompleted ? last : invocation);
@@ -189,6 +193,8 @@ function take(
     const polled = entriesOf(what);
     if (polled === undefined) unknownPolls++;
     for (const [keyed, pairs] of polled ?? []) {
+      // Go writes null for an empty list.
+      if (pairs === null) continue;
       if (!isArray(pairs)) refusePolled(invocation, pairs);
       const key = messages.key(keyName(keyed));
       for (const pair of pairs) {

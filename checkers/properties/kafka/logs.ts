@@ -1,9 +1,10 @@
 /** What is known of the logs: which message stood at which offset. */
 import { type Accesses, CRASHED, FAIL, type LogOps, NONE, OK } from './log-ops.ts';
+import { compareOffsets, type Offset } from './offsets.ts';
 
 export interface Log {
   /** Offsets at which there is a message, ascending. An index is a position in this list: offsets without gaps. */
-  readonly offsets: readonly number[];
+  readonly offsets: readonly Offset[];
   /** At each index the messages that some op saw there; more than one is an error. */
   readonly messages: readonly (readonly number[])[];
 }
@@ -69,7 +70,7 @@ export function logsOf({ ops, sends, polls, messages }: LogOps, committed: Uint8
   const firstIndex = new Int32Array(messages.count).fill(NONE);
   const lastIndex = new Int32Array(messages.count).fill(NONE);
   const logs = slotsOf.map((slots): Log => {
-    slots.sort((a, b) => slotOffsets[a]! - slotOffsets[b]!);
+    slots.sort((a, b) => compareOffsets(slotOffsets[a]!, slotOffsets[b]!));
     slots.forEach((slot, index) => {
       indexOfSlot[slot] = index;
       if (standing[slot]!.length > 1) standing[slot] = [...new Set(standing[slot])];

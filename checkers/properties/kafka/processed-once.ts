@@ -65,9 +65,10 @@ function judge(history: History): ProcessedVerdict {
       }
       if (skipped === NONE) continue;
       gaps++;
-      const [first, crashedBefore] = [skipped, crashes.filter((invocation) => invocation < op.completion).length];
+      const first = skipped;
       skipped = NONE;
-      if (gaps <= crashedBefore) continue;
+      // The nth gap needs n crashed transactions that began before this one ended.
+      if ((crashes[gaps - 1] ?? Number.POSITIVE_INFINITY) < op.completion) continue;
       findings.add('skipped', () => ({
         lines: [op.invocation, op.completion],
         sentence: `Process ${op.process} processed ${messages.describe(message)} ${momentOf(history, op.completion)}, but nobody has processed ${messages.describe(first)}, which comes before it.`,
