@@ -22,11 +22,11 @@ export const echoWorkload: Workload = {
   name: 'echo',
   summary: 'Sends each node texts that it must send back.',
   service: 'echo',
-  create() {
+  create({ spec, nodeIds }) {
     return {
       generator: echoes(1),
       probes: [{ f: 'echo', generator: each(() => echoing('are you there?')) }],
-      checkers: [echo],
+      checkers: [echo({ nodeIds, linkFaultsExcuse: spec.program === undefined })],
     };
   },
 };

@@ -1,8 +1,13 @@
+import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { History } from '../../history/history.ts';
 import type { Op, OpType } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { echo } from './echo.ts';
+import { numRuns } from '../../testing/cases.ts';
+import { echo as echoChecker } from './echo.ts';
+
+const nodeIds = ['n1', 'n2', 'n3'];
+const echo = echoChecker({ nodeIds, linkFaultsExcuse: true });
 
 const line = (process: number, type: OpType, value: Value): Omit<Op, 'index'> => ({
   time: 0,
@@ -22,12 +27,12 @@ describe('the echo checker', () => {
       line(0, 'ok', { a: [1, 'x'] }),
       line(1, 'ok', 'b'),
     );
-    expect(echo.check(history)).toEqual({ valid: true, ops: 2, mismatches: [] });
+    expect(echo.check(history)).toMatchObject({ valid: true, ops: 2, mismatches: [] });
   });
 
   test('finds another value invalid and shows where', () => {
     const history = historyOf(line(0, 'invoke', 'a'), line(1, 'invoke', 'b'), line(1, 'ok', 'a'), line(0, 'ok', 'a'));
-    expect(echo.check(history)).toEqual({
+    expect(echo.check(history)).toMatchObject({
       valid: false,
       reason: '1 of 2 echoes came back changed, first "b" as "a"',
       ops: 2,
@@ -35,15 +40,18 @@ describe('the echo checker', () => {
     });
   });
 
-  test('says nothing of echoes that failed, are unknown, or never ended', () => {
+  test('reports echoes that failed or timed out, but not one that the history leaves open', () => {
     const history = historyOf(
       line(0, 'invoke', 'a'),
-      line(0, 'fail', null),
+      { ...line(0, 'fail', null), error: 'timeout' },
       line(1, 'invoke', 'b'),
       line(1, 'info', null),
       line(2, 'invoke', 'c'),
     );
-    expect(echo.check(history)).toEqual({ valid: true, ops: 0, mismatches: [] });
+    expect(echo.check(history)).toMatchObject({
+      valid: false,
+      reason: 'unanswered-echo (2): The node did not echo "a", sent at 0 ns (error "timeout").',
+    });
   });
 
   test('shows ten mismatches and counts them all', () => {
@@ -52,4 +60,51 @@ describe('the echo checker', () => {
     expect(verdict.mismatches).toHaveLength(10);
     expect(verdict.reason).toContain('12 of 12');
   });
+});
+
+test('agrees with a simulation that tracks which nodes the faults have hit', () => {
+  const node = fc.constantFrom(...nodeIds);
+  const step = fc.oneof(
+    {
+      weight: 3,
+      arbitrary: fc.record({ node, answer: fc.constantFrom('same', 'same', 'same', 'same', 'none', 'other') }),
+    },
+    {
+      weight: 2,
+      arbitrary: fc.record({ node, fault: fc.constantFrom('kill', 'bump', 'partition', 'any-order', 'heal', 'phase') }),
+    },
+  );
+  const verdicts = new Set<string>();
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 8 }), fc.boolean(), (steps, linkFaultsExcuse) => {
+      const lines: Omit<Op, 'index'>[] = [];
+      const hit = new Set<string>();
+      let [isValid, isExcused] = [true, false];
+      steps.forEach((each, i) => {
+        if ('answer' in each) {
+          const [type, value] =
+            each.answer === 'none' ? (['fail', i] as const) : (['ok', each.answer === 'same' ? i : -1] as const);
+          lines.push({ ...line(i, 'invoke', i), node: each.node }, { ...line(i, type, value), node: each.node });
+          if (each.answer === 'none' && hit.has(each.node)) isExcused = true;
+          else if (each.answer !== 'same') isValid = false;
+          return;
+        }
+        const [value, victims] = {
+          kill: [{ nodes: [each.node] }, [each.node]],
+          bump: [{ deltaMs: { [each.node]: 5 } }, [each.node]],
+          partition: [{ cut: [{ from: each.node, to: 'n1' }] }, linkFaultsExcuse ? [each.node, 'n1'] : []],
+          'any-order': [{}, nodeIds],
+          heal: [{}, []],
+          phase: ['faults', []],
+        }[each.fault] as [Value, string[]];
+        const op = { time: 0, process: 'nemesis', type: 'info', f: each.fault, value } as const;
+        lines.push(op, op);
+        for (const victim of victims) hit.add(victim);
+      });
+      expect(echoChecker({ nodeIds, linkFaultsExcuse }).check(historyOf(...lines)).valid).toBe(isValid);
+      verdicts.add(isValid && isExcused ? 'excused' : String(isValid));
+    }),
+    { numRuns },
+  );
+  expect(verdicts).toEqual(new Set(['true', 'false', 'excused']));
 });

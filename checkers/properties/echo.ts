@@ -1,11 +1,14 @@
-/** Whether every echo that was ok came back as it was sent. Linear. */
+/** Every echo must come back unchanged. It may go unanswered only if a fault had hit its node. Linear. */
 import type { History } from '../../history/history.ts';
-import { formatValue, valuesEqual } from '../../history/value.ts';
+import { entriesOf, fieldOf, formatValue, isArray, type Value, valuesEqual } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
+import { momentOf } from '../moments.ts';
+import { isBegunFault } from './faults.ts';
+import { type Finding, Findings } from './findings.ts';
 
 const mismatchesMax = 10;
 
-/** An echo that came back otherwise; `invocation` and `completion` are indexes of lines. */
+/** An echo that came back changed. `invocation` and `completion` are indexes of lines. */
 export interface Mismatch {
   readonly invocation: number;
   readonly completion: number;
@@ -16,19 +19,44 @@ export interface Mismatch {
 export interface EchoVerdict extends Verdict {
   /** Echoes that were ok. */
   readonly ops: number;
-  /** The first of them that came back otherwise; at most ten. */
+  /** The first ten that came back changed. */
   readonly mismatches: readonly Mismatch[];
+  /** Echoes that timed out or got an error although no fault had hit their node. */
+  readonly unansweredCount: number;
+  readonly findings: readonly Finding[];
 }
 
-function check(history: History): EchoVerdict {
+export interface EchoOptions {
+  /** The nodes of the cluster. Any fault excuses an echo to something else, such as a load balancer. */
+  readonly nodeIds: readonly string[];
+  /** Whether a fault on a link between nodes excuses them. In Maelstrom it does not. */
+  readonly linkFaultsExcuse: boolean;
+}
+
+export const echo = (options: EchoOptions): Checker => ({ name: 'echo', check: (history) => check(history, options) });
+
+function check(history: History, options: EchoOptions): EchoVerdict {
+  const firstFaultOn = firstFaults(history, options);
+  const findings = new Findings();
   const mismatches: Mismatch[] = [];
   let ops = 0;
   let wrong = 0;
   for (const invocation of history.clientInvocations()) {
     const completion = history.completionOf(invocation);
-    if (history.f(invocation) !== 'echo' || completion < 0 || history.type(completion) !== 'ok') continue;
-    ops++;
+    if (history.f(invocation) !== 'echo' || completion < 0) continue;
     const sent = history.value(invocation);
+    if (history.type(completion) !== 'ok') {
+      const node = history.node(invocation);
+      if (firstFaultOn(node) < completion) continue;
+      const error = history.error(completion);
+      const faults = options.linkFaultsExcuse ? 'no fault' : 'no fault other than on links between nodes';
+      findings.add('unanswered-echo', () => ({
+        lines: [invocation, completion],
+        sentence: `${node ?? 'The node'} did not echo ${formatValue(sent)}, sent ${momentOf(history, invocation)}${error === undefined ? '' : ` (error ${formatValue(error)})`}${history.nemesisLines().some((line) => isFault(history, line)) ? `, although ${faults} had hit it` : ''}.`,
+      }));
+      continue;
+    }
+    ops++;
     const received = history.value(completion);
     if (valuesEqual(sent, received)) continue;
     wrong++;
@@ -36,9 +64,44 @@ function check(history: History): EchoVerdict {
     mismatches.push({ invocation, completion, sent: formatValue(sent), received: formatValue(received) });
   }
   const [first] = mismatches;
-  if (first === undefined) return { valid: true, ops, mismatches };
-  const reason = `${wrong} of ${ops} echoes came back changed, first ${first.sent} as ${first.received}`;
-  return { valid: false, reason, ops, mismatches };
+  const reason =
+    first === undefined
+      ? findings.reason(['unanswered-echo'])
+      : `${wrong} of ${ops} echoes came back changed, first ${first.sent} as ${first.received}`;
+  const evidence = { ops, mismatches, unansweredCount: findings.count('unanswered-echo'), findings: findings.told };
+  return reason === undefined ? { valid: true, ...evidence } : { valid: false, reason, ...evidence };
 }
 
-export const echo: Checker = { name: 'echo', check };
+/** `finish-upgrade` ends a fault, but it also restarts nodes. */
+function isFault(history: History, line: number): boolean {
+  const f = history.f(line);
+  return f === 'finish-upgrade' || (f !== 'phase' && isBegunFault(f, history.value(line), undefined));
+}
+
+/** Returns a function from a node to the line of the first fault that hit it. A fault that names no node hits all. */
+function firstFaults(history: History, { nodeIds, linkFaultsExcuse }: EchoOptions): (node?: string) => number {
+  const first = new Map<string, number>();
+  let firstOfAll = Number.POSITIVE_INFINITY;
+  for (const line of history.nemesisLines()) {
+    if (!isFault(history, line)) continue;
+    const value = history.value(line);
+    if (!linkFaultsExcuse && (fieldOf(value, 'cut') ?? fieldOf(value, 'links')) !== undefined) continue;
+    firstOfAll = Math.min(firstOfAll, line);
+    const names = namesIn(value);
+    const named = nodeIds.filter((id) => names.has(id));
+    for (const id of named.length > 0 ? named : nodeIds) if (!first.has(id)) first.set(id, line);
+  }
+  return (node) =>
+    node !== undefined && nodeIds.includes(node) ? (first.get(node) ?? Number.POSITIVE_INFINITY) : firstOfAll;
+}
+
+/** All strings in a value, including the keys of maps. */
+function namesIn(value: Value): ReadonlySet<string> {
+  const names = new Set<string>();
+  const open: Value[] = [value];
+  for (const each of open) {
+    if (typeof each === 'string') names.add(each);
+    else for (const part of isArray(each) ? each : (entriesOf(each) ?? [])) open.push(part);
+  }
+  return names;
+}
