@@ -8,6 +8,9 @@ export interface ProgramOptions extends Omit<RunOptions, 'nodes' | 'opTimeout'> 
   readonly bin: string;
   /** How many, or their names. */
   readonly nodes?: number | readonly string[] | undefined;
+  /** The names given by `--node`. */
+  readonly node?: readonly string[] | undefined;
+  readonly nodesFile?: string | undefined;
   readonly nodeCount?: number | undefined;
   /** In milliseconds. */
   readonly opTimeout?: number | undefined;
@@ -30,21 +33,24 @@ const nodesMax = 1000;
 
 function nodes(text: string): number | readonly string[] {
   if (/^\d+$/.test(text)) return wholeNumber('--nodes', 'nodes, or their names', 1, nodesMax)(text);
-  const names = text.split(',').map((name) => name.trim());
-  const wrong = names.find((name) => !/^[A-Za-z0-9_.:-]+$/.test(name) || name.startsWith('c'));
-  if (wrong !== undefined) {
-    throw new BadInput(
-      `--nodes expects a number or names such as n1,n2, of letters and digits and without a c in front, as clients have, got ${JSON.stringify(wrong)}`,
-    );
-  }
-  if (new Set(names).size < names.length) throw new BadInput(`--nodes names a node twice: ${text}`);
-  return names;
+  return text.split(',').map((name) => name.trim());
 }
+
+/** Jepsen's options that have no effect on a test of a program. They are accepted so that a command line of Maelstrom works. */
+const ignored = [
+  '--no-ssh',
+  '--username <user>',
+  '--password <password>',
+  '--ssh-private-key <file>',
+  '--strict-host-key-checking',
+  '--leave-db-running',
+  '--logging-json',
+];
 
 /** A reader of decimal numbers in [min, max], both included. */
 function between(option: string, what: string, min: number, max: number): (text: string) => number {
   return (text) => {
-    const value = /^(?:\d+\.?\d*|\.\d+)$/.test(text) ? Number(text) : Number.NaN;
+    const value = /^(?:\d+\.?\d*|\.\d+)(?:e[+-]?\d+)?$/i.test(text) ? Number(text) : Number.NaN;
     if (value >= min && value <= max) return value;
     throw new BadInput(`${option} expects ${what}: a number from ${min} to ${max}, got ${JSON.stringify(text)}`);
   };
@@ -84,6 +90,11 @@ export function programCommand(others: readonly Option[]) {
     .option('-w, --workload <name>', 'what clients do', 'lin-kv')
     .option('--node-count <n>', 'nodes, which are called n0, n1, …', wholeNumber('--node-count', 'nodes', 1, nodesMax))
     .option('--nodes <names>', 'their names, such as n1,n2; or how many (default: n1 to n5)', nodes)
+    .option('-n, --node <name>', 'the name of one node; may be repeated', (name, names: string[] = []) => [
+      ...names,
+      name,
+    ])
+    .option('--nodes-file <file>', 'a file with the name of one node on each line')
     .option(
       '--topology <name>',
       'the neighbours that broadcast suggests: grid, line, total, tree2, tree3, or tree4 (default: grid)',
@@ -148,7 +159,7 @@ export function programCommand(others: readonly Option[]) {
     .addOption(
       new Option(
         '--settle <s>',
-        'seconds that nodes have to show everything, before the final reads of broadcast, g-set, and counters (default: 10)',
+        'seconds without ops before the final reads, so that nodes can converge (default: 10)',
       ).argParser(milliseconds('--settle', 3600)),
     )
     .optionsGroup('Seeds:')
@@ -158,6 +169,7 @@ export function programCommand(others: readonly Option[]) {
     .option('--log-net-send', 'show each message when it is sent')
     .option('--log-net-recv', 'show each message when it is received')
     .allowExcessArguments();
+  for (const flags of ignored) command.addOption(new Option(flags).hideHelp());
   for (const option of others) if (shared.includes(option.long ?? '')) command.addOption(option);
   return command;
 }

@@ -12,7 +12,21 @@ const program = fileURLToPath(new URL('testing/maelstrom-program.js', import.met
 /** A short run of the program, which behaves in one of its ways. */
 const run = (way: string, ...options: readonly string[]) =>
   ftestHere(
-    ['--bin', process.execPath, '--time-limit', '0.6', '--rate', '100', '--no-report', ...options, '--', program, way],
+    [
+      '--bin',
+      process.execPath,
+      '--time-limit',
+      '0.6',
+      '--rate',
+      '100',
+      '--settle',
+      '0.5',
+      '--no-report',
+      ...options,
+      '--',
+      program,
+      way,
+    ],
     { cwd },
   );
 
@@ -63,10 +77,59 @@ describe('a program', () => {
   });
 
   test('that never says again what was lost is found out', async () => {
-    const loss = ['-w', 'broadcast', '--p-loss', '0.5', '--settle', '0.5'];
+    const loss = ['-w', 'broadcast', '--p-loss', '0.5'];
     const { code, checkers } = await resultsOf('gossip', ...loss);
     expect([code, checkers['final-reads'].valid]).toEqual([1, false]);
     expect(checkers['final-reads'].reason).toMatch(/The final read of n\d at .* lacks \d+ of \d+ elements: \d+/);
+  });
+});
+
+describe('as in Maelstrom', () => {
+  test('a program may use the envelope id, null, untyped bodies, and duplicates; an extra field is a warning', async () => {
+    const { code, warnings, messages } = await resultsOf('lax', '-w', 'broadcast', '--node-count', '2');
+    expect([code, Object.keys(messages.byType)]).toEqual([0, ['untyped']]);
+    expect(warnings).toContainEqual(
+      expect.stringMatching(/^n\d sent broadcast_ok with the extra field "message"\. .* Maelstrom would reject it\.$/),
+    );
+  });
+
+  test('integers are exact through lin-kv and in offsets', async () => {
+    const ids = await resultsOf('big-ids', '-w', 'unique-ids', '--node-count', '1');
+    expect(ids.code).toBe(0);
+    expect(readFileSync(join(cwd, ids.store, 'history.jsonl'), 'utf8')).toContain('"value":4611686018427387905');
+    const log = await resultsOf('big-offsets', '-w', 'kafka', '--node-count', '1', '--rate', '500', '--settle', '0.01');
+    expect(log).toMatchObject({ code: 0, checkers: { kafka: { hasFinalPolls: true, unseen: [] } } });
+  });
+
+  test('no op runs while the nodes settle, and only ops of the load and final reads divide the messages', async () => {
+    const { store, messages } = await resultsOf('gossip', '-w', 'broadcast', '--node-count', '2');
+    const lines = readFileSync(join(cwd, store, 'history.jsonl'), 'utf8')
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    const settling = lines.findLastIndex(({ value }) => value === 'settling');
+    expect(lines[settling + 1].value).toBe('final-reads');
+    expect(lines[settling + 1].time - lines[settling].time).toBeGreaterThanOrEqual(0.49e9);
+    expect(messages.ops).toBe(lines.filter(({ type }) => type === 'invoke').length);
+  });
+
+  test('a forwarded request is a message of the client, which no loss between nodes affects', async () => {
+    const { code, messages } = await resultsOf('forwards', '-w', 'echo', '--node-count', '2', '--p-loss', '1');
+    expect([code, messages.count]).toEqual([0, 0]);
+  });
+
+  test('an unanswered echo is a violation', async () => {
+    const { code, checkers } = await resultsOf('drops-some', '-w', 'echo', '--node-count', '1', '--op-timeout', '0.2');
+    expect([code, checkers.echo.reason]).toEqual([1, expect.stringMatching(/^unanswered-echo .* n0 did not echo/)]);
+  });
+
+  test('node options add up, and options without an effect are accepted', async () => {
+    writeFileSync(join(cwd, 'nodes.txt'), 'a\n');
+    const nodes = ['-n', 'd', '--nodes', 'b', '--nodes-file', 'nodes.txt', '--node', 'e'];
+    const idle = ['--no-ssh', '--leave-db-running', '--username', 'root', '--key-count', '4', '--time-limit', '0.1'];
+    const { store } = await resultsOf('store', ...nodes, ...idle);
+    const { spec } = JSON.parse(readFileSync(join(cwd, store, 'test.json'), 'utf8'));
+    expect(spec.nodeNames).toEqual(['a', 'b', 'd', 'e']);
   });
 });
 
@@ -88,12 +151,13 @@ test('a state machine is a program by runNode: it keeps what it has synced, and 
 describe('a program that misbehaves ends the run with a verdict', () => {
   test.each([
     ['exits', /after the start n\d exited with code 3, and nobody had killed it\. The end of its log: n\d was started/],
+    ['panics', /exited with code 2, .* A crash report in its log begins: panic: index out of range \| goroutine 1/],
     ['garbage', /n\d must write messages on stdout, a JSON object a line, and wrote: Got it!\./],
     ['long-line', /n\d must write messages on stdout, a JSON object a line, and wrote: x{200}…/],
     ['nobody', /n\d sends to n77, which is neither a node nor a client, nor a service: lin-kv, seq-kv/],
     [
       'nonsense',
-      /n\d gave an answer that makes no sense: expected echo_ok with what was sent or an error, got \{"type":"okay"/,
+      /n\d gave an answer that makes no sense: expected echo_ok with what was sent or an error, got \{"type":"okay".* The end of its log: n\d was started/,
     ],
   ])('%s', async (way, reason) => {
     const { code, checkers, headline, simulatedMs } = await resultsOf(way, '-w', 'echo', '--node-count', '2');
@@ -144,6 +208,8 @@ describe('a run does not begin', () => {
       [['--consistency-models', 'strong', '-w', 'txn-list-append'], 'unknown consistency model "strong"'],
       [['--nemesis', 'clock'], 'cannot inject the fault bump: a program reads the clock of this machine'],
       [['--nodes', 'c1'], 'without a c in front'],
+      [['--nodes', 'a', '-n', 'a'], 'the node a is named twice'],
+      [['--nodes-file', 'absent.txt'], '--nodes-file cannot read absent.txt'],
     ] as const;
     for (const [options, sentence] of refused) {
       const { code, stderr } = await run('echo', ...options);

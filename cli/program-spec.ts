@@ -1,5 +1,5 @@
 /** Makes a TestSpec of the options of a run of a program. `resolveTest` checks the names of workloads and nemeses. */
-import { accessSync, constants, existsSync, statSync } from 'node:fs';
+import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
 import { programSystem } from '../harness/program-system.ts';
 import type { Registry } from '../harness/resolved-test.ts';
@@ -56,12 +56,38 @@ function checkProgram(bin: string): void {
   }
 }
 
-/** Maelstrom's `--node-count` wins over `--nodes`, and begins at n0. */
-function nodesOf({ nodes = 5, nodeCount }: ProgramOptions): Pick<TestSpec, 'nodes' | 'nodeNames'> {
+/** As in Maelstrom, `--node-count` wins and begins at n0. The other options add up. */
+function nodesOf({ nodes, node = [], nodesFile, nodeCount }: ProgramOptions): Pick<TestSpec, 'nodes' | 'nodeNames'> {
   if (nodeCount !== undefined) {
     return { nodes: nodeCount, nodeNames: Array.from({ length: nodeCount }, (_, i) => `n${i}`) };
   }
-  return typeof nodes === 'number' ? { nodes } : { nodes: nodes.length, nodeNames: nodes };
+  const names = [...namesInFile(nodesFile), ...(typeof nodes === 'object' ? nodes : []), ...node];
+  if (names.length === 0) return { nodes: typeof nodes === 'number' ? nodes : 5 };
+  if (typeof nodes === 'number') {
+    throw new BadInput(`--nodes ${nodes} is a number of nodes, so it cannot be combined with --node or --nodes-file`);
+  }
+  const wrong = names.find((name) => !/^[A-Za-z0-9_.:-]+$/.test(name) || name.startsWith('c'));
+  if (wrong !== undefined) {
+    throw new BadInput(
+      `expected node names such as n1, made of letters and digits and without a c in front, which marks a client; got ${JSON.stringify(wrong)}`,
+    );
+  }
+  const repeated = names.find((name, i) => names.indexOf(name) < i);
+  if (repeated !== undefined) throw new BadInput(`the node ${repeated} is named twice`);
+  return { nodes: names.length, nodeNames: names };
+}
+
+function namesInFile(path: string | undefined): readonly string[] {
+  if (path === undefined) return [];
+  let text: string;
+  try {
+    text = readFileSync(path, 'utf8');
+  } catch (error) {
+    throw new BadInput(`--nodes-file cannot read ${path}: ${(error as Error).message}`);
+  }
+  const names = text.split(/\s+/).filter((name) => name !== '');
+  if (names.length === 0) throw new BadInput(`--nodes-file expects one node name on each line, but ${path} is empty`);
+  return names;
 }
 
 /** By the names that they have on the command line. What does not concern the workload is of no consequence. */

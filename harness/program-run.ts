@@ -1,8 +1,20 @@
 /**
- * A whole run of a user's program, as Maelstrom has it: load and faults, heal, and final reads where the workload has
- * them. What is more: after faults some client must be served again.
+ * A whole run of a user's program, with Maelstrom's phases: load and faults, heal, and, if the workload has final reads,
+ * a settling period without ops before them. Unlike in Maelstrom, some client must also be served again after faults.
  */
-import { anyInOrder, clients, delay, nothing, phase, phases, sequence, timeLimit, untilOk } from './combinators.ts';
+import {
+  anyInOrder,
+  clients,
+  delay,
+  nemesis,
+  nothing,
+  phase,
+  phases,
+  sequence,
+  sleep,
+  timeLimit,
+  untilOk,
+} from './combinators.ts';
 import type { Generator } from './generator.ts';
 import { programRecoveryMs } from './program-system.ts';
 import type { WorkloadParts } from './resolved-test.ts';
@@ -23,14 +35,20 @@ const probeIntervalMs = 200;
 export function programRun({ spec, load, faults, heal, workload, hasFaults }: ProgramRun): Generator {
   const { probes, untilShown, finalReads } = workload;
   const served = sequence(...probes.map(({ generator }) => untilOk(delay(probeIntervalMs, generator))));
-  const within = (generator: Generator): Generator => timeLimit(programRecoveryMs, clients(generator));
   const settleMs = spec.options.settle === undefined ? programRecoveryMs : Number(spec.options.settle) * 1000;
+  const settling = untilShown === undefined ? nemesis(sleep(settleMs)) : timeLimit(settleMs, clients(untilShown));
+  // A longer run leaves more to read.
+  const finalReadsMs = programRecoveryMs + spec.timeLimitMs;
   return phases(
     phase('faults'),
     timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults)),
     heal,
-    hasFaults ? sequence(phase('recovery'), within(served)) : nothing,
-    untilShown === undefined ? nothing : sequence(phase('settling'), timeLimit(settleMs, clients(untilShown))),
-    finalReads === undefined ? nothing : sequence(phase('final-reads'), within(finalReads)),
+    hasFaults ? sequence(phase('recovery'), timeLimit(programRecoveryMs, clients(served))) : nothing,
+    ...(finalReads === undefined
+      ? []
+      : [
+          sequence(phase('settling'), settling),
+          sequence(phase('final-reads'), timeLimit(finalReadsMs, clients(finalReads))),
+        ]),
   );
 }

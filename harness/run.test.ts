@@ -53,7 +53,7 @@ describe('nodes that ended by themselves', () => {
     const words = 'n2 ended with code 2 at 12.3 s, and nobody had killed it';
     expect(await verdict([first])).toEqual({
       valid: false,
-      reason: `${words}. The end of its log: starting | panic: no disk`,
+      reason: `${words}. A crash report in its log begins: panic: no disk`,
       exits: [first],
     });
     const traced = { ...first, log: ['Error: boom', '    at f (server.cjs:4:9)', '    at g (node:net:1)', ''] };

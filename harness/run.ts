@@ -6,6 +6,7 @@ import type { Op } from '../history/op.ts';
 import type { ClusterView } from './generator.ts';
 import { Interpreter } from './interpreter.ts';
 import { balancerOf } from './load-balancing.ts';
+import { quoteLog } from './log-tail.ts';
 import type { RecordedMessages } from './message-log.ts';
 import type { Decider, Execution, Journal, Misdeed, NodeExit, Rest, Runtime } from './ports.ts';
 import type { Test } from './resolved-test.ts';
@@ -124,6 +125,9 @@ function judge(test: Test, history: History, execution: Execution, interrupted: 
   if (invariants !== undefined) verdicts.invariants = invariants;
   if (execution.exits !== undefined) verdicts.nodes = judgeExits(execution.exits);
   if (execution.misdeeds !== undefined) verdicts.nodes = judgeMisdeeds(execution.misdeeds);
+  // A node that crashed or misbehaved leaves echoes unanswered. The headline must name that cause instead.
+  if (verdicts.nodes?.valid === false && verdicts.echo !== undefined)
+    verdicts.echo = { ...verdicts.echo, findings: [] };
   if (verdicts.stats?.ok === 0 && verdicts.nodes?.valid !== false) {
     verdicts.stats = withLastLines(verdicts.stats, execution.lastLines);
   }
@@ -158,19 +162,13 @@ function judgeInvariants({ system, spec }: Test, { brokenInvariants }: Execution
   return { valid: true, watched: system.invariants.map(({ name }) => name) };
 }
 
-/** A reason is one line. All that is known of the log stands beside it. */
-const linesInReason = 5;
-const lineLengthInReason = 500;
-/** Where an error happened, and an empty line, say less than what it was. */
-const stackLine = /^\s*(?:at\s.*)?$/;
-
 /** A node runs until it is killed: one that ends before has failed, even if no client noticed. */
 function judgeExits(exits: readonly NodeExit[]): Verdict {
   const [first, ...others] = exits;
   if (first === undefined) return { valid: true };
   const { node, code, time, log } = first;
   const more = others.length === 0 ? '' : ` (${others.length} more did)`;
-  const reason = `${node} ended with code ${code} at ${(time / 1e9).toFixed(1)} s, and nobody had killed it${more}. ${endOf(log)}`;
+  const reason = `${node} ended with code ${code} at ${(time / 1e9).toFixed(1)} s, and nobody had killed it${more}. ${quoteLog(log)}`;
   return { valid: false, reason, exits };
 }
 
@@ -180,26 +178,17 @@ function judgeMisdeeds(misdeeds: readonly Misdeed[]): Verdict {
   const { node, deed, time, log } = first;
   return {
     valid: false,
-    reason: `${(time / 1e9).toFixed(1)} s after the start ${node} ${deed}. ${endOf(log)}`,
+    reason: `${(time / 1e9).toFixed(1)} s after the start ${node} ${deed}. ${quoteLog(log)}`,
     misdeeds,
   };
 }
-
-function endOf(log: readonly string[], whose = 'its'): string {
-  const telling = log.filter((line) => !stackLine.test(line)).slice(-linesInReason);
-  return telling.length === 0
-    ? `${capital(whose)} log is empty`
-    : `The end of ${whose} log: ${telling.map((line) => line.slice(0, lineLengthInReason)).join(' | ')}`;
-}
-
-const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Of nodes that never served, what they wrote may say why. */
 function withLastLines(stats: Verdict, lastLines: Execution['lastLines'] = {}): Verdict {
   const [speaking] = Object.entries(lastLines).filter(([, lines]) => lines.length > 0);
   return speaking === undefined
     ? stats
-    : { ...stats, reason: `${stats.reason}. ${endOf(speaking[1], `${speaking[0]}'s`)}` };
+    : { ...stats, reason: `${stats.reason}. ${quoteLog(speaking[1], `${speaking[0]}'s`)}` };
 }
 
 /** What the journal counted; of one that does not count, the history is encoded once more. */

@@ -3,6 +3,7 @@
  *
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-broadcast
  */
+import { isList } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { failure } from './errors.ts';
@@ -46,7 +47,7 @@ export const broadcast: Service = {
     }
     if (reply.type === 'read_ok') {
       const { messages } = reply as { readonly messages?: Json };
-      if (Array.isArray(messages)) return { type: 'ok', value: messages };
+      if (isList(messages)) return { type: 'ok', value: messages ?? [] };
     }
     return failure(op, reply, true, 'read_ok with a list of messages or an error');
   },

@@ -4,6 +4,7 @@
  *
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-pn-counter
  */
+import { isInteger } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { failure } from './errors.ts';
@@ -44,7 +45,7 @@ export const counter: Service = {
     }
     if (reply.type === 'read_ok') {
       const { value } = reply as { readonly value?: Json };
-      if (Number.isInteger(value)) return { type: 'ok', value };
+      if (isInteger(value)) return { type: 'ok', value };
     }
     return failure(op, reply, true, 'read_ok with a whole number or an error');
   },

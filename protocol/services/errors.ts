@@ -1,4 +1,5 @@
 /** How replies that are no success become outcomes: the same for every service. */
+import { stringifyExact } from '../exact-json.ts';
 import { type Body, describeErrorCode, type ErrorBody } from '../message.ts';
 import type { Outcome, ServiceOp } from '../service.ts';
 
@@ -15,8 +16,12 @@ export const errorCode = (reply: Body): number | undefined => (isErrorBody(reply
  */
 export function failure(op: ServiceOp, reply: Body, readOnly: boolean, expected: string): Outcome {
   const code = errorCode(reply);
+  if (code === undefined && reply.type === 'error') {
+    // Maelstrom treats it as indefinite. Its Go library leaves out code 0.
+    return { type: readOnly ? 'fail' : 'info', value: op.value, error: 'error-without-code' };
+  }
   if (code === undefined) {
-    const error = `expected ${expected}, got ${shortened(JSON.stringify(reply))}`;
+    const error = `expected ${expected}, got ${shortened(stringifyExact(reply))}`;
     return { type: 'info', value: op.value, error, isNonsense: true };
   }
   const { definite, name } = describeErrorCode(code);

@@ -2,6 +2,7 @@
  * Locks that are lost when their holder is not heard of, and two ways to act while one is held: on a resource that checks
  * sequencers, and on one that checks nothing, as long as the holder's lease lasts.
  */
+import { isInteger } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service, ServiceOp } from '../service.ts';
 import { failure } from './errors.ts';
@@ -64,14 +65,14 @@ export const fencing: Service = {
     const { client = null, sequencer = null } = heldIn(op);
     const answer = reply as { readonly sequencer?: Json; readonly version?: Json; readonly replaced?: Json };
     if (op.f === 'acquire') {
-      if (reply.type === 'acquire_ok' && Number.isInteger(answer.sequencer)) {
+      if (reply.type === 'acquire_ok' && isInteger(answer.sequencer)) {
         return { type: 'ok', value: { client, sequencer: answer.sequencer } };
       }
       return failure(op, reply, false, 'acquire_ok with a sequencer, a whole number, or an error');
     }
     if (op.f === 'store') {
       const { version, replaced } = answer;
-      if (reply.type === 'store_ok' && Number.isInteger(version) && (replaced === null || Number.isInteger(replaced))) {
+      if (reply.type === 'store_ok' && isInteger(version) && (replaced === null || isInteger(replaced))) {
         return { type: 'ok', value: { client, sequencer, version, replaced } };
       }
       return failure(op, reply, false, 'store_ok with a version and the sequencer that was replaced, or an error');

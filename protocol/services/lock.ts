@@ -1,4 +1,5 @@
 /** Locks under keys: one client at a time holds each, with a fencing token that is greater for each new holder. */
+import { isInteger } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service, ServiceOp } from '../service.ts';
 import { failure } from './errors.ts';
@@ -43,7 +44,7 @@ export const lock: Service = {
     }
     if (reply.type === 'acquire_ok') {
       const { token } = reply as { readonly token?: Json };
-      if (Number.isInteger(token)) return { type: 'ok', value: { client: clientOf(op), token } };
+      if (isInteger(token)) return { type: 'ok', value: { client: clientOf(op), token } };
     }
     return failure(op, reply, false, 'acquire_ok with a token, a whole number, or an error');
   },

@@ -4,6 +4,7 @@
  *
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-kafka
  */
+import { isInteger } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Outcome, Service, ServiceOp } from '../service.ts';
 import { failure } from './errors.ts';
@@ -91,7 +92,7 @@ export const log: Service = {
 
 function sendOutcome(op: ServiceOp, reply: Body): Outcome {
   const { offset } = reply as { readonly offset?: Json };
-  if (reply.type === 'send_ok' && Number.isInteger(offset)) {
+  if (reply.type === 'send_ok' && isInteger(offset)) {
     const [[, key, msg]] = op.value as SendValue;
     return { type: 'ok', value: [['send', key, [offset, msg]]] };
   }
@@ -99,8 +100,8 @@ function sendOutcome(op: ServiceOp, reply: Body): Outcome {
 }
 
 function pollOutcome(op: ServiceOp, reply: Body): Outcome {
-  const { msgs } = reply as { readonly msgs?: Json };
-  if (reply.type === 'poll_ok' && typeof msgs === 'object' && msgs !== null && Object.values(msgs).every(arePairs)) {
+  const msgs = mapOf((reply as { readonly msgs?: Json }).msgs);
+  if (reply.type === 'poll_ok' && msgs !== undefined && Object.values(msgs).every(arePairs)) {
     return { type: 'ok', value: op.f === 'assign' ? op.value : [['poll', msgs]] };
   }
   return failure(op, reply, true, 'poll_ok with pairs of offset and message by key, or an error');
@@ -112,11 +113,22 @@ const commitOutcome = (op: ServiceOp, reply: Body): Outcome =>
     : failure(op, reply, false, 'commit_offsets_ok or an error');
 
 function committedOutcome(op: ServiceOp, reply: Body): Outcome {
-  const { offsets } = reply as { readonly offsets?: Json };
-  const isMap = typeof offsets === 'object' && offsets !== null && Object.values(offsets).every(Number.isInteger);
-  if (reply.type === 'list_committed_offsets_ok' && isMap) return { type: 'ok', value: offsets };
+  const offsets = mapOf((reply as { readonly offsets?: Json }).offsets);
+  if (reply.type === 'list_committed_offsets_ok' && offsets !== undefined && Object.values(offsets).every(isInteger)) {
+    return { type: 'ok', value: offsets };
+  }
   return failure(op, reply, true, 'list_committed_offsets_ok with an offset by key, or an error');
 }
 
+/** A map without its null entries, or undefined if the value is not a map. Go writes null for an empty list or map. */
+function mapOf(value: Json | undefined): object | undefined {
+  if (value === null) return {};
+  if (typeof value !== 'object') return undefined;
+  const entries = Object.entries(value);
+  return entries.some(([, item]) => item === null)
+    ? Object.fromEntries(entries.filter(([, item]) => item !== null))
+    : value;
+}
+
 const arePairs = (messages: unknown): boolean =>
-  Array.isArray(messages) && messages.every((pair) => Array.isArray(pair) && pair.length === 2);
+  Array.isArray(messages) && messages.every((pair) => Array.isArray(pair) && pair.length === 2 && isInteger(pair[0]));

@@ -250,12 +250,35 @@ describe.each(exchanges)(
     });
 
     test('is open after a reply that makes no sense', () => {
-      for (const body of [{ type: 'hello_ok' }, { type: 'error' }, ...(nonsense === undefined ? [] : [nonsense])]) {
+      for (const body of [{ type: 'hello_ok' }, ...(nonsense === undefined ? [] : [nonsense])]) {
         expect(outcomeOf(asked, body as Body)).toMatchObject({ type: 'info', value: asked.value });
       }
     });
   },
 );
+
+test('an error without an integer code is indefinite', () => {
+  for (const reply of [{ type: 'error' }, { type: 'error', code: '11' }]) {
+    const outcome = services.get('counter')!.outcome(op('add', 1), reply);
+    expect(outcome).toEqual({ type: 'info', value: 1, error: 'error-without-code' });
+  }
+});
+
+const big = 2n ** 64n + 1n;
+const poll = op('poll', [['poll', null, { a: 0 }]]);
+
+test.each([
+  ['broadcast', op('read', null), { type: 'read_ok', messages: null }, []],
+  ['set', op('read', null), { type: 'read_ok', value: null }, []],
+  ['log', poll, { type: 'poll_ok', msgs: { a: null } }, [['poll', {}]]],
+  ['log', poll, { type: 'poll_ok', msgs: null }, [['poll', {}]]],
+  ['log', op('committed', ['a']), { type: 'list_committed_offsets_ok', offsets: null }, {}],
+  ['log', op('committed', ['a']), { type: 'list_committed_offsets_ok', offsets: { a: big } }, { a: big }],
+  ['log', op('send', [['send', 'a', 1]]), { type: 'send_ok', offset: big }, [['send', 'a', [big, 1]]]],
+  ['counter', op('read', null), { type: 'read_ok', value: big }, big],
+])('%s accepts null for an empty collection and integers of any size (%#)', (name, asked, reply, value) => {
+  expect(services.get(name)!.outcome(asked, reply)).toEqual({ type: 'ok', value });
+});
 
 test('a transaction that only reads has failed, whatever the error', () => {
   const reads = op('txn', [['r', 1, null]]);

@@ -61,7 +61,7 @@ describe('the register service', () => {
   });
 
   test('a reply that makes no sense is info and says what came', () => {
-    const senseless = [{ type: 'read_ok' }, { type: 'write_ok' }, { type: 'error', code: 'twenty' }, { type: 'error' }];
+    const senseless = [{ type: 'read_ok' }, { type: 'write_ok' }];
     for (const body of senseless) {
       const outcome = register.outcome(read, reply(body));
       expect(outcome.type).toBe('info');

@@ -3,6 +3,7 @@
  *
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-g-set
  */
+import { isList } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { failure } from './errors.ts';
@@ -44,7 +45,7 @@ export const set: Service = {
     }
     if (reply.type === 'read_ok') {
       const { value } = reply as { readonly value?: Json };
-      if (Array.isArray(value)) return { type: 'ok', value };
+      if (isList(value)) return { type: 'ok', value: value ?? [] };
     }
     return failure(op, reply, true, 'read_ok with a list of elements or an error');
   },

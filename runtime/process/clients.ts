@@ -5,6 +5,7 @@
 import type { Completion } from '../../harness/ports.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
+import { stringifyExact } from '../../protocol/exact-json.ts';
 import { isClientId, type Message } from '../../protocol/message.ts';
 import type { Service } from '../../protocol/service.ts';
 
@@ -51,8 +52,8 @@ export class Clients {
     });
   }
 
-  /** A node answers a client. What nobody waits for is dropped. */
-  reply(message: Message): void {
+  /** A node answers a client. A reply that no client waits for is dropped. */
+  reply(message: Message, node = message.src): void {
     const process = clientProcess(message.dest);
     const client = this.#clients.get(process);
     const request = client?.outstanding;
@@ -60,13 +61,13 @@ export class Clients {
     if (request === undefined || request.msgId !== msgId) {
       // One that comes too late answers an earlier request.
       if (request !== undefined && !(typeof msgId === 'number' && msgId > 0 && msgId < request.msgId)) {
-        this.#onStrange({ node: message.src, kind: 'unasked', words: JSON.stringify(message.body) });
+        this.#onStrange({ node, kind: 'unasked', words: stringifyExact(message.body) });
       }
       return;
     }
     const outcome = this.#service.outcome(request.op, message.body);
     const { type, value = request.op.value, error } = outcome;
-    if (outcome.isNonsense) this.#onStrange({ node: message.src, kind: 'nonsense', words: String(error) });
+    if (outcome.isNonsense) this.#onStrange({ node, kind: 'nonsense', words: String(error) });
     this.#end(request, { type, value: value as Value, error: error as Value | undefined });
   }
 

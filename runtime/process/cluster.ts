@@ -19,7 +19,9 @@ import type { Test } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { isClientId, type Message } from '../../protocol/message.ts';
+import { stringifyExact } from '../../protocol/exact-json.ts';
+import { type Body, isClientId, type Message } from '../../protocol/message.ts';
+import type { ServiceName } from '../../protocol/service.ts';
 import { injectIntoNodes, mayEnd } from '../node-faults.ts';
 import { machineNs } from '../observer.ts';
 import { refusalsOfOneProcess } from '../one-process.ts';
@@ -30,10 +32,12 @@ import { RealOperator } from '../real-operator.ts';
 import { isUpgrade, type UpgradeFault, Versions } from '../rollout.ts';
 import { headerBytes, Network } from '../sim/network.ts';
 import { Clients } from './clients.ts';
+import { flawOfEnvelope, flawOfReply } from './maelstrom-schemas.ts';
 import { Misconduct } from './misconduct.ts';
 import { ClusterNode, type Surroundings } from './node.ts';
 import type { Command } from './node-process.ts';
 import { type ProgramNetwork, programNetwork } from './program.ts';
+import { plainLine, typeOf } from './program-messages.ts';
 import type { Reaper } from './reaper.ts';
 import { serviceVariable } from './stdio.ts';
 import { TrafficCount } from './traffic.ts';
@@ -102,6 +106,8 @@ export class Cluster implements ClusterView, Surroundings {
   readonly #programNetwork: ProgramNetwork;
   readonly #traffic = new TrafficCount();
   readonly #messages: MessageLog;
+  readonly #service: ServiceName;
+  #messageCount = 0;
   #begunNs = machineNs();
   /** Of programs of the user's own: theirs is a verdict, where that of a node of ftest's is a failure. */
   readonly #misconduct: Misconduct | undefined;
@@ -128,7 +134,8 @@ export class Cluster implements ClusterView, Surroundings {
     this.#random = randomStream(test.spec.seed, 'services');
     this.#programNetwork = programNetwork(test.spec, randomStream(test.spec.seed, 'latency'));
     const ofProgram = isProgram(test.system);
-    this.#misconduct = ofProgram ? new Misconduct() : undefined;
+    this.#misconduct = ofProgram ? new Misconduct((id) => this.#nodes.get(id)?.lastLines ?? []) : undefined;
+    this.#service = test.service.name;
     this.#clients = new Clients(test.service, (answer) => this.#misconduct?.answered(answer));
     this.#log = logOf(test.spec.options, announce);
     this.#nodes = new Map(
@@ -217,7 +224,7 @@ export class Cluster implements ClusterView, Surroundings {
     const node = nodeIn(this.#nodes, op.node as string);
     if (!node.up) return { process, type: 'fail', value, error: 'connection-refused' };
     return this.#clients.ask(op, node.id, (message) => {
-      const line = JSON.stringify(message);
+      const line = stringifyExact(message);
       this.#log.sent?.(line);
       this.#give(node, { line, row: this.#messages.sent(allClients, node.id, message.body.type, op), isReply: false });
     });
@@ -230,19 +237,22 @@ export class Cluster implements ClusterView, Surroundings {
 
   // Surroundings of the nodes.
 
-  said(node: ClusterNode, line: string, message: Message): void {
+  said(node: ClusterNode, written: string, message: Message): void {
     const { dest } = message;
     const receiver = this.#nodes.get(dest);
     if (dest === harnessId) {
       this.#hear(node, message.body as DescribeBody | MarkBody);
       return;
     }
+    this.#misconduct?.malformed(node.id, flawOfEnvelope(message));
+    const line = this.#misconduct === undefined ? written : plainLine(message, written);
     this.#log.sent?.(line);
     if (receiver !== undefined) this.#route(node, receiver, message, line);
     else if (isClientId(dest)) {
       const op = this.#clients.askedBy(message);
-      this.#messages.arrived(this.#messages.sent(node.id, allClients, message.body.type, op));
-      this.#clients.reply(message);
+      this.#messages.arrived(this.#messages.sent(node.id, allClients, typeOf(message), op));
+      if (op !== undefined) this.#misconduct?.malformed(node.id, flawOfReply(this.#service, message.body));
+      this.#clients.reply(message, node.id);
     } else if (this.#provided.has(dest)) this.#serve(node, message, line);
     else
       node.misbehave(
@@ -250,17 +260,28 @@ export class Cluster implements ClusterView, Surroundings {
       );
   }
 
+  greeted({ id }: ClusterNode, reply: Body): void {
+    this.#misconduct?.malformed(
+      id,
+      reply.type === 'error' ? 'an error in reply to topology' : flawOfReply(this.#service, reply),
+    );
+  }
+
+  nextMessageId(): number {
+    return this.#messageCount++;
+  }
+
   /** A service takes a request, and answers. */
   #serve(node: ClusterNode, message: Message, line: string): void {
     const { dest, body } = message;
-    this.#traffic.add(body.type, line.length);
-    const row = this.#messages.sent(node.id, dest, body.type);
+    this.#traffic.add(typeOf(message), line.length);
+    const row = this.#messages.sent(node.id, dest, typeOf(message));
     if (this.#programNetwork.loses()) return;
     after(this.#programNetwork.latencyNs(), () => {
       this.#messages.arrived(row);
       const answer = this.#provided.get(dest)?.answer(node.id, body, this.#random);
       if (answer === undefined) return;
-      const reply = JSON.stringify({ src: dest, dest: node.id, body: answer });
+      const reply = stringifyExact({ src: dest, dest: node.id, body: answer });
       this.#traffic.add(answer.type, reply.length);
       this.#log.sent?.(reply);
       const replyRow = this.#messages.sent(dest, node.id, answer.type);
@@ -271,7 +292,7 @@ export class Cluster implements ClusterView, Surroundings {
 
   misbehaved(node: ClusterNode, deed: string): void {
     const { id, lastLines } = node;
-    if (this.#misconduct?.misbehaved(id, deed, lastLines)) return;
+    if (this.#misconduct?.misbehaved(id, deed)) return;
     const words = lastLines.length === 0 ? 'Its stderr is empty.' : `The end of its stderr:\n${lastLines.join('\n')}`;
     this.#fail(new Error(`${id} ${deed}. ${words}`));
   }
@@ -308,11 +329,16 @@ export class Cluster implements ClusterView, Surroundings {
     this.#clients.fail(error);
   }
 
-  #route(from: ClusterNode, to: ClusterNode, { body }: Message, line: string): void {
+  #route(from: ClusterNode, to: ClusterNode, message: Message, line: string): void {
     const [sender, receiver] = [from.index, to.index];
-    this.#traffic.add(body.type, line.length);
-    const isReply = body.in_reply_to !== undefined;
-    const letter = { line, row: this.#messages.sent(from.id, to.id, body.type), isReply };
+    const isReply = (message.body.in_reply_to ?? null) !== null;
+    const letter = { line, row: this.#messages.sent(from.id, to.id, typeOf(message)), isReply };
+    // Maelstrom goes by `src`: a request that is forwarded unchanged is still the client's message.
+    if (isClientId(message.src)) {
+      this.#give(to, letter);
+      return;
+    }
+    this.#traffic.add(typeOf(message), line.length);
     if (this.#programNetwork.loses()) return;
     if (from !== to) this.#network.send(sender, receiver, letter);
     else after(this.#programNetwork.latencyNs(), () => this.#arrive(sender, receiver, letter));
@@ -331,8 +357,7 @@ export class Cluster implements ClusterView, Surroundings {
     if (!receiver.isStarted) return;
     this.#messages.arrived(row);
     this.#log.received?.(line);
-    if (isReply) receiver.deliver(line);
-    else receiver.receive(line);
+    receiver.receive(line, isReply);
   }
 
   #hear(node: ClusterNode, body: DescribeBody | MarkBody): void {

@@ -1,14 +1,24 @@
-/** What programs of the user's own did that no node may. Some of it ends the run; its verdict is on what there is. */
+/** Protocol violations by a user's program. A misdeed ends the run with an invalid verdict; a remark is only a warning. */
 import type { Misdeed } from '../../harness/ports.ts';
 import { machineNs } from '../observer.ts';
 import type { StrangeAnswer } from './clients.ts';
 
+/** The most kinds of malformed message that are reported. */
+const flawsMax = 5;
+
 export class Misconduct {
-  readonly misdeeds: Misdeed[] = [];
+  readonly #misdeeds: Misdeed[] = [];
+  readonly #logOf: (node: string) => readonly string[];
+  /** By description, the first node that sent such a message. */
+  readonly #flaws = new Map<string, string>();
   readonly #ended = new AbortController();
   readonly #unasked = new Map<string, { count: number; readonly words: string }>();
-  readonly #nonsense = new Set<string>();
   #begunNs: number | undefined;
+
+  /** @param logOf the last lines of a node's log so far */
+  constructor(logOf: (node: string) => readonly string[]) {
+    this.#logOf = logOf;
+  }
 
   /** From now on it is the verdict's business. */
   begin(): void {
@@ -20,9 +30,9 @@ export class Misconduct {
   }
 
   /** False where the run has not begun: then it need not begin. */
-  misbehaved(node: string, deed: string, log: readonly string[]): boolean {
+  misbehaved(node: string, deed: string): boolean {
     if (this.#begunNs === undefined) return false;
-    this.#add(node, deed, log);
+    this.#misdeeds.push({ time: machineNs() - this.#begunNs, node, deed, log: this.#logOf(node) });
     this.#ended.abort();
     return true;
   }
@@ -32,20 +42,27 @@ export class Misconduct {
       const known = this.#unasked.get(node);
       if (known === undefined) this.#unasked.set(node, { count: 1, words });
       else known.count++;
-    } else if (!this.#nonsense.has(node)) {
-      this.#nonsense.add(node);
-      this.#add(node, `gave an answer that makes no sense: ${words}`, []);
-    }
+    } else if (!this.signal.aborted) this.misbehaved(node, `gave an answer that makes no sense: ${words}`);
+  }
+
+  /** Notes a message that Maelstrom would reject. */
+  malformed(node: string, flaw: string | undefined): void {
+    if (flaw !== undefined && this.#flaws.size < flawsMax && !this.#flaws.has(flaw)) this.#flaws.set(flaw, node);
+  }
+
+  /** Stderr is a separate pipe, so its first lines may arrive after the message that was wrong. */
+  get misdeeds(): readonly Misdeed[] {
+    return this.#misdeeds.map((each) => (each.log.length > 0 ? each : { ...each, log: this.#logOf(each.node) }));
   }
 
   get remarks(): readonly string[] {
-    return [...this.#unasked].map(
+    const unasked = [...this.#unasked].map(
       ([node, { count, words }]) =>
         `${node} answered clients ${count} times in reply to nothing that they had asked, first by ${words.slice(0, 200)}: in_reply_to must be the msg_id of the request.`,
     );
-  }
-
-  #add(node: string, deed: string, log: readonly string[]): void {
-    this.misdeeds.push({ time: machineNs() - (this.#begunNs ?? 0), node, deed, log: [...log] });
+    const flaws = [...this.#flaws].map(
+      ([flaw, node]) => `${node} sent ${flaw}. ftest accepts this, but Maelstrom would reject it.`,
+    );
+    return [...unasked, ...flaws];
   }
 }

@@ -11,11 +11,13 @@ process.stdin.on('data', () => {
   console.log(JSON.stringify({ src: 'n1', dest: 'c0', body: { type: 'init_ok', in_reply_to: 1 } }));
 });`;
 
-async function mortalNode() {
+async function mortalNode(script = mortal, options = {}, said: Surroundings['said'] = () => {}) {
   const failures: string[] = [];
   let group = 0;
   const surroundings: Surroundings = {
-    said() {},
+    said,
+    greeted() {},
+    nextMessageId: () => 0,
     log() {},
     changed() {},
     died() {},
@@ -27,11 +29,41 @@ async function mortalNode() {
     misbehaved: ({ id }, deed) => failures.push(`${id} ${deed}`),
     failure: new Promise<never>(() => {}),
   };
-  const command = [process.execPath, '-e', mortal] as const;
-  const node = new ClusterNode({ id: 'n1', nodeIds: ['n1'], folder: '', command, isProgram: false }, surroundings);
+  const command = [process.execPath, '-e', script] as const;
+  const node = new ClusterNode(
+    { id: 'n1', nodeIds: ['n1'], folder: '', command, isProgram: false, ...options },
+    surroundings,
+  );
   expect(await node.start()).toBe(true);
   return { node, failures, group };
 }
+
+/** Answers topology late, and reports whether it had done so when each other message arrived. */
+const slowGreeter = `
+let isGreeted = false;
+const send = (dest, body) => console.log(JSON.stringify({ src: 'n1', dest, body }));
+require('readline').createInterface({ input: process.stdin }).on('line', (line) => {
+  const { body } = JSON.parse(line);
+  const answer = () => send('c0', { type: body.type + '_ok', in_reply_to: body.msg_id });
+  if (body.type === 'init') answer();
+  else if (body.type === 'topology') setTimeout(() => { isGreeted = true; answer(); }, 20);
+  else send('n2', { type: isGreeted ? 'after' : 'before' });
+});`;
+
+test('after a restart, messages and stale replies from peers wait for topology_ok', async () => {
+  const heard: string[] = [];
+  const { node } = await mortalNode(slowGreeter, { greeting: { type: 'topology' } }, (_, __, { body }) =>
+    heard.push(body.type),
+  );
+  await node.greet();
+  await node.kill();
+  const started = node.start();
+  for (const isReply of [false, true]) node.receive('{"body":{"type":"gossip"}}', isReply);
+  await started;
+  await expect.poll(() => heard, { timeout: 20_000 }).toHaveLength(2);
+  await node.kill();
+  expect(heard).toEqual(['after', 'after']);
+});
 
 const isZombie = (pid: number): boolean => / Z /.test(readFileSync(`/proc/${pid}/stat`, 'utf8'));
 

@@ -1,5 +1,6 @@
 /** A node of the cluster across its lives, as the harness sees it from its end of the pipes. */
 import type { DamagedFile, FileDamage, StrobeFault } from '../../harness/fault.ts';
+import { LogTail } from '../../harness/log-tail.ts';
 import { type Body, errorCodes, isClientId, type Message } from '../../protocol/message.ts';
 import { errorCode } from '../../protocol/services/errors.ts';
 import { NodeClock } from '../host/clock.ts';
@@ -7,6 +8,7 @@ import type { DiskFault } from '../host/disk-faults.ts';
 import { damageFileIn } from './damage.ts';
 import { DiskOrders } from './disk-orders.ts';
 import { type Command, type Ended, messageLengthMax, NodeProcess } from './node-process.ts';
+import { parseProgramMessage, withId } from './program-messages.ts';
 import { Throttle } from './throttle.ts';
 import { clockBody, type DescribeBody, harnessId, type InitBody, initClientId, parseMessage } from './wire.ts';
 
@@ -16,14 +18,11 @@ const usualInitTimeoutMs = 30_000;
 /** So much may wait for a node to read it, in bytes: more than one that is paused for a while has to catch up with. */
 const waitingLengthMax = 256 * 1024 * 1024;
 
-/** So many messages may wait for the answer to `init`. */
+/** The most messages that may wait until a node has answered `init` and the greeting. */
 const earlyMax = 1_000_000;
 
 /** So many characters of a node's log are kept. */
 const logLengthMax = 256 * 1024 * 1024;
-
-/** So many lines of a node's log go into an error about it. */
-const lastLinesMax = 20;
 
 const initMsgId = 1;
 const greetingMsgId = 2;
@@ -32,6 +31,10 @@ const greetingMsgId = 2;
 export interface Surroundings {
   /** It said something, to whomever. */
   said(node: ClusterNode, line: string, message: Message): void;
+  /** It answered the greeting. */
+  greeted(node: ClusterNode, reply: Body): void;
+  /** The `id` for the envelope of the next message to a program. */
+  nextMessageId(): number;
   log(node: ClusterNode, line: string): void;
   /** What `role` says has changed. */
   changed(node: ClusterNode): void;
@@ -81,15 +84,17 @@ export class ClusterNode {
   /** What waits for an answer to a message of the harness, by its msg_id. */
   readonly #awaited = new Map<number, () => void>();
   #logLength = 0;
-  lastLines: string[] = [];
+  readonly #logTail = new LogTail();
 
   /** It has answered `init` and has not been killed since. */
   up = false;
   paused = false;
   hasEndedByItself = false;
   #hasBeenGreeted = false;
-  /** What came before it had answered `init`. */
+  /** Messages that wait until it has answered `init` and, after a restart, the greeting. */
   #early: string[] | undefined;
+  /** Whether this incarnation has sent a message that could be answered. */
+  #hasSent = false;
   /** The life that was ended because it misbehaved. */
   #dismissed: NodeProcess | undefined;
   /** What it last said of itself in this life. */
@@ -108,7 +113,7 @@ export class ClusterNode {
    */
   async start(): Promise<boolean> {
     if (this.#life !== undefined) return false;
-    this.lastLines = [];
+    this.#hasSent = false;
     this.hasEndedByItself = false;
     const life = this.#spawn();
     if (life.group !== undefined) this.#surroundings.watch(life.group);
@@ -116,12 +121,12 @@ export class ClusterNode {
     if (!this.#clock.isRight) this.#sendClock();
     for (const order of this.#diskOrders.standing) this.#send(harnessId, order);
     const init: InitBody = { type: 'init', msg_id: initMsgId, node_id: this.id, node_ids: this.#options.nodeIds };
-    this.#early = [];
+    const early: string[] = [];
+    this.#early = early;
     await this.#ask(life, init);
-    const early = this.#early;
-    this.#early = undefined;
-    for (const line of early) this.deliver(line);
-    if (this.#hasBeenGreeted) await this.greet();
+    if (this.#hasBeenGreeted && this.#life === life) await this.greet();
+    if (this.#early === early) this.#early = undefined;
+    if (this.#life === life) for (const line of early) this.deliver(line);
     this.up = this.#life === life;
     if (this.up) this.#surroundings.changed(this);
     return this.up;
@@ -235,14 +240,13 @@ export class ClusterNode {
   }
 
   /**
-   * Gives it a message of a node or a client, once it knows who it is: one that came before its answer to `init` might
-   * be read by another thread than that is. An answer to what it has asked itself it gets by `deliver`: it may wait for
-   * that before it answers.
+   * Delivers a message once the node is ready: it may handle messages on several threads, so the order on stdin is not
+   * enough. A reply is delivered at once, because the node may be waiting for it in order to get ready.
    */
-  receive(line: string): void {
-    if (this.#early === undefined) this.deliver(line);
+  receive(line: string, isReply = false): void {
+    if (this.#early === undefined || (isReply && this.#hasSent)) this.deliver(line);
     else if (this.#early.push(line) > earlyMax) {
-      this.misbehave(`has not answered init, and ${earlyMax} messages wait for it`);
+      this.misbehave(`has not finished starting, and ${earlyMax} messages wait for it`);
     }
   }
 
@@ -250,9 +254,13 @@ export class ClusterNode {
   deliver(line: string): void {
     const life = this.#life;
     if (life === undefined) return;
-    life.write(line);
+    life.write(this.#options.isProgram ? withId(line, this.#surroundings.nextMessageId()) : line);
     if (life.waitingLength <= waitingLengthMax) return;
     this.misbehave(`does not keep up: ${waitingLengthMax / 1024 / 1024} MiB of messages wait for it to read them`);
+  }
+
+  get lastLines(): readonly string[] {
+    return this.#logTail.lines;
   }
 
   /** Whether it runs, though it may not have answered `init` yet. */
@@ -289,8 +297,7 @@ export class ClusterNode {
   }
 
   #log(line: string): void {
-    this.lastLines.push(line);
-    if (this.lastLines.length > lastLinesMax) this.lastLines.shift();
+    this.#logTail.push(line);
     if (this.#logLength > logLengthMax) return;
     this.#logLength += line.length;
     this.#surroundings.log(this, this.#logLength > logLengthMax ? 'The rest of this log is left out.' : line);
@@ -316,7 +323,7 @@ export class ClusterNode {
   }
 
   #hear(line: string): void {
-    const message = parseMessage(line);
+    const message = this.#options.isProgram ? parseProgramMessage(line) : parseMessage(line);
     if (message === undefined) {
       const most = line.length > messageLengthMax ? `, of ${messageLengthMax / 1024 / 1024} Mi characters at most` : '';
       this.misbehave(`must write messages on stdout, a JSON object a line${most}, and wrote: ${shortened(line)}`);
@@ -325,6 +332,7 @@ export class ClusterNode {
     } else if (message.dest === initClientId) {
       this.#hearAnswer(message.body, line);
     } else {
+      if (message.dest !== harnessId) this.#hasSent = true;
       this.#surroundings.said(this, line, message);
     }
   }
@@ -342,6 +350,7 @@ export class ClusterNode {
     if (resolve === undefined) return;
     // A program may do without what it is told first, but not without its id.
     const may = msgId === greetingMsgId && errorCode(body) === errorCodes.notSupported.code;
+    if (msgId === greetingMsgId) this.#surroundings.greeted(this, body);
     if (type === `${asked}_ok` || may) resolve();
     else this.misbehave(`must answer ${asked} with ${asked}_ok, and answered: ${shortened(line)}`);
   }

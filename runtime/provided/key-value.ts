@@ -1,5 +1,6 @@
 /** What a request to a store of keys and values does to the value of its key, and what is answered. */
 import { type Value, valueKey, valuesEqual } from '../../history/value.ts';
+import { stringifyExact } from '../../protocol/exact-json.ts';
 import { type Body, errorCodes, type Json } from '../../protocol/message.ts';
 import type { Answer } from './service.ts';
 
@@ -8,7 +9,7 @@ interface KeyValueBody extends Body {
   readonly value?: Json;
   readonly from?: Json;
   readonly to?: Json;
-  readonly create_if_not_exists?: boolean;
+  readonly create_if_not_exists?: Json;
 }
 
 export interface Step {
@@ -27,7 +28,8 @@ export function keyValueStep(request: Body, value: Json | undefined): Step {
   const { type, value: given = null, from = null, to = null, create_if_not_exists } = request as KeyValueBody;
   if (type === 'write') return { answer: { type: 'write_ok' }, written: given };
   if (value === undefined) {
-    if (type === 'cas' && create_if_not_exists === true) return { answer: { type: 'cas_ok' }, written: to };
+    // As in Clojure, only false and null are false.
+    if (type === 'cas' && (create_if_not_exists ?? false) !== false) return { answer: { type: 'cas_ok' }, written: to };
     return { answer: { type: 'error', code: errorCodes.keyDoesNotExist.code, text: 'key does not exist' } };
   }
   if (type === 'read') return { answer: { type: 'read_ok', value } };
@@ -40,6 +42,6 @@ export function keyValueStep(request: Body, value: Json | undefined): Step {
 const shownMax = 200;
 
 function shortened(value: Json): string {
-  const text = JSON.stringify(value);
+  const text = stringifyExact(value);
   return text.length <= shownMax ? text : `${text.slice(0, shownMax)}…`;
 }

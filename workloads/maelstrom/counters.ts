@@ -1,34 +1,16 @@
 /** Counters that are added to on all nodes, which show the sum in the end: Maelstrom's g-counter and pn-counter. */
 import { eventualCounter } from '../../checkers/properties/eventual-counter.ts';
+import { each } from '../../harness/combinators.ts';
 import type { Workload } from '../../harness/resolved-test.ts';
 import { stream } from '../run-memory.ts';
-import { eventualParts, inTheEnd, type Written } from './until-shown.ts';
-
-/** A counter that may fall shows the sum also by chance, with some of the numbers missing: then nothing tells the end. */
-function createWritten(mayFall: boolean): Written {
-  let sum = 0;
-  return {
-    note(value) {
-      sum += value as number;
-    },
-    forget(value) {
-      sum -= value as number;
-    },
-    isIn: (shown) => !mayFall && shown === sum,
-  };
-}
+import { eventualParts, inTheEnd } from './eventual.ts';
 
 const counterWorkload = (name: string, least: number, summary: string): Workload => ({
   name,
   summary,
   service: 'counter',
-  create: ({ spec }) => ({
-    ...eventualParts({
-      spec,
-      f: 'add',
-      value: (context) => context.stream(stream).between(least, 4),
-      createWritten: () => createWritten(least < 0),
-    }),
+  create: () => ({
+    ...eventualParts(each((context) => ({ f: 'add', value: context.stream(stream).between(least, 4) }))),
     checkers: [inTheEnd(eventualCounter)],
   }),
 });

@@ -2,36 +2,45 @@
 import type { Checker } from '../../checkers/checker.ts';
 import { finalReads } from '../../checkers/properties/final-reads.ts';
 import { setFull } from '../../checkers/properties/set-full.ts';
+import type { Generator } from '../../harness/generator.ts';
 import type { Workload, WorkloadParts } from '../../harness/resolved-test.ts';
-import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import { SpecError } from '../../harness/spec.ts';
+import { type History, okCode } from '../../history/history.ts';
 import { isArray, type Value } from '../../history/value.ts';
 import type { Body } from '../../protocol/message.ts';
-import { freshNumbers } from '../run-memory.ts';
+import { eventualParts, inTheEnd } from './eventual.ts';
 import { neighbours, topologyNames } from './topologies.ts';
-import { eventualParts, inTheEnd, type Written } from './until-shown.ts';
 
-const element = freshNumbers();
+/** Writes of 0, 1, 2, and so on, as in Maelstrom: a program that treats 0 as missing must fail here too. */
+const writesFrom = (f: string, value: number): Generator => ({
+  op(context) {
+    return context.free.length === 0 ? ['pending', this] : [{ f, value }, writesFrom(f, value + 1)];
+  },
+  update() {
+    return this;
+  },
+});
 
-function createWritten(): Written {
-  const elements = new Set<Value>();
-  return {
-    note: (value) => elements.add(value),
-    forget: (value) => elements.delete(value),
-    isIn(shown) {
-      const there = new Set(isArray(shown) ? shown : []);
-      return [...elements].every((each) => there.has(each));
-    },
-  };
+/** Maelstrom treats the list that a read returns as a set, so an element may appear in it twice. */
+function withoutDuplicates(history: History): History {
+  const changed = new Map<number, Value>();
+  for (let line = 0; line < history.length; line++) {
+    const value = history.types[line] === okCode ? history.value(line) : null;
+    if (!isArray(value)) continue;
+    const distinct = new Set(value);
+    if (distinct.size < value.length) changed.set(line, [...distinct]);
+  }
+  return changed.size === 0 ? history : history.withValues(changed);
 }
 
-/** What `set-full` knows as an add. */
+/** `set-full` knows every write as `add`. */
 const setFullOf = (f: string): Checker => {
   const { name, check } = setFull();
-  return { name, check: (history) => check(history.renamed(new Map([[f, 'add']]))) };
+  return { name, check: (history) => check(withoutDuplicates(history).renamed(new Map([[f, 'add']]))) };
 };
 
-const partsOf = (spec: TestSpec, f: string): WorkloadParts => ({
-  ...eventualParts({ spec, f, value: element, createWritten }),
+const partsOf = (f: string): WorkloadParts => ({
+  ...eventualParts(writesFrom(f, 0)),
   checkers: [inTheEnd(setFullOf(f)), inTheEnd(finalReads)],
 });
 
@@ -39,7 +48,7 @@ export const gSetWorkload: Workload = {
   name: 'g-set',
   summary: 'Adds to a set on all nodes and reads of it; in the end each node must have every element.',
   service: 'set',
-  create: ({ spec }) => partsOf(spec, 'add'),
+  create: () => partsOf('add'),
 };
 
 export const broadcastWorkload: Workload = {
@@ -51,6 +60,6 @@ export const broadcastWorkload: Workload = {
     const name = topologyNames.find((each) => each === topology);
     if (name === undefined) throw new SpecError(`topology must be one of ${topologyNames.join(', ')}, not ${topology}`);
     const greeting = { type: 'topology', topology: neighbours(name, nodeIds) } as Body;
-    return { ...partsOf(spec, 'broadcast'), greeting: () => greeting };
+    return { ...partsOf('broadcast'), greeting: () => greeting };
   },
 };

@@ -8,7 +8,10 @@ export const linKvWorkload: Workload = {
   name: 'lin-kv',
   summary: 'Reads, writes, and compare and set on keys; each must be linearizable.',
   create(setting) {
-    const { generator, checkers } = registerWorkload.create(setting);
+    // Maelstrom ignores --key-count here. ftest takes 1 to mean a single register.
+    const { 'key-count': keyCount, ...options } = setting.spec.options;
+    const spec = keyCount === '1' ? setting.spec : { ...setting.spec, options };
+    const { generator, checkers } = registerWorkload.create({ ...setting, spec });
     const probe = each(() => ({ f: 'read', key: 0, value: null }));
     return { generator, checkers, probes: [{ f: 'read', generator: probe }] };
   },

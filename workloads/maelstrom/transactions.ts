@@ -19,6 +19,15 @@ function modelsOf({ options }: TestSpec): readonly string[] {
   return names;
 }
 
+/** Each key is twice as likely as the one before, so a pool of more keys would never use the extra ones. */
+const exponentialKeysMax = 32;
+
+function withUsableKeys(spec: TestSpec): TestSpec {
+  const { 'key-count': count, 'key-dist': distribution = 'exponential' } = spec.options;
+  if (distribution !== 'exponential' || !(Number(count) > exponentialKeysMax)) return spec;
+  return { ...spec, options: { ...spec.options, 'key-count': String(exponentialKeysMax) } };
+}
+
 const transactionWorkload = (
   name: string,
   write: string,
@@ -31,7 +40,7 @@ const transactionWorkload = (
   create({ spec }) {
     const probe = each(() => ({ f: 'txn', value: [['r', 0, null]] }));
     return {
-      generator: transactionParts(write, withUsualSize(spec)).generator,
+      generator: transactionParts(write, withUsableKeys(withUsualSize(spec))).generator,
       probes: [{ f: 'txn', generator: probe }],
       checkers: checkers(modelsOf(spec)),
     };

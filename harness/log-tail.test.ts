@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+import { LogTail, quoteLog } from './log-tail.ts';
+
+function quoted(lines: readonly string[]): string {
+  const tail = new LogTail();
+  for (const line of lines) tail.push(line);
+  return quoteLog(tail.lines);
+}
+
+const frames = (count: number): string[] => Array.from({ length: count }, (_, i) => `f${i}`);
+
+test.each([
+  'panic: nil map',
+  'fatal error: concurrent map writes',
+  "thread 'main' (7) panicked at src/main.rs:2:5:",
+  'Exception in thread "main" java.lang.Error',
+])('quotes the beginning of a crash report of any length: %s', (first) => {
+  for (const count of [4, 19, 20, 22, 24, 25, 1000]) {
+    expect(quoted(['started', first, ...frames(count)])).toBe(
+      `A crash report in its log begins: ${first} | f0 | f1 | f2 | f3`,
+    );
+  }
+});
+
+test('otherwise quotes the last lines, and calls only an empty log empty', () => {
+  expect(quoted([...frames(30), '    at main (a.js:1)'])).toBe('The end of its log: f25 | f26 | f27 | f28 | f29');
+  expect(quoted(['    at main (a.js:1)'])).toBe('The end of its log: at main (a.js:1)');
+  expect(quoted([])).toBe('Its log is empty');
+});

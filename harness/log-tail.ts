@@ -1,0 +1,42 @@
+/** The lines of a node's log that a verdict quotes. */
+
+/** The first line of a crash report in Go, Rust, or Java. The stack that follows can be thousands of lines long. */
+const crashLine = /^(?:panic: |fatal error: |thread '.*panicked at |Exception in thread )/;
+/** Stack frames and blank lines say less than the error itself. */
+const stackLine = /^\s*(?:at\s.*)?$/;
+
+const tailLinesMax = 20;
+const quotedLinesMax = 5;
+const quotedLengthMax = 500;
+
+/** Keeps the last lines of a log, and the beginning of the last crash report even if it has scrolled out of them. */
+export class LogTail {
+  readonly #tail: string[] = [];
+  #crash: string[] = [];
+  #linesSinceCrash = 0;
+
+  push(line: string): void {
+    if (this.#tail.push(line) > tailLinesMax) this.#tail.shift();
+    if (crashLine.test(line)) [this.#crash, this.#linesSinceCrash] = [[], 0];
+    else if (this.#crash.length === 0) return;
+    if (++this.#linesSinceCrash <= quotedLinesMax) this.#crash.push(line);
+  }
+
+  get lines(): readonly string[] {
+    const scrolledOut = this.#linesSinceCrash - tailLinesMax;
+    if (scrolledOut <= 0) return [...this.#tail];
+    return [...this.#crash.slice(0, scrolledOut), ...(scrolledOut > this.#crash.length ? ['…'] : []), ...this.#tail];
+  }
+}
+
+/** One sentence without a full stop. It quotes the last crash report if there is one, and otherwise the last lines. */
+export function quoteLog(log: readonly string[], whose = 'its'): string {
+  if (log.length === 0) return `${whose.charAt(0).toUpperCase()}${whose.slice(1)} log is empty`;
+  const telling = log.filter((line) => !stackLine.test(line));
+  const crash = telling.findLastIndex((line) => crashLine.test(line));
+  const quote = (lines: readonly string[]): string =>
+    lines.map((line) => line.trim().slice(0, quotedLengthMax)).join(' | ');
+  if (crash >= 0)
+    return `A crash report in ${whose} log begins: ${quote(telling.slice(crash, crash + quotedLinesMax))}`;
+  return `The end of ${whose} log: ${quote((telling.length > 0 ? telling : log).slice(-quotedLinesMax))}`;
+}

@@ -1,0 +1,53 @@
+/**
+ * Messages that ftest understands but Maelstrom's schemas reject. They cause a warning, not a verdict.
+ *
+ * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md
+ */
+import { isInteger } from '../../protocol/exact-json.ts';
+import type { Body, Message } from '../../protocol/message.ts';
+import type { ServiceName } from '../../protocol/service.ts';
+
+type Replies = Readonly<Record<string, readonly string[]>>;
+
+/** By service and type, the fields of a reply other than `type`, `msg_id`, and `in_reply_to`. */
+const replyFields = new Map<ServiceName, Replies>([
+  ['echo', { echo_ok: ['echo'] }],
+  ['unique-ids', { generate_ok: ['id'] }],
+  ['broadcast', { topology_ok: [], broadcast_ok: [], read_ok: ['messages'] }],
+  ['set', { add_ok: [], read_ok: ['value'] }],
+  ['counter', { add_ok: [], read_ok: ['value'] }],
+  ['register', { read_ok: ['value'], write_ok: [], cas_ok: [] }],
+  ['txn', { txn_ok: ['txn'] }],
+  ['log', { send_ok: ['offset'], poll_ok: ['msgs'], commit_offsets_ok: [], list_committed_offsets_ok: ['offsets'] }],
+]);
+
+/** Why Maelstrom would reject a reply to a client: `broadcast_ok with the extra field "message"`. */
+export function flawOfReply(service: ServiceName, body: Body): string | undefined {
+  const replies = replyFields.get(service) ?? {};
+  if (!Object.hasOwn(replies, body.type)) return undefined;
+  const fields = replies[body.type]!;
+  const extra = extraFields(body, ['type', 'msg_id', 'in_reply_to', ...fields]);
+  if (extra !== undefined) return `${body.type} with ${extra}`;
+  if (body.msg_id !== undefined && !isInteger(body.msg_id)) return `${body.type} with a msg_id that is not an integer`;
+  // Its schemas accept null for a list, but not for a map or an offset.
+  const { msgs, offsets = {} } = body as { readonly msgs?: unknown; readonly offsets?: object | null };
+  const hasNull = msgs === null || offsets === null || Object.values(offsets).includes(null);
+  return hasNull ? `${body.type} with null in "${fields[0]}"` : undefined;
+}
+
+/** The same for the envelope of any message. */
+export function flawOfEnvelope(message: Message): string | undefined {
+  const extra = extraFields(message, ['id', 'src', 'dest', 'body']);
+  if (extra !== undefined) return `a message with ${extra} outside its body`;
+  return 'id' in message && !isInteger(message.id) ? 'a message with an "id" that is not an integer' : undefined;
+}
+
+/** The most fields that one warning names. */
+const namedMax = 5;
+
+function extraFields(object: object, allowed: readonly string[]): string | undefined {
+  const extra = Object.keys(object).filter((name) => !allowed.includes(name));
+  if (extra.length === 0) return undefined;
+  const names = extra.slice(0, namedMax).map((name) => JSON.stringify(name.slice(0, 40)));
+  return `the extra ${extra.length === 1 ? 'field' : 'fields'} ${names.join(', ')}`;
+}

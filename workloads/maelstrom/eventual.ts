@@ -1,0 +1,24 @@
+/** The shared parts of Maelstrom's broadcast, g-set, and counters, in which a write reaches other nodes only eventually. */
+import type { Checker } from '../../checkers/checker.ts';
+import { lineOfPhase } from '../../checkers/properties/phases.ts';
+import { each, eachThread, mix, once } from '../../harness/combinators.ts';
+import type { Generator, OpDraft } from '../../harness/generator.ts';
+import type { WorkloadParts } from '../../harness/resolved-test.ts';
+
+const read: OpDraft = { f: 'read', value: null };
+
+/** If a run ends before its final reads, as on Ctrl-C, nothing shows what would have reached every node. */
+export const inTheEnd = ({ name, check }: Checker): Checker => ({
+  name,
+  check: (history) =>
+    lineOfPhase(history, 'final-reads') === undefined
+      ? { valid: 'unknown', reason: 'the run ended before its final reads' }
+      : check(history),
+});
+
+/** Writes and reads in equal parts, then one final read by each client. */
+export const eventualParts = (writes: Generator): Omit<WorkloadParts, 'checkers'> => ({
+  generator: mix([writes, each(() => read)], 'workload'),
+  probes: [{ f: 'read', generator: each(() => read) }],
+  finalReads: eachThread(once(read)),
+});
