@@ -133,9 +133,10 @@ describe('the final polls', () => {
     expect(judged((messages) => messages, {}, many)).toMatchObject({ valid: true, unseen: [] });
   });
 
-  test('ask for fewer logs at a time if large polls fail', () => {
+  test('ask for fewer logs at a time if large polls time out', () => {
     const good = logs();
-    const respond = (op) => (op.f === 'poll' && Object.keys(op.value[0][2]).length > 10 ? { type: 'fail' } : good(op));
+    const respond = (op) =>
+      op.f === 'poll' && Object.keys(op.value[0][2]).length > 10 ? { type: 'fail', error: 'timeout' } : good(op);
     const { history } = ask('kafka', { ops: 1000, options: { 'max-writes-per-key': '4' }, respond });
     expect(kafka().check(History.from(history))).toMatchObject({ valid: true, unseen: [] });
   });

@@ -163,7 +163,7 @@ interface Sweep {
   readonly keys: readonly string[];
   /** The logs for the next pass, so that one log that does not answer cannot hold up the others. */
   readonly retries: readonly string[];
-  /** The number of logs per poll. It shrinks while polls fail, in case they were too large. */
+  /** The number of logs per poll. It shrinks after a timeout, in case the poll was too large. */
   readonly width: number;
   readonly notBeforeNs: number;
   /** When a log last returned a new message or was completed. */
@@ -194,7 +194,7 @@ function sweeping(sweep: Sweep): Generator {
       const retries = [...sweep.retries, ...stalled];
       const next = {
         ...sweep,
-        width: type === 'ok' ? Math.min(2 * width, logsPerFinalPoll) : Math.ceil(Math.min(width, batch.length) / 8),
+        width: event.error === 'timeout' ? Math.max(logsInUse, width / 8) : width,
         progressNs: stalled.length < batch.length ? time : progressNs,
         notBeforeNs: type === 'ok' && left.length > 0 ? 0 : time + againNs,
       };
