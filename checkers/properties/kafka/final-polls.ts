@@ -47,7 +47,8 @@ interface Log {
 }
 
 /** The line on which the final polls begin, or undefined if the history has none. */
-export function lineOfFinalPolls(history: History, { ops, lastSend }: LogOps): number | undefined {
+export function lineOfFinalPolls(history: History, { ops }: LogOps): number | undefined {
+  const lastSend = ops.findLast(({ sendsFrom, sendsTo }) => sendsTo > sendsFrom)?.invocation ?? NONE;
   const isRewind = ({ invocation, assignment }: LogOp): boolean =>
     invocation > lastSend && assignment?.fromBeginning === true;
   return lineOfPhase(history, 'final-reads') ?? ops.find(isRewind)?.invocation;

@@ -312,19 +312,19 @@ describe('the kafka checker', () => {
     expect(check(lines, { finalPolls: true })).toMatchObject({ valid: false, badErrorTypes: ['unseen'] });
   });
 
-  test('is unknown if it depends on a seek to the beginning that history.txt does not record', () => {
-    const untimed = (lines: readonly Line[]) => {
-      const text = lines.map(([process, type, f, value]) => JSON.stringify({ process, type, f, value }));
-      return checkKafka(parseHistory(Buffer.from(text.join('\n'))));
+  test('without times, a message is lost only after many empty final polls', () => {
+    const untimed = (emptyPolls: number) => {
+      const lines = [
+        ...did(0, 'ok', 'send', send('x', 'a', 0)),
+        ...assigned(1, 'assign', 'ok', 'x'),
+        ...Array.from({ length: emptyPolls }, () => did(1, 'ok', 'poll', poll('x'))).flat(),
+      ];
+      const text = lines.map(([process, type, f, value]) =>
+        JSON.stringify({ process, type, f, value, ...(f === 'assign' ? { 'seek-to-beginning?': true } : {}) }),
+      );
+      return checkKafka(parseHistory(Buffer.from(text.join('\n')))).valid;
     };
-    const sends = [...did(0, 'ok', 'send', send('x', 'a', 0)), ...did(0, 'ok', 'send', send('x', 'b', 1))];
-    const assign = assigned(1, 'assign', 'ok', 'x');
-    const both = did(1, 'ok', 'poll', poll('x', [0, 'a'], [1, 'b']));
-    const hint = { valid: 'unknown', reason: expect.stringContaining('history.edn') };
-    expect(untimed([...sends, ...assign, ...both]).valid).toBe(true);
-    expect(untimed([...sends, ...both, ...assign, ...both])).toMatchObject(hint);
-    expect(untimed([...sends, ...assign, ...did(1, 'ok', 'poll', poll('x', [0, 'a']))])).toMatchObject(hint);
-    expect(untimed([...sends, ...both, ...assign, ...did(1, 'ok', 'poll', poll('x', [1, 'b']))]).valid).toBe(false);
+    expect([untimed(24), untimed(25)]).toEqual(['unknown', false]);
   });
 
   test('final polls must cover every log of the load, but not that of the recovery probes', () => {

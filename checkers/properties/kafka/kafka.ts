@@ -140,8 +140,6 @@ interface Position {
   readonly message: number;
   /** The op that brought the process there. */
   readonly op: LogOp;
-  /** Whether a later assign may have gone back to the beginning without saying so. */
-  readonly mayBeRewound?: true;
 }
 
 interface Client {
@@ -167,9 +165,6 @@ class Judge {
   readonly #firstWriter: Int32Array;
   /** By message, 1 if several ops that did not fail sent it. */
   readonly #hasSeveralWriters: Uint8Array;
-  /** Keys of assigns that may have begun final polls, in a history that cannot say so. */
-  readonly #mayBeRewound = new Set<string>();
-  #hasUnexplainedRewind = false;
   /** Messages that any poll had, even of an op that failed or crashed. */
   readonly #isPolled: Uint8Array;
   /**
@@ -220,7 +215,7 @@ class Judge {
     const unknown =
       possiblyLostCount > 0
         ? `${possiblyLostCount} acknowledged messages were never polled, although later ones were: polls that crashed may have had them`
-        : (unfinished ?? this.#missingFlag(unseen));
+        : unfinished;
     const verdict = conclusion(this.#findings.reason(wrong), { unknown });
     const unseenCount = this.#findings.count('unseen');
     const why = begin === undefined ? ', because the history has no final polls' : ' by the final polls';
@@ -249,12 +244,6 @@ class Judge {
     const keys = unverified.slice(0, namedMax).map(({ key }) => key);
     const more = unverified.length > namedMax ? ` and ${unverified.length - namedMax} more` : '';
     return `no final poll returned ${plural(count, 'message')} of key ${keys.join(', ')}${more}, and the polls failed or stopped too early to prove a loss`;
-  }
-
-  /** Returns the reason if the verdict depends on whether an assign had `seek-to-beginning?`. */
-  #missingFlag(unseen: KafkaVerdict['unseen']): string | undefined {
-    if (!this.#hasUnexplainedRewind && !unseen.some(({ key }) => this.#mayBeRewound.has(key))) return undefined;
-    return 'the verdict depends on whether an assign after the last send has :seek-to-beginning?, which history.txt omits; check history.edn instead';
   }
 
   /** Each offset has one message, and each message one offset. */
@@ -347,10 +336,6 @@ class Judge {
     client.isSubscribed = isSubscription;
     client.polled = kept(client.polled);
     client.sent = kept(client.sent);
-    if (!isSubscription && op.invocation > this.#logOps.lastSend && mayLackFlags(this.#history)) {
-      for (const name of keys) this.#mayBeRewound.add(name);
-      for (const [key, position] of client.polled) client.polled.set(key, { ...position, mayBeRewound: true });
-    }
     if (!fromBeginning) return;
     for (const name of keys) client.polled.set(this.#messages.key(name), { index: BEGINNING, message: NONE, op });
   }
@@ -383,10 +368,6 @@ class Judge {
     const index = this.#pollIndex(poll);
     const from = before.index + 1;
     if (before.index === UNKNOWN || index === UNKNOWN || index === from) return;
-    if (before.mayBeRewound && index === 0) {
-      this.#hasUnexplainedRewind = true;
-      return;
-    }
     const message = this.#polls.message[poll]!;
     const lines = () => [...linesOf(before.op), ...linesOf(op)];
     if (index > from) {
@@ -576,9 +557,6 @@ class Judge {
 const isOwnWorkload = (history: History): boolean =>
   lineOfPhase(history, 'final-reads') !== undefined &&
   !history.clientInvocations().some((line) => history.f(line) === 'commit');
-
-/** Jepsen's history.txt has neither times nor extra fields. */
-const mayLackFlags = (history: History): boolean => !history.hasExtras && !Number.isFinite(history.time(0));
 
 /** For each place, the sum of all up to it. */
 function runningSums(numbers: Int32Array): Int32Array {

@@ -122,8 +122,6 @@ export interface LogOps {
   readonly sends: Accesses;
   readonly polls: Accesses;
   readonly messages: Messages;
-  /** The line of the last invocation that sends, or NONE. */
-  readonly lastSend: number;
 }
 
 /** These neither send nor poll. */
@@ -166,8 +164,7 @@ export function logOpsOf(history: History): LogOps {
       rebalanced: rebalancedIn(history, last),
     });
   }
-  const lastSend = ops.findLast(({ sendsFrom, sendsTo }) => sendsTo > sendsFrom)?.invocation ?? NONE;
-  return { ops, sends, polls, messages, lastSend };
+  return { ops, sends, polls, messages };
 }
 
 /** Records what an op sent and polled. Returns the number of polls whose results are not known. */
@@ -175,7 +172,7 @@ function take(
   history: History,
   invocation: number,
   last: number,
-  { messages, sends, polls }: Omit<LogOps, 'ops' | 'lastSend'>,
+  { messages, sends, polls }: Omit<LogOps, 'ops'>,
 ): number {
   const isCompleted = last !== invocation && history.value(last) !== null;
   const microOps = microOpsOf(history, invocation, isCompleted ? last : invocation);
