@@ -141,6 +141,13 @@ describe('the final polls', () => {
     expect(kafka().check(History.from(history))).toMatchObject({ valid: true, unseen: [] });
   });
 
+  test('leave out logs to which nothing was sent, for which a program may return an error', () => {
+    const { load, final } = ask('kafka', { ops: 6, options: { 'key-count': '50' }, respond: logs() });
+    const polled = new Set(asked(final).flatMap(Object.keys));
+    expect(polled).toEqual(new Set(sent(load).map(([, key]) => key)));
+    expect(polled.size).toBeGreaterThan(0);
+  });
+
   test('of a run that did nothing are none', () => {
     expect(ask('kafka', { ops: 0 }).final).toEqual([]);
   });

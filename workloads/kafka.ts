@@ -34,15 +34,13 @@ const finalReadersMax = 3;
 const againNs = 200e6;
 
 interface Consumed {
-  /** Logs begun so far: they are numbered from 0. */
-  logs: number;
   /** By process the next offset of each log. */
   readonly positions: Map<Process, Map<string, Offset>>;
-  /** By log the offset after the last message that was acknowledged or polled. */
+  /** By log, the offset after the last message that was acknowledged or polled; 0 if sends were only attempted. */
   readonly ends: Map<string, Offset>;
 }
 
-export const consumed = runMemory((): Consumed => ({ logs: 0, positions: new Map(), ends: new Map() }));
+export const consumed = runMemory((): Consumed => ({ positions: new Map(), ends: new Map() }));
 
 const message = freshNumbers();
 
@@ -87,15 +85,18 @@ function note(context: Context, event: Op): readonly string[] {
 }
 
 function noteEnds(context: Context, { f, type, value }: Op): void {
-  if (type !== 'ok' || (f !== 'send' && f !== 'poll' && f !== 'txn') || !isArray(value)) return;
+  if ((f !== 'send' && f !== 'poll' && f !== 'txn') || !isArray(value)) return;
   const { ends } = consumed(context);
   const reach = (key: Value, pair: Value | undefined): void => {
-    const offset = offsetOf(pair);
+    if (!ends.has(keyName(key))) ends.set(keyName(key), 0);
+    const offset = type === 'ok' ? offsetOf(pair) : undefined;
     if (offset !== undefined && offset >= (ends.get(keyName(key)) ?? 0)) ends.set(keyName(key), nextOffset(offset));
   };
   for (const [name, what = null, sent] of value.filter(isArray)) {
     if (name === 'send') reach(what, sent);
-    else for (const [key, messages] of entriesOf(what) ?? []) if (isArray(messages)) reach(key, messages.at(-1));
+    else
+      for (const [key, messages] of entriesOf(what) ?? [])
+        if (isArray(messages) && messages.length > 0) reach(key, messages.at(-1));
   }
 }
 
@@ -108,8 +109,6 @@ function ops(firstLog: number, sent: readonly number[], messagesPerLog: number):
     op(context) {
       if (context.free.length === 0) return ['pending', this];
       const random = context.stream(stream);
-      const memory = consumed(context);
-      memory.logs = Math.max(memory.logs, firstLog + sent.length);
       if (random.chance(1, 2)) {
         const process = context.process(random.pick(context.free));
         return [polling(numberedKeys(firstLog, sent.length), context, process), this];
@@ -140,7 +139,7 @@ export function finalPolls(readers: number, giveUpMs = Number.POSITIVE_INFINITY)
   const assigning = (notBeforeNs: number, sinceNs: number | undefined): Generator => ({
     op(context) {
       const thread = context.threads[0];
-      if (typeof thread !== 'number' || thread >= readers || consumed(context).logs === 0) return null;
+      if (typeof thread !== 'number' || thread >= readers || consumed(context).ends.size === 0) return null;
       if (context.free.length === 0) return ['pending', this];
       if (context.time - (sinceNs ?? context.time) >= giveUpNs) return null;
       return [{ f: 'assign', value: [], time: Math.max(context.time, notBeforeNs) }, this];
@@ -148,9 +147,9 @@ export function finalPolls(readers: number, giveUpMs = Number.POSITIVE_INFINITY)
     update(context, { f, type, process, time }) {
       if (f !== 'assign' || type === 'invoke') return this;
       if (type !== 'ok') return assigning(time + againNs, sinceNs ?? time);
-      const { logs, ends, positions } = consumed(context);
+      const { ends, positions } = consumed(context);
       positions.delete(process);
-      const keys = [...new Set([...numberedKeys(0, logs), ...ends.keys()])];
+      const keys = [...ends.keys()];
       return sweeping({ keys, retries: [], width: logsPerFinalPoll, notBeforeNs: 0, progressNs: time, giveUpNs });
     },
   });

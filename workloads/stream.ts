@@ -9,7 +9,7 @@ import type { Context, Generator, OpDraft } from '../harness/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { consumed, finalPolls, kafkaParts, messageTo, readersOf } from './kafka.ts';
+import { finalPolls, kafkaParts, messageTo, readersOf } from './kafka.ts';
 import { runMemory, stream } from './run-memory.ts';
 
 /** Logs to which all is sent. */
@@ -35,7 +35,6 @@ function asked(context: Context, process: Process): OpDraft {
 const ops: Generator = {
   op(context) {
     if (context.free.length === 0) return ['pending', ops];
-    consumed(context).logs = logs;
     return [asked(context, context.process(context.stream(stream).pick(context.free))), ops];
   },
   update(context, { f, type, process }) {
