@@ -21,7 +21,6 @@ import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { stringifyExact } from '../../protocol/exact-json.ts';
 import { type Body, isClientId, type Message } from '../../protocol/message.ts';
-import type { ServiceName } from '../../protocol/service.ts';
 import { injectIntoNodes, mayEnd } from '../node-faults.ts';
 import { machineNs } from '../observer.ts';
 import { refusalsOfOneProcess } from '../one-process.ts';
@@ -106,7 +105,7 @@ export class Cluster implements ClusterView, Surroundings {
   readonly #programNetwork: ProgramNetwork;
   readonly #traffic = new TrafficCount();
   readonly #messages: MessageLog;
-  readonly #service: ServiceName;
+  readonly #workload: string;
   #messageCount = 0;
   #begunNs = machineNs();
   /** Of programs of the user's own: theirs is a verdict, where that of a node of ftest's is a failure. */
@@ -135,7 +134,7 @@ export class Cluster implements ClusterView, Surroundings {
     this.#programNetwork = programNetwork(test.spec, randomStream(test.spec.seed, 'latency'));
     const ofProgram = isProgram(test.system);
     this.#misconduct = ofProgram ? new Misconduct((id) => this.#nodes.get(id)?.lastLines ?? []) : undefined;
-    this.#service = test.service.name;
+    this.#workload = test.spec.workload;
     this.#clients = new Clients(test.service, (answer) => this.#misconduct?.answered(answer));
     this.#log = logOf(test.spec.options, announce);
     this.#nodes = new Map(
@@ -251,7 +250,7 @@ export class Cluster implements ClusterView, Surroundings {
     else if (isClientId(dest)) {
       const op = this.#clients.askedBy(message);
       this.#messages.arrived(this.#messages.sent(node.id, allClients, typeOf(message), op));
-      if (op !== undefined) this.#misconduct?.malformed(node.id, flawOfReply(this.#service, message.body));
+      if (op !== undefined) this.#misconduct?.malformed(node.id, flawOfReply(this.#workload, message.body));
       this.#clients.reply(message, node.id);
     } else if (this.#provided.has(dest)) this.#serve(node, message, line);
     else
@@ -263,7 +262,7 @@ export class Cluster implements ClusterView, Surroundings {
   greeted({ id }: ClusterNode, reply: Body): void {
     this.#misconduct?.malformed(
       id,
-      reply.type === 'error' ? 'an error in reply to topology' : flawOfReply(this.#service, reply),
+      reply.type === 'error' ? 'an error in reply to topology' : flawOfReply(this.#workload, reply),
     );
   }
 

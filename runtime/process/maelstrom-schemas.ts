@@ -5,25 +5,26 @@
  */
 import { isInteger } from '../../protocol/exact-json.ts';
 import type { Body, Message } from '../../protocol/message.ts';
-import type { ServiceName } from '../../protocol/service.ts';
 
 type Replies = Readonly<Record<string, readonly string[]>>;
 
-/** By service and type, the fields of a reply other than `type`, `msg_id`, and `in_reply_to`. */
-const replyFields = new Map<ServiceName, Replies>([
+/** By workload and type, the fields of a reply other than `type`, `msg_id`, and `in_reply_to`. */
+const replyFields = new Map<string, Replies>([
   ['echo', { echo_ok: ['echo'] }],
   ['unique-ids', { generate_ok: ['id'] }],
   ['broadcast', { topology_ok: [], broadcast_ok: [], read_ok: ['messages'] }],
-  ['set', { add_ok: [], read_ok: ['value'] }],
-  ['counter', { add_ok: [], read_ok: ['value'] }],
-  ['register', { read_ok: ['value'], write_ok: [], cas_ok: [] }],
-  ['txn', { txn_ok: ['txn'] }],
-  ['log', { send_ok: ['offset'], poll_ok: ['msgs'], commit_offsets_ok: [], list_committed_offsets_ok: ['offsets'] }],
+  ['g-set', { add_ok: [], read_ok: ['value'] }],
+  ['g-counter', { add_ok: [], read_ok: ['value'] }],
+  ['pn-counter', { add_ok: [], read_ok: ['value'] }],
+  ['lin-kv', { read_ok: ['value'], write_ok: [], cas_ok: [] }],
+  ['txn-list-append', { txn_ok: ['txn'] }],
+  ['txn-rw-register', { txn_ok: ['txn'] }],
+  ['kafka', { send_ok: ['offset'], poll_ok: ['msgs'], commit_offsets_ok: [], list_committed_offsets_ok: ['offsets'] }],
 ]);
 
 /** Why Maelstrom would reject a reply to a client: `broadcast_ok with the extra field "message"`. */
-export function flawOfReply(service: ServiceName, body: Body): string | undefined {
-  const replies = replyFields.get(service) ?? {};
+export function flawOfReply(workload: string, body: Body): string | undefined {
+  const replies = replyFields.get(workload) ?? {};
   if (!Object.hasOwn(replies, body.type)) return undefined;
   const fields = replies[body.type]!;
   const extra = extraFields(body, ['type', 'msg_id', 'in_reply_to', ...fields]);

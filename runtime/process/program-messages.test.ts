@@ -44,16 +44,16 @@ test('a delivered message has one id and no other envelope field', () => {
 });
 
 test.each([
-  ['counter', { type: 'read_ok', value: 1, msg_id: 2, in_reply_to: 1 }, undefined],
-  ['counter', { type: 'error', code: 11, detail: 1 }, undefined],
-  ['counter', { type: 'add_ok', delta: 1, key: 2 }, 'add_ok with the extra fields "delta", "key"'],
+  ['g-counter', { type: 'read_ok', value: 1, msg_id: 2, in_reply_to: 1 }, undefined],
+  ['g-counter', { type: 'error', code: 11, detail: 1 }, undefined],
+  ['g-counter', { type: 'add_ok', delta: 1, key: 2 }, 'add_ok with the extra fields "delta", "key"'],
   ['broadcast', { type: 'topology_ok', topology: {} }, 'topology_ok with the extra field "topology"'],
   ['echo', { type: 'echo_ok', echo: 1, msg_id: null }, 'echo_ok with a msg_id that is not an integer'],
-  ['log', { type: 'poll_ok', msgs: { a: null } }, undefined],
-  ['log', { type: 'poll_ok', msgs: null }, 'poll_ok with null in "msgs"'],
-  ['bank', { type: 'read_ok', anything: 1 }, undefined],
-])("Maelstrom's schema for %s and %j", (service, body, flaw) => {
-  expect(flawOfReply(service, body)).toBe(flaw);
+  ['kafka', { type: 'poll_ok', msgs: { a: null } }, undefined],
+  ['kafka', { type: 'poll_ok', msgs: null }, 'poll_ok with null in "msgs"'],
+  ['counter', { type: 'read_ok', value: 1, key: 2 }, undefined],
+])("Maelstrom's schema for %s and %j", (workload, body, flaw) => {
+  expect(flawOfReply(workload, body)).toBe(flaw);
 });
 
 test("Maelstrom's envelope allows only id besides src, dest, and body", () => {
