@@ -1,10 +1,9 @@
 #!/usr/bin/env node
 /** The program `ftest`: gives its words to execute.ts, and ends with the exit code. */
-import { writeSync } from 'node:fs';
+import { readFileSync, writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ExitCode } from './exit.ts';
 import { tolerateClosedPipes } from './output.ts';
-import { engines } from './version.ts';
 
 /** `exitCodes.harnessFailed`. This file imports as little as possible, because an import that fails exits with 1. */
 const failed = 255;
@@ -41,6 +40,7 @@ process.on('exit', refuseVerdict);
 tolerateClosedPipes();
 keepCompiledCode();
 const { codeOfFailure, execute } = await import('./execute.ts').catch((error: Error) => {
+  const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
   const supported = `It needs Node ${engines.node}, and this is ${process.versions.node}`;
   writeSync(2, `ftest: could not be loaded: ${error.message}. ${supported}.\n`);
   return process.exit(failed);

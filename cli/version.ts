@@ -1,3 +1,3 @@
 import description from '../package.json' with { type: 'json' };
 
-export const { version, engines } = description;
+export const { version } = description;

@@ -15,9 +15,7 @@ type Peer = keyof typeof manifest.peerDependencies;
  * @param from the module whose import would find the package.
  */
 export function checkPeerVersion(name: Peer, from: string = import.meta.url): void {
-  // Not every package exports its package.json, so `resolve` cannot find it.
-  const folders = createRequire(from).resolve.paths(name) ?? [];
-  const path = folders.map((folder) => join(folder, name, 'package.json')).find((each) => existsSync(each));
+  const path = manifestOf(name, from);
   if (path === undefined) return;
   const { version } = JSON.parse(readFileSync(path, 'utf8')) as { readonly version: string };
   const lowest = manifest.peerDependencies[name].replace(/^\D+/, '');
@@ -25,6 +23,19 @@ export function checkPeerVersion(name: Peer, from: string = import.meta.url): vo
     throw new SpecError(
       `${name} ${version} is installed, but ftest needs ${lowest} or later: npm install ${name}@latest`,
     );
+  }
+}
+
+function manifestOf(name: Peer, from: string): string | undefined {
+  const { resolve } = createRequire(from);
+  try {
+    return resolve(`${name}/package.json`);
+  } catch {
+    // Not every package exports its package.json.
+    return resolve
+      .paths(name)
+      ?.map((folder) => join(folder, name, 'package.json'))
+      .find((path) => existsSync(path));
   }
 }
 

@@ -1,8 +1,11 @@
+import { statSync } from 'node:fs';
 import { appendFile, mkdtemp, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import type { Durable } from '../../protocol/node.ts';
+import { DiskFaults } from './disk-faults.ts';
 import { DurableImage, type Write } from './durable.ts';
 import { encodeRecord } from './records.ts';
 import { Storage } from './storage.ts';
@@ -28,6 +31,21 @@ async function live(...writes: Write[]): Promise<Durable> {
 const entries = (durable: Durable): unknown => durable.logs.get('log');
 
 describe('storage', () => {
+  test('keeps nothing of a slow commit until it completes', async () => {
+    const faults = new DiskFaults();
+    const storage = await Storage.open(join(directory, 'node'), faults);
+    const { size } = statSync(path());
+    faults.inject({ f: 'slow-disk', nodes: ['n1'], factor: 100 });
+    // Timers fire in order, so this one fires while the commit is in flight.
+    const inFlight = sleep(50);
+    const committed = storage.commit([{ type: 'put', key: 'a', value: 1 }]);
+    await inFlight;
+    expect(statSync(path()).size).toBe(size);
+    await committed;
+    expect(statSync(path()).size).toBeGreaterThan(size);
+    await storage.close();
+  });
+
   test('counts lives from 1', async () => {
     for (let life = 1; life <= 3; life++) {
       const storage = await open();

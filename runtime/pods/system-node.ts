@@ -223,8 +223,7 @@ export class SystemNode extends PodNode {
   protected async serves(life: Life): Promise<boolean> {
     const serves = this.#hasServed ? await this.comesBack(life) : await this.#getsReady(life);
     if (!serves) return false;
-    // The first version is requested when the whole system is set up.
-    if (this.#hasServed) void this.#awaitVersion(life);
+    void this.#awaitVersion(life);
     this.#hasServed = true;
     this.#watch(life).catch((error) => this.#surroundings.fail(error));
     return true;

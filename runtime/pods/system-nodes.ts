@@ -154,7 +154,7 @@ export class SystemNodes implements Hosting {
 
   async setUp(): Promise<void> {
     await unlessAborted(setUp(this.#system, this.#endpoints, this.#test.targetOptions), this.#closing.signal);
-    await Promise.all(this.#nodes.map(async (node) => (await node.askVersion()) || node.askVersion()));
+    await Promise.all(this.#nodes.map((node) => node.askVersion()));
     // What a system has written to begin with is not what a power failure is to test.
     await Promise.all(this.#nodes.map((node) => node.keepFiles()));
     await this.balancer?.start();
