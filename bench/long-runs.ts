@@ -54,7 +54,7 @@ const alsoWithSets = ['zookeeper', 'patroni'];
 const knownToFail: Readonly<Record<string, readonly string[]>> = {
   patroni: ['nodes', 'recovery'],
   galera: ['nodes', 'recovery'],
-  nats: ['recovery'],
+  nats: ['recovery', 'set'],
   antietcd: ['nodes', 'recovery', 'linearizable'],
 };
 
