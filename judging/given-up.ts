@@ -22,9 +22,12 @@ export function leaveMemory(shareMax: number, what: string, counted: 'all' | 'us
   );
 }
 
+/** V8's limit includes the young generation, which long-lived objects cannot use. This is its default size. */
+const youngBytes = 48 * 2 ** 20;
+
 function isTaken(share: number): boolean {
   const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
-  return used >= limit * share;
+  return used >= Math.max(limit / 2, limit - youngBytes) * share;
 }
 
 function collectGarbage(): void {

@@ -46,8 +46,8 @@ const smallBudget = 2_000;
 /** The share of Node's memory that the check may come to, with the history. */
 const heapShareMax = 0.9;
 
-/** Progress is noted this many times before the memory is looked at again. */
-const notesPerLook = 1 << 12;
+/** Memory is checked after this many finished objects, and whenever a search reports its progress. */
+const objectsPerLook = 1 << 12;
 
 /** How often it is asked whether the time is up. */
 const overdueEveryMs = 50;
@@ -162,7 +162,7 @@ class Progress {
   private readonly total: number;
   private readonly options: LinearizableOptions;
   private done = 0;
-  private notes = 0;
+  private objects = 0;
 
   constructor(total: number, options: LinearizableOptions) {
     this.total = total;
@@ -175,9 +175,7 @@ class Progress {
   };
 
   note(done: number, total: number): void {
-    if (++this.notes % notesPerLook === 0) {
-      leaveMemory(heapShareMax, 'the history and its check take more than nine tenths', 'used');
-    }
+    leaveMemory(heapShareMax, 'the history and its check take more than nine tenths', 'used');
     this.options.onProgress?.(done, total);
   }
 
@@ -187,6 +185,7 @@ class Progress {
 
   finished(events: number): void {
     this.done += events;
-    this.note(this.done, this.total);
+    if (++this.objects % objectsPerLook === 0) this.note(this.done, this.total);
+    else this.options.onProgress?.(this.done, this.total);
   }
 }
