@@ -198,6 +198,7 @@ describe("Jepsen's text", () => {
       'g-counter',
     ],
     ['a counter without final reads', text('1|read|nil|0', '0|add|3'), 'unknown', 'history.edn', 'g-counter'],
+    ['causal ops without their links', text('0|read-init|nil', '0|write|1'), 'unknown', 'history.edn', 'causal'],
     ['consumers of a log', text('0|assign|["k"]', '0|poll|[[:poll]]|[[:poll {}]]'), 'unknown', 'history.edn', 'kafka'],
   ]);
 
@@ -347,6 +348,20 @@ test('a history of sessions takes the initial value 0 that its format implies, a
   expect(verdicts).toEqual([true, true, false]);
   const history = await readHistory(join(cwd, 'sessions.txt'));
   expect(check(history, { workload: 'rw-register', initial: 0 }).valid).toBe(true);
+});
+
+test('the library refuses linearizability of a history without invocations, as the command does', async () => {
+  write({
+    completions: JSON.stringify([
+      { process: 0, type: 'ok', f: 'write', value: 1 },
+      { process: 1, type: 'ok', f: 'read' },
+    ]),
+  });
+  expect((await command('completions', '--model', 'linearizable'))[0]).toBe('refused');
+  const history = await readHistory(join(cwd, 'completions'));
+  expect(() => check(history, { workload: 'register', model: 'linearizable' })).toThrow(
+    'does not say when its ops began',
+  );
 });
 
 test('--initial closes the gap of an initial value beside the ops', async () => {

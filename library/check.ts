@@ -10,7 +10,7 @@ import { checkSession, type SessionVerdict } from '../checkers/session/session.t
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
 import type { History } from '../history/history.ts';
 import { findWorkload } from '../judging/find-workload.ts';
-import type { Given } from '../judging/judge.ts';
+import type { Effort, Given } from '../judging/judge.ts';
 import { noOps, provedBy } from '../judging/judge-history.ts';
 import { createObject } from '../judging/object-workloads.ts';
 import { type PropertyOptions, warnOfIdle } from '../judging/options.ts';
@@ -74,6 +74,7 @@ export function check(
   recorded: History,
   options: CheckHistoryOptions & { readonly model: SessionGuarantee },
 ): SessionVerdict;
+export function check(recorded: History, options: CheckHistoryOptions & { readonly model: string }): Verdict;
 export function check(recorded: History, options: CheckClassicOptions): Verdict;
 export function check(recorded: History): Verdict;
 export function check(recorded: History, given?: AnyCheckOptions): Verdict {
@@ -103,9 +104,11 @@ function orQuestion(history: History, workload: string, verdict: Verdict): Verdi
 type AnyCheckOptions =
   | CheckClassicOptions
   | CheckTransactionsOptions
-  | (CheckHistoryOptions & { readonly model?: ObjectModelName });
+  | (CheckHistoryOptions & { readonly model?: string });
 
 type ObjectModelName = 'linearizable' | 'sequential' | SessionGuarantee;
+
+const plainEffort: Effort = { observeFailedCas: false, linearization: false, onProgress() {}, isOverdue: () => false };
 
 function checkObjects(
   history: History,
@@ -126,10 +129,9 @@ function checkObjects(
     ...(initial === undefined ? {} : { initial }),
     ...(nilReadIsUnknown === undefined ? {} : { nilReadIsUnknown }),
   };
-  if (typeof workload === 'string') {
-    judgeFor(history, workload, [consistency], { objects, transactions: {}, spelling: 'fields' });
-    warnOfIdle(Object.keys(others), workload);
-  }
+  const given = { objects, transactions: {}, spelling: 'fields' } as const;
+  const judge = typeof workload === 'string' ? judgeFor(history, workload, [consistency], given) : undefined;
+  if (judge !== undefined) warnOfIdle(Object.keys(others), judge.workload);
   const more = {
     ...(observeFailedCas === undefined ? {} : { observeFailedCas }),
     ...(budget === undefined ? {} : { budget }),
@@ -142,7 +144,9 @@ function checkObjects(
     case 'sequential':
       return checkSequential(history, { ...more, model, linearizer: linearizer(), order: linearization === true });
     default:
-      return checkSession(history, consistency, objects);
+      return judge === undefined
+        ? checkSession(history, consistency, objects)
+        : (judge.check(history, { ...plainEffort, ...more }) as Verdict);
   }
 }
 
@@ -163,12 +167,5 @@ function checkOthers(
     properties: isClassic ? (others as PropertyOptions) : {},
     spelling: 'fields',
   });
-  const verdict = judge.check(history, {
-    observeFailedCas: false,
-    linearization: false,
-    onProgress() {},
-    isOverdue: () => false,
-    ...(budget === undefined ? {} : { budget }),
-  });
-  return verdict as Verdict;
+  return judge.check(history, { ...plainEffort, ...(budget === undefined ? {} : { budget }) }) as Verdict;
 }
