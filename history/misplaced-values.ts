@@ -16,7 +16,7 @@ export class MisplacedValues {
   readonly #writes = new Side();
   readonly #reads = new Side();
   readonly #otherFields = new Set<string>(['final?', 'final', ...resultNames]);
-  /** Without other completions, a field such as a latency cannot be told from a result. */
+  /** Without other completions, a field such as a latency looks like a result. */
   #hasOtherCompletions = false;
 
   /** Takes a history, or the next part of one. Linear. */

@@ -45,7 +45,17 @@ export function withKnownOps(recorded: History, known: readonly (readonly string
   const isKnown = (names: readonly string[]): boolean =>
     known.some((of) => of.length === 0 || names.every((name) => of.includes(name)));
   if (fsOf(recorded).length === 0 || isKnown(fsOf(recorded))) return recorded;
-  const history = withoutCrashes(recorded);
+  const renamed = renamedTo(recorded, known, isKnown);
+  if (renamed !== undefined || !recorded.fNames.includes('crash')) return renamed ?? recorded;
+  return renamedTo(withoutCrashes(recorded), known, isKnown) ?? recorded;
+}
+
+/** Returns undefined if no family of names turns the ops into those of a workload. */
+function renamedTo(
+  history: History,
+  known: readonly (readonly string[])[],
+  isKnown: (names: readonly string[]) => boolean,
+): History | undefined {
   const fs = fsOf(history);
   const canonical = new Map(known.flat().map((name) => [plain(name), name]));
   const baseOf = (f: string): string =>
@@ -66,7 +76,7 @@ export function withKnownOps(recorded: History, known: readonly (readonly string
     const revised = withFinalMarks(history, finals).withGaps(batchGaps(history, batches)).renamed(renamed);
     return notes.length === 0 ? revised : revised.revised({ notes: [...history.notes, notes.join(', ')] });
   }
-  return recorded;
+  return undefined;
 }
 
 function withFinalMarks(history: History, fs: readonly string[]): History {
@@ -78,7 +88,6 @@ function withFinalMarks(history: History, fs: readonly string[]): History {
 /** Jepsen tests make a client reconnect with an op `crash`, which touches no data. Such lines stop being a client's. */
 function withoutCrashes(history: History): History {
   const crash = history.fNames.indexOf('crash');
-  if (crash < 0) return history;
   const processNames = [...history.processNames, 'crash'];
   return history.revised({
     processNames,

@@ -90,6 +90,9 @@ export class JepsenTextReader extends LineReader {
       const reason = 'this format does not record seeks and rebalances of consumers: check history.edn instead';
       builder.gaps.add('both', reason);
     }
+    if (builder.fNames.includes('read-init')) {
+      builder.gaps.add('valid', 'this format does not record the links between causal ops: check history.edn instead');
+    }
     return builder.build(cutAtLine).revised({ lacksExtras: true });
   }
 }
