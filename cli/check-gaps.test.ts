@@ -236,6 +236,8 @@ describe('CSV', () => {
     ['three decimals beside other decimals', table(';', 'write|x|0.5', 'write|x|1.250', 'read|x|1.25'), true],
     ['the keys 1.1 and 1.10', keys('1.1', '1.10'), true],
     ['the keys 7 and 007', keys('7', '007'), true],
+    ['the values 1.1 and 1.10', table(',', 'write|x|1.1', 'write|x|1.10', 'read|x|1.1'), 'unknown', 'written as 1.10'],
+    ['a value that is always written as 1.0', table(',', 'write|x|1.0', 'write|x|1.0', 'read|x|1'), true],
     ['a column twice', 'process,type,f,value,value\n0,invoke,write,1,2', 'refused', 'a second value'],
     ['an op above the header', `0,ok,write,x,1\n${table(',', 'read|x|1', 'write|x|2')}`, 'unknown', 'above the header'],
     ['values in another column', table(',', 'write|x|1', 'read|x|2').replace('value', 'val'), 'unknown', '"val"'],

@@ -1,4 +1,6 @@
 /** Numbers in the cells of a table, whose spelling depends on the locale of the program that saved it. */
+import type { Gap } from '../gaps.ts';
+import type { History } from '../history.ts';
 import { exactInteger, type Value } from '../value.ts';
 
 /** Returns the number in a name such as a key, unless another spelling of the number could be another name. */
@@ -58,3 +60,34 @@ export class CsvNumbers {
     return this.#hasDecimalPoints ? undefined : (this.#comma ?? (this.#mayGroupByPoints ? this.#point : undefined));
   }
 }
+
+/** Finds numbers that are written to an object in two spellings, such as 1.1 and 1.10, which may be two values. */
+export class Spellings {
+  /** For each number with an unusual spelling, the first such spelling and how often it was written. */
+  readonly #unusual = new Map<Value, { readonly text: string; count: number }>();
+
+  /** Takes the value of an invocation with its text. */
+  add(f: string, value: Value, text: string): void {
+    if (typeof value !== 'number' || !writes.has(f.toLowerCase()) || `${value}` === text) return;
+    const spelling = this.#unusual.get(value) ?? { text, count: 0 };
+    if (spelling.text === text) spelling.count++;
+    this.#unusual.set(value, spelling);
+  }
+
+  /** Equating two values can hide a violation, but cannot cause one. */
+  gapsIn(history: History): readonly Gap[] {
+    const counts = new Map<Value, number>();
+    for (let i = 0; i < history.length && this.#unusual.size > 0; i++) {
+      const value = history.value(i);
+      const spelling = this.#unusual.get(value);
+      if (spelling === undefined || history.type(i) !== 'invoke' || !writes.has(history.f(i).toLowerCase())) continue;
+      counts.set(value, (counts.get(value) ?? 0) + 1);
+      if (counts.get(value)! <= spelling.count) continue;
+      const reason = `the number ${value} is written as ${spelling.text} and in another spelling: use one spelling, or JSON strings if the values differ`;
+      return [{ blocks: 'valid', reason }];
+    }
+    return [];
+  }
+}
+
+const writes: ReadonlySet<string> = new Set(['write', 'put', 'set', 'enqueue', 'push']);

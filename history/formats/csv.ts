@@ -9,7 +9,7 @@ import { type Extra, type History, HistoryBuilder } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { OpDraft, processNames, typeNames } from '../op-draft.ts';
 import { formatValue, setField, type Value } from '../value.ts';
-import { CsvNumbers, numberInName } from './csv-numbers.ts';
+import { CsvNumbers, numberInName, Spellings } from './csv-numbers.ts';
 import { parseEdn } from './edn.ts';
 import { parseJson } from './json.ts';
 import { LineReader } from './line-reader.ts';
@@ -102,6 +102,10 @@ export class CsvReader extends LineReader {
   readonly #builder = new HistoryBuilder();
   readonly #draft = new OpDraft();
   readonly #numbers = new CsvNumbers();
+  readonly #times = new CsvNumbers();
+  /** The ops whose times look like `13.000`, in a table with semicolons. */
+  readonly #pointedTimes: number[] = [];
+  readonly #spellings = new Spellings();
   #columns: Columns | undefined;
   /** The lines of a row so far, a cell of which holds line ends. */
   #open = '';
@@ -157,6 +161,12 @@ export class CsvReader extends LineReader {
     }
     const missing = draft.resolve();
     if (missing !== undefined) this.malformed(1, `an op with ${missing}`, 'one without');
+    const textOf = (name: string): string => cells[names.indexOf(name)]?.text.trim() ?? '';
+    if (draft.type === 'invoke') this.#spellings.add(draft.f, draft.value, textOf('value'));
+    if (this.#columns!.separator === ';') {
+      this.#times.read(textOf('time'), ';', this.line);
+      if (/^[1-9]\d{0,2}\.\d{3}$/.test(textOf('time'))) this.#pointedTimes.push(this.#builder.length);
+    }
     this.#builder.push(draft);
     this.#builder.setLine(this.line);
     if (draft.extra !== undefined) this.#builder.setExtra(draft.extra as Extra);
@@ -238,6 +248,11 @@ export class CsvReader extends LineReader {
       this.malformed(1, 'a number with one meaning', found);
     }
     this.#builder.epoch = this.#draft.epoch;
-    return this.#builder.build(cutAtLine);
+    const history = this.#builder.build(cutAtLine);
+    // Nanoseconds are whole numbers, so the point groups digits unless other times have decimals.
+    if (this.#times.ambiguous !== undefined) {
+      for (const i of this.#pointedTimes) history.times[i] = Math.round(history.times[i]! * 1000);
+    }
+    return history.withGaps(this.#spellings.gapsIn(history));
   }
 }

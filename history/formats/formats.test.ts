@@ -207,3 +207,11 @@ test('the error column is a value if it is one EDN form, and text otherwise', ()
     '"said \\"no"',
   ]);
 });
+
+test('points in the times of a table with semicolons group digits, unless other times have decimals', () => {
+  const timesOf = (...times: readonly string[]) => [
+    ...parseHistory(['time;process;type;f', ...times.map((time) => `${time};0;ok;read`)].join('\n')).times,
+  ];
+  expect(timesOf('999', '13.000', '1.000.000')).toEqual([999, 13_000, 1_000_000]);
+  expect(timesOf('1.234', '1.5')).toEqual([1.234, 1.5]);
+});
