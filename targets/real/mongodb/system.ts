@@ -136,7 +136,11 @@ function plan({ tls }: Placement): ContainerPlan {
   const toHaveIt =
     'micromamba create --prefix ~/mongodb --channel conda-forge mongodb, and have ~/mongodb/bin on the path';
   return {
-    image: { programs: [{ name: 'mongod', toHaveIt }], official: 'mongo:8', installation: installed('mongod', '4.2.10') },
+    image: {
+      programs: [{ name: 'mongod', toHaveIt }],
+      official: 'mongo:8',
+      installation: installed('mongod', '4.2.10'),
+    },
     entrypoint: ['mongod'],
     command: [
       ...['--replSet', replicaSet, '--dbpath', volume, '--port', String(mongodPort), '--bind_ip_all', '--nounixsocket'],
