@@ -105,7 +105,7 @@ function judge({ history, calls }: ObjectCalls): SiblingsVerdict {
       untested: finalReads.length === 0 ? 'there was no final read' : undefined,
     }),
     writeCount: writes.length,
-    siblingsMax: Math.max(0, ...reads.map((read) => read.writes.size)),
+    siblingsMax: reads.reduce((most, read) => Math.max(most, read.writes.size), 0),
     finalReadCount: finalReads.length,
     lostCount: findings.count('lost'),
     findings: findings.told,
@@ -186,7 +186,7 @@ function finalReadsIn(
 /** A write of these that another has seen, itself or through others, with one that replaced it. */
 function replacedAmong(writes: ReadonlySet<Write>, { invocation }: Calls): readonly [Write, Write] | undefined {
   if (writes.size < 2) return undefined;
-  const oldest = Math.min(...[...writes].map(({ call }) => invocation[call]!));
+  const oldest = [...writes].reduce((first, { call }) => Math.min(first, invocation[call]!), Number.POSITIVE_INFINITY);
   const visited = new Set(writes);
   // Grows while it is walked through.
   for (const write of visited) {

@@ -114,14 +114,7 @@ class Story {
   }
 
   private cycle(steps: readonly Step[], { whole }: Part): string[] {
-    const sentences = new Set<string>();
-    const tell = (path: readonly Step[]): void => {
-      for (const step of path) {
-        tell(step.path);
-        sentences.add(this.step(step, whole));
-      }
-    };
-    tell(steps);
+    const sentences = new Set(steps.map((step) => this.step(step, whole)));
     const last = steps.at(-1)!;
     const [first, second] = [whole[last.from]!, whole[last.to]!];
     return [...sentences, `So ${this.possessive(first)} came both before and after ${this.possessive(second)}.`];

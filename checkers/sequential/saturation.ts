@@ -23,8 +23,6 @@ export interface Step {
   readonly why: number;
   /** An op; -1 where there is none, or it is the object's beginning. */
   readonly via: number;
-  /** For the two last kinds the steps that lead from the first to `via`, or from `via` to the second; else none. */
-  readonly path: readonly Step[];
 }
 
 export interface Saturation {
@@ -38,7 +36,7 @@ export interface Saturation {
 export interface Contradiction {
   /** The ops that show it, ascending. */
   core(): number[];
-  /** Steps that lead from an op back to itself. To be asked for where the core is small. */
+  /** Steps that lead from an op back to itself, each after the steps that justify it. Use it on a small core. */
   cycle(): Step[];
 }
 
@@ -501,13 +499,23 @@ class Order {
     return this.path(first, last, edge, (node) => node === first || this.isBefore(first, node))!;
   }
 
+  /** The steps of a path, each preceded by the steps that justify it unless those are already listed. */
   private steps(path: readonly number[]): Step[] {
-    return this.merged(path).map(({ from, to, edge }): Step => {
-      const ends = { from: this.opOf[from]!, to: this.opOf[to]! };
-      if (edge < 0) return { ...ends, why: IN_PROCESS, via: -1, path: [] };
-      const via = this.via[edge]! < 0 ? -1 : this.opOf[this.via[edge]!]!;
-      return { ...ends, why: this.why[edge]!, via, path: this.steps(this.reasons(edge)) };
-    });
+    const steps: Step[] = [];
+    const justified = new Set<number>();
+    const pending = this.merged(path).reverse();
+    while (pending.length > 0) {
+      const { from, to, edge } = pending.at(-1)!;
+      if (edge >= 0 && !justified.has(edge)) {
+        justified.add(edge);
+        for (const reason of this.merged(this.reasons(edge)).reverse()) pending.push(reason);
+        continue;
+      }
+      pending.pop();
+      const via = edge < 0 || this.via[edge]! < 0 ? -1 : this.opOf[this.via[edge]!]!;
+      steps.push({ from: this.opOf[from]!, to: this.opOf[to]!, why: edge < 0 ? IN_PROCESS : this.why[edge]!, via });
+    }
+    return steps;
   }
 }
 

@@ -84,7 +84,7 @@ function nextOf(decision: Decision, compare: (a: Candidate, b: Candidate) => num
     for (let at = 1; at < candidates.length; at++) if (compare(candidates[at]!, candidates[least]!) < 0) least = at;
     const [first, other] = [candidates[0], candidates[least]];
     if (first !== undefined && other !== undefined) [candidates[0], candidates[least]] = [other, first];
-  } else if (next === 1) candidates.push(...candidates.splice(1).sort(compare));
+  } else if (next === 1) for (const candidate of candidates.splice(1).sort(compare)) candidates.push(candidate);
   decision.next++;
   return candidates[next];
 }

@@ -162,7 +162,7 @@ class Witness {
     const isOther = ({ op }: Candidate): boolean => (due === undefined || this.isInTime(op)) && !known.has(op);
     const others = this.byTime(schedule.candidates().filter(isOther));
     const optional = this.isWide || due === undefined ? schedule.optionalCandidates().filter(isOther) : [];
-    decision.candidates.push(...others, ...this.byTime(optional));
+    for (const candidate of [...others, ...this.byTime(optional)]) decision.candidates.push(candidate);
     decision.isWhole = true;
   }
 
@@ -180,27 +180,29 @@ class Witness {
     const conflict: Conflict = new Set();
     const due = this.byReturn[this.due];
     if (due === undefined) for (let object = 0; object < this.program.objects.length; object++) conflict.add(object);
-    else this.blameFor(due, conflict, new Set());
+    else this.blameFor(due, conflict);
     return conflict;
   }
 
-  private blameFor(op: number, conflict: Conflict, seen: Set<number>): void {
+  private blameFor(due: number, conflict: Conflict): void {
     const { program, schedule } = this;
-    const chain = schedule.chainOf[op]!;
-    if (schedule.happened[op] === 1 || seen.has(chain)) return;
-    seen.add(chain);
-    const head = schedule.next(chain);
-    const object = program.object[head]!;
-    conflict.add(object);
-    for (const earlier of schedule.last(chain, tooLateMax)) conflict.add(program.object[earlier]!);
-    if (schedule.isHeldBack(head)) for (const tail of this.tails.get(head) ?? []) this.blameFor(tail, conflict, seen);
-    const held = schedule.heldBy(object);
-    if (schedule.mustStay(object)) for (const other of this.expecting.get(held)!) this.blameFor(other, conflict, seen);
-    const expects = program.expects[head]!;
-    if (expects === NO_VALUE || expects === held) return;
-    const limit = this.returns[this.byReturn[this.due]!]!;
-    for (const other of this.leaving.get(expects) ?? []) {
-      if (program.line[other]! < limit) this.blameFor(other, conflict, seen);
+    const limit = this.returns[due]!;
+    const seen = new Set<number>();
+    const pending = [due];
+    for (let op = pending.pop(); op !== undefined; op = pending.pop()) {
+      const chain = schedule.chainOf[op]!;
+      if (schedule.happened[op] === 1 || seen.has(chain)) continue;
+      seen.add(chain);
+      const head = schedule.next(chain);
+      const object = program.object[head]!;
+      conflict.add(object);
+      for (const earlier of schedule.last(chain, tooLateMax)) conflict.add(program.object[earlier]!);
+      if (schedule.isHeldBack(head)) for (const tail of this.tails.get(head) ?? []) pending.push(tail);
+      const held = schedule.heldBy(object);
+      if (schedule.mustStay(object)) for (const other of this.expecting.get(held)!) pending.push(other);
+      const expects = program.expects[head]!;
+      if (expects === NO_VALUE || expects === held) continue;
+      for (const other of this.leaving.get(expects) ?? []) if (program.line[other]! < limit) pending.push(other);
     }
   }
 

@@ -1,5 +1,7 @@
 /** Why no order explains a few transactions, in sentences, each resting on those before it. */
+
 import { formatValue, toJson } from '../../../history/value.ts';
+import { type Nested, nested, runNested } from '../../nested.ts';
 import { linesOf, timeReason } from '../cycle-evidence.ts';
 import type { Evidence, StepEvidence, StepKind } from '../evidence.ts';
 import { listRead, type ReadShape, type Transactions } from '../transactions.ts';
@@ -47,7 +49,7 @@ export class ContradictionWords {
     const { transactions, part, names, story } = this;
     const { observed } = part;
     for (let t = 0; t < observed.length; t++) names.set(t, `T${t + 1}`);
-    const steps = this.end(contradiction);
+    const steps = runNested(this.end(contradiction));
     const key = steps?.find(({ key: one }) => one !== undefined)?.key;
     return {
       ops: part.whole.map((t) => transactions.invocation[t]!),
@@ -82,14 +84,14 @@ export class ContradictionWords {
   }
 
   /** Tells the contradiction to its end, and gives the circle in which it ends, where that is one of what came before what. */
-  private end({ circle, breach, known }: Contradiction): readonly Fact[] | undefined {
-    for (const links of known) this.tell(links);
+  private *end({ circle, breach, known }: Contradiction): Nested<readonly Fact[] | undefined> {
+    for (const links of known) yield* this.tell(links);
     if (circle === undefined && this.promise.by === 'sight') {
       const { saw, missed } = this.missed(breach!);
       this.story.push(`${saw}.`, `However, ${missed}: a contradiction.`);
       return undefined;
     }
-    const facts = circle === undefined ? breach!.map((step) => this.factOf(step)) : this.factsOf(circle);
+    const facts = circle === undefined ? breach!.map((step) => this.factOf(step)) : yield* this.factsOf(circle);
     facts.forEach((fact, i) => {
       const because = this.because(fact);
       this.story.push(i + 1 < facts.length ? `${because}.` : `However, ${because}: a contradiction.`);
@@ -102,8 +104,8 @@ export class ContradictionWords {
   }
 
   /** Sentences for links, those that were not told yet. */
-  private tell(links: readonly Link[]): void {
-    for (const fact of this.factsOf(links)) this.tellFact(fact);
+  private *tell(links: readonly Link[]): Nested<void> {
+    for (const fact of yield* this.factsOf(links)) this.tellFact(fact);
   }
 
   private tellFact(fact: Fact): void {
@@ -113,25 +115,20 @@ export class ContradictionWords {
     this.story.push(`${this.because(fact)}.`);
   }
 
-  private factsOf(links: readonly Link[]): Fact[] {
+  private *factsOf(links: readonly Link[]): Nested<Fact[]> {
     const outer = links.filter(({ kind }) => kind !== INNER);
     const { length, reader, readOf, writer, successions } = this.part.observed;
-    return outer.map(({ from, to, kind, reason }, i): Fact => {
-      if (kind === READ_OF) return this.readFact(writer[readOf[reason]!]!, reader[reason]!, reason);
-      if (kind === FOLLOWS) return this.concluded(from, to, this.conclusions[reason]!);
-      if (kind === SUCCEEDED) {
+    const facts: Fact[] = [];
+    for (const [i, { from, to, kind, reason }] of outer.entries()) {
+      if (kind === READ_OF) facts.push(this.readFact(writer[readOf[reason]!]!, reader[reason]!, reason));
+      else if (kind === FOLLOWS) facts.push(yield* nested(this.concluded(from, to, this.conclusions[reason]!)));
+      else if (kind === SUCCEEDED) {
         const [first, second] = [successions[reason]!, successions[reason + 1]!];
-        return {
-          from,
-          to,
-          kind: 'ww',
-          key: this.keyOf(second),
-          why: `reads show ${this.what(first)} before ${this.what(second)}`,
-        };
-      }
-      const later = to < length ? to : (outer[(i + 1) % outer.length]?.from ?? to);
-      return this.timeFact(from, later);
-    });
+        const why = `reads show ${this.what(first)} before ${this.what(second)}`;
+        facts.push({ from, to, kind: 'ww', key: this.keyOf(second), why });
+      } else facts.push(this.timeFact(from, to < length ? to : (outer[(i + 1) % outer.length]?.from ?? to)));
+    }
+    return facts;
   }
 
   private timeFact(from: number, to: number): Fact {
@@ -180,15 +177,15 @@ export class ContradictionWords {
   }
 
   /** That one wrote a key before the other did, since it cannot be otherwise. */
-  private concluded(from: number, to: number, { breach, known, refuted, overtaken }: Conclusion): Fact {
+  private *concluded(from: number, to: number, { breach, known, refuted, overtaken }: Conclusion): Nested<Fact> {
     const { names } = this;
-    for (const links of known) this.tell(links);
+    for (const links of known) yield* this.tell(links);
     if (overtaken !== undefined) return this.factOf(overtaken);
     if (breach === undefined) {
       if (refuted === undefined) return { from, to, kind: 'ww', why: 'that is supposed' };
       const told = new Set(this.told);
       this.story.push(`Suppose that ${names.get(to)} < ${names.get(from)}.`);
-      this.end(refuted);
+      yield* this.end(refuted);
       this.told.clear();
       for (const one of told) this.told.add(one);
       return { from, to, kind: 'ww', why: 'the other way round there is that contradiction' };

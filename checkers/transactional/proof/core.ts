@@ -58,7 +58,7 @@ function involvedIn(contradiction: Contradiction, conclusions: readonly Conclusi
       involved.add(one.overtaken.to);
     }
     for (const links of one.known) follow(links);
-    if ('parts' in one && one.parts !== undefined) open.push(...one.parts);
+    if ('parts' in one) for (const part of one.parts ?? []) open.push(part);
     if ('circle' in one && one.circle !== undefined) follow(one.circle);
     if ('refuted' in one && one.refuted !== undefined) open.push(one.refuted);
   }

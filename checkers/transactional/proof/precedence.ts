@@ -175,7 +175,7 @@ export class Precedence {
    * The shortest way from one node to another, over nodes that have their place after `after`; undefined where there is none, or it takes too
    * long to find.
    */
-  way(from: number, to: number, after: number): Link[] | undefined {
+  way(from: number, to: number, after: number, nodesMax = wayMax): Link[] | undefined {
     if (from === to) return [];
     const { visited, start, source, position, late } = this;
     const visit = ++this.visit;
@@ -183,7 +183,7 @@ export class Precedence {
     const edges: number[] = [-1];
     const next: number[] = [-1];
     visited[to] = visit;
-    for (let i = 0; i < queue.length && i < wayMax; i++) {
+    for (let i = 0; i < queue.length && i < nodesMax; i++) {
       const node = queue[i]!;
       const end = start[node + 1]!;
       for (let edge = start[node]!; edge !== -1; ) {

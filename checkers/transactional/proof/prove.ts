@@ -8,7 +8,8 @@ import { coreOf, isExplained } from './core.ts';
 import type { Observed } from './observed.ts';
 import { promises } from './promises.ts';
 import { replayed } from './replay.ts';
-import { type Asked, type Contradiction, OrderSearch } from './search.ts';
+import { type Asked, type Conclusion, type Contradiction, OrderSearch } from './search.ts';
+import { decideByVisibility } from './visibility.ts';
 
 export interface Proof {
   /** Transactions in an order that explains them, for all models asked for; undefined where none was found. */
@@ -58,10 +59,18 @@ export function prove(
   let openPairs = 0;
   for (const model of chosen) {
     const asked = askedOf(model);
+    const direct = decideByVisibility(observed, asked);
+    if (direct?.found === 'order') {
+      order ??= direct.order;
+      continue;
+    }
+    if (direct?.found === 'contradiction' && findsBreaches) {
+      return { openPairs: 0, breach: disproofOf(transactions, shape, observed, model, direct.contradiction, []) };
+    }
     const search = new OrderSearch(observed, asked, budget);
     const outcome = search.decide();
     if (outcome.found === 'contradiction' && findsBreaches) {
-      const breach = disproofOf(transactions, shape, observed, model, outcome.contradiction, search);
+      const breach = disproofOf(transactions, shape, observed, model, outcome.contradiction, search.conclusions);
       return { openPairs: 0, breach };
     }
     if (outcome.found === 'order') order ??= outcome.order;
@@ -86,7 +95,7 @@ function disproofOf(
   observed: Observed,
   model: string,
   contradiction: Contradiction,
-  { conclusions }: OrderSearch,
+  conclusions: readonly Conclusion[],
 ): Disproof {
   const asked = askedOf(model);
   let part = coreOf(observed, asked, contradiction, conclusions);

@@ -22,13 +22,15 @@ const AHEAD = 0;
 const WAITING = 1;
 const DONE = 2;
 
-/** What trying to do a moment led to. */
-const DID = 0;
-/** Some were taken back: to be tried again from there. */
-const TOOK_BACK = 1;
-const GAVE_UP = 2;
+/** Outcomes of an attempt to execute a moment. They are negative, so that they differ from every moment. */
+const DID = -1;
+/** Some moments were undone, and the replay continues from there. */
+const TOOK_BACK = -2;
+const GAVE_UP = -3;
+/** The moment has no unexecuted prerequisite. */
+const READY = -4;
 
-/** Moments that wait for each other, at most. */
+/** The longest chain of waiting moments. A longer one means that the order of returns is a poor guess. */
 const waitingMax = 2000;
 
 /** What taking back may cost, in pairs looked at: so much for each transaction, and so much besides. */
@@ -76,6 +78,8 @@ class Replay {
   private readonly current: Int32Array;
   /** By version, how many reads of it are ahead. */
   private readonly readsAhead: Int32Array;
+  /** By version, the length of a prefix of its reads that is known to be executed. */
+  private readonly readsSkipped: Int32Array;
   /** By write, the version that it overwrote. */
   private readonly overwrote: Int32Array;
   /** By key, the transaction that has begun and will write it. */
@@ -119,6 +123,7 @@ class Replay {
     this.left = costFree + costPerTransaction * length;
     this.current = int32Column(keys);
     this.readsAhead = int32Column(versions);
+    this.readsSkipped = int32Column(versions);
     this.overwrote = int32Column(writes);
     this.holder = int32Column(keys).fill(NOBODY);
     this.next = int32Column(versions);
@@ -158,7 +163,7 @@ class Replay {
     while (this.at < byReturn.length) {
       const t = byReturn[this.at]!;
       this.now = returned[t] === NEVER ? END : returned[t]!;
-      const outcome = this.does(this.endOf(t));
+      const outcome = this.execute(this.endOf(t));
       if (outcome === GAVE_UP) return undefined;
       if (outcome === DID) this.at++;
     }
@@ -175,110 +180,108 @@ class Replay {
     return this.hasTwo && writeStart[t] !== writeStart[t + 1] ? length + t : t;
   }
 
-  /** Does a moment, after all that must come before. */
-  private does(moment: number): number {
+  /** Executes a moment after all of its prerequisites, depth first, with `waiting` as the stack. */
+  private execute(goal: number): number {
     const { state, waiting, because } = this;
     const { length, invoked } = this.observed;
-    if (state[moment] === DONE) return DID;
-    const t = moment < length ? moment : moment - length;
-    if (state[moment] === WAITING) return this.takeBack(waiting.lastIndexOf(moment));
-    if (this.keepsTime && invoked[t]! > this.now) return this.takeBack(0);
-    if (waiting.length === waitingMax) return GAVE_UP;
-    state[moment] = WAITING;
-    waiting.push(moment);
-    because.push(always);
-    for (let count = -1; count !== this.count; ) {
-      count = this.count;
-      const outcome = moment < length ? this.prepare(t) : this.clear(t);
-      if (outcome !== DID) return outcome;
+    if (state[goal] === DONE) return DID;
+    for (let needed = goal; needed !== GAVE_UP; ) {
+      if (needed === READY) {
+        because.pop();
+        this.complete(waiting.pop()!);
+        if (waiting.length === 0) return DID;
+      } else {
+        if (state[needed] === WAITING) return this.takeBack(waiting.lastIndexOf(needed));
+        if (this.keepsTime && invoked[needed % length]! > this.now) return this.takeBack(0);
+        if (waiting.length === waitingMax) break;
+        state[needed] = WAITING;
+        waiting.push(needed);
+        because.push(always);
+      }
+      const moment = waiting[waiting.length - 1]!;
+      needed = moment < length ? this.neededToBegin(moment) : this.neededToWrite(moment - length);
     }
-    waiting.pop();
-    because.pop();
-    state[moment] = DONE;
+    return GAVE_UP;
+  }
+
+  private complete(moment: number): void {
+    const { length } = this.observed;
+    this.state[moment] = DONE;
     this.place[moment] = this.count;
     this.during[this.count] = this.at;
     this.done[this.count++] = moment;
-    if (moment < length) this.read(t, 1);
-    if (moment >= length || !this.hasTwo) this.write(t);
-    return DID;
+    if (moment < length) this.read(moment, 1);
+    if (moment >= length || !this.hasTwo) this.write(moment % length);
   }
 
-  /** Does a moment for the one that waits. */
-  private first(moment: number, because: Pairs): number {
+  /** Records why the last waiting moment needs `moment`, and returns `moment`. */
+  private need(moment: number, because: Pairs): number {
     this.because[this.because.length - 1] = because;
-    return this.does(moment);
+    return moment;
   }
 
-  /** What must come before a transaction begins. */
-  private prepare(t: number): number {
-    const { observed, state, current, after, from, until, next, holder } = this;
-    const certainly = this.keepsTime ? always : likely;
+  private hasEnded(t: number): boolean {
+    return this.state[this.endOf(t)] === DONE;
+  }
+
+  /** An unexecuted moment that must precede the start of a transaction; otherwise READY or GAVE_UP. */
+  private neededToBegin(t: number): number {
+    const { observed, current, after, from, until, next, holder } = this;
     const { readStart, readKey, readOf, writes, writer, writeStart, writeKey, invoked } = observed;
     const earlier = this.before[t]!;
-    if (earlier !== NOBODY && state[this.endOf(earlier)] !== DONE) {
-      const outcome = this.first(this.endOf(earlier), always);
-      if (outcome !== DID) return outcome;
-    }
+    if (earlier !== NOBODY && !this.hasEnded(earlier)) return this.need(this.endOf(earlier), always);
     for (const pairs of this.learned.get(t) ?? []) {
       if (!this.wouldHold(pairs, t)) continue;
       const at = this.choiceOf(pairs, t);
-      const outcome = this.first(this.endOf(pairs[at + 1]!), [...pairs.slice(0, at), ...pairs.slice(at + 2)]);
-      if (outcome !== DID) return outcome;
+      if (!this.hasEnded(pairs[at + 1]!)) return this.need(this.endOf(pairs[at + 1]!), pairs.toSpliced(at, 2));
     }
     for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
       const version = readOf[r]!;
       if (current[readKey[r]!] === version) continue;
-      if (version >= writes || state[this.endOf(writer[version]!)] === DONE) return GAVE_UP;
-      const outcome = this.first(this.endOf(writer[version]!), always);
-      if (outcome !== DID) return outcome;
+      if (version >= writes || this.hasEnded(writer[version]!)) return GAVE_UP;
+      return this.need(this.endOf(writer[version]!), always);
     }
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) {
       const k = writeKey[w]!;
-      if (after[w] !== NOBODY) {
-        const outcome = this.first(this.endOf(writer[after[w]!]!), always);
-        if (outcome !== DID) return outcome;
-      }
-      if (holder[k] !== NOBODY) {
-        const outcome = this.first(this.endOf(holder[k]!), [holder[k]!, t]);
-        if (outcome !== DID) return outcome;
-      }
+      const predecessor = after[w] === NOBODY ? NOBODY : writer[after[w]!]!;
+      if (predecessor !== NOBODY && !this.hasEnded(predecessor)) return this.need(this.endOf(predecessor), always);
+      if (holder[k] !== NOBODY) return this.need(this.endOf(holder[k]!), [holder[k]!, t]);
       if (this.isUnlikely[t] === 1) continue;
       for (let other = next[writes + k]!; other < writes && invoked[writer[other]!]! < until[w]!; ) {
         if (other !== w && from[other]! < until[w]!) {
-          const outcome = this.first(this.endOf(writer[other]!), certainly);
-          if (outcome !== DID) return outcome;
-          other = next[writes + k]!;
-        } else other = next[other]!;
+          return this.need(this.endOf(writer[other]!), this.keepsTime ? always : likely);
+        }
+        other = next[other]!;
       }
     }
-    return this.hasTwo ? DID : this.clear(t);
+    return this.hasTwo ? READY : this.neededToWrite(t);
   }
 
-  /** Lets all others read what the transaction will overwrite. */
-  private clear(t: number): number {
-    if (this.hasTwo) {
-      const outcome = this.first(t, always);
-      if (outcome !== DID) return outcome;
-    }
-    const { observed, current, readsAhead, state } = this;
+  /** An unexecuted moment that must precede the writes of a transaction: its start, or a read of what it overwrites. */
+  private neededToWrite(t: number): number {
+    const { observed, current, readsAhead, readsSkipped, state } = this;
+    if (this.hasTwo && state[t] !== DONE) return this.need(t, always);
     const { writes, writer, writeStart, writeKey, reader, readers, readerStart } = observed;
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) {
       const version = current[writeKey[w]!]!;
       if (readsAhead[version] === 0) continue;
-      for (let i = readerStart[version]!; i < readerStart[version + 1]!; i++) {
+      for (let i = readerStart[version]! + readsSkipped[version]!; i < readerStart[version + 1]!; i++) {
         const other = reader[readers[i]!]!;
-        if (other === t || state[other] === DONE) continue;
-        const outcome = this.first(other, version < writes ? [writer[version]!, t] : always);
-        if (outcome !== DID) return outcome;
+        if (state[other] === DONE) {
+          if (i === readerStart[version]! + readsSkipped[version]!) readsSkipped[version]!++;
+        } else if (other !== t) return this.need(other, version < writes ? [writer[version]!, t] : always);
       }
     }
-    return DID;
+    return READY;
   }
 
   private read(t: number, count: number): void {
     const { readsAhead, holder } = this;
     const { readStart, readOf, writeStart, writeKey } = this.observed;
-    for (let r = readStart[t]!; r < readStart[t + 1]!; r++) readsAhead[readOf[r]!]! -= count;
+    for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
+      readsAhead[readOf[r]!]! -= count;
+      if (count < 0) this.readsSkipped[readOf[r]!] = 0;
+    }
     if (!this.hasTwo) return;
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) holder[writeKey[w]!] = count > 0 ? t : NOBODY;
   }

@@ -8,6 +8,7 @@
  * be the other way round, which the graph learns, and so on (the saturation of Biswas and Enea, OOPSLA 2019, done only where it
  * matters). Where nothing is learned both ways are tried, one after the other. If the graph comes to lead in a circle, no order explains the history.
  */
+import { type Nested, nested, runNested } from '../../nested.ts';
 import { int32Column } from '../columns.ts';
 import type { WantedOrder } from '../verdict.ts';
 import { type Breach, overtaken, overwritten, readFrom, type Step } from './breach.ts';
@@ -176,6 +177,10 @@ export class OrderSearch {
 
   /** Whether there is an order, by conclusions that can be told one after the other, and by trying both ways where there is none. */
   search(): Outcome {
+    return runNested(this.deduce());
+  }
+
+  private *deduce(): Nested<Outcome> {
     const { graph, observed } = this;
     for (;;) {
       const worked = graph.work;
@@ -207,7 +212,7 @@ export class OrderSearch {
       if (this.left < 0) return { found: 'nothing' };
       if (graph.learned > knew) continue;
       // Most often the order of time is wrong in a few places that have nothing to do with each other: all at once, then one by one.
-      const outcome = (open.length > 1 ? this.tried(open) : undefined) ?? this.tried(open.slice(0, 1));
+      const outcome = (open.length > 1 ? yield* this.tried(open) : undefined) ?? (yield* this.tried(open.slice(0, 1)));
       if (outcome !== undefined) return outcome;
     }
   }
@@ -253,13 +258,13 @@ export class OrderSearch {
   }
 
   /** Undefined where it cannot be the other way round: then it is known. */
-  private tried(steps: readonly Step[]): Outcome | undefined {
+  private *tried(steps: readonly Step[]): Nested<Outcome | undefined> {
     const { graph, observed } = this;
     const { writer } = observed;
     const before = graph.learned;
     const learned = new Set<number>();
     for (const step of steps) this.reverse(step, { known: [] }, learned);
-    const outcome = this.search();
+    const outcome = yield* nested(this.deduce());
     if (outcome.found !== 'contradiction') return outcome;
     graph.forget(before);
     this.overtakings.clear();
