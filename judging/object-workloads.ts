@@ -7,13 +7,18 @@ import { linearizer } from '../checkers/linearizable/judge-object.ts';
 import { isUnknown } from '../checkers/models/first-values.ts';
 import { createModel, models as objectModels } from '../checkers/models/index.ts';
 import type { Model, ModelOptions } from '../checkers/models/model.ts';
+import { checkCausal } from '../checkers/properties/causal/causal.ts';
 import { checkSequential } from '../checkers/sequential/sequential.ts';
 import type { SessionGuarantee } from '../checkers/session/guarantees.ts';
 import { checkSession } from '../checkers/session/session.ts';
+import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
+import { checkRwRegister } from '../checkers/transactional/rw-register.ts';
 import type { History } from '../history/history.ts';
 import { BadInput } from './bad-input.ts';
 import type { Effort, JudgedWorkload } from './judge.ts';
 import { checkLinearizableInParallel } from './parallel.ts';
+import { registersAsTransactions } from './registers-as-transactions.ts';
+import { sharedInitialValue } from './transaction-workloads.ts';
 
 /**
  * Workloads whose names are not those of their models. A register here may be asked to cas, as those of ftest's own
@@ -57,6 +62,8 @@ export interface ConsistencyModel {
   check(history: History, task: ObjectTask): Verdict | Promise<Verdict>;
 }
 
+const registers = ['register', 'cas-register'];
+
 /** For registers, each key by itself; a process is a session. */
 const sessionModel = (name: SessionGuarantee, summary: string): ConsistencyModel => ({
   name,
@@ -64,7 +71,7 @@ const sessionModel = (name: SessionGuarantee, summary: string): ConsistencyModel
   property: name,
   breach: `breaks ${name}`,
   stronger: ['sequential', 'linearizable', 'strict-serializable'],
-  workloads: ['register', 'cas-register'],
+  workloads: registers,
   realTime: false,
   check: (history, { model }) => checkSession(history, name, model.options),
 });
@@ -91,6 +98,32 @@ export const consistencyModels: readonly ConsistencyModel[] = [
     realTime: false,
     check: (history, { linearization, ...task }) =>
       checkSequential(history, { ...task, linearizer: linearizer(), order: linearization }),
+  },
+  {
+    name: 'causal',
+    summary:
+      'Across all keys, a process sees everything that its ops depend on. Processes may order concurrent writes differently.',
+    property: 'causal consistency',
+    breach: 'is not causally consistent',
+    stronger: ['sequential', 'linearizable', 'strict-serializable'],
+    workloads: registers,
+    realTime: false,
+    check: (history, { model }) => checkCausal(history, { initial: null, ...model.options }),
+  },
+  {
+    name: 'strong-session-causal',
+    summary: 'Across all keys, a process sees everything that its ops depend on, and all agree on one order of writes.',
+    property: 'strong-session-causal',
+    breach: 'is not strong-session-causal',
+    stronger: ['sequential', 'linearizable', 'strict-serializable'],
+    workloads: registers,
+    realTime: false,
+    check: (history, { model: { options = {} }, budget }): TransactionalVerdict =>
+      checkRwRegister(registersAsTransactions(history, options.nilReadIsUnknown === true), {
+        consistencyModels: ['strong-session-causal'],
+        ...sharedInitialValue('strong-session-causal', options),
+        ...(budget === undefined ? {} : { budget }),
+      }),
   },
   sessionModel('read-your-writes', 'A process sees its own writes, or later ones.'),
   sessionModel('monotonic-reads', 'A process never sees an older version than before.'),
@@ -124,7 +157,11 @@ export const objectWorkloads: readonly JudgedWorkload[] = [...new Set([...object
           realTime,
           fs,
           check: (history, effort) => check(history, { ...effort, model }),
-          ruledOut: () => ({ anomalies: [`not-${name}`], not: [name], alsoNot: stronger }),
+          ruledOut: ({ anomalies }) => ({
+            anomalies: Array.isArray(anomalies) ? anomalies : [`not-${name}`],
+            not: [name],
+            alsoNot: stronger,
+          }),
         };
       },
     };

@@ -21,7 +21,7 @@ const registers = ['register', 'cas-register', 'multi-register'];
 /** By their names in the library. */
 const options: Readonly<Record<string, Option>> = {
   initial: { flag: '--initial', workloads: [...registers, 'rw-register', 'counter', 'counter-bounds', 'causal'] },
-  nilReadIsUnknown: { flag: '--nil-is-unknown', workloads: registers },
+  nilReadIsUnknown: { flag: '--nil-is-unknown', workloads: [...registers, 'causal'] },
   sequentialKeys: { flag: '--sequential-keys', workloads: ['rw-register'] },
   linearizableKeys: { flag: '--linearizable-keys', workloads: ['rw-register', 'list-append'] },
   writesFollowReads: { flag: '--writes-follow-reads', workloads: ['rw-register'] },

@@ -2,7 +2,8 @@
 import type { Checker } from '../checkers/checker.ts';
 import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts';
 import { bank } from '../checkers/properties/bank.ts';
-import { causal } from '../checkers/properties/causal.ts';
+import { causalFs } from '../checkers/properties/causal/accesses.ts';
+import { causal } from '../checkers/properties/causal/causal.ts';
 import { counter } from '../checkers/properties/counter.ts';
 import { classicCheckers } from '../checkers/properties/index.ts';
 import { lockOwnership } from '../checkers/properties/lock-ownership.ts';
@@ -141,9 +142,10 @@ const classics: readonly Classic[] = [
     name: 'causal',
     checker: 'causal',
     create: causal,
-    summary: 'Each op of a client on a register sees the ops that it follows.',
-    fs: ['read-init', 'read', 'write'],
+    summary: 'Causal consistency of registers, across keys and clients.',
+    fs: causalFs,
     property: 'causal consistency',
+    timeless: true,
   },
   {
     name: 'causal-reverse',

@@ -83,6 +83,16 @@ type Checked = Given['transactions'] & {
   readonly initial?: Value;
 };
 
+/** The checker of transactions takes one initial value for all keys. Throws a BadInput that names `subject` for others. */
+export function sharedInitialValue(subject: string, { initial }: Given['objects']): { readonly initial?: Value } {
+  if (typeof initial === 'object' && initial !== null && !(initial instanceof Keyword)) {
+    throw new BadInput(
+      `--initial of ${subject} is one value, which all registers hold at first: no collection, nor unknown`,
+    );
+  }
+  return initial === undefined ? {} : { initial };
+}
+
 const transactions = (name: string, summary: string, checkHistory: Check): JudgedWorkload => ({
   name,
   kind: 'transactions',
@@ -91,12 +101,7 @@ const transactions = (name: string, summary: string, checkHistory: Check): Judge
   models: transactionModels,
   judge(asked, { objects, transactions: options }) {
     const consistencyModels = asked.length === 0 ? [strongest] : asked;
-    const { initial } = objects;
-    if (typeof initial === 'object' && initial !== null && !(initial instanceof Keyword)) {
-      throw new BadInput(
-        `--initial of ${withArticle(name)} is one value, which all registers hold at first: no collection, nor unknown`,
-      );
-    }
+    const initial = sharedInitialValue(withArticle(name), objects);
     const prohibited = consistencyModels.flatMap((model) => prohibitedAnomalies(model));
     // Of registers it says what is known of them, and of lists what must hold.
     const alsoKeys = name === 'list-append' && options.linearizableKeys === true ? ' with linearizable keys' : '';
@@ -112,7 +117,7 @@ const transactions = (name: string, summary: string, checkHistory: Check): Judge
           ...options,
           consistencyModels,
           order: linearization,
-          ...(initial === undefined ? {} : { initial }),
+          ...initial,
           ...(budget === undefined ? {} : { budget }),
         }),
       ruledOut: (verdict) => verdict as TransactionalVerdict,

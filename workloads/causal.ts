@@ -1,43 +1,39 @@
 /**
- * What one client does to a register, and sees of it afterwards, as Jepsen's tests/causal.clj has it: each key is read,
- * written, read, written, and read by one client alone, one op after the other.
+ * Reads and writes of a few registers that all clients share, so that ops depend on each other across keys and clients.
+ * Each value is written once to a key, so every read identifies its write.
  */
-import { causal } from '../checkers/properties/causal.ts';
-import { concurrent, each, once, sequence } from '../harness/combinators.ts';
+import { causal } from '../checkers/properties/causal/causal.ts';
+import { each } from '../harness/combinators.ts';
 import type { Context, OpDraft } from '../harness/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
-import { stream } from './run-memory.ts';
+import { freshNumbers, stream } from './run-memory.ts';
+import { wholeOption } from './whole-option.ts';
 
-const read: OpDraft = { f: 'read', value: null };
-const writing = (value: number): OpDraft => ({ f: 'write', value });
+const freshValue = freshNumbers();
 
-/** What is done to each key. */
-const ops = [read, writing(1), read, writing(2), read];
+const read = (key: number | string): OpDraft => ({ f: 'read', key, value: null });
+const write = (key: number | string, context: Context): OpDraft => ({ f: 'write', key, value: freshValue(context) });
 
-/** An op on a key that only the probes of one client use. */
-const probing = (op: OpDraft, context: Context): OpDraft => {
-  const thread = context.free[0]!;
-  return { ...op, key: `recovery ${thread}`, process: context.process(thread) };
-};
+/** A key that only the probes use. */
+const probeKey = 'recovery';
 
 export const causalWorkload: Workload = {
   name: 'causal',
-  summary:
-    'Reads and writes of registers that one client has for itself; each read must see what the client did before.',
+  summary: 'Reads and writes of shared registers; checked for causal consistency across keys and clients.',
   service: 'register',
-  create: () => ({
-    generator: concurrent({
-      threadsPerKey: 1,
-      keys: (ordinal) => ordinal,
-      generator: () => sequence(...ops.map(once)),
-    }),
-    probes: [
-      {
-        f: 'write',
-        generator: each((context) => probing(writing(context.stream(stream).below(1_000_000_000)), context)),
-      },
-      { f: 'read', generator: each((context) => probing(read, context)) },
-    ],
-    checkers: [causal()],
-  }),
+  create({ spec }) {
+    const keyCount = wholeOption(spec.options, 'key-count', 5, 1, 1000);
+    return {
+      generator: each((context) => {
+        const random = context.stream(stream);
+        const key = random.below(keyCount);
+        return random.chance(1, 3) ? write(key, context) : read(key);
+      }),
+      probes: [
+        { f: 'write', generator: each((context) => write(probeKey, context)) },
+        { f: 'read', generator: each(() => read(probeKey)) },
+      ],
+      checkers: [causal({ initial: null })],
+    };
+  },
 };

@@ -3,7 +3,7 @@ import type { Checker } from '../checker.ts';
 import { atomicCommitment } from './atomic-commitment.ts';
 import { availability } from './availability.ts';
 import { bank } from './bank.ts';
-import { causal } from './causal.ts';
+import { causal } from './causal/causal.ts';
 import { causalReverse } from './causal-reverse.ts';
 import { consensus } from './consensus.ts';
 import { counter } from './counter.ts';

@@ -25,6 +25,8 @@ export type SessionOptions = VersionOptions;
 /** JSON. */
 export interface SessionVerdict extends Verdict {
   readonly guarantee: SessionGuarantee;
+  /** States that each key was checked separately. */
+  readonly note: string;
   /** Registers checked. */
   readonly keys: number;
   readonly ops: number;
@@ -104,7 +106,8 @@ export function checkSession(
 
   failures.sort((a, b) => a.conflict.at(-1)! - b.conflict.at(-1)!);
   const valid: Validity = failures.length > 0 ? false : undecided.length > 0 ? 'unknown' : true;
-  const counts = { guarantee, keys: keys.length, ops };
+  const note = `${guarantee} is checked on each key separately; the model causal checks dependencies across keys`;
+  const counts = { guarantee, note, keys: keys.length, ops };
   const evidence = { failures: failures.slice(0, shownMax), undecided: undecided.slice(0, shownMax) };
   if (valid === true) return { valid, ...counts, ...evidence };
   return { valid, reason: reasonOf(guarantee, failures, undecided), ...counts, ...evidence };
