@@ -5,8 +5,10 @@ import { bank } from '../checkers/properties/bank.ts';
 import { causalFs } from '../checkers/properties/causal/accesses.ts';
 import { causal } from '../checkers/properties/causal/causal.ts';
 import { counter } from '../checkers/properties/counter.ts';
+import { finalReads } from '../checkers/properties/final-reads.ts';
 import { classicCheckers } from '../checkers/properties/index.ts';
 import { lockOwnership } from '../checkers/properties/lock-ownership.ts';
+import { checkSetFull } from '../checkers/properties/set-full.ts';
 import { staleMsMax } from '../protocol/services/cache.ts';
 import type { JudgedWorkload } from './judge.ts';
 import { fsOf } from './ops.ts';
@@ -34,9 +36,16 @@ const rowsOrCounters: Checker = {
   check: (history) => checkerCalled(fsOf(history).includes('inc') ? 'growing-counters' : 'monotonic').check(history),
 };
 
-const broadcasts: Checker = {
-  name: 'broadcast',
-  check: (history) => checkerCalled('set-full').check(history.renamed(new Map([['broadcast', 'add']]))),
+/** Maelstrom's g-set and broadcast: no element is lost, and the final reads of all nodes agree. */
+const replicatedSet: Checker = {
+  name: 'set-full',
+  check(recorded) {
+    const history = recorded.renamed(new Map([['broadcast', 'add']]));
+    const elements = checkSetFull(history, { allowDuplicates: true });
+    if (elements.valid === false) return elements;
+    const final = finalReads.check(history);
+    return final.valid === true || final.untested === true ? elements : { ...elements, ...final };
+  },
 };
 
 const classics: readonly Classic[] = [
@@ -57,6 +66,7 @@ const classics: readonly Classic[] = [
   {
     name: 'g-set',
     checker: 'set-full',
+    create: () => replicatedSet,
     summary: "Maelstrom's grow-only set: in the end every node has every added element.",
     fs: ['add', 'read'],
     property: 'lost elements',
@@ -64,7 +74,7 @@ const classics: readonly Classic[] = [
   {
     name: 'broadcast',
     checker: 'set-full',
-    create: () => broadcasts,
+    create: () => replicatedSet,
     summary: "Maelstrom's broadcast: in the end every node has every message.",
     fs: ['broadcast', 'read'],
     property: 'lost messages',

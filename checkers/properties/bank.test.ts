@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { parseHistory } from '../../history/read.ts';
 import { ValueMap } from '../../history/value.ts';
 import { numRuns } from '../../testing/cases.ts';
 import { historyOf } from '../testing/history-of.ts';
@@ -73,10 +74,30 @@ describe('the bank checker', () => {
     });
     expect(checkBank(read('7'), options)).toEqual({
       valid: 'unknown',
-      reason: 'line 2: the read returned 7; expected a map of accounts to whole numbers',
+      reason: 'line 2: the read returned 7; expected a map or a list of balances',
     });
-    expect(checkBank(read('{"0":1.5}'), options).valid).toBe('unknown');
+    expect(checkBank(read('{"0":"many"}'), options).valid).toBe('unknown');
     expect(checkBank(historyOf(''), options).valid).toBe('unknown');
+  });
+
+  test.each([
+    ['a vector', '[5 5]', '[7 3]', '[7 4]'],
+    ['pairs', '[[0 5] [1 5]]', '[[1 3] [0 7]]', '[[0 7]]'],
+    ['rows', '[{:id 0 :balance 5} {:id 1 :balance 5}]', '[{:id 0 :balance 10}]', '[{:id 0 :balance 9}]'],
+    ['decimals', '{0 5M 1 5.00M}', '{0 9.99M 1 0.01M}', '{0 9.99M 1 0.011M}'],
+    ['decimals in strings', '{0 "5.00" 1 "5"}', '{0 "-0.50" 1 "1.05E1"}', '{0 "0.50" 1 "10.50"}'],
+    ['rounded floats', '{0 5.0 1 5.0}', '{0 3.3333333333333335 1 6.666666666666667}', '{0 3.33 1 6.66}'],
+  ])('reads balances as %s', (_, first, kept, changed) => {
+    const check = (second) =>
+      checkBank(
+        parseHistory(
+          [first, second]
+            .map((value) => `{:process 0 :type :invoke :f :read}\n{:process 0 :type :ok :f :read :value ${value}}`)
+            .join('\n'),
+        ),
+      );
+    expect(check(kept)).toMatchObject({ valid: true, total: 10 });
+    expect(check(changed)).toMatchObject({ valid: false, firstError: { kind: 'wrong-total' } });
   });
 
   const balance = fc.option(fc.constantFrom(-2, 0, 2, 4, 6), { freq: 12 });

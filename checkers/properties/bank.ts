@@ -4,11 +4,22 @@
  * isolation suffices for that.
  */
 import type { History } from '../../history/history.ts';
-import { entriesOf, exactInteger, formatValue, type Json, toJson, type Value, valueKey } from '../../history/value.ts';
+import {
+  entriesOf,
+  exactInteger,
+  fieldOf,
+  formatValue,
+  isArray,
+  type Json,
+  toJson,
+  type Value,
+  valueKey,
+} from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { RETURNED } from '../models/calls.ts';
 import { momentOf } from '../moments.ts';
 import { Findings } from './findings.ts';
+import { fixedPointOf, formatFixedPoint, unit } from './numbers.ts';
 import {
   conclusion,
   type Judged,
@@ -22,7 +33,7 @@ import {
 export interface BankOptions {
   /** Default: whatever accounts are read. `"0"` and 0 are one account: JSON has no other way to say it. */
   readonly accounts?: readonly Value[];
-  /** A whole number. Default: what most reads show, so that only reads that differ from others are wrong. */
+  /** A number. Default: what most reads show, so that only reads that differ from others are wrong. */
   readonly total?: Value;
   /** Whether balances may be negative. Default: yes. */
   readonly negativeBalances?: boolean;
@@ -53,15 +64,15 @@ export interface BankErrors {
 export interface BankVerdict extends ObjectVerdict {
   readonly readCount: number;
   readonly errorCount: number;
-  /** What each read should show. */
+  /** The total that each read should show. A total that is not a safe integer is a string. */
   readonly total: Json;
   readonly firstError?: BankError;
   readonly errors: Readonly<Partial<Record<BankErrorKind, BankErrors>>>;
 }
 
 /**
- * Judges `read`, which returns a map of accounts to whole numbers. All other ops are ignored, as in Jepsen.
- * Linear.
+ * Checks each `read`, which returns all balances as integers or decimals. Other ops are ignored, as in Jepsen. Takes
+ * linear time.
  */
 export const checkBank = (history: History, options: BankOptions = {}): Judged<BankVerdict> =>
   judgeObjects(history, (object) => judge(object, options));
@@ -71,7 +82,7 @@ export const bank = (options: BankOptions = {}): Checker => objectChecker('bank'
 interface Balances {
   readonly call: number;
   readonly entries: readonly (readonly [Value, Value])[];
-  /** Without accounts that have no balance. */
+  /** In fixed point, without the accounts that have no balance. */
   readonly total: bigint;
 }
 
@@ -79,21 +90,27 @@ function judge({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
   const reads: Balances[] = [];
   for (let call = 0; call < calls.length; call++) {
     if (calls.f[call] !== 'read' || calls.fate[call] !== RETURNED) continue;
-    const entries = entriesOf(calls.output[call]!);
+    const entries = accountsIn(calls.output[call]!);
     const total = entries === undefined ? undefined : totalOf(entries);
-    if (entries === undefined || total === undefined)
-      unexpectedResult(calls, call, 'a map of accounts to whole numbers');
+    if (entries === undefined || total === undefined) unexpectedResult(calls, call, 'a map or a list of balances');
     reads.push({ call, entries, total });
   }
-  const total = options.total === undefined ? mostShown(reads) : wholeNumber(options.total);
-  if (total === undefined) throw new TypeError('the total of a bank is a whole number');
+  const total = options.total === undefined ? mostShown(reads) : fixedPointOf(options.total);
+  if (total === undefined) throw new TypeError('the total of a bank must be a number');
   const known = options.accounts === undefined ? undefined : new Set(options.accounts.map(nameOf));
+
+  const tolerance = toleranceOf(reads);
 
   const findings = new Findings();
   const errors = new Map<BankErrorKind, Tally>();
   let firstError: BankError | undefined;
   for (const { call, entries, total: shown } of reads) {
-    const found = errorIn(entries, shown, total, known, options.negativeBalances ?? true);
+    const found = errorIn(
+      entries,
+      distance(shown, total) > tolerance ? distance(shown, total) : 0n,
+      known,
+      options.negativeBalances ?? true,
+    );
     if (found === undefined) continue;
     const { kind, accounts, badness } = found;
     const read = calls.completion[call]!;
@@ -109,7 +126,7 @@ function judge({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
     else tally.add(error, badness, shown);
     findings.add(kind, () => ({
       lines: [calls.invocation[call]!, read],
-      sentence: `The read by process ${calls.process[call]} that ended ${momentOf(history, read)} ${sentenceOf(found, shown, options.total === undefined ? `${total} as others do` : String(total))}.`,
+      sentence: `The read by process ${calls.process[call]} that ended ${momentOf(history, read)} ${sentenceOf(found, shown, `${formatFixedPoint(total)}${options.total === undefined ? ' as others do' : ''}`)}.`,
     }));
   }
   const wrong = findings.reason(['unexpected-key', 'nil-balance', 'wrong-total', 'negative-value']);
@@ -131,10 +148,11 @@ interface Found {
   readonly badness: bigint;
 }
 
+const distance = (a: bigint, b: bigint): bigint => (a > b ? a - b : b - a);
+
 function errorIn(
   entries: Balances['entries'],
-  shown: bigint,
-  total: bigint,
+  totalError: bigint,
   known: ReadonlySet<string> | undefined,
   negativeBalances: boolean,
 ): Found | undefined {
@@ -148,8 +166,8 @@ function errorIn(
     const accounts = accountsWhere((_, balance) => balance === null);
     return { kind: 'nil-balance', accounts, badness: BigInt(accounts.length) };
   }
-  if (shown !== total) return { kind: 'wrong-total', badness: shown > total ? shown - total : total - shown };
-  const isNegative = (balance: Value): boolean => (wholeNumber(balance) ?? 0n) < 0n;
+  if (totalError > 0n) return { kind: 'wrong-total', badness: totalError };
+  const isNegative = (balance: Value): boolean => (fixedPointOf(balance) ?? 0n) < 0n;
   if (negativeBalances || !entries.some(([, balance]) => isNegative(balance))) return undefined;
   const overdrawn = entries.filter(([, balance]) => isNegative(balance));
   return { kind: 'negative-value', accounts: overdrawn.map(([account]) => account), badness: -totalOf(overdrawn)! };
@@ -163,7 +181,7 @@ function sentenceOf({ kind, accounts = [] }: Found, shown: bigint, total: string
     case 'nil-balance':
       return `shows no balance of ${names}`;
     case 'wrong-total':
-      return `shows ${shown} in total, not ${total}`;
+      return `shows ${formatFixedPoint(shown)} in total, not ${total}`;
     case 'negative-value':
       return `shows less than nothing in ${names}`;
   }
@@ -212,21 +230,43 @@ function mostShown(reads: readonly Balances[]): bigint {
   return most;
 }
 
-/** Undefined where a balance is no whole number. No balance counts as nothing. */
+/** The accounts and balances in a read: a map, a list of balances by position, or a list of pairs or rows. */
+function accountsIn(read: Value): Balances['entries'] | undefined {
+  if (!isArray(read)) return entriesOf(read);
+  return read.map((item, position) => {
+    if (isArray(item) && item.length === 2) return [item[0]!, item[1]!];
+    const balance = fieldOf(item, 'balance');
+    return balance === undefined ? [position, item] : [fieldOf(item, 'id') ?? position, balance];
+  });
+}
+
+/** The sum in fixed point, or undefined if a balance is not a number. A nil balance counts as 0. */
 function totalOf(entries: Balances['entries']): bigint | undefined {
   let total = 0n;
   for (const [, balance] of entries) {
-    if (balance === null) continue;
-    const number = wholeNumber(balance);
+    const number = balance === null ? 0n : fixedPointOf(balance);
     if (number === undefined) return undefined;
     total += number;
   }
   return total;
 }
 
-const wholeNumber = (value: Value): bigint | undefined =>
-  typeof value === 'bigint' || Number.isInteger(value) ? BigInt(value as number | bigint) : undefined;
+/** Binary floats are rounded by every transfer, so totals may differ by this fraction of the balances. */
+const floatTolerance = 1e-12;
 
-const json = (number: bigint): Json => toJson(exactInteger(number));
+/** How far totals may differ, in fixed point. It is 0 unless some balances are fractional floats. */
+function toleranceOf(reads: readonly Balances[]): bigint {
+  let largest = 0;
+  for (const { entries } of reads) {
+    let size = 0;
+    for (const [, balance] of entries)
+      if (typeof balance === 'number' && !Number.isInteger(balance)) size += Math.abs(balance);
+    largest = Math.max(largest, size);
+  }
+  return fixedPointOf(largest * floatTolerance)!;
+}
+
+const json = (fixed: bigint): Json =>
+  fixed % unit === 0n ? toJson(exactInteger(fixed / unit)) : formatFixedPoint(fixed);
 
 const nameOf = (account: Value): string => (typeof account === 'string' ? account : valueKey(account));

@@ -12,6 +12,7 @@ import type { Checker } from '../checker.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { momentOf } from '../moments.ts';
 import { Findings } from './findings.ts';
+import { integerOf } from './numbers.ts';
 import {
   conclusion,
   expectCalls,
@@ -63,7 +64,7 @@ const errorsMax = 10;
 
 function judge({ history, calls }: ObjectCalls, { initial = 0 }: CounterOptions): CounterVerdict {
   expectCalls(calls, 'counter', [...Object.keys(signs), 'read']);
-  const begin = wholeNumber(initial);
+  const begin = integerOf(initial);
   if (begin === undefined) throw new TypeError('a counter begins at a whole number');
   // The least sum has all certain adds, and all possible subtractions; the greatest sum the other way round.
   const certain = { up: begin, down: begin };
@@ -93,7 +94,7 @@ function judge({ history, calls }: ObjectCalls, { initial = 0 }: CounterOptions)
     boundsAtBegin.delete(call);
     const lower = atBegin.lower + possible.down;
     const upper = atBegin.upper + possible.up;
-    const value = wholeNumber(calls.output[call]!) ?? unexpectedResult(calls, call, 'a whole number');
+    const value = integerOf(calls.output[call]!) ?? unexpectedResult(calls, call, 'a whole number');
     if (lower <= value && value <= upper) continue;
     const read = {
       read: calls.completion[call]!,
@@ -121,12 +122,9 @@ function judge({ history, calls }: ObjectCalls, { initial = 0 }: CounterOptions)
   };
 }
 
-const wholeNumber = (value: Value): bigint | undefined =>
-  typeof value === 'bigint' || Number.isInteger(value) ? BigInt(value as number | bigint) : undefined;
-
 function amountOf(calls: Calls, call: number): bigint {
   const f = calls.f[call]!;
   const input = calls.input[call]!;
-  const amount = input === null && f !== 'add' ? 1n : wholeNumber(input);
+  const amount = input === null && f !== 'add' ? 1n : integerOf(input);
   return signs[f]! * (amount ?? unexpectedInput(calls, call, 'a whole number'));
 }

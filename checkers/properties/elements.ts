@@ -9,8 +9,9 @@ const listedMax = 100;
 /** The first of them, for a verdict; how many there are stands beside it. */
 export const listed = (elements: readonly Value[]): readonly Json[] => elements.slice(0, listedMax).map(toJson);
 
-/** The elements of a list or a set; undefined of anything else. */
+/** The elements of a list or a set, or undefined for other values. Nil is empty, as in Clojure and Go. */
 export function elementsIn(value: Value): readonly Value[] | undefined {
+  if (value === null) return [];
   if (value instanceof ValueSet) return value.elements;
   return isArray(value) ? value : undefined;
 }

@@ -4,10 +4,12 @@
  * include any adds of unknown outcome, each once.
  */
 import { failCode, type History, okCode } from '../../history/history.ts';
-import { exactInteger, type Json, toJson, type Value } from '../../history/value.ts';
+import { exactInteger, type Json, toJson } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { momentOf } from '../moments.ts';
+import { describeSilentReaders, finalRound, isOk } from './final-round.ts';
 import { Findings } from './findings.ts';
+import { integerOf } from './numbers.ts';
 import {
   conclusion,
   judgeTogether,
@@ -16,10 +18,9 @@ import {
   Unjudgeable,
   unknownCall,
 } from './object-checker.ts';
-import { lineOfPhase } from './phases.ts';
 
 export interface EventualCounterVerdict extends ObjectVerdict {
-  /** Reads marked as final, or those of the phase `final-reads`; where there are none, the last of each client. */
+  /** Successful final reads; see finalRound. */
   readonly finalReadCount: number;
   readonly errorCount: number;
   /** The sum of what was certainly added before the last final read began. */
@@ -31,6 +32,8 @@ type Range = readonly [least: bigint, greatest: bigint];
 
 /** With more ranges of possible sums than this, only the least and the greatest sum are compared. */
 const rangesMax = 10_000;
+
+export { isFinal } from './final-round.ts';
 
 /** Ops are `add` of a whole number, and `read`; final reads have the field `final?`, and are true in it. */
 export const eventualCounter: Checker = {
@@ -44,15 +47,26 @@ function judge(history: History): EventualCounterVerdict {
     if (f !== 'add' && f !== 'read') throw unknownCall(f, line, 'eventual-counter', ['add', 'read']);
   }
   const findings = new Findings();
-  const reads = finalReads(history);
+  const round = finalRound(history, 'final');
+  const reads = round.filter((line) => isOk(history, line));
+  const lastAddEnd = history
+    .clientInvocations()
+    .reduce((last, line) => (history.f(line) === 'add' ? Math.max(last, line, history.completionOf(line)) : last), -1);
+  let afterAllAdds: Sums | undefined;
   let sum = 0n;
+  let unknown = describeSilentReaders(history, round);
   for (const read of reads) {
     const [began, ended] = [read, history.completionOf(read)];
-    const { certain, possible } = addsBefore(history, began, ended);
+    if (began > lastAddEnd) afterAllAdds ??= sumsFor(history, began, ended);
+    const { certain, possible, ranges, isExact } = afterAllAdds ?? sumsFor(history, began, ended);
     sum = certain;
     const shown = numberAt(history, ended);
-    const ranges = sumsOf(certain, possible);
-    if (ranges.some(([least, greatest]) => least <= shown && shown <= greatest)) continue;
+    if (ranges.some(([least, greatest]) => least <= shown && shown <= greatest)) {
+      const isBound = shown === certain || shown === ranges[0]![0] || shown === ranges.at(-1)![1];
+      if (!isExact && !isBound)
+        unknown ??= `the ${possible.length} adds of unknown outcome have too many sums to check ${shown}`;
+      continue;
+    }
     const or =
       possible.length === 0 ? `${certain}` : `${certain}, give or take ${possible.length} adds that may have happened`;
     findings.add('wrong-sum', () => ({
@@ -62,7 +76,8 @@ function judge(history: History): EventualCounterVerdict {
   }
   return {
     ...conclusion(findings.reason(['wrong-sum']), {
-      untested: reads.length === 0 ? 'the counter was never read' : undefined,
+      unknown,
+      untested: reads.length === 0 ? 'there was no final read' : undefined,
     }),
     finalReadCount: reads.length,
     errorCount: findings.count('wrong-sum'),
@@ -71,25 +86,18 @@ function judge(history: History): EventualCounterVerdict {
   };
 }
 
-/** Whether a read is marked as the last one, once the nodes have had time to agree. */
-export const isFinal = (history: History, line: number): boolean =>
-  history.extra(line)?.['final?'] === true || history.extra(line)?.final === true;
-
-function finalReads(history: History): readonly number[] {
-  const isRead = (line: number): boolean =>
-    history.f(line) === 'read' && history.types[history.completionOf(line)] === okCode;
-  const reads = history.clientInvocations().filter(isRead);
-  const marked = reads.filter((line) => isFinal(history, line) || isFinal(history, history.completionOf(line)));
-  if (marked.length > 0) return [...marked];
-  const phase = lineOfPhase(history, 'final-reads');
-  if (phase !== undefined) return [...reads].filter((read) => read > phase);
-  const last = new Map<number, number>();
-  for (const read of reads) last.set(history.processes[read]!, read);
-  return [...last.values()].sort((a, b) => a - b);
+/** The sums that a read may return. */
+interface Sums {
+  /** The sum of the adds that were acknowledged when the read began. */
+  readonly certain: bigint;
+  /** The other adds that may have happened by its end. */
+  readonly possible: readonly bigint[];
+  readonly ranges: readonly Range[];
+  /** False if the ranges were merged, so that they include impossible sums. */
+  readonly isExact: boolean;
 }
 
-/** What was certainly added when the read began, and what else may have been by its end. */
-function addsBefore(history: History, began: number, ended: number): { certain: bigint; possible: readonly bigint[] } {
+function sumsFor(history: History, began: number, ended: number): Sums {
   let certain = 0n;
   const possible: bigint[] = [];
   for (const add of history.clientInvocations()) {
@@ -101,25 +109,28 @@ function addsBefore(history: History, began: number, ended: number): { certain: 
     if (completion >= 0 && history.types[completion] === okCode && completion < began) certain += amount;
     else possible.push(amount);
   }
-  return { certain, possible };
+  return { certain, possible, ...sumsOf(certain, possible) };
 }
 
 function numberAt(history: History, line: number): bigint {
-  const value: Value = history.value(line);
-  if (typeof value === 'bigint' || Number.isInteger(value)) return BigInt(value as number | bigint);
+  const number = integerOf(history.value(line));
+  if (number !== undefined) return number;
   throw new Unjudgeable(`${history.f(line)} should be of a whole number`, line);
 }
 
 /** All sums of some of the numbers and the certain one, as ranges without gaps, ascending. */
-function sumsOf(certain: bigint, possible: readonly bigint[]): readonly Range[] {
+function sumsOf(certain: bigint, possible: readonly bigint[]): Pick<Sums, 'ranges' | 'isExact'> {
+  let isExact = true;
   let ranges: readonly Range[] = [[certain, certain]];
   for (const amount of possible) {
     if (amount === 0n) continue;
     const moved = ranges.map(([least, greatest]): Range => [least + amount, greatest + amount]);
     ranges = joined([...ranges, ...moved]);
-    if (ranges.length > rangesMax) ranges = [[ranges[0]![0], ranges.at(-1)![1]]];
+    if (ranges.length <= rangesMax) continue;
+    ranges = [[ranges[0]![0], ranges.at(-1)![1]]];
+    isExact = false;
   }
-  return ranges;
+  return { ranges, isExact };
 }
 
 function joined(ranges: readonly Range[]): readonly Range[] {

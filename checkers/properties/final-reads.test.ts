@@ -73,7 +73,7 @@ test('a set has lost what one read of the last round lacks, though it is not the
   const has: Line = [2, 'ok', 'read', [1]];
   const judged = (...lines: Line[]) => set.check(historyOf([...added, ...lines]));
   expect(judged(phase, phase, asks(0), asks(2), lacks, has)).toMatchObject({ valid: false, lost: [1] });
-  // Of an earlier round, and of the load.
-  expect(judged(phase, phase, asks(0), lacks, asks(2), has)).toMatchObject({ valid: true });
-  expect(judged(asks(0), asks(2), lacks, has)).toMatchObject({ valid: true });
+  expect(judged(asks(0), lacks, asks(2), has)).toMatchObject({ valid: false, lost: [1] });
+  const secondRound: Line[] = [asks(0), [0, 'ok', 'read', [1]], asks(2), has];
+  expect(judged(phase, phase, asks(0), lacks, asks(2), has, ...secondRound)).toMatchObject({ valid: true });
 });

@@ -1,31 +1,42 @@
 /**
- * Whether all nodes show the same in the end: each read of the phase `final-reads` must have every element that was
- * acknowledged before it began, and every one that another of these reads has. Where they began at the same moment,
- * `set-full` is content with an element that only the last of them shows. Some of these reads must succeed.
+ * Checks that all nodes show the same elements in the end. Each final read must have every element that was acknowledged
+ * before it began, and every element that another final read has. The verdict is unknown if the final reads of some node
+ * all failed, and invalid if those of all nodes did.
  */
-import { type History, okCode } from '../../history/history.ts';
 import { formatValue, type Json, type Value } from '../../history/value.ts';
-import type { Checker, Verdict } from '../checker.ts';
+import type { Checker } from '../checker.ts';
+import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { momentOf } from '../moments.ts';
 import { elementsIn, listed } from './elements.ts';
-import { type Finding, Findings } from './findings.ts';
-import { conclusion } from './object-checker.ts';
-import { lineOfPhase } from './phases.ts';
+import { describeSilentReaders, finalRound, isOk, readerOf } from './final-round.ts';
+import { Findings } from './findings.ts';
+import { conclusion, judgeObjects, type ObjectCalls, type ObjectVerdict } from './object-checker.ts';
 
-export interface FinalReadsVerdict extends Verdict {
+export interface FinalReadsVerdict extends ObjectVerdict {
   readonly finalReadCount: number;
   /** Elements that some final read does not have; the first hundred. */
   readonly missingCount: number;
   readonly missing: readonly Json[];
-  readonly findings: readonly Finding[];
 }
 
 /** Ops are `read`, of all elements, and others, which write the element that is their value. */
-export const finalReads: Checker = { name: 'final-reads', check };
+export const finalReads: Checker = {
+  name: 'final-reads',
+  check(history) {
+    const rounds = new Map<number, number[]>();
+    for (const line of finalRound(history, 'final')) {
+      const key = history.keyIds[line]!;
+      if (!rounds.has(key)) rounds.set(key, []);
+      rounds.get(key)!.push(line);
+    }
+    return judgeObjects(history, (object) =>
+      judge(object, rounds.get(history.keyIds[object.calls.invocation[0]!]!) ?? []),
+    );
+  },
+};
 
-function check(history: History): FinalReadsVerdict {
-  const begin = lineOfPhase(history, 'final-reads') ?? history.length;
+function judge({ history, calls }: ObjectCalls, round: readonly number[]): FinalReadsVerdict {
   const numbers = new ValueNumbers();
   const values: Value[] = [];
   /** The line from which on each element must be seen everywhere. */
@@ -37,18 +48,19 @@ function check(history: History): FinalReadsVerdict {
       knownFrom.push(line);
     } else knownFrom[number] = Math.min(knownFrom[number]!, line);
   };
-  const reads: { readonly began: number; readonly ended: number; readonly elements: readonly Value[] }[] = [];
-  let askedCount = 0;
-  for (const began of history.clientInvocations()) {
-    const ended = history.completionOf(began);
-    if (began > begin && history.f(began) === 'read') askedCount++;
-    if (ended < 0 || history.types[ended] !== okCode) continue;
-    if (history.f(began) !== 'read') know(history.value(ended), ended);
-    else if (began > begin) {
-      const elements = elementsIn(history.value(ended)) ?? [];
-      reads.push({ began, ended, elements });
-      for (const element of elements) know(element, begin);
-    }
+  for (let call = 0; call < calls.length; call++) {
+    if (calls.f[call] !== 'read' && calls.fate[call] === RETURNED) know(calls.input[call]!, calls.completion[call]!);
+  }
+  const reads = round
+    .filter((began) => isOk(history, began))
+    .map((began) => {
+      const ended = history.completionOf(began);
+      return { began, ended, elements: elementsIn(history.value(ended)) ?? [] };
+    });
+  // The nodes must also agree on elements that were never acknowledged, whichever of them is read first.
+  const acknowledgedCount = values.length;
+  for (const { ended, elements } of reads) {
+    for (const element of elements) know(element, numbers.of(element) < acknowledgedCount ? ended : -1);
   }
   const findings = new Findings();
   const missing = new Set<number>();
@@ -59,15 +71,15 @@ function check(history: History): FinalReadsVerdict {
     for (const number of absent) missing.add(number);
     const some = absent.slice(0, elementsInSentence).map((number) => formatValue(values[number]!));
     const more = absent.length > some.length ? ', …' : '';
-    const who = history.node(began) ?? `process ${history.process(began)}`;
     findings.add('missing', () => ({
       lines: [began, ended],
-      sentence: `The final read of ${who} ${momentOf(history, ended)} lacks ${absent.length} of ${values.length} elements: ${some.join(', ')}${more}.`,
+      sentence: `The final read of ${readerOf(history, began)} ${momentOf(history, ended)} lacks ${absent.length} of ${values.length} elements: ${some.join(', ')}${more}.`,
     }));
   }
   const lacking = [...missing].sort((a, b) => a - b).map((number) => values[number]!);
   return {
-    ...conclusion(findings.reason(['missing']) ?? unanswered(askedCount, reads.length), {
+    ...conclusion(findings.reason(['missing']) ?? unanswered(round.length, reads.length), {
+      unknown: describeSilentReaders(history, round),
       untested: reads.length === 0 ? 'there was no final read' : undefined,
     }),
     finalReadCount: reads.length,
@@ -79,6 +91,6 @@ function check(history: History): FinalReadsVerdict {
 
 const elementsInSentence = 5;
 
-/** Whoever answers nobody in the end, when all faults are long over, does not show what it has. */
+/** All faults have healed by the time of the final reads, so a system that answers none of them is broken. */
 const unanswered = (askedCount: number, readCount: number): string | undefined =>
   askedCount > 0 && readCount === 0 ? `no final read succeeded (${askedCount} invoked)` : undefined;

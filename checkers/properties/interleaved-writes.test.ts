@@ -1,5 +1,7 @@
 import { expect, test } from 'vitest';
-import { HistoryBuilder } from '../../history/history.ts';
+import { randomStream } from '../../harness/random.ts';
+import { History, HistoryBuilder } from '../../history/history.ts';
+import { seeds } from '../../testing/cases.ts';
 import { interleavedWrites } from './interleaved-writes.ts';
 
 type Txn = readonly (readonly [f: 'r' | 'w', key: number, value: number])[];
@@ -66,4 +68,26 @@ test('one after the other they are none, nor on different keys', () => {
       ],
     ).valid,
   ).toBe(true);
+});
+
+test('finds exactly the executions in which a write lands between two writes of another transaction', () => {
+  const tally = { true: 0, false: 0 };
+  for (const seed of seeds(300)) {
+    const random = randomStream(seed, 'interleaved-writes');
+    const transactions = Array.from({ length: random.between(2, 5) }, () => []);
+    // Each step reads a key and overwrites it. The steps run serially, or in a shuffled order.
+    const serial = transactions.flatMap((_, t) => Array(random.between(1, 3)).fill(t));
+    const writers = [[], []];
+    for (const t of random.chance(1, 3) ? serial : random.shuffle(serial)) {
+      const key = random.below(2);
+      transactions[t].push(['r', key, writers[key].length || null], ['w', key, writers[key].push(t)]);
+    }
+    const isInterleaved = writers.some((order) => order.some((t, i) => order.indexOf(t) < i && order[i - 1] !== t));
+    const ops = ['invoke', 'ok'].flatMap((type) =>
+      transactions.map((value, process) => ({ process, type, f: 'txn', value, time: 0 })),
+    );
+    expect(interleavedWrites.check(History.from(ops)).valid, `seed ${seed}`).toBe(!isInterleaved);
+    tally[isInterleaved]++;
+  }
+  expect(Math.min(tally.true, tally.false)).toBeGreaterThan(seeds(300).length / 5);
 });

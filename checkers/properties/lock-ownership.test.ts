@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { numRuns } from '../../testing/cases.ts';
 import { historyOf } from '../testing/history-of.ts';
@@ -88,6 +89,16 @@ describe('the lock-ownership checker', () => {
     expect(checkLockOwnership(historyOf(text), { leaseNs: 3e8 + 1 }).valid).toBe(false);
   });
 
+  test('is unknown if holders overlap and the lease cannot be timed', () => {
+    const untimed = (text) => History.from([...historyOf(text).ops()].map((op) => ({ ...op, time: Number.NaN })));
+    const check = (release) =>
+      checkLockOwnership(untimed(`0 invoke acquire\n0 ok acquire\n${release}\n1 invoke acquire\n1 ok acquire`), {
+        leaseNs: 1e9,
+      });
+    expect(check('')).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('no timestamps') });
+    expect(check('0 invoke release\n0 ok release').valid).toBe(true);
+  });
+
   test('asks for growing tokens where locks are fenced', () => {
     const acquire = (process: number, token: number) => `
       ${process} invoke acquire
@@ -103,6 +114,9 @@ describe('the lock-ownership checker', () => {
       reason:
         'stale-token (1): Process 1 acquired the lock with token 5 at 0.5 s, but token 5 had been given out at 0.1 s.',
     });
+    expect(fenced(acquire(0, 9) + acquire(0, 4))).toMatchObject({ valid: false, staleTokenCount: 1 });
+    expect(fenced(acquire(0, 9) + acquire(0, 9)).valid).toBe(false);
+    expect(fenced(`0 invoke acquire\n0 ok acquire 9${acquire(0, 9)}`).valid).toBe(true);
     expect(fenced('0 invoke acquire\n0 ok acquire')).toEqual({
       valid: 'unknown',
       reason: 'line 2: the acquire returned nil; expected a fencing token, an integer, or a map with `fence`',
@@ -152,13 +166,17 @@ describe('the lock-ownership checker', () => {
               other.ended < heldUntil(one),
           ),
         );
+        const mayHold = ({ key, process, began }) =>
+          ops
+            .filter((op) => op.key === key && op.process === process && op.began < began && op.ends === 'ok')
+            .reduce((holds, { f }) => Math.max(0, holds + (f === 'acquire' ? 1 : -1)), 0) > 0;
         const stale = granted.filter((one) =>
           granted.some(
             (other) =>
               one.key === other.key &&
-              one.process !== other.process &&
               other.ended < one.began &&
-              (one.output as number) <= (other.output as number),
+              (one.output < other.output ||
+                (one.output === other.output && (one.process !== other.process || !mayHold(one)))),
           ),
         );
         tally[overlaps ? 'overlapping' : 'apart']++;

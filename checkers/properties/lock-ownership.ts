@@ -9,7 +9,8 @@
  *
  * With leases a lock is certainly held no longer than its lease, counted from when the acquire began: the service
  * cannot have granted it earlier. With fencing tokens each acquire must return a token greater than those of all
- * acquires by others that had returned before it began (Kleppmann, How to do distributed locking, 2016).
+ * acquires that had returned before it began (Kleppmann, How to do distributed locking, 2016). Only a client that may
+ * still hold the lock can get its own token again, as from a reentrant lock.
  */
 import { failCode, type History, infoCode, invokeCode, okCode } from '../../history/history.ts';
 import { fieldOf, formatValue, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
@@ -17,6 +18,7 @@ import type { Checker } from '../checker.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { momentOf } from '../moments.ts';
 import { Findings } from './findings.ts';
+import { integerOf } from './numbers.ts';
 import {
   conclusion,
   judgeTogether,
@@ -28,7 +30,8 @@ import {
 
 export interface LockOwnershipOptions {
   /**
-   * How long a lock is held if it is not released, in nanoseconds. Default: for ever. Only for histories with times.
+   * How long a lock is held if it is not released, in nanoseconds. Default: forever. If two holders overlap in a history
+   * without timestamps, the verdict is unknown.
    */
   readonly leaseNs?: number;
   /** Whether acquires return fencing tokens: integers, or maps with `fence` or `token`. Default: no. */
@@ -43,7 +46,7 @@ export interface LockOwnershipVerdict extends ObjectVerdict {
   readonly overlapCount: number;
   /** The first ten of them. */
   readonly overlaps: readonly Overlap[];
-  /** Acquires whose token is not greater than those of earlier ones by others. */
+  /** Acquires whose token is not greater than those of earlier ones. */
   readonly staleTokenCount: number;
 }
 
@@ -81,6 +84,8 @@ class Lock {
   readonly holders = new Map<number, number>();
   /** Clients with a release that may still take effect, at any time: nothing that they acquire is certainly held. */
   readonly mayRelease = new Set<number>();
+  /** By client, an upper bound on how often it holds the lock. */
+  readonly holdsMax = new Map<number, number>();
   tokens: Tokens = { greatest: undefined, line: -1, client: UNKNOWN, others: undefined, othersLine: -1 };
 }
 
@@ -113,7 +118,8 @@ function judge(
     for (const held of heldBy.get(process) ?? []) held.holders.delete(client);
     heldBy.delete(process);
   };
-  const tokensAtBegin = new Map<number, Tokens>();
+  const tokensAtBegin = new Map<number, Tokens & { readonly mayHold: boolean }>();
+  let unknown: string | undefined;
   const findings = new Findings();
   const overlaps: Overlap[] = [];
   let acquireCount = 0;
@@ -130,8 +136,11 @@ function judge(
     if (type === invokeCode) {
       const completion = history.completionOf(line);
       const ends = completion < 0 ? infoCode : history.types[completion];
-      if (isAcquire) tokensAtBegin.set(line, lock.tokens);
-      else if (ends !== failCode) lock.holders.delete(client);
+      const holds = lock.holdsMax.get(client) ?? 0;
+      if (isAcquire && fenced) tokensAtBegin.set(line, { ...lock.tokens, mayHold: holds > 0 });
+      if (isAcquire && ends !== failCode) lock.holdsMax.set(client, holds + 1);
+      if (!isAcquire && ends !== failCode) lock.holders.delete(client);
+      if (!isAcquire && ends === okCode) lock.holdsMax.set(client, Math.max(0, holds - 1));
       if (!isAcquire && ends === infoCode) lock.mayRelease.add(client);
       if (completion < 0) dies(line, client);
       continue;
@@ -142,8 +151,11 @@ function judge(
     for (const [other, since] of lock.holders) {
       if (other === client) continue;
       const begun = history.invocationOf(since);
-      const isInTime = leaseNs === Number.POSITIVE_INFINITY || history.time(line) - history.time(begun) < leaseNs;
-      if (!isInTime) {
+      const heldNs = leaseNs === Number.POSITIVE_INFINITY ? 0 : history.time(line) - history.time(begun);
+      if (Number.isNaN(heldNs)) {
+        unknown ??= `the acquires on lines ${history.line(since)} and ${history.line(line)} hold ${nameOfLock(history, line)} at once, and have no timestamps that show whether the lease had expired`;
+      }
+      if (!(heldNs < leaseNs)) {
         lock.holders.delete(other);
         continue;
       }
@@ -170,7 +182,8 @@ function judge(
     }
     const before = tokensAtBegin.get(invocation)!;
     tokensAtBegin.delete(invocation);
-    const mine = before.client === client;
+    // A holder may get its own token again, but it must still exceed the tokens of others.
+    const mine = before.client === client && before.mayHold && token === before.greatest;
     const least = mine ? before.others : before.greatest;
     if (least !== undefined && token <= least) {
       const earlier = mine ? before.othersLine : before.line;
@@ -182,7 +195,7 @@ function judge(
     lock.tokens = withToken(lock.tokens, token, client, line);
   }
   return {
-    ...conclusion(findings.reason(['two-holders', 'stale-token'])),
+    ...conclusion(findings.reason(['two-holders', 'stale-token']), { unknown }),
     lockCount: locks.size,
     acquireCount,
     overlapCount: findings.count('two-holders'),
@@ -240,8 +253,7 @@ function clientsOf(history: History): Clients {
 }
 
 function tokenIn(value: Value): bigint | undefined {
-  const token = fieldOf(value, 'fence') ?? fieldOf(value, 'token') ?? value;
-  return typeof token === 'bigint' || Number.isInteger(token) ? BigInt(token as number | bigint) : undefined;
+  return integerOf(fieldOf(value, 'fence') ?? fieldOf(value, 'token') ?? value);
 }
 
 function nameOfLock(history: History, line: number): string {

@@ -14,6 +14,7 @@ import { type Calls, CRASHED, RETURNED } from '../models/calls.ts';
 import { momentOf } from '../moments.ts';
 import { listed } from './elements.ts';
 import { Findings } from './findings.ts';
+import { integerOf } from './numbers.ts';
 import {
   conclusion,
   expectCalls,
@@ -198,6 +199,7 @@ function* neighbours(rows: readonly Row[], origin: Origin | undefined): Iterable
 }
 
 function rowsIn(value: Value): readonly Row[] | undefined {
+  if (value === null) return [];
   if (!isArray(value)) return undefined;
   const rows: Row[] = [];
   for (const each of value) {
@@ -206,19 +208,13 @@ function rowsIn(value: Value): readonly Row[] | undefined {
     const part = (...names: readonly string[]): Value | undefined =>
       names.map((name) => fieldOf(each, name)).find((found) => found !== undefined && found !== null);
     const from = { client: part('proc', 'process'), node: part('node'), table: part('tb', 'table') };
-    rows.push({ number, timestamp: wholeNumber(part('sts', 'timestamp') ?? null), from });
+    rows.push({ number, timestamp: integerOf(part('sts', 'timestamp') ?? null), from });
   }
   return rows;
 }
 
 /** The number of a row; undefined where it has none. */
-const numberIn = (row: Value): bigint | undefined => wholeNumber(fieldOf(row, 'val') ?? row);
-
-/** Timestamps may be too great for numbers, so that JSON has them as text. */
-function wholeNumber(value: Value): bigint | undefined {
-  if (typeof value === 'bigint' || Number.isInteger(value)) return BigInt(value as number | bigint);
-  return typeof value === 'string' && /^-?\d+$/.test(value) ? BigInt(value) : undefined;
-}
+const numberIn = (row: Value): bigint | undefined => integerOf(fieldOf(row, 'val') ?? row);
 
 const describe = ({ number, timestamp }: Row): string =>
   timestamp === undefined ? String(number) : `${number} (timestamp ${timestamp})`;

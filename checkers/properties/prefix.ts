@@ -64,7 +64,7 @@ function judge(object: ObjectCalls): PrefixVerdict {
   const reads: Read[] = [];
   for (let call = 0; call < calls.length; call++) {
     if (f[call] !== 'read' || fate[call] !== RETURNED) continue;
-    const values = output[call]!;
+    const values = output[call] ?? [];
     if (!isArray(values)) unexpectedResult(calls, call, 'a list of records');
     reads.push({ call, values });
   }

@@ -4,7 +4,7 @@
  *
  * - It is *known* from when its add was acknowledged, or from when a read that returned it ended, whichever came first.
  * - It is *stable* if the last read to begin, of those that might have seen it, returned it.
- * - It is *lost* if that read did not return it, and began after it was known.
+ * - It is *lost* if that read, or the final read of any node, did not return it and began after it was known.
  * - It is *never read* otherwise: no read tells what became of it.
  * - It is *stale* if it is stable, but a read that began after it was known did not return it. A linearizable set must
  *   have no stale elements. For an eventually consistent set they show how long convergence took.
@@ -19,6 +19,7 @@ import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { momentOf } from '../moments.ts';
 import { elementsIn, listed, originOf } from './elements.ts';
+import { finalRound, readerOf } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
   conclusion,
@@ -27,7 +28,6 @@ import {
   judgeObjects,
   type ObjectCalls,
   type ObjectVerdict,
-  objectChecker,
   unexpectedResult,
 } from './object-checker.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
@@ -35,6 +35,8 @@ import { type Quantiles, quantilesOf } from './quantiles.ts';
 export interface SetFullOptions {
   /** Whether a stale read is wrong. Default: no. */
   readonly linearizable?: boolean;
+  /** Whether a read may return an element more than once. Default: no. */
+  readonly allowDuplicates?: boolean;
 }
 
 /** Lists of elements have the first hundred. Times in nanoseconds. */
@@ -80,11 +82,15 @@ export interface StaleElement {
  * Unknown where no element is stable and none is lost. Linear in the ops and in what was read, but for sorting the
  * latencies.
  */
-export const checkSetFull = (history: History, options: SetFullOptions = {}): Judged<SetFullVerdict> =>
-  judgeObjects(history, (object) => judge(object, options));
+export function checkSetFull(history: History, options: SetFullOptions = {}): Judged<SetFullVerdict> {
+  const final = new Set(finalRound(history, 'ordinary'));
+  return judgeObjects(history, (object) => judge(object, final, options));
+}
 
-export const setFull = (options: SetFullOptions = {}): Checker =>
-  objectChecker('set-full', (object) => judge(object, options));
+export const setFull = (options: SetFullOptions = {}): Checker => ({
+  name: 'set-full',
+  check: (history) => checkSetFull(history, options),
+});
 
 const NONE = -1;
 const worstMax = 8;
@@ -110,7 +116,7 @@ interface Element {
   timesMax: number;
 }
 
-function judge(object: ObjectCalls, { linearizable = false }: SetFullOptions): SetFullVerdict {
+function judge(object: ObjectCalls, final: ReadonlySet<number>, options: SetFullOptions): SetFullVerdict {
   const { history, calls } = object;
   const { invocation, completion, fate, process } = calls;
   expectCalls(calls, 'set-full', ['add', 'read']);
@@ -171,6 +177,16 @@ function judge(object: ObjectCalls, { linearizable = false }: SetFullOptions): S
     }
   }
 
+  /** By element, a final read that should have returned it but did not. */
+  const missedFinally = new Map<Element, number>();
+  for (const call of reads.filter((read) => final.has(invocation[read]!))) {
+    const returned = new Set(elementsIn(calls.output[call]!)!.map((value) => numbers.of(value)));
+    elements.forEach((element, number) => {
+      const known = knownAt(element);
+      if (known !== NONE && known < invocation[call]! && !returned.has(number)) missedFinally.set(element, call);
+    });
+  }
+
   const lastOpen = new LastOpenReads(reads.map((call) => completion[call]!));
   const lost: Value[] = [];
   const neverRead: Value[] = [];
@@ -187,11 +203,13 @@ function judge(object: ObjectCalls, { linearizable = false }: SetFullOptions): S
     if (element.timesMax > 1 && duplicatedCount++ < duplicatedMax) {
       duplicated.push({ element: toJson(value), times: element.timesMax });
     }
-    const known = seen === NONE || (acknowledged !== NONE && acknowledged < seen) ? acknowledged : seen;
+    const known = knownAt(element);
+    const finalRead = missedFinally.get(element);
     const missing = lastRead === NONE || lastRead < reads.length - 1 ? reads.length - 1 : element.firstOfRun - 1;
     // A read that began before the add did may miss the element, even if it ended later.
     const isMissed = missing !== NONE && invocation[reads[missing]!]! > begun;
-    if (isMissed ? lastRead > missing : lastRead !== NONE && lastRead === lastOpen.after(begun)) {
+    const isStable = isMissed ? lastRead > missing : lastRead !== NONE && lastRead === lastOpen.after(begun);
+    if (isStable && finalRead === undefined) {
       stableCount++;
       const absent = isMissed ? invocation[reads[missing]!]! : NONE;
       const latencyNs = absent > known ? history.time(absent) - history.time(known) : 0;
@@ -199,7 +217,8 @@ function judge(object: ObjectCalls, { linearizable = false }: SetFullOptions): S
       if (absent > known) stale.push({ value, known, absent, latencyNs });
       continue;
     }
-    const absent = isMissed ? invocation[reads[missing]!]! : NONE;
+    const lacking = finalRead ?? (isMissed ? reads[missing]! : NONE);
+    const absent = lacking === NONE ? NONE : invocation[lacking]!;
     if (known === NONE || absent < known) {
       neverRead.push(value);
       continue;
@@ -208,10 +227,15 @@ function judge(object: ObjectCalls, { linearizable = false }: SetFullOptions): S
     const present = lastRead === NONE ? NONE : invocation[reads[lastRead]!]!;
     const latencyNs = present > known ? history.time(present) - history.time(known) : 0;
     if (latencyNs >= 0) lostLatencies.push(latencyNs);
-    findings.add('lost', () => ({
-      lines: [begun, known, present, absent, completion[reads[missing]!]!],
-      sentence: `${knownSentence(history, element, known)}, but the last read, which process ${process[reads[missing]!]} began ${momentOf(history, absent)}, did not return it.`,
-    }));
+    findings.add('lost', () => {
+      const read = isStable
+        ? `the final read of ${readerOf(history, absent)}, which began`
+        : `the last read, which process ${process[lacking]} began`;
+      return {
+        lines: [begun, known, present, absent, completion[lacking]!],
+        sentence: `${knownSentence(history, element, known)}, but ${read} ${momentOf(history, absent)}, did not return it.`,
+      };
+    });
   }
   stale.sort((a, b) => b.latencyNs - a.latencyNs || a.known - b.known);
   for (const { value, known, absent } of stale) {
@@ -222,7 +246,12 @@ function judge(object: ObjectCalls, { linearizable = false }: SetFullOptions): S
     }));
   }
 
-  const wrong = findings.reason(['lost', 'duplicated', 'unexpected', ...(linearizable ? ['stale'] : [])]);
+  const wrong = findings.reason([
+    'lost',
+    ...(options.allowDuplicates ? [] : ['duplicated']),
+    'unexpected',
+    ...(options.linearizable ? ['stale'] : []),
+  ]);
   const untested = stableCount === 0 ? 'no read tells what became of any element' : undefined;
   const stableLatencyNs = quantilesOf(stableLatencies);
   const lostLatencyNs = quantilesOf(lostLatencies);
@@ -264,6 +293,10 @@ const newElement = (value: Value, begun: number): Element => ({
   times: 0,
   timesMax: 0,
 });
+
+/** The line from which an element is known to exist, or NONE. */
+const knownAt = ({ seen, acknowledged }: Element): number =>
+  seen === NONE || (acknowledged !== NONE && acknowledged < seen) ? acknowledged : seen;
 
 function knownSentence(history: History, { value, acknowledged }: Element, known: number): string {
   const how = known === acknowledged ? 'acknowledged' : 'read';

@@ -28,7 +28,7 @@ describe('the set checker', () => {
     expect(verdict).toMatchObject({
       valid: false,
       reason:
-        'lost (1), unexpected (2): Process 0 added 1 at 0.3 s, but the final read, which began at 0.9 s, does not have it.',
+        'lost (1), unexpected (2): Process 0 added 1 at 0.3 s, but the final read of process 0, which began at 0.9 s, does not have it.',
       attemptCount: 4,
       acknowledgedCount: 2,
       okCount: 2,
@@ -197,8 +197,15 @@ function byDefinition(history: History) {
   const ops = plainOps(history);
   if (!ops.some(({ ends }) => ends === 'ok')) return undefined;
   const reads = ops.filter(({ f, ends }) => f === 'read' && ends === 'ok').sort((a, b) => b.ended - a.ended);
-  const [final] = reads;
-  if (final === undefined) return undefined;
+  // The last round: after it begins, there is no add, and no process has two successful reads.
+  const isFinal = (read) =>
+    ops.every((op) => op.began <= read.began || (op.f === 'read' && op.process !== read.process)) &&
+    reads.every((a) => a.began <= read.began || !reads.some((b) => b.began > a.began && b.process === a.process));
+  const verdicts = reads.filter((read, i) => i === 0 || isFinal(read)).map((read) => byOneRead(ops, read));
+  return verdicts.find(({ valid }) => !valid) ?? verdicts[0];
+}
+
+function byOneRead(ops, final) {
   const output = final.output instanceof ValueSet ? final.output.elements : (final.output as readonly Value[]);
   const read = new Set(output);
   const adds = ops.filter(({ f, ends }) => f === 'add' && ends !== 'fail');

@@ -1,5 +1,5 @@
 /**
- * Set: elements are added, and in the end all are read (Jepsen, checker.clj, `set`). The final read must have every
+ * Set: elements are added, and in the end all are read (Jepsen, checker.clj, `set`). Each final read must have every
  * element whose add was acknowledged before it began. It must have no element that no client tried to add, or whose add
  * failed.
  */
@@ -10,6 +10,7 @@ import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { momentOf } from '../moments.ts';
 import { elementsIn, listed, originOf } from './elements.ts';
+import { finalRound, readerOf } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
   conclusion,
@@ -18,11 +19,9 @@ import {
   judgeObjects,
   type ObjectCalls,
   type ObjectVerdict,
-  objectChecker,
   Untested,
   unexpectedResult,
 } from './object-checker.ts';
-import { lineOfPhase } from './phases.ts';
 
 /** Lists of elements have the first hundred. */
 export interface SetVerdict extends ObjectVerdict {
@@ -44,33 +43,32 @@ export interface SetVerdict extends ObjectVerdict {
 }
 
 /**
- * The final read is the ok read that completed last; in the phase `final-reads`, where all clients read at once, the
- * shortest of those beside it is judged too. Without one the verdict is unknown. Linear in the ops and in what was read.
+ * Every final read must pass; see finalRound. If the history ends in adds, the last read to complete is checked. Without
+ * a read the verdict is unknown. Takes time linear in the ops and in what was read.
  */
-export const checkSet = (history: History): Judged<SetVerdict> => judgeObjects(history, judge);
+export function checkSet(history: History): Judged<SetVerdict> {
+  const final = new Set(finalRound(history, 'final'));
+  return judgeObjects(history, (object) => judge(object, final));
+}
 
-export const set: Checker = objectChecker('set', judge);
+export const set: Checker = { name: 'set', check: checkSet };
 
 const NONE = -1;
 
-function judge(object: ObjectCalls): SetVerdict {
-  const { history, calls } = object;
+function judge(object: ObjectCalls, final: ReadonlySet<number>): SetVerdict {
+  const { calls } = object;
   expectCalls(calls, 'set', ['add', 'read']);
-  const reads: number[] = [];
-  for (let call = 0; call < calls.length; call++) {
-    if (calls.f[call] === 'read' && calls.fate[call] === RETURNED && calls.output[call] !== null) reads.push(call);
-  }
+  const reads = [...calls.f.keys()]
+    .filter((call) => calls.f[call] === 'read' && calls.fate[call] === RETURNED)
+    .sort((a, b) => calls.completion[b]! - calls.completion[a]!);
   if (reads.length === 0) throw new Untested('the set was never read');
-  const last = reads.reduce((a, b) => (calls.completion[b]! > calls.completion[a]! ? b : a));
-  const verdict = judgeBy(object, last);
+  const verdict = judgeBy(object, reads[0]!);
   if (verdict.valid !== true) return verdict;
-  // A replica that has lost elements has less to say, and so is seldom the last to answer.
-  const phase = lineOfPhase(history, 'final-reads') ?? history.length;
-  const sizeOf = (call: number): number => elementsIn(calls.output[call]!)?.length ?? 0;
-  const shortest = reads
-    .filter((call) => calls.invocation[call]! > phase && calls.completion[call]! > calls.invocation[last]!)
-    .reduce((a, b) => (sizeOf(b) < sizeOf(a) ? b : a), last);
-  return shortest === last ? verdict : judgeBy(object, shortest);
+  for (const read of reads.slice(1).filter((call) => final.has(calls.invocation[call]!))) {
+    const other = judgeBy(object, read);
+    if (other.valid !== true) return other;
+  }
+  return verdict;
 }
 
 function judgeBy(object: ObjectCalls, finalRead: number): SetVerdict {
@@ -139,7 +137,7 @@ function judgeBy(object: ObjectCalls, finalRead: number): SetVerdict {
     lost.push(value);
     findings.add('lost', () => ({
       lines: [began, ended, readBegan, readEnded],
-      sentence: `Process ${calls.process[add]} added ${formatValue(value)} ${momentOf(history, ended)}, but the final read, which began ${momentOf(history, readBegan)}, does not have it.`,
+      sentence: `Process ${calls.process[add]} added ${formatValue(value)} ${momentOf(history, ended)}, but the final read of ${readerOf(history, readBegan)}, which began ${momentOf(history, readBegan)}, does not have it.`,
     }));
   }
 

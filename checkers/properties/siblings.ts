@@ -21,7 +21,7 @@ import { fieldOf, formatValue, isArray, type Value, valueKey } from '../../histo
 import type { Checker } from '../checker.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { momentOf } from '../moments.ts';
-import { isFinal } from './eventual-counter.ts';
+import { isFinal } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
   conclusion,
@@ -144,7 +144,8 @@ function readsIn(
   for (let call = 0; call < calls.length; call++) {
     if (calls.f[call] !== 'read' || calls.fate[call] !== RETURNED) continue;
     const output = calls.output[call]!;
-    const values = fieldOf(output, 'values') ?? output;
+    const given = fieldOf(output, 'values');
+    const values = (given === undefined ? output : given) ?? [];
     if (!isArray(values)) unexpectedResult(calls, call, 'a list of values');
     const writes = new Set<Write>();
     for (const value of values) {

@@ -110,9 +110,9 @@ describe('the total-queue checker', () => {
     expect(check(text)).toMatchObject({ valid: false, okCount: 2, unexpected: [3] });
   });
 
-  test('calls nothing lost that a crashed drain may have taken', () => {
+  test('is unknown if a crashed drain may have taken the missing elements', () => {
     const text = '0 invoke enqueue 1\n0 ok enqueue 1\n2 invoke drain\n2 info drain\n1 invoke drain\n1 ok drain []';
-    expect(check(text)).toMatchObject({ valid: true, missing: [1], crashedCount: 1 });
+    expect(check(text)).toMatchObject({ valid: 'unknown', missing: [1], crashedCount: 1 });
   });
 
   test('calls unexpected what came out too early', () => {

@@ -8,7 +8,8 @@
  * - It may still be inside without a drain, or if its enqueue was acknowledged only after the last drain began. An
  *   earlier drain proves nothing: a queue may find nothing for a while, although it has elements.
  * - A crashed dequeue may have taken any one element, and a crashed drain any number. Only elements missing beyond that
- *   are certainly lost, and it may not be known which ones they are.
+ *   are certainly lost, and it may not be known which ones they are. If only a crashed drain can account for the missing
+ *   elements, the verdict is unknown.
  *
  * Jepsen calls all missing elements lost. In both, an element that comes out twice is no violation, unless the queue
  * promises to deliver each once.
@@ -168,7 +169,8 @@ function judge(object: ObjectCalls, { exactlyOnce = false }: TotalQueueOptions):
   const drained = drains.length > 0;
   const drain = drains.at(-1) ?? -1;
   const gone = drained ? missing.filter(({ call }) => completion[call]! < invocation[drain]!) : [];
-  const takers = crashed.some((call) => f[call] === 'drain') ? gone.length : Math.min(crashed.length, gone.length);
+  const crashedDrain = crashed.find((call) => f[call] === 'drain');
+  const takers = crashedDrain !== undefined ? gone.length : Math.min(crashed.length, gone.length);
   const lostCount = gone.length - takers;
   const others =
     takers === 0 ? '' : `, and of the ${gone.length} such elements crashed calls may have taken ${takers} at most`;
@@ -181,7 +183,9 @@ function judge(object: ObjectCalls, { exactlyOnce = false }: TotalQueueOptions):
   const unknown =
     missing.length > 0 && !drained
       ? `${missing.length} elements did not come out, but the queue was never drained: they may be still inside`
-      : undefined;
+      : crashedDrain !== undefined && gone.length > crashed.filter((call) => f[call] === 'dequeue').length
+        ? `${gone.length} elements did not come out, but the drain on line ${history.line(invocation[crashedDrain]!)} crashed and may have taken them`
+        : undefined;
   return {
     ...conclusion(findings.reason(['lost', 'unexpected', ...(exactlyOnce ? ['duplicated'] : [])]), { unknown }),
     attemptCount,
