@@ -31,5 +31,8 @@ export function registersAsTransactions(history: History, nilReadIsUnknown: bool
     values.set(line, microOps);
     if (completion >= 0) values.set(completion, microOps);
   }
-  return history.withValues(values).renamed(new Map(['read', 'write', 'cas'].map((f) => [f, 'txn'])));
+  return history
+    .withValues(values)
+    .renamed(new Map(['read', 'write', 'cas'].map((f) => [f, 'txn'])))
+    .revised({ keyIds: new Int32Array(history.length).fill(-1), keys: [] });
 }

@@ -249,5 +249,10 @@ function impossibleObject(program: Program, budget: number, goOn: GoOn): number[
   if (count === 1) return undefined;
   const opsOf: number[][] = program.objects.map(() => []);
   for (let op = 0; op < program.length; op++) opsOf[program.object[op]!]!.push(op);
-  return opsOf.find((ops) => prove(partOf(program, ops).program, Math.ceil(budget / count), goOn) !== undefined);
+  // Each part is built from a program of one object. Otherwise it would cost time linear in the number of objects.
+  const object = new Int32Array(program.length);
+  return opsOf.find((ops, index) => {
+    const alone = partOf({ ...program, object, objects: [program.objects[index]!] }, ops);
+    return prove(alone.program, Math.ceil(budget / count), goOn) !== undefined;
+  });
 }

@@ -63,6 +63,9 @@ const conflictCost = 500;
 /** Cycles looked at in one order, before another one is tried. */
 const breachesMax = 20_000;
 
+/** The transactions that may be visited in total to count open pairs. A pair whose search is cut short is open. */
+const openPairsBudget = 20_000_000;
+
 export class OrderSearch {
   readonly conclusions: Conclusion[] = [];
   private readonly observed: Observed;
@@ -107,7 +110,6 @@ export class OrderSearch {
     const pairs: Step[] = [];
     const reasons = new Map<number, Contradiction>();
     const cycles: (readonly Link[])[] = [];
-    const onCycle = (cycle: readonly Link[]): boolean => cycles.push(cycle) < cyclesMax;
     const known = (step: Step): readonly Link[] | undefined => {
       const [from, to] = [writer[step.version]!, writer[step.later]!];
       return graph.way(from, to, graph.position[from]!);
@@ -137,7 +139,8 @@ export class OrderSearch {
         graph.learn(writer[from]!, writer[to]!, CHOSEN, choice);
       }
       cycles.length = 0;
-      graph.arrange(this.time.byReturn, onCycle);
+      const isAffordable = (): boolean => graph.work - worked <= this.left;
+      graph.arrange(this.time.byReturn, (cycle) => cycles.push(cycle) < cyclesMax && isAffordable());
       if (cycles.length > 0) {
         const opposites = pairs.map((_, choice) => choice * 2 + (clauses.isLikely(choice) ? 1 : 0));
         for (const circle of cycles) {
@@ -159,6 +162,7 @@ export class OrderSearch {
         }));
         graph.forget(base);
         for (const step of fresh) {
+          if (!isAffordable()) return { found: 'nothing' };
           const way = known(step);
           if (way !== undefined) reasons.set(clauses.add([reversed(step, fresh) ^ 1]), { known: [way] });
         }
@@ -311,11 +315,12 @@ export class OrderSearch {
   openPairs(): number {
     const { graph, observed } = this;
     const { previous } = versionOrdersIn(graph.order, observed);
+    const nodesMax = Math.ceil(openPairsBudget / observed.writes);
     let open = 0;
     for (let w = 0; w < observed.writes; w++) {
       if (previous[w] === NONE) continue;
       const from = observed.writer[previous[w]!]!;
-      if (graph.way(from, observed.writer[w]!, graph.position[from]!) === undefined) open++;
+      if (graph.way(from, observed.writer[w]!, graph.position[from]!, nodesMax) === undefined) open++;
     }
     return open;
   }
@@ -347,7 +352,7 @@ export class OrderSearch {
       const moments = momentsOf(promise, observed, orders, this.time);
       moments.graph.arrange(this.transactionsInOrder(), (cycle) => {
         found.push(stepsOf(cycle, moments, observed, orders));
-        return found.length < breachesMax;
+        return found.length < breachesMax && moments.graph.work <= this.left;
       });
       this.left -= moments.graph.work;
     } else this.updateBreaches(orders, found);
@@ -367,7 +372,7 @@ export class OrderSearch {
     const updates = this.transactionsInOrder().filter(writesAny);
     moments.graph.arrange(updates, (cycle) => {
       found.push(stepsOf(cycle, moments, observed, orders));
-      return found.length < breachesMax;
+      return found.length < breachesMax && moments.graph.work <= this.left;
     });
     if (found.length > 0) return;
     const { position } = moments.graph;
