@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { performance } from 'node:perf_hooks';
 import { type Validity, type Verdict, worst } from '../checkers/checker.ts';
+import { fixedPointOf } from '../checkers/properties/numbers.ts';
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
 import type { Headline } from '../harness/results.ts';
 import type { TimeOrder } from '../history/by-time.ts';
@@ -355,7 +356,7 @@ class Check {
       verdict,
       judge,
       ...elapsed(),
-      notes: [...history.notes, ...notes, ...(lookalike === undefined ? [] : [lookalike])],
+      notes: [...history.notes, ...notes, verdict.note, lookalike].filter((note) => typeof note === 'string'),
     };
     return { checked: this.#checked(source, found), history: judgement.history, judge };
   }
@@ -463,7 +464,7 @@ function givenBy(options: CheckOptions): Given {
       ...(inference ? {} : { inference }),
     },
     properties: {
-      ...(total === undefined ? {} : { total: wholeTotal(total) }),
+      ...(total === undefined ? {} : { total: readTotal(total) }),
       ...(accounts === undefined ? {} : { accounts: accountsIn(accounts) }),
       ...(negativeBalances ? {} : { negativeBalances }),
       ...(lease === undefined ? {} : { leaseNs: lease * 1e6 }),
@@ -472,10 +473,10 @@ function givenBy(options: CheckOptions): Given {
   };
 }
 
-function wholeTotal(text: string): Value {
+function readTotal(text: string): Value {
   const total = readValue('--total', text);
-  if (typeof total === 'bigint' || Number.isInteger(total)) return total;
-  throw new BadInput(`--total expects a whole number, got ${JSON.stringify(text)}`);
+  if (fixedPointOf(total) !== undefined) return total;
+  throw new BadInput(`--total expects a number, got ${JSON.stringify(text)}`);
 }
 
 /** `[0, 1]`, or `0,1`. */

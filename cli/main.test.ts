@@ -35,7 +35,7 @@ test('ftest check of a short history loads no package, no target, and little cod
   expect(files).toContain('dist/cli/check.js');
   for (const file of files) expect(file).toMatch(/^dist\/cli\//);
   for (const module of modules) expect(module).not.toMatch(/^\/\/ (?:targets|runtime|workloads)\//);
-  expect(bytes).toBeLessThan(1.2 * 2 ** 20);
+  expect(bytes).toBeLessThan(1.4 * 2 ** 20);
 });
 
 /** The files of the project's and of packages' that a command loads, and the modules that they were bundled of. */

@@ -295,7 +295,10 @@ function testCommand(commands: Commands, exit: (code: ExitCode) => void) {
       'values that the register workload writes: small or distinct',
       oneOf('--values', ['small', 'distinct']),
     )
-    .option('--key-count <n>', 'keys in use at a time: of transactions (default: 10), logs (4), or 1 register')
+    .option(
+      '--key-count <n>',
+      'keys in use at a time: of transactions (default: 10), causal (5), logs (4), or 1 register',
+    )
     .option('--reads <percent>', 'of the ops on registers, how many are reads (default: 50)')
     .option('--key-dist <name>', 'how likely each key is: exponential, uniform, or zipf')
     .option('--min-txn-length <n>', 'micro-ops in a transaction, at least (default: 1)')

@@ -142,7 +142,7 @@ function keyOptions(options: RunOptions, workload: string): Record<string, strin
   if (options.reads !== undefined && workload !== 'register') {
     throw new BadInput('--reads is about registers: add --workload register');
   }
-  if (['register', 'kafka'].includes(workload) && known.every(([name]) => name === 'key-count')) {
+  if (['register', 'kafka', 'causal'].includes(workload) && known.every(([name]) => name === 'key-count')) {
     return { ...Object.fromEntries(known), ...(options.reads === undefined ? {} : { reads: options.reads }) };
   }
   if (known.length > 0 && !ofTransactions.includes(workload)) {

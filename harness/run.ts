@@ -125,9 +125,6 @@ function judge(test: Test, history: History, execution: Execution, interrupted: 
   if (invariants !== undefined) verdicts.invariants = invariants;
   if (execution.exits !== undefined) verdicts.nodes = judgeExits(execution.exits);
   if (execution.misdeeds !== undefined) verdicts.nodes = judgeMisdeeds(execution.misdeeds);
-  // A node that crashed or misbehaved leaves echoes unanswered. The headline must name that cause instead.
-  if (verdicts.nodes?.valid === false && verdicts.echo !== undefined)
-    verdicts.echo = { ...verdicts.echo, findings: [] };
   if (verdicts.stats?.ok === 0 && verdicts.nodes?.valid !== false) {
     verdicts.stats = withLastLines(verdicts.stats, execution.lastLines);
   }

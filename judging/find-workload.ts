@@ -1,6 +1,6 @@
 /** Finds the workload of a history by its ops. */
 
-import { isFinal } from '../checkers/properties/eventual-counter.ts';
+import { isFinal } from '../checkers/properties/final-round.ts';
 import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
 import { isArray, nameOf, type Value, ValueSet, valueKey } from '../history/value.ts';

@@ -32,7 +32,7 @@ export const workloadOfRun = (name: string): string | undefined => workloadsOfRu
 export function modelsNamed(text: string): readonly string[] {
   const names = text.split(',').map((name) => name.trim());
   const ofObjects = consistencyModels.map(({ name }) => name);
-  const known = [...ofObjects, ...transactionModels];
+  const known = [...new Set([...ofObjects, ...transactionModels])];
   for (const name of names) {
     if (known.includes(name)) continue;
     const isWorkload = judgedWorkloads.has(name);
@@ -40,7 +40,7 @@ export function modelsNamed(text: string): readonly string[] {
       isWorkload ? `${name} is no model but a workload: give --workload ${name}` : unknownName('model', name, known),
     );
   }
-  const alone = names.find((name) => ofObjects.includes(name));
+  const alone = names.find((name) => !transactionModels.includes(name));
   if (alone === undefined || names.length === 1) return names;
   throw new BadInput(`--model takes several models of transactions, or one of objects; ${alone} is one of objects`);
 }

@@ -86,6 +86,11 @@ const offsets =
 const unstable = 'Check that consumers see only what is committed, and that no new leader cuts it off.';
 const pollSkip = breach('Consumer skipped messages', unstable);
 const pollBack = breach('Consumer went back in the log', unstable);
+const circularReads = breach(
+  'Transactions that depend on each other',
+  'Check that consumers see no message of a transaction that is still open.',
+  'all',
+);
 const sendOrder = breach(
   'Messages of one producer out of order',
   'Check that a send which is repeated cannot overtake a later one, also after a change of the leader.',
@@ -182,6 +187,14 @@ const findings: Readonly<Record<string, Breach>> = {
   'int-nonmonotonic-poll': pollBack,
   'nonmonotonic-send': sendOrder,
   'int-nonmonotonic-send': sendOrder,
+  'polled-before-sent': breach(
+    'Message polled before it was sent',
+    'Check where the message comes from: an earlier run, another log, or a send that the history does not have.',
+    'all',
+  ),
+  'kafka G1c': circularReads,
+  'kafka G1c-realtime': circularReads,
+  'unanswered-echo': breach('Echo without an answer', 'Check that the node replies to every request.'),
   'write-skew': breach(
     'Write skew',
     'Check that what a transaction only read is locked, or compared when it commits.',

@@ -145,6 +145,7 @@ const causesFirst = (bad: readonly (readonly [string, Verdict])[]): typeof bad =
 /** What they find matters less than a wrong answer. */
 const asideFromService: ReadonlySet<string> = new Set([
   'availability',
+  'echo',
   'recovery',
   'faults',
   'stats',

@@ -116,13 +116,16 @@ export class CallsUntil {
     const wanted = new ByValue<boolean>();
     const leaving = new ByValue<number[]>();
     const taken: number[] = [];
-    const take = (call: number): void => {
-      taken.push(call);
-      const value = this.looksAt(call);
-      if (value === undefined || wanted.get(value) !== undefined) return;
-      wanted.set(value, false);
-      // Of the calls that crashed before, only those that leave a value that some op looks at.
-      for (const other of leaving.get(value) ?? []) take(other);
+    const take = (start: number): void => {
+      const stack = [start];
+      for (let call = stack.pop(); call !== undefined; call = stack.pop()) {
+        taken.push(call);
+        const value = this.looksAt(call);
+        if (value === undefined || wanted.get(value) !== undefined) continue;
+        wanted.set(value, false);
+        // Of the calls that crashed before, only those that leave a value that some op looks at.
+        for (const other of (leaving.get(value) ?? []).toReversed()) stack.push(other);
+      }
     };
     for (const call of earlier) {
       const value = calls.fate[call] === CRASHED ? this.leaves(call) : undefined;

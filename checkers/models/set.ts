@@ -111,6 +111,7 @@ export function setCallsOf(calls: Calls): SetCalls {
 }
 
 function elementsIn(value: Value): readonly Value[] | undefined {
+  if (value === null) return [];
   if (value instanceof ValueSet) return value.elements;
   return isArray(value) ? value : undefined;
 }

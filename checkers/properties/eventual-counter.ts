@@ -33,8 +33,6 @@ type Range = readonly [least: bigint, greatest: bigint];
 /** With more ranges of possible sums than this, only the least and the greatest sum are compared. */
 const rangesMax = 10_000;
 
-export { isFinal } from './final-round.ts';
-
 /** Ops are `add` of a whole number, and `read`; final reads have the field `final?`, and are true in it. */
 export const eventualCounter: Checker = {
   name: 'eventual-counter',

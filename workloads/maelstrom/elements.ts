@@ -5,8 +5,6 @@ import { setFull } from '../../checkers/properties/set-full.ts';
 import type { Generator } from '../../harness/generator.ts';
 import type { Workload, WorkloadParts } from '../../harness/resolved-test.ts';
 import { SpecError } from '../../harness/spec.ts';
-import { type History, okCode } from '../../history/history.ts';
-import { isArray, type Value } from '../../history/value.ts';
 import type { Body } from '../../protocol/message.ts';
 import { eventualParts, inTheEnd } from './eventual.ts';
 import { neighbours, topologyNames } from './topologies.ts';
@@ -21,22 +19,10 @@ const writesFrom = (f: string, value: number): Generator => ({
   },
 });
 
-/** Maelstrom treats the list that a read returns as a set, so an element may appear in it twice. */
-function withoutDuplicates(history: History): History {
-  const changed = new Map<number, Value>();
-  for (let line = 0; line < history.length; line++) {
-    const value = history.types[line] === okCode ? history.value(line) : null;
-    if (!isArray(value)) continue;
-    const distinct = new Set(value);
-    if (distinct.size < value.length) changed.set(line, [...distinct]);
-  }
-  return changed.size === 0 ? history : history.withValues(changed);
-}
-
-/** `set-full` knows every write as `add`. */
+/** `set-full` knows every write as `add`. Maelstrom treats a read's list as a set, so an element may appear twice. */
 const setFullOf = (f: string): Checker => {
-  const { name, check } = setFull();
-  return { name, check: (history) => check(withoutDuplicates(history).renamed(new Map([[f, 'add']]))) };
+  const { name, check } = setFull({ allowDuplicates: true });
+  return { name, check: (history) => check(history.renamed(new Map([[f, 'add']]))) };
 };
 
 const partsOf = (f: string): WorkloadParts => ({
