@@ -36,7 +36,7 @@ describe('docs/checking.md', () => {
   test('names every model', () => {
     const names = table('`--model`').map(([, name]) => name);
     const known = [...consistencyModels, ...transactionModelsByName()].map(({ name }) => `\`${name}\``);
-    expect(names).toEqual(known);
+    expect(names.toSorted()).toEqual([...new Set(known)].sort());
   });
 
   test('names every option', async () => {

@@ -18,7 +18,10 @@ const weakModels = ['strong-session-monotonic-atomic-view', 'strong-session-read
 const sessionGuarantees = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'];
 const models = {
   'rw-register': { always: weakModels, inRealTime: ['strict-serializable', 'strong-snapshot-isolation'] },
-  'list-append': { always: ['strong-session-causal', 'strong-session-serializable'], inRealTime: ['strict-serializable'] },
+  'list-append': {
+    always: ['strong-session-causal', 'strong-session-serializable'],
+    inRealTime: ['strict-serializable'],
+  },
   register: {
     always: ['causal', 'strong-session-causal', ...sessionGuarantees],
     inRealTime: ['linearizable', 'sequential'],

@@ -47,20 +47,14 @@ test('write-skew inserts two rows of each key, one into each table, with ids tha
   expect(new Set(probes!.map(({ value }) => (value as readonly unknown[])[0])).size).toBe(20);
 });
 
-test('causal reads and writes each key in turn, by one client', () => {
-  const { load } = ask('causal');
-  const done = new Map<unknown, string[]>();
-  const clients = new Map<unknown, unknown>();
-  for (const { key, f, value, process, type } of load) {
-    expect(clients.get(key) ?? process).toBe(process);
-    clients.set(key, process);
-    if (type === 'invoke') done.set(key, [...(done.get(key) ?? []), `${f} ${value}`]);
-  }
-  const whole = ['read null', 'write 1', 'read null', 'write 2', 'read null'];
-  for (const ops of done.values()) expect(ops).toEqual(whole.slice(0, ops.length));
-  expect(done.size).toBeGreaterThan(150);
-  const [writes] = probed('causal', 20);
-  for (const { key, process } of writes!) expect(key).toBe(`recovery ${process}`);
+test('causal shares five keys among all clients, and writes each value once', () => {
+  const load = invocations(ask('causal').load);
+  const clients = new Set(load.map(({ process }) => process));
+  const pairs = new Set(load.map(({ key, process }) => `${key} ${process}`));
+  expect(pairs.size).toBe(5 * clients.size);
+  const written = load.filter(({ f }) => f === 'write').map(({ value }) => value);
+  expect(new Set(written).size).toBe(written.length);
+  expect(written.length / load.length).toBeCloseTo(1 / 3, 1);
 });
 
 test('monotonic and unique-ids ask for nothing but what they are named after', () => {

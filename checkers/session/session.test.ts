@@ -31,6 +31,7 @@ describe('the definitions', () => {
       reason:
         'the register breaks read-your-writes: Process 0 wrote 1 at 0.1 s, and after that read nil at 0.3 s, which was there before anything was written.',
       guarantee: 'read-your-writes',
+      note: 'read-your-writes is checked on each key separately; the model causal checks dependencies across keys',
       keys: 1,
       ops: 2,
       failures: [

@@ -48,7 +48,12 @@ export function serialHistory({ workload, ops, sessions, keys, realTime }: Seria
   builder.realTime = realTime;
   const open: typeof executed = [];
   const record = (op: (typeof executed)[number], type: 'invoke' | 'ok'): void =>
-    builder.push({ ...op, type, time: builder.length, ...(type === 'invoke' && op.f === 'read' ? { value: null } : {}) });
+    builder.push({
+      ...op,
+      type,
+      time: builder.length,
+      ...(type === 'invoke' && op.f === 'read' ? { value: null } : {}),
+    });
   for (const op of executed) {
     const own = open.findIndex(({ process }) => process === op.process);
     if (own >= 0 || open.length === (realTime ? overlapMax : 1)) {

@@ -19,6 +19,6 @@ export const inTheEnd = ({ name, check }: Checker): Checker => ({
 /** Writes and reads in equal parts, then one final read by each client. */
 export const eventualParts = (writes: Generator): Omit<WorkloadParts, 'checkers'> => ({
   generator: mix([writes, each(() => read)], 'workload'),
-  probes: [{ f: 'read', generator: each(() => read) }],
+  probes: [{ f: 'read', generator: each(() => read), isScan: true }],
   finalReads: eachThread(once(read)),
 });
