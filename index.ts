@@ -34,6 +34,7 @@ export type {
 } from './harness/container-system.ts';
 export type { ClusterDefinition } from './harness/define-cluster.ts';
 export type { TargetDefinition } from './harness/define-target.ts';
+export { BadInput } from './harness/diagnostics/bad-input.ts';
 export type { ClusterFaults, ClusterLink, ExternalCluster, FaultControl } from './harness/external-cluster.ts';
 export type { Fault, FaultName } from './harness/fault.ts';
 export { type HttpAnswer, HttpClient, NoAnswer } from './harness/http-client.ts';
@@ -49,18 +50,17 @@ export { HistoryError, MalformedHistory } from './history/malformed.ts';
 export type { Op, OpType, Process } from './history/op.ts';
 export { parseHistory, type ReadHistoryOptions, readHistory } from './history/read.ts';
 export { Keyword, type Value } from './history/value.ts';
-export { BadInput } from './judging/bad-input.ts';
 export type { CheckClassicOptions, CheckHistoryOptions, CheckTransactionsOptions } from './library/check.ts';
 export { check } from './library/check.ts';
-export { type Config, defineConfig } from './library/define-config.ts';
+export { type Config, defineConfig } from './library/config/define-config.ts';
 export {
   defineCluster,
   defineStateMachine,
   defineTarget,
   type StateMachineDefinition,
-} from './library/define-target.ts';
-export { type RunSpec, run, type TestedRun } from './library/run.ts';
+} from './library/config/define-target.ts';
 export { type RunNodeOptions, runNode } from './library/run-node.ts';
+export { type RunSpec, run, type TestedRun } from './library/runs/run.ts';
 export { defineNemesis, type FaultTurn, type NemesisDefinition } from './nemesis/define-nemesis.ts';
 export type { Body, ErrorBody, ErrorName, Json, Message } from './protocol/message.ts';
 export { errorBody, errorCodes } from './protocol/message.ts';

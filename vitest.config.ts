@@ -9,15 +9,16 @@ const exclude = ['node_modules/**', 'dist/**', 'store/**', 'cli/templates/**'];
 const isolated = ['runtime/docker/runtime.test.ts', 'reports/live.test.tsx'];
 
 /** They need servers and compilers of others: `npm run test:systems`. */
-const systems = [...testsOf('targets/real', 'examples'), 'cli/worker.test.ts'];
+const systems = [...testsOf('targets/real', 'examples'), 'cli/commands/worker.test.ts'];
 
 /** They wait for commands, nodes, containers, and browsers. The other tests of commands only compute. */
 const processes = [
   ...testsOf('runtime/!(sim|host|provided)'),
   'runtime/*.test.ts',
   'reports/browser.test.ts',
+  'cli/commands/playground.test.ts',
   'cli/{clean,cluster,config,containers,disk-full,docker-docs,follow-history,interrupt,live,namespace}.test.ts',
-  'cli/{own-parts,playground,program-run}.test.ts',
+  'cli/{own-parts,program-run}.test.ts',
 ];
 
 /** Files share a process, and Node itself loads their modules: by Vite each use of an import is a call. */

@@ -5,10 +5,10 @@
  */
 import { availableParallelism } from 'node:os';
 import { exitCodes } from '../cli/exit.ts';
-import { type RunPool, startRunPool } from '../cli/run-pool.ts';
-import { unknownName } from '../harness/did-you-mean.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { type Results, reproduceCommand } from '../harness/results.ts';
 import type { TestSpec } from '../harness/spec.ts';
+import { type RunPool, startRunPool } from '../library/runs/run-pool.ts';
 import type { NodeSystem } from '../protocol/system.ts';
 import { targets } from '../targets/index.ts';
 import { combinations, convict, type Finding } from './findings.ts';

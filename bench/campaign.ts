@@ -6,17 +6,17 @@
  */
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
-import { milliseconds, names, wholeNumber } from '../cli/arguments.ts';
 import { exitCodes } from '../cli/exit.ts';
-import { startRunPool } from '../cli/run-pool.ts';
-import { unknownName } from '../harness/did-you-mean.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { beginsFault, type FaultName } from '../harness/fault.ts';
 import { isStatedLimit } from '../harness/promises.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import { type Results, reproduceCommand } from '../harness/results.ts';
 import { defaultSpec, type TestSpec } from '../harness/spec.ts';
-import { BadInput } from '../judging/bad-input.ts';
+import { milliseconds, names, wholeNumber } from '../library/options/arguments.ts';
 import { createRegistry } from '../library/registry.ts';
+import { startRunPool } from '../library/runs/run-pool.ts';
 import type { NodeSystem } from '../protocol/system.ts';
 import { simRuntime } from '../runtime/sim/runtime.ts';
 import { targets } from '../targets/index.ts';

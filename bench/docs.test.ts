@@ -1,10 +1,10 @@
 /** Holds docs/targets.md to the targets, and runs a sample of what it says of their mistakes again. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
-import { perform } from '../cli/stored-run.ts';
 import { unrecorded } from '../harness/memory-journal.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { createRegistry } from '../library/registry.ts';
+import { perform } from '../library/runs/stored-run.ts';
 import { targets } from '../targets/index.ts';
 import { sampled } from '../testing/cases.ts';
 import { brokenInvariant, type Conviction, visibleViolation } from './findings.ts';

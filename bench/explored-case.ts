@@ -1,10 +1,11 @@
 /** One target, with a named bug or as it is, given to the search of `ftest explore` on this thread. */
-import { answer } from '../cli/explore-questions.ts';
+
 import { Exploration } from '../exploring/exploration.ts';
 import type { Finding, JobReport } from '../exploring/job.ts';
 import { spaceOf } from '../exploring/settings.ts';
 import { reproduceCommand } from '../harness/results.ts';
 import { defaultSpec } from '../harness/spec.ts';
+import { answer } from '../library/explore/explore-questions.ts';
 import { createRegistry } from '../library/registry.ts';
 import type { NodeSystem } from '../protocol/system.ts';
 import { targets } from '../targets/index.ts';

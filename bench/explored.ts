@@ -8,7 +8,7 @@
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { exitCodes } from '../cli/exit.ts';
-import { unknownName } from '../harness/did-you-mean.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { targets } from '../targets/index.ts';
 import { type Limits, measureExploring } from './explored-case.ts';
 import type { Explored, ExploredFigures, Sighting } from './explored-table.ts';

@@ -2,9 +2,10 @@
  * What the runs of `ftest explore` cost with each reference system, in CPU time of one thread. Long runs are the main job's,
  * under kills, which all targets stand. Short ones have three nodes and 200 steps, in a dozen of which a client may ask.
  */
-import { answer } from '../cli/explore-questions.ts';
+
 import type { JobReport } from '../exploring/job.ts';
 import { defaultSpec, type TestSpec } from '../harness/spec.ts';
+import { answer } from '../library/explore/explore-questions.ts';
 import { createRegistry } from '../library/registry.ts';
 import { targets } from '../targets/index.ts';
 import { cpuSeconds } from './cpu-time.ts';

@@ -21,7 +21,7 @@ import { execa } from 'execa';
 import type { Validity, Verdict } from '../checkers/checker.ts';
 import { exitCodes } from '../cli/exit.ts';
 import type { Results } from '../harness/results.ts';
-import { freshSeed } from '../library/fresh-seed.ts';
+import { freshSeed } from '../library/runs/fresh-seed.ts';
 import { targets } from '../targets/index.ts';
 import { interruptedAfter, takenOf, tellingWhatItTook } from './cpu-time.ts';
 import type { SafeRun } from './long-run-tables.ts';

@@ -4,13 +4,13 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { answer } from '../cli/explore-questions.ts';
-import { makeSmaller, type Workers } from '../cli/smaller-run.ts';
 import type { Finding } from '../exploring/job.ts';
 import { isSameViolation, violationOf } from '../exploring/violation.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import type { Results } from '../harness/results.ts';
 import { scheduleOf } from '../harness/schedule/schedule-of.ts';
+import { answer } from '../library/explore/explore-questions.ts';
+import { makeSmaller, type Workers } from '../library/explore/smaller-run.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import type { Shrunk } from './explored-table.ts';
 

@@ -2,9 +2,9 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { HistoryError, MalformedHistory } from '../history/malformed.ts';
 import { readHistory } from '../history/read.ts';
-import { BadInput } from '../judging/bad-input.ts';
 import { check } from '../library/check.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';

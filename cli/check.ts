@@ -4,13 +4,13 @@ import { performance } from 'node:perf_hooks';
 import { type Validity, type Verdict, worst } from '../checkers/checker.ts';
 import { fixedPointOf } from '../checkers/properties/numbers.ts';
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import type { Headline } from '../harness/results.ts';
 import type { TimeOrder } from '../history/by-time.ts';
 import { displayList, displayText, plural } from '../history/display.ts';
 import { History } from '../history/history.ts';
 import { HistoryError, MalformedHistory, NoHistory } from '../history/malformed.ts';
 import { isArray, type Value } from '../history/value.ts';
-import { BadInput } from '../judging/bad-input.ts';
 import { findWorkload } from '../judging/find-workload.ts';
 import { GivenUp } from '../judging/given-up.ts';
 import type { Given, Judge } from '../judging/judge.ts';
@@ -28,17 +28,17 @@ import {
   type OwnJudged,
   workloadOfRun,
 } from '../judging/workloads.ts';
+import { checkWritable } from '../library/runs/writable.ts';
 import { headlineOf } from '../reports/headline.ts';
 import type { CheckedFile } from '../reports/history-report.ts';
-import { isOnGithub } from './annotations.ts';
 import { ProgressLine } from './check-progress.ts';
 import { mergedSource, namesOf, type Source, sourcesOf } from './check-sources.ts';
 import { describeAll, describeChecked } from './check-text.ts';
 import { readValue } from './check-value.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from './exit.ts';
-import { tellGithub } from './github.ts';
 import type { CheckOptions } from './program.ts';
-import { checkWritable } from './writable.ts';
+import { isOnGithub } from './terminal/annotations.ts';
+import { tellGithub } from './terminal/github.ts';
 
 /** What `ftest check --json` prints of one history. */
 export interface CheckedHistory {
@@ -145,7 +145,7 @@ export async function checkCommand(paths: readonly string[], options: CheckOptio
 async function ownOf({ config, workload }: CheckOptions): Promise<OwnJudged> {
   if (config === undefined && (workload === undefined || judgedWorkloads.has(workload))) return new Map();
   const [{ findConfig }, { ownJudged }] = await Promise.all([
-    import('./config.ts'),
+    import('../library/config/config.ts'),
     import('../judging/own-workloads.ts'),
   ]);
   const own = await findConfig(config);

@@ -10,8 +10,8 @@ import { removeOrphans, removeRun } from '../runtime/namespace/leftovers.ts';
 import { isOrphan, runLabel } from '../runtime/pods/labels.ts';
 import { cleanClusters } from './clean-clusters.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
-import { printJson } from './output.ts';
 import type { CleanOptions } from './program.ts';
+import { printJson } from './terminal/output.ts';
 
 interface Cleaned extends Removed {
   /** Runs whose faults and data were undone in clusters that ran before them. */

@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { reproduceCommand } from '../harness/results.ts';
 import { createRegistry } from '../library/registry.ts';
-import { createSpec } from './spec.ts';
+import { createSpec } from '../library/spec/spec.ts';
 import { ftest } from './testing/ftest.ts';
 import { runOptionsOf } from './testing/run-options.ts';
 

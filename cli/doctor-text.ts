@@ -1,7 +1,7 @@
 /** What `ftest doctor` tells people. */
 import type { RuntimeName } from '../harness/spec.ts';
 import { displayList } from '../history/display.ts';
-import { table, wrap } from './layout.ts';
+import { table, wrap } from './terminal/layout.ts';
 
 /** A program or a part of the kernel that a runtime needs or can use. */
 export interface Finding {

@@ -8,6 +8,7 @@ import type { FaultName } from '../harness/fault.ts';
 import type { Runtime } from '../harness/ports.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import type { RuntimeName } from '../harness/spec.ts';
+import { findConfig } from '../library/config/config.ts';
 import { createRegistry } from '../library/registry.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { lackOfDisks } from '../runtime/disk/missing.ts';
@@ -19,12 +20,11 @@ import { insteadOfNamespaces, lackOfNamespaces } from '../runtime/namespace/miss
 import { isRoot } from '../runtime/namespace/root.ts';
 import { askKernel as askOwnKernel } from '../runtime/namespace/runtime.ts';
 import type { Kernel } from '../runtime/pods/kernel.ts';
-import { findConfig } from './config.ts';
 import { describeMachine, type Finding, type NemesisRow } from './doctor-text.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
-import { lineWidth } from './layout.ts';
-import { printJson } from './output.ts';
 import type { ConfigOption, JsonOption } from './program.ts';
+import { lineWidth } from './terminal/layout.ts';
+import { printJson } from './terminal/output.ts';
 
 /** Exit code 0 where tests can run in containers, else 1. */
 export async function doctorCommand({ json, config }: JsonOption & ConfigOption): Promise<ExitCode> {

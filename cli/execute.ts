@@ -1,33 +1,33 @@
 /** A command line from its words to its exit code: reads them, runs one command, and says what went wrong. */
 import { CommanderError } from 'commander';
-import { unknownName } from '../harness/did-you-mean.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { displayText } from '../history/display.ts';
 import { commandNames } from '../library/command-names.ts';
-import { annotate, isOnGithub } from './annotations.ts';
+import { version } from '../library/version.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
 import { type Commands, createProgram, expandShortForm } from './program.ts';
 import { isOfProgram } from './program-options.ts';
 import { refusalOf } from './refusal.ts';
-import { version } from './version.ts';
+import { annotate, isOnGithub } from './terminal/annotations.ts';
 
 /** Each command loads what it needs when it is asked for: `ftest --help` loads none of it. */
 const commands: Commands = {
   test: async (target, options, extra, command) =>
-    (await import('./run.ts')).runCommand(target, options, extra, command),
-  testProgram: async (options, args, command) => (await import('./run.ts')).runProgram(options, args, command),
+    (await import('./commands/run.ts')).runCommand(target, options, extra, command),
+  testProgram: async (options, args, command) => (await import('./commands/run.ts')).runProgram(options, args, command),
   explore: async (target, options, extra, command) =>
-    (await import('./explore.ts')).exploreCommand(target, options, extra, command),
-  worker: async (queue, options) => (await import('./worker.ts')).workerCommand(queue, options),
+    (await import('./commands/explore.ts')).exploreCommand(target, options, extra, command),
+  worker: async (queue, options) => (await import('./commands/worker.ts')).workerCommand(queue, options),
   check: async (files, options) => (await import('./check.ts')).checkCommand(files, options),
-  shrink: async (run, options) => (await import('./shrink.ts')).shrinkCommand(run, options),
-  replay: async (...args) => (await import('./replay.ts')).replayCommand(...args),
-  merge: async (paths, options) => (await import('./merge.ts')).mergeCommand(paths, options),
-  report: async (run, options) => (await import('./report.ts')).reportCommand(run, options),
-  open: async (run, options) => (await import('./open.ts')).openCommand(run, options),
-  playground: async (...args) => (await import('./playground.ts')).playgroundCommand(...args),
-  scorecard: async (target, options) => (await import('./scorecard.ts')).scorecardCommand(target, options),
-  serve: async (options) => (await import('./serve.ts')).serveCommand(options),
-  list: async (...args) => (await import('./list.ts')).listCommand(...args),
+  shrink: async (run, options) => (await import('./commands/shrink.ts')).shrinkCommand(run, options),
+  replay: async (...args) => (await import('./commands/replay.ts')).replayCommand(...args),
+  merge: async (paths, options) => (await import('./commands/merge.ts')).mergeCommand(paths, options),
+  report: async (run, options) => (await import('./commands/report.ts')).reportCommand(run, options),
+  open: async (run, options) => (await import('./commands/open.ts')).openCommand(run, options),
+  playground: async (...args) => (await import('./commands/playground.ts')).playgroundCommand(...args),
+  scorecard: async (target, options) => (await import('./commands/scorecard.ts')).scorecardCommand(target, options),
+  serve: async (options) => (await import('./commands/serve.ts')).serveCommand(options),
+  list: async (...args) => (await import('./commands/list.ts')).listCommand(...args),
   init: async (options) => (await import('./init.ts')).initCommand(options),
   doctor: async (options) => (await import('./doctor.ts')).doctorCommand(options),
   clean: async (options) => (await import('./clean.ts')).cleanCommand(options),

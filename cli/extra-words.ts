@@ -1,8 +1,8 @@
 /** `ftest raft --nemesis partition kill`, `ftest run raft`: words that a run has no place for, and where they belong. */
-import { asTyped } from '../harness/as-typed.ts';
-import { nearMatches, unknownName } from '../harness/did-you-mean.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import { nearMatches, unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import type { Registry } from '../harness/resolved-test.ts';
-import { BadInput } from '../judging/bad-input.ts';
 import { commandNames } from '../library/command-names.ts';
 import { fullTargetName } from '../library/registry.ts';
 

@@ -1,6 +1,6 @@
 /** The questions of `ftest init` on a terminal: three at most, each with an answer that Enter takes. */
 import { createInterface } from 'node:readline/promises';
-import { BadInput } from '../judging/bad-input.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { type Kind, kinds, type OwnSystem } from './init-files.ts';
 import type { InitOptions } from './program.ts';
 

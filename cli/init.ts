@@ -1,17 +1,17 @@
 /** `ftest init`: from nothing to a test of the caller's own system, in the current folder. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { asTyped } from '../harness/as-typed.ts';
-import { shellWord } from '../harness/shell-word.ts';
-import { BadInput } from '../judging/bad-input.ts';
-import { port } from './arguments.ts';
-import { usualNames } from './config.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import { shellWord } from '../harness/diagnostics/shell-word.ts';
+import { usualNames } from '../library/config/config.ts';
+import { port } from '../library/options/arguments.ts';
+import { makeFolder } from '../library/runs/writable.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
 import { contentOf, type FileName, fileNames, type OwnSystem, targetNames } from './init-files.ts';
 import { askFor, type Given } from './init-questions.ts';
-import { indented, lineWidth, table } from './layout.ts';
 import type { InitOptions } from './program.ts';
-import { makeFolder } from './writable.ts';
+import { indented, lineWidth, table } from './terminal/layout.ts';
 
 /** A state machine runs as it is written; a service has to be there. */
 const usual = { kind: 'state-machine', command: './my-service --port=$PORT --data=$DATA', port: 8080 } as const;

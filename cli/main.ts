@@ -3,7 +3,7 @@
 import { readFileSync, writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import type { ExitCode } from './exit.ts';
-import { tolerateClosedPipes } from './output.ts';
+import { tolerateClosedPipes } from './terminal/output.ts';
 
 /** `exitCodes.harnessFailed`. This file imports as little as possible, because an import that fails exits with 1. */
 const failed = 255;

@@ -5,7 +5,7 @@ import { chownSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { shellWord } from '../harness/shell-word.ts';
+import { shellWord } from '../harness/diagnostics/shell-word.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
 import { isThorough } from '../testing/cases.ts';
 import { ftest, program, temporaryFolder } from './testing/ftest.ts';

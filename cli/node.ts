@@ -30,7 +30,7 @@ async function start(args: readonly string[]): Promise<void> {
 
 /** Loaded only where it is asked for: the other nodes need neither a registry nor a compiler. */
 async function ownSystem(target: string, path: string): Promise<NodeSystem | undefined> {
-  const { findConfig } = await import('./config.ts');
+  const { findConfig } = await import('../library/config/config.ts');
   const system = (await findConfig(path))?.targets.find(({ name }) => name === target);
   return system === undefined || isThirdParty(system) ? undefined : system;
 }

@@ -4,8 +4,8 @@ import { isBuiltin } from 'node:module';
 import { dirname, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { createJiti, type Jiti } from 'jiti';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { displayText } from '../history/display.ts';
-import { BadInput } from '../judging/bad-input.ts';
 
 /**
  * A script that sets `ftestOwnCode` to what `playground/own-parts.ts` reads. Nothing of it is run here. Throws a BadInput where a

@@ -1,7 +1,14 @@
 /** The options of `ftest --bin PROGRAM`: Maelstrom's by their names, with its defaults, and those of any run. */
 import { Command, Option } from '@commander-js/extra-typings';
-import { BadInput } from '../judging/bad-input.ts';
-import { type Concurrency, concurrency, joined, milliseconds, oneOf, wholeNumber } from './arguments.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import {
+  type Concurrency,
+  concurrency,
+  joined,
+  milliseconds,
+  oneOf,
+  wholeNumber,
+} from '../library/options/arguments.ts';
 import type { RunOptions } from './program.ts';
 
 export interface ProgramOptions extends Omit<RunOptions, 'nodes' | 'opTimeout'> {

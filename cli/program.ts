@@ -1,11 +1,9 @@
 /** The command line as commander sees it: every command and option, what each expects, and the help. */
 import { type Argument, Command, type CommandUnknownOpts, Help, Option } from '@commander-js/extra-typings';
-import { asTyped } from '../harness/as-typed.ts';
-import { orList } from '../harness/did-you-mean.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
+import { orList } from '../harness/diagnostics/did-you-mean.ts';
 import { balancePolicies, nemesisBudgets, runtimeNames } from '../harness/spec.ts';
 import { commandNames } from '../library/command-names.ts';
-import { selectors } from '../nemesis/node-selectors.ts';
-import { partitionNames, restarts } from '../nemesis/options.ts';
 import {
   type Concurrency,
   concurrency,
@@ -22,13 +20,15 @@ import {
   seed,
   shard,
   wholeNumber,
-} from './arguments.ts';
+} from '../library/options/arguments.ts';
+import { selectors } from '../nemesis/node-selectors.ts';
+import { partitionNames, restarts } from '../nemesis/options.ts';
 import type { ExitCode } from './exit.ts';
-import { type Expectation, expectations } from './expect.ts';
 import { type Kind, kinds } from './init-files.ts';
-import { indented, lineWidth, table, wrap } from './layout.ts';
 import { type ProgramOptions, programCommand } from './program-options.ts';
 import { refuseOptionsAsValues } from './refusal.ts';
+import { type Expectation, expectations } from './terminal/expect.ts';
+import { indented, lineWidth, table, wrap } from './terminal/layout.ts';
 
 export interface ConfigOption {
   readonly config?: string | undefined;

@@ -1,8 +1,8 @@
 /** What is wrong with the words of a command line, in one sentence: the near match, or the cause. */
 import type { CommandUnknownOpts as Command, CommanderError, Option } from '@commander-js/extra-typings';
-import { asTyped } from '../harness/as-typed.ts';
-import { nearMatches, orList } from '../harness/did-you-mean.ts';
-import { BadInput } from '../judging/bad-input.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import { nearMatches, orList } from '../harness/diagnostics/did-you-mean.ts';
 
 /**
  * @param name the command that was called.

@@ -2,7 +2,7 @@
 import type { ServiceName } from '../protocol/service.ts';
 import type { Endpoint } from './container-system.ts';
 import { checkClients, checkFields, checkName, isPort, shown, thirdPartyFields } from './define-target.ts';
-import { unknownName } from './did-you-mean.ts';
+import { unknownName } from './diagnostics/did-you-mean.ts';
 import { clusterFaultNames, type ExternalCluster } from './external-cluster.ts';
 import { partsOf } from './reach.ts';
 import { SpecError } from './spec.ts';

@@ -12,7 +12,7 @@ import {
   type Roles,
   type ThirdPartySystem,
 } from './container-system.ts';
-import { unknownName } from './did-you-mean.ts';
+import { unknownName } from './diagnostics/did-you-mean.ts';
 import { roleOf, rolesOf } from './roles.ts';
 import { nodeIdsOf, type RuntimeName, SpecError, type TestSpec } from './spec.ts';
 import { readTargetOptions } from './target-options.ts';

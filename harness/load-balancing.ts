@@ -6,7 +6,7 @@
 import { isOutage } from '../checkers/properties/majority-served.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { unknownName } from './did-you-mean.ts';
+import { unknownName } from './diagnostics/did-you-mean.ts';
 import { haproxyId } from './haproxy.ts';
 import { randomStream } from './random.ts';
 import { type BalancePolicy, balancePolicies, SpecError, type TestSpec } from './spec.ts';

@@ -30,7 +30,7 @@ import {
   type ThirdPartySystem,
 } from './container-system.ts';
 import { processesOf, runtimesFor } from './define-target.ts';
-import { orList, unknownName } from './did-you-mean.ts';
+import { orList, unknownName } from './diagnostics/did-you-mean.ts';
 import { checkDisposable, isExternalCluster } from './external-cluster.ts';
 import type { FaultName } from './fault.ts';
 import { hasNodesFor, hindrancesOf } from './fault-hindrances.ts';

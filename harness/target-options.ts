@@ -1,7 +1,7 @@
 /** What `--target-option` sets: choices of any system, and thresholds of a NodeSystem. */
 import type { TargetOption, Threshold } from '../protocol/system.ts';
 import { type AnySystem, isThirdParty } from './container-system.ts';
-import { unknownName } from './did-you-mean.ts';
+import { unknownName } from './diagnostics/did-you-mean.ts';
 import { SpecError } from './spec.ts';
 
 /** Of each system, whatever it is: its options, as they are checked here. */

@@ -7,7 +7,7 @@ import type { Service, ServiceName } from '../protocol/service.ts';
 import { configured, type Guarantee, type Target } from '../protocol/system.ts';
 import { isContainerSystem, isThirdParty } from './container-system.ts';
 import { checkUpgrade } from './define-target.ts';
-import { unknownName } from './did-you-mean.ts';
+import { unknownName } from './diagnostics/did-you-mean.ts';
 import { readBalance } from './load-balancing.ts';
 import { isNodeSystem, isProgram, type TestedSystem } from './program-system.ts';
 import { promisesWithin } from './promises.ts';

@@ -1,10 +1,10 @@
 /** Finds the workload of a history by its ops. */
 
 import { isFinal } from '../checkers/properties/final-round.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
 import { isArray, nameOf, type Value, ValueSet, valueKey } from '../history/value.ts';
-import { BadInput } from './bad-input.ts';
 import { fsOf, isOfAccounts, returnsMaps } from './ops.ts';
 import { judgedWorkloads, workloadsOf } from './workloads.ts';
 

@@ -4,6 +4,7 @@
  * the ops that are over.
  */
 import { Buffer } from 'node:buffer';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { withNumberedClients } from '../history/clients.ts';
 import { validateCompletions } from '../history/completions.ts';
 import { Concatenation } from '../history/concatenated.ts';
@@ -16,7 +17,6 @@ import { KeyFields, namesObject } from '../history/keys.ts';
 import { MalformedHistory } from '../history/malformed.ts';
 import { MisplacedValues } from '../history/misplaced-values.ts';
 import type { Op, Process } from '../history/op.ts';
-import { BadInput } from './bad-input.ts';
 import { fsOf } from './ops.ts';
 import { normalized } from './prepare.ts';
 

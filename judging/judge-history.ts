@@ -1,10 +1,10 @@
 /** Judges one history for `ftest check`, or a run by the checkers of its workload. */
 import type { Verdict } from '../checkers/checker.ts';
 import { ModelMismatch } from '../checkers/models/model.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import type { TimeOrder } from '../history/by-time.ts';
 import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
-import { BadInput } from './bad-input.ts';
 import { limitedByGaps } from './gaps.ts';
 import { GivenUp } from './given-up.ts';
 import type { Effort, Judge } from './judge.ts';

@@ -1,9 +1,9 @@
 /** What callers may say of a history beyond its ops, each with the workloads that it is about. */
 import type { BankOptions } from '../checkers/properties/bank.ts';
 import type { LockOwnershipOptions } from '../checkers/properties/lock-ownership.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { displayList } from '../history/display.ts';
 import type { Value } from '../history/value.ts';
-import { BadInput } from './bad-input.ts';
 
 /** Options of checkers that define their own properties. */
 export interface PropertyOptions extends BankOptions, LockOwnershipOptions {

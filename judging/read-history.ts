@@ -1,4 +1,6 @@
 /** Reads one history for `ftest check` and holds it to what every checker relies on. */
+
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { inTimeOrder, type TimeOrder } from '../history/by-time.ts';
 import { displayText } from '../history/display.ts';
 import type { History } from '../history/history.ts';
@@ -6,7 +8,6 @@ import { withKeysFrom } from '../history/keys.ts';
 import { merged } from '../history/merged.ts';
 import { readHistory } from '../history/read.ts';
 import type { Value } from '../history/value.ts';
-import { BadInput } from './bad-input.ts';
 import { leaveMemory } from './given-up.ts';
 import { type OpNames, prepared } from './prepare.ts';
 

@@ -9,10 +9,10 @@ import {
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
 import { checkListAppend } from '../checkers/transactional/list-append.ts';
 import { checkRwRegister } from '../checkers/transactional/rw-register.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { withArticle } from '../history/display.ts';
 import type { History } from '../history/history.ts';
 import { Keyword, type Value } from '../history/value.ts';
-import { BadInput } from './bad-input.ts';
 import type { Given, JudgedWorkload } from './judge.ts';
 import { brokenList } from './linearizable-lists.ts';
 

@@ -1,7 +1,8 @@
 /** Everything that `ftest check` can judge, and what it can be held to. */
-import { unknownName } from '../harness/did-you-mean.ts';
+
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import type { History } from '../history/history.ts';
-import { BadInput } from './bad-input.ts';
 import type { Given, Judge, JudgedWorkload } from './judge.ts';
 import { consistencyModels, objectWorkloads } from './object-workloads.ts';
 import { checkOptions } from './options.ts';

@@ -1,5 +1,5 @@
 /** Nemeses of the user's own: which fault comes next, in code of theirs. */
-import { unknownName } from '../harness/did-you-mean.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/fault.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/resolved-test.ts';

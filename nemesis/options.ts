@@ -1,5 +1,5 @@
 /** The options of a spec that nemeses understand. */
-import { unknownName } from '../harness/did-you-mean.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { partitionShapes } from '../harness/fault.ts';
 import { SpecError, type TestSpec } from '../harness/spec.ts';
 

@@ -5,7 +5,7 @@ export { createModel } from '../checkers/models/index.ts';
 export { SpecError } from '../harness/spec.ts';
 export { History } from '../history/history.ts';
 export { Keyword } from '../history/value.ts';
-export { defineCluster, defineStateMachine, defineTarget } from '../library/define-target.ts';
+export { defineCluster, defineStateMachine, defineTarget } from '../library/config/define-target.ts';
 export { defineNemesis } from '../nemesis/define-nemesis.ts';
 export { errorBody, errorCodes } from '../protocol/message.ts';
 export { Outbox } from '../protocol/outbox.ts';

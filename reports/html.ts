@@ -3,11 +3,11 @@
  * script; charts, the timeline, and what is around a counterexample are drawn by the page's own code (client/) from
  * what is packed into the page.
  */
-import { asTyped } from '../harness/as-typed.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
+import { shellWord } from '../harness/diagnostics/shell-word.ts';
 import type { RecordedMessages } from '../harness/message-log.ts';
 import type { Misdeed } from '../harness/ports.ts';
 import type { Results } from '../harness/results.ts';
-import { shellWord } from '../harness/shell-word.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../harness/spec.ts';
 import { displayCount, displayList, displayMs, displayText, displayTime, plural } from '../history/display.ts';
 import type { Op } from '../history/op.ts';

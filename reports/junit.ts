@@ -6,7 +6,7 @@
  */
 
 import type { Verdict } from '../checkers/checker.ts';
-import { asTyped } from '../harness/as-typed.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
 import { optionsOf, type Results } from '../harness/results.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { displayValue } from '../history/display.ts';

@@ -1,5 +1,5 @@
 /** What a person reads when many runs have ended. */
-import { asTyped } from '../harness/as-typed.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
 import { displayCount, displayList, plural } from '../history/display.ts';
 import { type Style, SummaryWriter, type Terminal } from './summary-writer.ts';
 

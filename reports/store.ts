@@ -18,7 +18,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
-import { asTyped } from '../harness/as-typed.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
 import type { RecordedMessages } from '../harness/message-log.ts';
 import type { Journal } from '../harness/ports.ts';
 import type { Results } from '../harness/results.ts';

@@ -1,7 +1,7 @@
 /** The summary that a person reads when a run ends: the verdict first, the line that reproduces it last. */
 import type { KeyFailure } from '../checkers/linearizable/evidence.ts';
 import type { Finding } from '../checkers/properties/findings.ts';
-import { asTyped } from '../harness/as-typed.ts';
+import { asTyped } from '../harness/diagnostics/as-typed.ts';
 import type { Results } from '../harness/results.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../harness/spec.ts';
 import { cut, displayMs, displayText, displayTime, displayValue, plural } from '../history/display.ts';

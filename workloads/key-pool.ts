@@ -5,7 +5,7 @@
  * history of a key becomes long.
  */
 import { each } from '../harness/combinators.ts';
-import { unknownName } from '../harness/did-you-mean.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import type { Context, Generator, OpDraft } from '../harness/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { WorkloadParts } from '../harness/resolved-test.ts';

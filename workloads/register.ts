@@ -11,7 +11,7 @@
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../checkers/models/register.ts';
 import { each } from '../harness/combinators.ts';
-import { unknownName } from '../harness/did-you-mean.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import type { Generator, OpDraft } from '../harness/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Probe, Workload } from '../harness/resolved-test.ts';

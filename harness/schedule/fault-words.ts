@@ -5,7 +5,7 @@
  * Where a fault names nodes, it may name them by what they are in that moment: `leader`, `primaries`, or `all`. The
  * nodes are looked up when the fault is due.
  */
-import { orList, unknownName } from '../did-you-mean.ts';
+import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
 import type { Fault, FaultName, Link } from '../fault.ts';
 import type { ClusterView } from '../generator.ts';
 

@@ -14,7 +14,7 @@
  * happens under any order, or to single messages and timers.
  */
 import { Document, isMap, isScalar, isSeq, LineCounter, type Node, parseDocument } from 'yaml';
-import { unknownName } from '../did-you-mean.ts';
+import { unknownName } from '../diagnostics/did-you-mean.ts';
 
 /** Of this version and every earlier one files are read. */
 const formatVersion = 1;

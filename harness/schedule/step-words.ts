@@ -3,7 +3,7 @@
  * which is under way from n1 to n2, and `append-entries 3` the third oldest. So a schedule of which a part is left out
  * still means much the same. One grammar reads and writes the words.
  */
-import { unknownName } from '../did-you-mean.ts';
+import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { secondsOf, WrongWords } from './fault-words.ts';
 
 /** A message under way. */

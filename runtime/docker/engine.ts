@@ -4,7 +4,7 @@ import { lookup } from 'node:dns/promises';
 import { Agent } from 'node:https';
 import { networkInterfaces } from 'node:os';
 import type Docker from 'dockerode';
-import { asTyped } from '../../harness/as-typed.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { type Address, dockerAddress } from './context.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { asTyped } from '../../harness/as-typed.ts';
 import { isContainerSystem, namedImage } from '../../harness/container-system.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import { type Disks, disksFor } from '../disk/disks.ts';

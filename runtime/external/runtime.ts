@@ -1,7 +1,7 @@
 /** Runs a test on a cluster that runs already: through its clients, and functions of its author's for each fault. */
 import { resolve } from 'node:path';
-import { asTyped } from '../../harness/as-typed.ts';
 import type { AnySystem } from '../../harness/container-system.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { canBeInjected, type ExternalCluster, isExternalCluster } from '../../harness/external-cluster.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';

@@ -4,7 +4,7 @@
  * it is not made there: the folder that it would be in is rebuilt in memory, with everything else in its place.
  */
 import { join } from 'node:path';
-import { shellWord } from '../../harness/shell-word.ts';
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 
 /** A folder of the node. */
 export interface Volume {

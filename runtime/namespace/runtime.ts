@@ -3,8 +3,8 @@
  * own nodes or a third-party system.
  */
 import { existsSync } from 'node:fs';
-import { asTyped } from '../../harness/as-typed.ts';
 import { isContainerSystem } from '../../harness/container-system.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import type { TestedSystem } from '../../harness/program-system.ts';

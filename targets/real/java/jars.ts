@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import type { ImageSource } from '../../../harness/container-system.ts';
-import { shellWord } from '../../../harness/shell-word.ts';
+import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { javaFiles, javaInstallation } from './java.ts';
 
 interface Jars {

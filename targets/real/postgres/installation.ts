@@ -8,7 +8,7 @@ import {
   installed,
   type MachineProgram,
 } from '../../../harness/container-system.ts';
-import { shellWord } from '../../../harness/shell-word.ts';
+import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import type { TlsFiles } from '../../../harness/tls.ts';
 import { onPath } from '../on-path.ts';
 

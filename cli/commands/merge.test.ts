@@ -1,0 +1,134 @@
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { partOf } from '../../library/runs/shard.ts';
+import { sampleRun } from '../../reports/testing/sample.ts';
+import { temporaryFolder } from '../testing/ftest.ts';
+import { ftestHere } from '../testing/here.ts';
+import { mergeShards } from './merge.ts';
+
+const cwd = temporaryFolder();
+
+describe('shards', () => {
+  test('have each seed once, in order, and about as many each', () => {
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 50 }), fc.nat(1000), fc.nat(200), (of, first, runs) => {
+        const parts = Array.from({ length: of }, (_, i) => partOf({ number: i + 1, of }, first, runs));
+        const seeds = parts.flatMap((part) => Array.from({ length: part.runs }, (_, i) => part.first + i));
+        expect(seeds).toEqual(Array.from({ length: runs }, (_, i) => first + i));
+        const sizes = parts.map((part) => part.runs);
+        expect(Math.max(...sizes) - Math.min(...sizes)).toBeLessThanOrEqual(1);
+      }),
+    );
+  });
+
+  test('together count the runs that one machine would have counted', () => {
+    const { results, spec } = sampleRun({ ops: 10 });
+    /** What a machine does of these runs. */
+    const done = (valids: readonly boolean[], first: number, keepGoing: boolean) => {
+      const end = keepGoing ? -1 : valids.indexOf(false);
+      const each = (end < 0 ? valids : valids.slice(0, end + 1)).map((valid, i) => ({
+        ...results,
+        valid,
+        seed: first + i,
+      }));
+      return { each, firstFailure: each.find(({ valid }) => !valid) ?? null };
+    };
+    const runs = fc.array(
+      fc.integer({ min: 0, max: 9 }).map((one) => one > 0),
+      { minLength: 1, maxLength: 30 },
+    );
+    fc.assert(
+      fc.property(runs, fc.integer({ min: 1, max: 6 }), fc.boolean(), (valids, of, keepGoing) => {
+        const whole = done(valids, 7, keepGoing);
+        const shards = Array.from({ length: of }, (_, i) => {
+          const { first, runs: count } = partOf({ number: i + 1, of }, 7, valids.length);
+          const { each, firstFailure } = done(valids.slice(first - 7, first - 7 + count), first, keepGoing);
+          const shard = { number: i + 1, of, spec, runs: valids.length, keepGoing, store: 'store', each };
+          return { firstFailure, interrupted: false, shard };
+        });
+        const merged = mergeShards(shards.reverse());
+        expect(merged.each).toEqual(whole.each);
+        expect(merged.failing?.firstFailure ?? null).toEqual(whole.firstFailure);
+        expect(merged.missingShards).toEqual([]);
+      }),
+    );
+  });
+});
+
+const buggy = [
+  'raft',
+  '--bug',
+  'reads-from-followers',
+  '--nemesis',
+  'partition',
+  '--nemesis-interval',
+  '1',
+  '--nodes',
+  '3',
+];
+const many = [...buggy, '--time-limit', '1', '--seed', '1', '--runs', '12', '--keep-going', '--quiet', '--no-report'];
+
+/** Without what another machine may do in another time, and elsewhere. */
+const alike = (text: string): string =>
+  text.replace(/time="[^"]*"|"wallMs":\d+|(?<=simulated in )\S+ m?s|[^"\s]*store\/raft-[^"\s]*/g, '…');
+
+describe('ftest merge', () => {
+  test('gives what one machine gives: summary, JSON, junit.xml, and exit code', async () => {
+    const whole = await ftestHere([...many, '--store', 'whole/store', '--junit', 'whole.xml'], { cwd });
+    const wholeJson = await ftestHere([...many, '--store', 'whole/store', '--json'], { cwd });
+    expect(whole.code).toBe(1);
+    const printed = join(cwd, 'printed');
+    mkdirSync(printed);
+    for (const number of [1, 2, 3]) {
+      const store = ['--store', `machine-${number}/store`];
+      const shard = await ftestHere([...many, ...store, '--shard', `${number}/3`, '--json'], { cwd });
+      expect(JSON.parse(shard.stdout).runs).toBe(4);
+      writeFileSync(join(printed, `${number}.json`), shard.stdout);
+    }
+    const stores = ['machine-1/store', 'machine-2/store', 'machine-3'];
+    const merged = await ftestHere(['merge', ...stores, 'printed', '--junit', 'merged.xml'], { cwd });
+    expect(merged.stderr).toBe('');
+    expect(merged.code).toBe(1);
+    expect(alike(merged.stdout)).toBe(alike(whole.stdout));
+    expect(merged.stdout).toMatch(/^ {2}store +machine-\d\/store\/raft-register-partition\//m);
+    const [one, other] = ['merged.xml', 'whole.xml'].map((name) => alike(readFileSync(join(cwd, name), 'utf8')));
+    expect(one).toBe(other);
+    const mergedJson = await ftestHere(['merge', 'printed', '--json', '--expect', 'violation'], { cwd });
+    expect(mergedJson.code).toBe(0);
+    expect(alike(mergedJson.stdout)).toBe(alike(wholeJson.stdout));
+    // A store with shards is still a folder of histories.
+    expect((await ftestHere(['check', 'machine-1', '--quiet'], { cwd })).code).toBeLessThan(2);
+  });
+
+  test('is unknown where a shard is missing, and refuses what does not belong together', async () => {
+    const echo = ['echo', '--time-limit', '1', '--runs', '3', '--quiet', '--no-report', '--store', 'echo'];
+    const shard = (part: string, seed = '1') => ftestHere([...echo, '--seed', seed, '--shard', part], { cwd });
+    const merge = (...args: readonly string[]) => ftestHere(['merge', 'echo', ...args], { cwd });
+    expect(await merge()).toMatchObject({ code: 254, stderr: expect.stringContaining('there is nothing there') });
+    await shard('1/3');
+    await shard('3/3');
+    const part = await merge();
+    expect(part.code).toBe(2);
+    expect(part.stdout).toMatch(/^2 runs from seed 1 and 3, 2 valid, .*\nShard 2\/3 is missing\.\n/);
+    await shard('2/3');
+    await shard('2/3');
+    expect(await merge()).toMatchObject({
+      code: 0,
+      stdout: expect.stringMatching(/^3 runs from seed 1 to 3, 3 valid/),
+    });
+    expect(await merge('--expect', 'violation')).toMatchObject({ code: 1 });
+    await shard('1/3', '2');
+    expect(await merge()).toMatchObject({
+      code: 254,
+      stderr: expect.stringContaining('are shards of different tests'),
+    });
+  });
+
+  test('takes nothing else for a shard', async () => {
+    writeFileSync(join(cwd, 'other.json'), '{"valid":true}');
+    const { code, stderr } = await ftestHere(['merge', 'other.json'], { cwd });
+    expect([code, stderr]).toEqual([254, expect.stringContaining('other.json should have results of shards')]);
+  });
+});

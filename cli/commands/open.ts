@@ -1,0 +1,23 @@
+/** `ftest open`: shows the report of a run. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { readRun } from '../../reports/recorded-run.ts';
+import { type ExitCode, exitCodes } from '../exit.ts';
+import type { OpenOptions } from '../program.ts';
+import { showPage } from '../terminal/show-page.ts';
+
+export async function openCommand(run: string | undefined, { store }: OpenOptions): Promise<ExitCode> {
+  const latest = join(store, 'latest');
+  if (run === undefined && !existsSync(latest)) {
+    throw new BadInput(`${store} has no run yet: give a run's folder, or another store with --store`);
+  }
+  const given = run ?? latest;
+  const report = join(readRun(given).path, 'index.html');
+  if (!existsSync(report)) {
+    throw new BadInput(`${given} has no index.html: ${asTyped(`ftest report ${given}`)} writes it`);
+  }
+  await showPage(report);
+  return exitCodes.valid;
+}

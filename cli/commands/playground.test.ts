@@ -1,0 +1,188 @@
+import { createHash } from 'node:crypto';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { launchBrowser, whyNoBrowser } from '../../testing/browser.ts';
+import { temporaryFolder } from '../testing/ftest.ts';
+import { ftestHere } from '../testing/here.ts';
+
+const cwd = temporaryFolder();
+
+/** The old leader of a majority that has gone on without it answers from memory. */
+const staleRead = `ftest-schedule: 1
+test:
+  target: raft
+  nodes: 3
+  time-limit: 6
+  seed: 4
+  bug: stale-read
+faults:
+  - at 2 s isolate the leader
+`;
+
+/** A state machine of the user's own, in a file of its own, which forgets all when it is killed. */
+const forgetful = readFileSync(join(import.meta.dirname, '../templates/state-machine/ftest.config.ts'), 'utf8')
+  .replace(/^export default .*$/m, '')
+  .replace("out.write({ type: 'put', key, value });", '')
+  .replace("name: 'my-protocol'", "name: 'forgetful'");
+writeFileSync(join(cwd, 'protocol.ts'), forgetful);
+const configuration = `import { defineConfig } from 'ftest';
+import { myProtocol } from './protocol.ts';
+export default defineConfig({ targets: [myProtocol] });
+`;
+writeFileSync(join(cwd, 'ftest.config.ts'), configuration);
+
+test('what no page can do is refused with the reason', async () => {
+  writeFileSync(join(cwd, 'files.ts'), `import 'node:fs';\n${configuration}`);
+  writeFileSync(join(cwd, 'own.yaml'), 'ftest-schedule: 1\ntest: {target: forgetful, config: files.ts}\n');
+  expect(await ftestHere(['playground', 'own.yaml'], { cwd })).toMatchObject({
+    code: 254,
+    stderr: 'ftest: files.ts imports node:fs, which the playground cannot load: a page has nothing of Node\n',
+  });
+  writeFileSync(join(cwd, 'real.yaml'), 'ftest-schedule: 1\ntest: {target: echo, runtime: process}\n');
+  const { code, stderr } = await ftestHere(['playground', 'real.yaml'], { cwd });
+  expect([code, stderr]).toEqual([254, expect.stringContaining('only schedules for the simulator')]);
+  expect((await ftestHere(['playground'], { cwd })).stderr).toContain('store has no run yet');
+});
+
+describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
+  let browser: Browser;
+  beforeAll(async () => {
+    browser = await launchBrowser();
+  });
+  afterAll(() => browser?.close());
+
+  /** `complaints` are errors and refusals of the page. */
+  async function play(name: string, schedule: string): Promise<{ page: Page; complaints: string[] }> {
+    writeFileSync(join(cwd, `${name}.yaml`), schedule);
+    const { stdout } = await ftestHere(['playground', `${name}.yaml`], { cwd });
+    expect(stdout).toBe(`${name}.html\n`);
+    const page = await browser.newPage({ viewport: { width: 1280, height: 900 }, colorScheme: 'light' });
+    page.setDefaultTimeout(120_000);
+    const complaints: string[] = [];
+    page.on('console', (message) => {
+      if (message.type() === 'error' || message.type() === 'warning') complaints.push(message.text());
+    });
+    page.on('pageerror', (error) => complaints.push(String(error)));
+    await page.goto(pathToFileURL(join(cwd, `${name}.html`)).href);
+    await page.waitForSelector('html[data-ready]');
+    return { page, complaints };
+  }
+
+  /** Changes the run, and waits until it has been done again. */
+  async function change(page: Page, act: () => Promise<void>, changes: number): Promise<void> {
+    await act();
+    await expect.poll(() => page.locator('#changes li').count(), { timeout: 120_000 }).toBe(changes);
+  }
+
+  /** What the command line makes of the schedule that the page saves is what the page shows, byte for byte. */
+  async function expectSame(page: Page, name: string, target: string): Promise<string> {
+    const [download] = await Promise.all([page.waitForEvent('download'), page.locator('#save').click()]);
+    await download.saveAs(join(cwd, `${name}-saved.yaml`));
+    const args = [target, '--schedule', `${name}-saved.yaml`, '--store', name, '--no-report', '--quiet', '--json'];
+    const { stdout, stderr } = await ftestHere(args, { cwd });
+    expect(stderr).toBe('');
+    const history = readFileSync(join(cwd, JSON.parse(stdout).store, 'history.jsonl'));
+    const sha256 = createHash('sha256').update(history).digest('hex');
+    await expect.poll(() => page.locator('#digest').textContent()).toContain(sha256);
+    return stdout;
+  }
+
+  async function expectAccessible(page: Page): Promise<void> {
+    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
+    for (const colorScheme of ['light', 'dark'] as const) {
+      await page.emulateMedia({ colorScheme });
+      expect((await page.evaluate<{ violations: unknown[] }>('axe.run()')).violations).toEqual([]);
+    }
+  }
+
+  test('a violation is gone through, and changed by hand; the schedule does the same', async () => {
+    const { page, complaints } = await play('stale', staleRead);
+    const verdict = page.locator('h1');
+    expect(await verdict.textContent()).toMatch(/^✗Stale read on n\d during a partition/);
+    await expectAccessible(page);
+
+    // One step before it all was well, and after it is not.
+    await page.keyboard.press('ArrowLeft');
+    expect(await verdict.textContent()).toBe('✓Right so far');
+    await page.keyboard.press('ArrowRight');
+    expect(await verdict.textContent()).toContain('Stale read');
+
+    // A message is dropped, and another one comes late.
+    await page.locator('[aria-label="Back to the last fault"]').click();
+    expect(await page.locator('#said').textContent()).toMatch(/^Fault: isolate n\d$/);
+    const drop = page.locator('[aria-label^="Drop: "]').first();
+    while ((await drop.count()) === 0) await page.keyboard.press('ArrowRight');
+    await change(page, () => drop.click(), 1);
+    expect(await page.locator('#said').textContent()).toContain('is lost');
+    const delay = page.locator('[aria-label^="Delay 200 ms: "]').first();
+    while ((await delay.count()) === 0) await page.keyboard.press('ArrowRight');
+    await change(page, () => delay.click(), 2);
+
+    // Text of clients stays text.
+    await page.locator('#ask-words').fill('read of');
+    await page.locator('#ask').click();
+    expect(await page.locator('#ops .refused').textContent()).toContain('expected a value as JSON');
+    await page.locator('#ask-words').fill('write "<img src=x onerror=alert(1)>" of "mine"');
+    await change(page, () => page.locator('#ask').click(), 3);
+    await page.locator('[aria-label="On to the next op"]').click();
+    expect(await page.locator('#ops').textContent()).toContain('<img src=x onerror=alert(1)>');
+    expect(await page.locator('img').count()).toBe(0);
+
+    // All links heal, a node dies, and the run goes on.
+    await change(page, () => page.getByRole('button', { name: /^Reconnect/ }).click(), 4);
+    expect(await page.locator('.lane.cut').count()).toBe(0);
+    await change(page, () => page.getByRole('button', { name: 'Kill n2' }).click(), 5);
+    const { valid } = JSON.parse(await expectSame(page, 'stale', 'raft'));
+    expect(valid).toBe(true);
+    expect(await page.locator('#verdict-why').textContent()).toContain('It stays so to the end.');
+
+    await change(page, () => page.locator('#undo-3').click(), 4);
+    expect(await page.locator('#changes').textContent()).not.toContain('heal');
+
+    await page.setViewportSize({ width: 390, height: 800 });
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test('where anything may happen next, each step is a choice', async () => {
+    const { page, complaints } = await play(
+      'any',
+      'ftest-schedule: 1\ntest: {target: raft, nodes: 3, concurrency: 3, nemesis: any-order, rate: 40, time-limit: 0.3, op-timeout: 0.1, seed: 5}\n',
+    );
+    for (let i = 0; i < 40; i++) await page.keyboard.press('ArrowRight');
+    const deliver = page.locator('[aria-label^="Deliver: "]').first();
+    while ((await deliver.count()) === 0) await page.keyboard.press('ArrowRight');
+    await change(page, () => deliver.click(), 1);
+    await change(page, () => page.getByRole('button', { name: 'Kill n1' }).click(), 2);
+    expect(await page.locator('.member.stopped').count()).toBe(1);
+    await expectSame(page, 'any', 'raft');
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test("a state machine of the user's own", async () => {
+    const { page, complaints } = await play(
+      'forgetful',
+      'ftest-schedule: 1\ntest: {target: forgetful, config: ftest.config.ts, nemesis: kill, time-limit: 20, seed: 1}\n',
+    );
+    expect(await page.locator('h1').textContent()).toContain('Acknowledged write missing');
+    await expectSame(page, 'forgetful', 'forgetful');
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test('transactions, with a bug and options of the target', async () => {
+    const { page, complaints } = await play(
+      'txn',
+      'ftest-schedule: 1\ntest: {target: 2pc, bug: early-lock-release, nemesis: "kill,partition", time-limit: 5, seed: 1}\n',
+    );
+    await expectSame(page, 'txn', '2pc');
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+});

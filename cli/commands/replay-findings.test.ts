@@ -1,0 +1,112 @@
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { temporaryFolder } from '../testing/ftest.ts';
+import { ftestHere } from '../testing/here.ts';
+
+const cwd = temporaryFolder();
+
+/** A folder with these schedules. */
+function folderOf(name: string, schedules: Readonly<Record<string, string>>): string {
+  mkdirSync(join(cwd, name));
+  for (const [file, text] of Object.entries(schedules)) writeFileSync(join(cwd, name, file), text);
+  return name;
+}
+
+/** The old leader answers without a majority; which it is, is for the seed to say. */
+const staleRead = (seed: number, bug = '  bug: stale-read\n'): string => `ftest-schedule: 1
+test:
+  target: raft
+  nodes: 3
+  seed: ${seed}
+${bug}faults:
+  - at 1 s isolate n1
+ops:
+  - at 0.9 s client 0 write 1 of 0
+  - at 2 s client 1 write 2 of 0
+  - at 2.5 s client 0 read of 0
+`;
+
+describe('ftest replay of a folder of schedules', () => {
+  test('says which violations still show, also under another seed, and which were not seen again', async () => {
+    writeFileSync(join(cwd, 'any.yaml'), staleRead(1));
+    const all = ['raft', '--schedule', 'any.yaml', '--runs', '30', '--keep-going', '--json', '--quiet', '--no-report'];
+    const { failedRuns } = JSON.parse((await ftestHere(all, { cwd })).stdout);
+    const seeds = failedRuns.map(({ seed }: { readonly seed: number }) => seed) as number[];
+    const showing = seeds[0]!;
+    // Nothing shows in this run, and something does within the next hundred.
+    const moved = showing + 1 + [...seeds.keys()].findIndex((i) => !seeds.includes(showing + 1 + i));
+    const next = seeds.find((seed) => seed > moved);
+    const folder = folderOf('findings', {
+      'a.yaml': staleRead(showing),
+      'b.yaml': staleRead(moved),
+      'c.yaml': staleRead(showing, ''),
+      'notes.md': 'Not a schedule.',
+    });
+    const { code, stdout } = await ftestHere(['replay', folder], { cwd });
+    expect(code, stdout).toBe(1);
+    expect(stdout).toMatch(/^findings\/a\.yaml: still shows: linearizable: /);
+    expect(stdout).toMatch(
+      new RegExp(
+        `^findings/b\\.yaml: still shows: .*\\n  (npx ftest raft .*--schedule findings/b.yaml .*--seed ${next})$`,
+        'm',
+      ),
+    );
+    expect(stdout).toMatch(/^findings\/c\.yaml: not seen again, in 101 runs$/m);
+    expect(stdout).toMatch(/^3 findings: 2 still shown, 1 not seen again, 0 unknown$/m);
+
+    rmSync(join(cwd, folder, 'a.yaml'));
+    rmSync(join(cwd, folder, 'b.yaml'));
+    const fixed = await ftestHere(['replay', folder, '--json'], { cwd });
+    expect([fixed.code, JSON.parse(fixed.stdout)]).toMatchObject([
+      0,
+      { valid: true, findings: [{ file: 'findings/c.yaml', valid: true, runs: 101, violation: null }] },
+    ]);
+  });
+
+  test('sees nodes that throw, and nodes that do not do the same again', async () => {
+    const target = (name: string, step: string): string => `{ name: '${name}', summary: '', sources: [],
+      services: ['echo'], defaultWorkload: 'echo', configure: () => ({}), create: () => ({}),
+      describe: () => ({ role: 'node', primary: false, term: 0 }), bugs: [], invariants: [], promises: [], marks: {},
+      step(_, { message }) {
+        if (message?.body.type !== 'echo') return [];
+        const { src, body } = message;
+        const answer = { type: 'send', to: src, body: { type: 'echo_ok', in_reply_to: body.msg_id, echo: body.echo } };
+        ${step}
+      } }`;
+    const throwing = target('throwing', "throw new Error('no such key');");
+    const moody = target(
+      'moody',
+      "return Math.random() < 0.5 ? [answer] : [{ type: 'put', key: 'x', value: 1 }, { type: 'sync' }, answer];",
+    );
+    writeFileSync(join(cwd, 'own.js'), `export default { targets: [${throwing}, ${moody}] };`);
+    const schedule = (name: string): string =>
+      `ftest-schedule: 1\ntest:\n  target: ${name}\n  config: own.js\n  time-limit: 1\n  seed: 1\n`;
+    const folder = folderOf('own', { 'a.yaml': schedule('throwing'), 'b.yaml': schedule('moody') });
+    const { code, stdout, stderr } = await ftestHere(['replay', folder], { cwd });
+    expect(code, stderr).toBe(1);
+    expect(stdout).toMatch(/^own\/a\.yaml: still shows: nodes: .*no such key/);
+    expect(stdout).toMatch(/^own\/b\.yaml: still shows: determinism: the nodes are not deterministic/m);
+  });
+
+  test('refuses what it cannot run, with its place, and runs the others', async () => {
+    const folder = folderOf('refused', {
+      'a.yaml': 'ftest-schedule: 2\n',
+      'b.yaml': 'ftest-schedule: 1\ntest:\n  target: raft\n  nods: 3\n',
+      'c.yaml': 'ftest-schedule: 1\ntest:\n  nodes: 3\n',
+      'd.yaml': 'ftest-schedule: 1\ntest:\n  target: echo\n  runtime: process\n',
+      'e.yaml': 'ftest-schedule: 1\ntest:\n  target: echo\n  time-limit: 1\n  seed: 1\n',
+    });
+    const { code, stdout } = await ftestHere(['replay', folder], { cwd });
+    expect(code).toBe(254);
+    expect(stdout.split('\n')).toEqual([
+      'refused/a.yaml: refused: refused/a.yaml:1:17: expected format 1, which this version of ftest reads',
+      'refused/b.yaml: refused: refused/b.yaml:4:9: unknown option "nods": did you mean nodes?',
+      'refused/c.yaml: refused: refused/c.yaml should name its target, as in target: raft, and does not',
+      'refused/d.yaml: refused: refused/d.yaml is for the process runtime: only schedules for the simulator are replayed',
+      'refused/e.yaml: not seen again, in 101 runs',
+      '5 findings: 0 still shown, 1 not seen again, 4 unknown',
+      '',
+    ]);
+  });
+});

@@ -1,0 +1,183 @@
+/** Runs and searches through a queue. Where this machine has no redis-server, they are skipped. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { blockOf, refusalOf } from '../../library/fleet/block.ts';
+import { createRegistry } from '../../library/registry.ts';
+import { findProgram } from '../../runtime/installed.ts';
+import { isThorough } from '../../testing/cases.ts';
+import { environmentOf, ftest, program, temporaryFolder } from '../testing/ftest.ts';
+import { ftestHere } from '../testing/here.ts';
+
+const cwd = temporaryFolder();
+
+async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as { readonly port: number };
+  server.close();
+  return port;
+}
+
+describe.skipIf(findProgram('redis-server') === undefined)('with a queue', () => {
+  let port = 0;
+  let queue = '';
+  const children: ChildProcess[] = [];
+  const start = (path: string, args: readonly string[]): ChildProcess => {
+    const child = spawn(path, args, { cwd, env: environmentOf({}), stdio: ['ignore', 'ignore', 'pipe'] });
+    children.push(child);
+    return child;
+  };
+  const startRedis = (): ChildProcess =>
+    start('redis-server', ['--port', String(port), '--bind', '127.0.0.1', '--save', '', '--appendonly', 'no']);
+  /** Resolves when it takes work. */
+  async function startWorker(): Promise<ChildProcess> {
+    const child = start(process.execPath, [fileURLToPath(program), 'worker', queue, '--workers', '1']);
+    await once(child.stderr!, 'data');
+    return child;
+  }
+
+  let redis: ChildProcess;
+  let worker: ChildProcess;
+  beforeAll(async () => {
+    port = await freePort();
+    queue = `redis://127.0.0.1:${port}`;
+    redis = startRedis();
+    worker = await startWorker().catch(() => startWorker());
+  });
+  afterAll(() => {
+    for (const child of children) child.kill('SIGKILL');
+  });
+
+  const buggy = ['raft', '--bug', 'reads-from-followers', '--nemesis', 'partition', '--nodes', '3', '--no-report'];
+  const told = (stdout: string) => JSON.parse(stdout.replace(/"wallMs":\d+|"store":"[^"]*"/g, '"store":""'));
+
+  test.runIf(isThorough)('many runs are those of one machine', async () => {
+    const line = [...buggy, '--time-limit', '1', '--seed', '1', '--runs', '45', '--keep-going', '--json', '--quiet'];
+    const here = await ftestHere(line, { cwd });
+    const there = await ftestHere([...line, '--queue', queue], { cwd });
+    expect(there.code, there.stderr).toBe(1);
+    expect(told(there.stdout)).toEqual(told(here.stdout));
+  });
+
+  test('a search finds what it finds on one machine', async () => {
+    const fixed = ['--workload', 'register', '--time-limit', '1', '--nemesis', 'partition'];
+    const line = ['explore', ...buggy, ...fixed, '--seed', '1', '--rounds', '1', '--breadth', '1', '--json', '--quiet'];
+    const here = await ftestHere(line, { cwd });
+    const there = await ftestHere([...line, '--queue', queue], { cwd });
+    expect(there.code, there.stderr).toBe(1);
+    const found = ({ stdout }: { readonly stdout: string }) => {
+      const { findings, progress } = told(stdout);
+      return {
+        progress,
+        findings: findings.map(({ violation, reproduce }: object & Record<string, unknown>) => [violation, reproduce]),
+      };
+    };
+    expect(found(there)).toEqual(found(here));
+  });
+
+  test.runIf(isThorough)(
+    'no run is lost or counted twice where a worker is killed, and a Redis that forgets all',
+    async () => {
+      const runs = '200';
+      let hasKilled = false;
+      const line = [
+        'raft',
+        '--nodes',
+        '3',
+        '--time-limit',
+        '5',
+        '--seed',
+        '1',
+        '--runs',
+        runs,
+        '--keep-going',
+        '--json',
+      ];
+      const { code, stdout, stderr } = await ftest([...line, '--no-report', '--queue', queue], {
+        cwd,
+        onStderr(text) {
+          if (hasKilled || !/\d+ runs? done/.test(text)) return;
+          hasKilled = true;
+          worker.kill('SIGKILL');
+          redis.kill('SIGKILL');
+          void sleep(200).then(async () => {
+            redis = startRedis();
+            worker = await startWorker().catch(() => startWorker());
+          });
+        },
+      });
+      expect(hasKilled, stderr).toBe(true);
+      expect([code, JSON.parse(stdout)], stderr).toMatchObject([
+        0,
+        { valid: true, runs: Number(runs), seeds: [{ first: 1, last: Number(runs) }] },
+      ]);
+    },
+  );
+
+  test('Ctrl-C waits for no other machine', async () => {
+    let hasStopped = false;
+    const line = [
+      'raft',
+      '--seed',
+      '1',
+      '--time-limit',
+      '5',
+      '--runs',
+      '5000',
+      '--json',
+      '--no-report',
+      '--queue',
+      queue,
+    ];
+    const { code, stdout } = await ftest(line, {
+      cwd,
+      onStderr: (text, kill) => {
+        if (hasStopped || !/runs? done/.test(text)) return;
+        hasStopped = true;
+        kill('SIGINT');
+      },
+    });
+    expect([code, JSON.parse(stdout)]).toMatchObject([2, { interrupted: true, failed: 0 }]);
+  });
+
+  test('Ctrl-C lets a worker end what it has begun', async () => {
+    worker.kill('SIGINT');
+    expect(await once(worker, 'close')).toEqual([0, null]);
+  });
+});
+
+test('a worker does only what it knows, and what its own version would do', () => {
+  const registry = createRegistry();
+  const spec = { target: 'raft', runtime: 'sim' } as never;
+  const block = blockOf('runs', [spec]);
+  expect(refusalOf(block, registry, false)).toBeUndefined();
+  expect(refusalOf({ ...block, ftest: '0.0.1' }, registry, false)).toContain('this is ftest 0.0.1');
+  const other = { target: 'mine', runtime: 'sim', config: join(cwd, 'ftest.config.ts') } as never;
+  const own = blockOf('runs', [other]);
+  expect(JSON.stringify(own)).not.toContain(cwd);
+  expect(refusalOf(own, registry, false)).toContain('start it with --config');
+  expect(refusalOf(own, registry, true)).toContain('does not know the target mine');
+  const processes = blockOf('runs', [{ target: 'raft', runtime: 'process' } as never]);
+  expect(refusalOf(processes, registry, true)).toContain('in the simulator only');
+});
+
+test.each([
+  ['redis://127.0.0.1:1', 255, 'Redis at 127.0.0.1:1 must answer, and does not (connect ECONNREFUSED 127.0.0.1:1)'],
+  ['redis://me:secret@127.0.0.1:1', 255, 'Redis at 127.0.0.1:1 must answer'],
+  ['localhost', 254, 'a queue is named by the URL of a Redis'],
+])('%s: says what is wrong', async (queue, code, message) => {
+  for (const line of [
+    ['worker', queue],
+    ['echo', '--runs', '2', '--queue', queue],
+  ]) {
+    const ended = await ftestHere(line, { cwd });
+    expect(ended.code, ended.stderr).toBe(code);
+    expect(ended.stderr).toContain(message);
+    expect(ended.stderr).not.toContain('secret');
+  }
+});

@@ -1,0 +1,36 @@
+/** Why runs fail a job, in the words of their summaries. */
+import type { Validity } from '../../checkers/checker.ts';
+import type { Results } from '../../harness/results.ts';
+import type { RunsResults, TellingRun } from '../../library/runs/runs-results.ts';
+import { describeMissing } from '../../reports/seeds-summary.ts';
+import { describeVerdict, verdictSign, verdictWord } from '../../reports/verdict.ts';
+import type { Problem } from './annotations.ts';
+
+type Of = Pick<Results, 'target' | 'workload'>;
+
+const problemOf = ({ target, workload }: Of, valid: Validity, { seed, reason }: Omit<TellingRun, 'reproduce'>) => ({
+  title: `${target}, ${workload}, seed ${seed}`,
+  message: `${verdictWord(valid)} ${verdictSign(valid)} ${reason}.`,
+});
+
+/** None where the run is valid. */
+export function problemsOfRun(results: Results): readonly Problem[] {
+  const { valid, seed } = results;
+  return valid === true ? [] : [problemOf(results, valid, { seed, reason: describeVerdict(results) })];
+}
+
+/** The worst first. */
+export function problemsOfRuns(of: Of, results: RunsResults): readonly Problem[] {
+  const { valid, failedRuns, unknownRuns, untested, interrupted, missingShards = [] } = results;
+  const runs = [
+    ...failedRuns.map((run) => problemOf(of, false, run)),
+    ...unknownRuns.map((run) => problemOf(of, 'unknown', run)),
+  ];
+  if (runs.length > 0 || valid === true) return runs;
+  const why = [
+    ...(interrupted ? ['The runs were interrupted.'] : []),
+    ...(missingShards.length > 0 ? [describeMissing(missingShards)] : []),
+    ...untested,
+  ].join(' ');
+  return [{ title: `${of.target}, ${of.workload}`, message: `${verdictWord(valid)} ${verdictSign(valid)} ${why}` }];
+}

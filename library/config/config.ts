@@ -1,0 +1,81 @@
+/** Finds, loads, and checks ftest.config.ts, which has what is the user's own. */
+import { existsSync, statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Model } from '../../checkers/models/model.ts';
+import type { AnySystem } from '../../harness/container-system.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { Nemesis, Registry, Workload } from '../../harness/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { createRegistry } from '../registry.ts';
+import { defineConfig } from './define-config.ts';
+import { placeOf, reasonOf } from './own-files.ts';
+
+/** Looked for in the current folder, in this order. */
+export const usualNames = ['ftest.config.ts', 'ftest.config.mts', 'ftest.config.js', 'ftest.config.mjs'];
+
+export interface LoadedConfig {
+  /** As the user named it, or as it was found. */
+  readonly path: string;
+  readonly targets: readonly AnySystem[];
+  readonly workloads: readonly Workload[];
+  readonly nemeses: readonly Nemesis[];
+  readonly models: readonly Model[];
+}
+
+/** The configuration that was named, or else the one in the current folder, if any. Throws a BadInput, as `load` does. */
+export async function findConfig(named: string | undefined): Promise<LoadedConfig | undefined> {
+  const path = named ?? usualNames.find((name) => existsSync(name));
+  return path === undefined ? undefined : load(path);
+}
+
+/** The registry that has the target of the spec. Throws a BadInput, as `load` does. */
+export async function registryOf({ config, program }: TestSpec): Promise<Registry> {
+  if (program !== undefined) return createRegistry({ ofProgram: true });
+  return createRegistry(config === undefined ? {} : { own: await load(config) });
+}
+
+/** Throws a BadInput, one sentence with the file and, where it is known, the line. */
+async function load(path: string): Promise<LoadedConfig> {
+  if (!statSync(path, { throwIfNoEntry: false })?.isFile()) {
+    throw new BadInput(`the configuration ${path} should be a file, as seen from this folder: give it with --config`);
+  }
+  const given = await evaluate(path);
+  if (given === undefined) {
+    throw new BadInput(`${path} has no default export: write export default defineConfig({ targets: [ … ] })`);
+  }
+  try {
+    return { path, ...defineConfig(given as Parameters<typeof defineConfig>[0]) };
+  } catch (error) {
+    throw new BadInput(`${path} cannot be used: ${reasonOf(error)}`, { cause: error });
+  }
+}
+
+/** The default export of the file, which gets this very package as 'ftest', wherever that is installed. */
+async function evaluate(path: string): Promise<unknown> {
+  const file = resolve(path);
+  const [{ createJiti }, ftest] = await Promise.all([import('jiti'), import('../../index.ts')]);
+  // Without a cache nothing stays on disk, and nothing out of date is read.
+  const jiti = createJiti(file, { fsCache: false, interopDefault: false, virtualModules: { ftest } });
+  const idle = whenIdle();
+  try {
+    const loaded = jiti.import<{ readonly default?: unknown }>(file);
+    return (await Promise.race([loaded, idle.ended])).default;
+  } catch (error) {
+    const where = placeOf(error);
+    throw new BadInput(`${path} cannot be used: ${where === undefined ? '' : `${where}: `}${reasonOf(error)}`, {
+      cause: error,
+    });
+  } finally {
+    idle.forget();
+  }
+}
+
+/** `ended` rejects when Node is about to end because the file awaits something that never comes. */
+function whenIdle(): { readonly ended: Promise<never>; forget(): void } {
+  let listener = (): void => {};
+  const ended = new Promise<never>((_, reject) => {
+    listener = () => reject(new Error('it waits for something that never comes'));
+  });
+  process.once('beforeExit', listener);
+  return { ended, forget: () => process.off('beforeExit', listener) };
+}

@@ -1,0 +1,160 @@
+/** What ftest.config.ts says, and what it may not say. */
+import type { Model } from '../../checkers/models/model.ts';
+import type { AnySystem } from '../../harness/container-system.ts';
+import type { ClusterDefinition } from '../../harness/define-cluster.ts';
+import type { TargetDefinition } from '../../harness/define-target.ts';
+import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import type { Nemesis, Workload } from '../../harness/resolved-test.ts';
+import { SpecError } from '../../harness/spec.ts';
+import { judgedWorkloads } from '../../judging/workloads.ts';
+import { nemeses as knownNemeses } from '../../nemesis/index.ts';
+import { services } from '../../protocol/services/index.ts';
+import type { NodeSystem } from '../../protocol/system.ts';
+import { workloads as knownWorkloads } from '../../workloads/index.ts';
+import { fullTargetName } from '../registry.ts';
+import { checkDefaultWorkload, checkPromises, defineCluster, defineTarget } from './define-target.ts';
+
+export interface Config {
+  /**
+   * Each is a system in containers, as defineTarget gives, a cluster that runs already, as defineCluster gives, or a
+   * NodeSystem: a state machine. Their names differ from each other and from all others.
+   */
+  readonly targets?: readonly AnySystem[];
+  /** As defineWorkload gives them: `--workload NAME` asks for them, of runs and of `ftest check`. */
+  readonly workloads?: readonly Workload[];
+  /** As defineNemesis gives them, for `--nemesis NAME`. */
+  readonly nemeses?: readonly Nemesis[];
+  /** As defineModel gives them: objects that `ftest check --workload NAME` judges. */
+  readonly models?: readonly Model[];
+}
+
+const parts = ['targets', 'workloads', 'nemeses', 'models'] as const;
+
+/**
+ * The configuration of a project: `export default defineConfig({ targets: [ … ] })` in its ftest.config.ts. Throws a
+ * SpecError, one sentence, for what cannot be used.
+ */
+export function defineConfig(config: Config): Required<Config> {
+  const given: unknown = config;
+  if (!isRecord(given)) throw new SpecError(`a configuration must be an object with targets, not ${shown(given)}`);
+  const foreign = Object.keys(given).find((key) => !parts.some((part) => part === key));
+  if (foreign !== undefined) throw new SpecError(unknownName('part of a configuration', foreign, parts));
+  if (parts.every((part) => given[part] === undefined)) {
+    throw new SpecError(`a configuration must have ${orList(parts)}, and this one is empty`);
+  }
+  for (const part of parts) {
+    if (given[part] === undefined || Array.isArray(given[part])) continue;
+    throw new SpecError(`${part} must be an array, not ${shown(given[part])}`);
+  }
+  const { workloads = [], nemeses = [], models = [] } = config;
+  checkParts('workload', 'defineWorkload', 'create', workloads, [...knownWorkloads.keys(), ...judgedWorkloads.keys()]);
+  checkParts('nemesis', 'defineNemesis', 'create', nemeses, [...knownNemeses.keys()]);
+  checkParts('model', 'defineModel', 'compile', models, [
+    ...judgedWorkloads.keys(),
+    ...workloads.map(({ name }) => name),
+  ]);
+  const targets = (config.targets ?? []).map((target, index) => checkTarget(target, index, workloads));
+  checkNames(targets.map(({ name }) => name));
+  return { targets, workloads, nemeses, models };
+}
+
+const plurals = { workload: 'workloads', nemesis: 'nemeses', model: 'models' } as const;
+
+/** @param taken names that others of the kind have */
+function checkParts(
+  kind: keyof typeof plurals,
+  maker: string,
+  method: string,
+  given: readonly unknown[],
+  taken: readonly string[],
+): void {
+  const names: string[] = [...taken];
+  for (const part of given) {
+    if (!isRecord(part) || typeof part[method] !== 'function' || typeof part.name !== 'string') {
+      throw new SpecError(`a ${kind} must be what ${maker} gives, not ${shown(part)}`);
+    }
+    if (taken.includes(part.name)) {
+      throw new SpecError(`a ${kind} cannot be called ${part.name}: ftest has one of that name`);
+    }
+    if (names.includes(part.name))
+      throw new SpecError(`two ${plurals[kind]} are called ${part.name}: names must differ`);
+    names.push(part.name);
+  }
+}
+
+function checkTarget(target: unknown, index: number, workloads: readonly Workload[]): AnySystem {
+  const system = systemOf(target, index, workloads);
+  checkDefaultWorkload(system, workloads);
+  checkPromises(system, workloads);
+  return system;
+}
+
+function systemOf(target: unknown, index: number, workloads: readonly Workload[]): AnySystem {
+  if (isRecord(target) && 'clients' in target && 'nodes' in target) {
+    return defineCluster(target as unknown as ClusterDefinition);
+  }
+  if (isRecord(target) && 'clients' in target) return defineTarget(target as unknown as TargetDefinition);
+  if (isRecord(target) && typeof target.step === 'function') return checkNodeSystem(target, workloads);
+  throw new SpecError(
+    `targets[${index}] must be what defineTarget or defineCluster gives, or a NodeSystem with a function step, not ${shown(target)}`,
+  );
+}
+
+const functionsOfNodes = ['configure', 'create', 'step', 'describe'];
+const listsOfNodes = ['sources', 'services', 'bugs', 'invariants', 'promises'];
+
+function checkNodeSystem(target: Readonly<Record<string, unknown>>, workloads: readonly Workload[]): NodeSystem {
+  const { name, summary, marks } = target;
+  if (typeof name !== 'string' || !nameForm.test(name)) {
+    throw new SpecError(`a target's name must be of a-z, 0-9, and -, and begin with a letter, not ${shown(name)}`);
+  }
+  const check = (part: string, holds: boolean, what: string): void => {
+    if (!holds) throw new SpecError(`the target ${name} must have ${what} ${part}, not ${shown(target[part])}`);
+  };
+  for (const part of functionsOfNodes) check(part, typeof target[part] === 'function', 'a function');
+  for (const part of listsOfNodes) check(part, Array.isArray(target[part]), 'an array of');
+  check('summary', typeof summary === 'string', 'a text for');
+  check('marks', isRecord(marks), 'an object for');
+  const system = target as unknown as NodeSystem;
+  const known = [...services.keys(), ...workloads.flatMap(({ ownService }) => ownService?.name ?? [])];
+  const unknown = system.services.find((service) => !known.includes(service));
+  if (unknown !== undefined) {
+    throw new SpecError(`the target ${name}: ${unknownName('service', String(unknown), known)}`);
+  }
+  return system;
+}
+
+/**
+ * Names that ftest has had since there are configurations. What has come since then gives way: a target of the user's own
+ * takes the place of ftest's, and where a command has its name, `ftest test NAME` runs it.
+ */
+const takenCommands: readonly string[] = ['test', 'check', 'replay', 'report', 'list', 'doctor', 'clean', 'help'];
+const takenTargets: readonly string[] =
+  'raft paxos single-decree-paxos two-phase-commit three-phase-commit echo etcd'.split(' ');
+
+function checkNames(names: readonly string[]): void {
+  for (const [index, name] of names.entries()) {
+    if (takenCommands.includes(name)) throw new SpecError(`a target cannot be called ${name}: that is a command`);
+    if (takenTargets.includes(fullTargetName(name))) {
+      throw new SpecError(`a target cannot be called ${name}: ftest has one of that name`);
+    }
+    if (names.indexOf(name) !== index) throw new SpecError(`two targets are called ${name}: names must differ`);
+  }
+}
+
+/** That of the names of systems in containers. */
+const nameForm = /^[a-z][a-z0-9-]*$/;
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** What came, in a few words. */
+function shown(value: unknown): string {
+  if (Array.isArray(value)) return 'an array';
+  if (typeof value === 'function') return 'a function';
+  if (isRecord(value)) {
+    const keys = Object.keys(value);
+    return keys.length === 0 ? 'an empty object' : `an object with ${keys.slice(0, 5).join(', ')}`;
+  }
+  return JSON.stringify(value) ?? String(value);
+}

@@ -1,0 +1,25 @@
+/** A worker thread of `explore`: does jobs, and records what a run did. */
+import { parentPort } from 'node:worker_threads';
+import type { JobReport } from '../../exploring/job.ts';
+import type { RecordedSchedule } from '../../exploring/recorded-schedule.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
+import type { WorkerReply } from '../../harness/worker-pool.ts';
+import { registryOf } from '../config/config.ts';
+import { answer, type Question } from './explore-questions.ts';
+
+const port = parentPort;
+if (port === null) throw new Error('library/explore/explore-worker.ts runs as a worker thread only');
+/** All specs that a worker receives are of one target. */
+let registry: Promise<Registry> | undefined;
+
+port.on('message', async (question: Question) => {
+  let reply: WorkerReply<JobReport | RecordedSchedule>;
+  try {
+    registry ??= registryOf('job' in question ? question.job.spec : question.record);
+    reply = { answer: await answer(question, await registry) };
+  } catch (error) {
+    const { name, message } = error instanceof Error ? error : new Error(String(error));
+    reply = { error: { name, message } };
+  }
+  port.postMessage(reply);
+});

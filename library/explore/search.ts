@@ -1,0 +1,128 @@
+/** The rounds of an exploration on workers, until something is found or the time is over. */
+
+import type { ExploreOptions } from '../../cli/program.ts';
+import type { Exploration } from '../../exploring/exploration.ts';
+import type { Finding, Job, JobReport } from '../../exploring/job.ts';
+import { withDeadline } from '../../harness/deadline.ts';
+import type { SearchSnapshot } from '../../reports/search-progress.ts';
+import { Standstill } from './standstill.ts';
+
+/** A run that goes on for so long after the end of the search is given up, or half as long as the search, if less. */
+const lateMs = 10_000;
+
+/** So is a job that computes so much longer than the time that it simulates. */
+const stuckMs = 300_000;
+
+/** The part of `Workers` that a search needs. */
+export interface Searchers {
+  readonly width: number;
+  run(question: { readonly job: Job }, signal?: AbortSignal): Promise<unknown>;
+  close(): Promise<void>;
+}
+
+interface Round {
+  readonly jobs: readonly Job[];
+  readonly reports: readonly (JobReport | undefined)[];
+}
+
+const noRound: Round = { jobs: [], reports: [] };
+
+export class Search {
+  readonly exploration: Exploration;
+  readonly #workers: Searchers;
+  readonly #options: ExploreOptions;
+  readonly #signal: AbortSignal;
+  /** Ends also what is under way. */
+  readonly #late: AbortSignal;
+  readonly #standstill = new Standstill();
+  /** Where one is given, the other has no bound. */
+  #rounds: number;
+  #forMs: number;
+  #isLookingOn = false;
+  readonly #beganMs = performance.now();
+  #underWay: Round = noRound;
+  /** By finding, when it came. */
+  readonly foundAfterMs = new Map<Finding, number>();
+  /** Those that did not end. */
+  readonly givenUp: Job[] = [];
+
+  constructor(exploration: Exploration, workers: Searchers, options: ExploreOptions, signal: AbortSignal) {
+    this.exploration = exploration;
+    this.#workers = workers;
+    this.#options = options;
+    this.#signal = signal;
+    this.#rounds = options.rounds ?? Number.POSITIVE_INFINITY;
+    this.#forMs = options.rounds === undefined ? options.for : Number.POSITIVE_INFINITY;
+    const ended = AbortSignal.any([signal, this.#standstill.signal]);
+    this.#late = withDeadline(ended, this.#forMs + Math.min(lateMs, this.#forMs / 2));
+  }
+
+  async run(): Promise<void> {
+    while (this.exploration.progress.rounds < this.#rounds && !this.#isOver()) {
+      const jobs = this.exploration.plan();
+      const reports = await this.#round(jobs);
+      this.#underWay = noRound;
+      this.exploration.take(jobs, reports);
+      const elapsedMs = performance.now() - this.#beganMs;
+      for (const finding of this.exploration.findings) {
+        if (!this.foundAfterMs.has(finding)) this.foundAfterMs.set(finding, elapsedMs);
+      }
+      const [finding] = this.exploration.findings;
+      if (finding === undefined || this.#options.keepGoing) continue;
+      if (finding.violation.isVisible) return;
+      this.#lookOn(elapsedMs);
+    }
+  }
+
+  /** What clients can see says more than what only the nodes know: it is looked for as long again, and a little. */
+  #lookOn(elapsedMs: number): void {
+    if (this.#isLookingOn) return;
+    this.#isLookingOn = true;
+    this.#rounds = Math.min(this.#rounds, 2 * this.exploration.progress.rounds + 2);
+    if (Number.isFinite(this.#forMs)) this.#forMs = Math.min(this.#forMs, 2 * elapsedMs + 5000);
+  }
+
+  #isOver(): boolean {
+    if (this.#signal.aborted || this.givenUp.length > 0) return true;
+    return performance.now() - this.#beganMs >= this.#forMs;
+  }
+
+  /** Undefined for jobs that were not begun, or did not end, in time. */
+  async #round(jobs: readonly Job[]): Promise<readonly (JobReport | undefined)[]> {
+    const reports: (JobReport | undefined)[] = jobs.map(() => undefined);
+    this.#underWay = { jobs, reports };
+    const patienceMs = jobs.reduce((most, { spec }) => Math.max(most, spec.timeLimitMs), 0) + stuckMs;
+    let next = 0;
+    const work = async (): Promise<void> => {
+      while (next < jobs.length && !this.#isOver()) {
+        const i = next++;
+        const job = jobs[i] as Job;
+        // In a queue it may only be waiting.
+        if (this.#options.queue === undefined) this.#standstill.expectWithin(patienceMs);
+        const done = await this.#workers.run({ job }, this.#late).catch((error: unknown) => {
+          if (!this.#late.aborted) throw error;
+          if (!this.#signal.aborted) this.givenUp.push(job);
+        });
+        if (done === undefined) return;
+        reports[i] = done as JobReport;
+        for (const finding of reports[i].findings) this.foundAfterMs.set(finding, performance.now() - this.#beganMs);
+      }
+    };
+    await Promise.all(Array.from({ length: this.#workers.width }, work)).finally(() => this.#standstill.release());
+    return reports;
+  }
+
+  snapshot(): SearchSnapshot {
+    const { exploration } = this;
+    const progress = exploration.progressWith(this.#underWay.jobs, this.#underWay.reports);
+    const elapsedMs = performance.now() - this.#beganMs;
+    return {
+      ...progress,
+      rounds: exploration.progress.rounds,
+      elapsedMs,
+      done: Math.max(elapsedMs / this.#forMs, exploration.progress.rounds / this.#rounds),
+      unreached: exploration.unreached,
+      findings: exploration.findings.map(({ violation }) => `${violation.checker}: ${violation.reason}`),
+    };
+  }
+}

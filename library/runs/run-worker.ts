@@ -1,0 +1,17 @@
+/** A worker thread of run-pool.ts: receives specs, runs each in memory, answers with its results. */
+import { parentPort } from 'node:worker_threads';
+import type { Results } from '../../harness/results.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import type { WorkerReply } from '../../harness/worker-pool.ts';
+import { runUnstored } from './unstored-run.ts';
+
+const port = parentPort;
+if (port === null) throw new Error('library/runs/run-worker.ts runs as a worker thread only');
+
+const replyTo = (spec: TestSpec): Promise<WorkerReply<Results>> =>
+  runUnstored(spec).then(
+    (answer) => ({ answer }),
+    ({ name, message }: Error) => ({ error: { name, message } }),
+  );
+
+port.on('message', async (spec: TestSpec) => port.postMessage(await replyTo(spec)));

@@ -1,0 +1,112 @@
+/** What many runs came to together. */
+import { type Validity, worst } from '../../checkers/checker.ts';
+import type { Results } from '../../harness/results.ts';
+import { describeUnreached } from '../../harness/tested.ts';
+import { describeVerdict } from '../../reports/verdict.ts';
+
+/** A run that was not valid. */
+export interface TellingRun {
+  readonly seed: number;
+  readonly reason: string;
+  /** The command that does it again. */
+  readonly reproduce: string;
+}
+
+export interface FailedRun extends TellingRun {
+  /** As in the results of the run. */
+  readonly expected: Results['expected'];
+}
+
+/** Of more runs than this, the others are only counted. */
+const listedMax = 100;
+
+/** Seeds that follow each other, both included. */
+export interface SeedRange {
+  readonly first: number;
+  readonly last: number;
+}
+
+/** What `--runs --json` prints. */
+export interface RunsResults {
+  readonly valid: Validity;
+  readonly runs: number;
+  /** Those that were run, ascending; several where shards had no time for all. */
+  readonly seeds: readonly SeedRange[];
+  readonly failed: number;
+  readonly unknown: number;
+  /** The worst 100: violations that nothing explains come first, then the lowest seeds. */
+  readonly failedRuns: readonly FailedRun[];
+  /** The first 100, by seed. */
+  readonly unknownRuns: readonly TellingRun[];
+  /** What all runs together left untested, a sentence each. With `--strict` it makes the verdict unknown. */
+  readonly untested: readonly string[];
+  readonly firstFailure: Results | null;
+  readonly interrupted: boolean;
+  /** Shards without results, such as `3/4`: their runs may have been invalid. */
+  readonly missingShards?: readonly string[];
+}
+
+/** What the runs cannot say themselves. */
+interface Circumstances extends Pick<RunsResults, 'firstFailure' | 'interrupted' | 'missingShards'> {
+  readonly isStrict: boolean;
+}
+
+/** Sums up runs, which come in the order of their seeds. */
+export class RunsSum {
+  #runs = 0;
+  readonly #seeds: SeedRange[] = [];
+  #failed = 0;
+  #unknown = 0;
+  readonly #unexplained: FailedRun[] = [];
+  readonly #explained: FailedRun[] = [];
+  readonly #unknownRuns: TellingRun[] = [];
+  #marksNotReached: readonly string[] | undefined;
+  /** The warnings of the run with the fewest. */
+  #warnings: readonly string[] | undefined;
+
+  add(results: Results): void {
+    const { valid, seed, expected, reproduce, tested, warnings = [] } = results;
+    this.#runs++;
+    const range = this.#seeds.at(-1);
+    if (range?.last === seed - 1) this.#seeds.splice(-1, 1, { first: range.first, last: seed });
+    else this.#seeds.push({ first: seed, last: seed });
+    if (valid === false) {
+      this.#failed++;
+      const list = expected === null ? this.#unexplained : this.#explained;
+      if (list.length < listedMax) list.push({ seed, reason: describeVerdict(results), reproduce, expected });
+    } else if (valid === 'unknown') {
+      this.#unknown++;
+      const list = this.#unknownRuns;
+      if (list.length < listedMax) list.push({ seed, reason: describeVerdict(results), reproduce });
+    }
+    const { marksNotReached = [] } = tested ?? {};
+    this.#marksNotReached = (this.#marksNotReached ?? marksNotReached).filter((name) => marksNotReached.includes(name));
+    if (warnings.length < (this.#warnings?.length ?? Number.POSITIVE_INFINITY)) this.#warnings = warnings;
+  }
+
+  results({ firstFailure, interrupted, isStrict, missingShards = [] }: Circumstances): RunsResults {
+    const untested = this.#untested();
+    const isWhole = !interrupted && missingShards.length === 0;
+    const isTested = !isStrict || untested.length === 0;
+    return {
+      valid: worst([this.#failed === 0, this.#unknown === 0 && isWhole && isTested ? true : 'unknown']),
+      runs: this.#runs,
+      seeds: this.#seeds,
+      failed: this.#failed,
+      unknown: this.#unknown,
+      failedRuns: [...this.#unexplained, ...this.#explained].slice(0, listedMax),
+      unknownRuns: this.#unknownRuns,
+      untested,
+      firstFailure,
+      interrupted,
+      ...(missingShards.length === 0 ? {} : { missingShards }),
+    };
+  }
+
+  /** What none of the runs tested. */
+  #untested(): readonly string[] {
+    const marks = this.#marksNotReached ?? [];
+    const reached = marks.length === 0 ? [] : [describeUnreached('No run has', marks)];
+    return [...(this.#warnings ?? []), ...reached];
+  }
+}

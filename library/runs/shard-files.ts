@@ -1,0 +1,54 @@
+/** Finds the results of shards: in stores, and in files with what `--json` printed. */
+import { existsSync, readFileSync } from 'node:fs';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { displayList } from '../../history/display.ts';
+import { filesBelow } from './files-below.ts';
+import type { ShardResults } from './shard.ts';
+
+export interface ShardFile extends ShardResults {
+  readonly path: string;
+}
+
+/** One at least, all of one test, each once. Throws a BadInput. */
+export function readShards(paths: readonly string[]): readonly ShardFile[] {
+  const byText = new Map<string, ShardFile>();
+  for (const path of paths) {
+    if (!existsSync(path)) throw new BadInput(`${path} should be a store or a file, and there is nothing there`);
+    for (const file of filesBelow(path, /\.(?:shard|json)$/)) {
+      const text = readFileSync(file, 'utf8').trim();
+      const results = shardIn(text);
+      // What a store keeps may also have been printed by --json, and lie beside it.
+      if (results !== undefined && !byText.has(text)) byText.set(text, { ...results, path: file });
+      else if (results === undefined && file === path) refuse(path);
+    }
+  }
+  const shards = [...byText.values()];
+  if (shards.length === 0) refuse(displayList(paths));
+  for (const [i, one] of shards.entries()) {
+    const other = shards.slice(0, i).find((each) => testOf(each) !== testOf(one) || isSame(each, one));
+    if (other === undefined) continue;
+    const what = isSame(other, one) ? 'the same shard, and differ' : 'shards of different tests';
+    throw new BadInput(`${other.path} and ${one.path} are ${what}: name the files of one test`);
+  }
+  return shards;
+}
+
+const refuse = (what: string): never => {
+  throw new BadInput(
+    `${what} should have results of shards, and has none: merge takes the stores of runs with --shard, and what their --json printed`,
+  );
+};
+
+function shardIn(text: string): ShardResults | undefined {
+  try {
+    const results = JSON.parse(text) as Partial<ShardResults> | null;
+    return Array.isArray(results?.shard?.each) ? (results as ShardResults) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const testOf = ({ shard: { spec, runs, of, keepGoing } }: ShardFile): string =>
+  JSON.stringify([spec, runs, of, keepGoing]);
+
+const isSame = (a: ShardFile, b: ShardFile): boolean => testOf(a) === testOf(b) && a.shard.number === b.shard.number;

@@ -1,0 +1,38 @@
+/** Refuses a file that could not be written in the end, before anything long begins. */
+import { accessSync, constants, mkdirSync, statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+
+export function checkWritable(option: string, file: string): void {
+  const refuse = (): never => {
+    throw new BadInput(
+      `${option} expects a file in a folder that exists and can be written to, got ${JSON.stringify(file)}`,
+    );
+  };
+  try {
+    accessSync(dirname(file), constants.W_OK);
+  } catch {
+    refuse();
+  }
+  if (statSync(file, { throwIfNoEntry: false })?.isDirectory()) refuse();
+}
+
+/** Checked before anything runs: `--runs` opens a folder only when a run has failed, which may be hours later. */
+export function checkStore(store: string): void {
+  try {
+    makeFolder(resolve(store));
+    accessSync(store, constants.W_OK);
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? String(error);
+    throw new BadInput(
+      `the store ${store} must be a folder that can be written to, but is not (${code}): give another with --store`,
+    );
+  }
+}
+
+/** Not `mkdirSync` with `recursive`, which never returns where no folder can be made, such as in /proc. */
+export function makeFolder(path: string): void {
+  if (statSync(path, { throwIfNoEntry: false })?.isDirectory()) return;
+  if (dirname(path) !== path) makeFolder(dirname(path));
+  mkdirSync(path);
+}
