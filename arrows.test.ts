@@ -240,7 +240,7 @@ describe('the arrows between rooms', () => {
       `export * from '../checkers/checker.ts';`,
       `import {\n  stats,\n} from '../checkers/stats.ts';`,
       `import '../checkers/stats.ts';`,
-      `const lazy = await import('./checkers/properties/stats.ts');`,
+      `const lazy = await import('../checkers/stats.ts');`,
       'const lazy = await import(`../checkers/stats.ts`);',
       `new Worker(new URL('../checkers/worker.ts', import.meta.url));`,
     ];

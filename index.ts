@@ -59,8 +59,20 @@ export {
   defineTarget,
   type StateMachineDefinition,
 } from './library/config/define-target.ts';
+export { type ExploreFinding, type ExploreOptions, type ExploreResults, explore } from './library/explore/explore.ts';
+export { type ShrinkOptions, type ShrinkResults, shrink } from './library/explore/shrink.ts';
+export type { Controls, ProgressEvent } from './library/progress.ts';
+export { type ReplayOptions, type ReplayResults, replay } from './library/replay/replay.ts';
+export type { ReplayedSchedules } from './library/replay/replay-schedules.ts';
 export { type RunNodeOptions, runNode } from './library/run-node.ts';
-export { type RunSpec, run, type TestedRun } from './library/runs/run.ts';
+export { type MergeOptions, merge } from './library/runs/merge.ts';
+export type { TestedRun } from './library/runs/perform.ts';
+export { type ReportOptions, type ReportResults, report } from './library/runs/report.ts';
+export { type ProgramRunSpec, type RunSpec, run } from './library/runs/run.ts';
+export { type RunManyOptions, runMany } from './library/runs/run-many.ts';
+export type { RunsResults } from './library/runs/runs-results.ts';
+export { type ScorecardOptions, scorecard } from './library/runs/scorecard.ts';
+export type { ShardResults } from './library/runs/shard.ts';
 export { defineNemesis, type FaultTurn, type NemesisDefinition } from './nemesis/define-nemesis.ts';
 export type { Body, ErrorBody, ErrorName, Json, Message } from './protocol/message.ts';
 export { errorBody, errorCodes } from './protocol/message.ts';
@@ -78,5 +90,6 @@ export type {
 export { Outbox } from './protocol/outbox.ts';
 export type { Outcome, ServiceName, ServiceOp } from './protocol/service.ts';
 export type { Bug, Guarantee, Invariant, InvariantMonitor, NodeSystem, TargetOption } from './protocol/system.ts';
+export type { Scorecard } from './reports/scorecard.ts';
 export { type ComposeOptions, fromCompose } from './runtime/docker/compose.ts';
 export { type AskedOp, defineWorkload, type Turn, type WorkloadDefinition } from './workloads/define-workload.ts';

@@ -12,8 +12,9 @@ import type { Model } from './checkers/models/model.ts';
 import { casRegister } from './checkers/models/register.ts';
 import { History } from './history/history.ts';
 import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from './library/check.ts';
-import { freshSeed } from './library/runs/fresh-seed.ts';
-import { type RunSpec, run, type TestedRun } from './library/runs/run.ts';
+import { describeFailure } from './library/fault-test.ts';
+import type { TestedRun } from './library/runs/perform.ts';
+import type { RunSpec } from './library/runs/run.ts';
 import type { Body } from './protocol/message.ts';
 import type { Description } from './protocol/node.ts';
 import { evidenceOf } from './reports/evidence-text.ts';
@@ -44,25 +45,22 @@ declare module 'vitest' {
 /** The time that a run may take beyond its own, for it to start, recover, and be judged. */
 const graceMs = 120_000;
 
-/** A test that fails with the first run that is not valid. */
+/** The longest time that shrinking a failure may take. */
+const shrinkForMs = 30_000;
+
+/**
+ * A test that fails unless every run is valid. It stores the first failing run with its report and logs, shrinks it if
+ * it ran in the simulator, and names the paths in the failure message.
+ */
 export function faultTest<State, Config, B extends Body, D extends Description>(
   name: string,
-  { runs = 1, ...spec }: FaultTest<State, Config, B, D>,
+  options: FaultTest<State, Config, B, D>,
 ): void {
-  const perRunMs = graceMs + (spec.timeLimitMs ?? 60_000);
-  test(name, { timeout: runs * perRunMs }, async ({ signal }) => {
-    const seed = spec.seed ?? freshSeed(runs);
-    for (let i = 0; i < runs; i++) {
-      const outcome = await run({ ...spec, seed: seed + i }, signal);
-      expect(typeof spec.target === 'string' ? outcome : againInTest(outcome)).toBeValid();
-    }
+  const timeout = (options.runs ?? 1) * (graceMs + (options.timeLimitMs ?? 60_000)) + 2 * shrinkForMs;
+  test(name, { timeout: Math.min(timeout, 2 ** 31 - 1) }, async ({ signal }) => {
+    const failure = await describeFailure({ signal, ...options }, shrinkForMs);
+    if (failure !== undefined) expect.fail(failure);
   });
-}
-
-/** No command knows a target that is a value of the test. */
-function againInTest(outcome: TestedRun): TestedRun {
-  const { results } = outcome;
-  return { ...outcome, results: { ...results, reproduce: `this test with seed: ${results.seed}` } };
 }
 
 expect.extend({

@@ -14,7 +14,7 @@ import { isStatedLimit } from '../harness/promises.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import { type Results, reproduceCommand } from '../harness/results.ts';
 import { defaultSpec, type TestSpec } from '../harness/spec.ts';
-import { milliseconds, names, wholeNumber } from '../library/options/arguments.ts';
+import { duration, integer, names } from '../library/options/value-types.ts';
 import { createRegistry } from '../library/registry.ts';
 import { startRunPool } from '../library/runs/run-pool.ts';
 import type { NodeSystem } from '../protocol/system.ts';
@@ -68,12 +68,12 @@ function readArguments(args: readonly string[]): Campaign {
   return {
     system,
     workload,
-    runs: wholeNumber('--runs', 'runs', 1, 1e9)(values.runs),
-    seed: wholeNumber('--seed', 'a seed', 0, 2 ** 31)(values.seed),
-    nemesis: names('--nemesis')(values.nemesis),
-    nodes: names('--nodes')(values.nodes).map(wholeNumber('--nodes', 'nodes', 1, 99)),
-    opTimeoutsMs: names('--op-timeout')(values['op-timeout']).map(milliseconds('--op-timeout', 3600)),
-    timeLimitMs: milliseconds('--time-limit', 86_400)(values['time-limit']),
+    runs: integer('runs', 1, 1e9).parse(values.runs, '--runs'),
+    seed: integer('a seed', 0, 2 ** 31).parse(values.seed, '--seed'),
+    nemesis: names.parse(values.nemesis, '--nemesis'),
+    nodes: values.nodes.split(',').map((text) => integer('nodes', 1, 99).parse(text, '--nodes')),
+    opTimeoutsMs: values['op-timeout'].split(',').map((text) => duration(3600).parse(text, '--op-timeout')),
+    timeLimitMs: duration(86_400).parse(values['time-limit'], '--time-limit'),
     write: values.write,
   };
 }

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { unrecorded } from '../harness/memory-journal.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { createRegistry } from '../library/registry.ts';
-import { perform } from '../library/runs/stored-run.ts';
+import { perform } from '../library/runs/perform.ts';
 import { targets } from '../targets/index.ts';
 import { sampled } from '../testing/cases.ts';
 import { brokenInvariant, type Conviction, visibleViolation } from './findings.ts';

@@ -28,6 +28,7 @@ import {
   type OwnJudged,
   workloadOfRun,
 } from '../judging/workloads.ts';
+import type { Options } from '../library/options/table.ts';
 import { checkWritable } from '../library/runs/writable.ts';
 import { headlineOf } from '../reports/headline.ts';
 import type { CheckedFile } from '../reports/history-report.ts';
@@ -36,7 +37,6 @@ import { mergedSource, namesOf, type Source, sourcesOf } from './check-sources.t
 import { describeAll, describeChecked } from './check-text.ts';
 import { readValue } from './check-value.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from './exit.ts';
-import type { CheckOptions } from './program.ts';
 import { isOnGithub } from './terminal/annotations.ts';
 import { tellGithub } from './terminal/github.ts';
 
@@ -94,7 +94,7 @@ interface JudgedHistory {
   readonly judge?: Judge;
 }
 
-export async function checkCommand(paths: readonly string[], options: CheckOptions): Promise<ExitCode> {
+export async function checkCommand(paths: readonly string[], options: Options<'check'>): Promise<ExitCode> {
   if (options.follow) return (await import('./follow-history.ts')).followHistory(paths, options);
   if (options.html !== undefined) checkWritable('--html', options.html);
   const check = new Check(options, await ownOf(options));
@@ -142,7 +142,7 @@ export async function checkCommand(paths: readonly string[], options: CheckOptio
 }
 
 /** A configuration is read where it is named, or where a workload is none of ftest's: it takes longer than most checks. */
-async function ownOf({ config, workload }: CheckOptions): Promise<OwnJudged> {
+async function ownOf({ config, workload }: Options<'check'>): Promise<OwnJudged> {
   if (config === undefined && (workload === undefined || judgedWorkloads.has(workload))) return new Map();
   const [{ findConfig }, { ownJudged }] = await Promise.all([
     import('../library/config/config.ts'),
@@ -179,7 +179,7 @@ class Check {
   readonly files: CheckedFile[] = [];
   /** What was said of each, where GitHub is to know it. */
   readonly told: { readonly valid: Validity; readonly text: string; readonly headline?: Headline | undefined }[] = [];
-  readonly #options: CheckOptions;
+  readonly #options: Options<'check'>;
   readonly #models: readonly string[];
   readonly #progress: ProgressLine;
   readonly #given: Given;
@@ -192,7 +192,7 @@ class Check {
   readonly #isOfOneClient: boolean[] = [];
 
   /** Misspelt names are refused before anything large is read. */
-  constructor(options: CheckOptions, own: OwnJudged) {
+  constructor(options: Options<'check'>, own: OwnJudged) {
     this.#options = options;
     this.#own = own;
     this.#models = options.model === undefined ? [] : modelsNamed(options.model);
@@ -256,7 +256,7 @@ class Check {
   }
 
   async #judge(source: Source): Promise<JudgedHistory> {
-    const deadline = new Deadline(this.#options.timeout);
+    const deadline = new Deadline(this.#options.timeoutMs);
     const beganMs = performance.now();
     const { order } = this.#options;
     let bytesRead = 0;
@@ -449,9 +449,9 @@ function restsOn(verdict: Verdict, judge: Judge): Pick<CheckedHistory, 'proof' |
 const nothingRuledOut = { anomalies: [], not: [], alsoNot: [] } as const;
 
 /** What the options say of objects and transactions. */
-function givenBy(options: CheckOptions): Given {
+function givenBy(options: Options<'check'>): Given {
   const { initial, nilIsUnknown, sequentialKeys, linearizableKeys, writesFollowReads, inference } = options;
-  const { total, accounts, negativeBalances, lease, fenced } = options;
+  const { total, accounts, negativeBalances, leaseMs, fenced } = options;
   return {
     objects: {
       ...(initial === undefined ? {} : { initial: readValue('--initial', initial) }),
@@ -467,7 +467,7 @@ function givenBy(options: CheckOptions): Given {
       ...(total === undefined ? {} : { total: readTotal(total) }),
       ...(accounts === undefined ? {} : { accounts: accountsIn(accounts) }),
       ...(negativeBalances ? {} : { negativeBalances }),
-      ...(lease === undefined ? {} : { leaseNs: lease * 1e6 }),
+      ...(leaseMs === undefined ? {} : { leaseNs: leaseMs * 1e6 }),
       ...(fenced ? { fenced } : {}),
     },
   };

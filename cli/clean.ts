@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { plural } from '../history/display.ts';
+import type { Options } from '../library/options/table.ts';
 import { removeDisks } from '../runtime/disk/leftovers.ts';
 import { connectEngine } from '../runtime/docker/engine.ts';
 import { everything, ofRun, type Removed, remove, removeImages } from '../runtime/docker/leftovers.ts';
@@ -10,7 +11,6 @@ import { removeOrphans, removeRun } from '../runtime/namespace/leftovers.ts';
 import { isOrphan, runLabel } from '../runtime/pods/labels.ts';
 import { cleanClusters } from './clean-clusters.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
-import type { CleanOptions } from './program.ts';
 import { printJson } from './terminal/output.ts';
 
 interface Cleaned extends Removed {
@@ -26,7 +26,7 @@ const nothing: Removed = { containers: 0, volumes: 0, networks: 0, images: 0 };
  * Removes what one run made, or what all runs made, in Docker also those that go on now. Images go only with all. Where
  * no Docker answers, the rest is removed all the same.
  */
-export async function cleanCommand({ run, json }: CleanOptions): Promise<ExitCode> {
+export async function cleanCommand({ run, json }: Options<'clean'>): Promise<ExitCode> {
   const { clusters, stays } = await cleanClusters(run);
   // First: whoever waits for a disk that hangs could not be removed.
   const disks = await removeDisks((labels) => (run === undefined ? isOrphan(labels) : labels[runLabel] === run));

@@ -1,13 +1,10 @@
 /** Options about containers, as far as no container is started. */
 import { describe, expect, test } from 'vitest';
 import { reproduceCommand } from '../harness/results.ts';
-import { createRegistry } from '../library/registry.ts';
-import { createSpec } from '../library/spec/spec.ts';
 import { ftest } from './testing/ftest.ts';
-import { runOptionsOf } from './testing/run-options.ts';
+import { specOfCommand } from './testing/spec-of.ts';
 
-const specOf = async (target: string, ...args: readonly string[]) =>
-  createSpec(target, await runOptionsOf(...args), 7, createRegistry());
+const specOf = (target: string, ...args: readonly string[]) => specOfCommand(target, '--seed', '7', ...args);
 
 describe('a target that runs in containers only', () => {
   test('runs there without being told to, with as many nodes as it says', async () => {

@@ -9,13 +9,12 @@ import { resolveTest } from '../harness/resolved-test.ts';
 import { readTimedStep, writeTimedStep } from '../harness/schedule/step-words.ts';
 import { commandNames } from '../library/command-names.ts';
 import { createRegistry } from '../library/registry.ts';
-import { createSpec } from '../library/spec/spec.ts';
 import { realSystems } from '../targets/real/index.ts';
 import { isThorough, sampled } from '../testing/cases.ts';
 import { once } from '../testing/once.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
-import { runOptionsOf } from './testing/run-options.ts';
+import { specOfCommand } from './testing/spec-of.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const page = (name: string): string => readFileSync(join(root, name), 'utf8');
@@ -192,7 +191,7 @@ describe.each([
     const runs = lines.filter(([first]) => !commandNames.includes(first!));
     expect(runs.length).toBeGreaterThan(2);
     for (const [target, ...options] of runs) {
-      const spec = await createSpec(target!, await runOptionsOf(...options), 1, createRegistry());
+      const spec = await specOfCommand(target!, ...options);
       expect(() => resolveTest(spec, createRegistry()), `${target} ${options.join(' ')}`).not.toThrow();
     }
   });

@@ -9,6 +9,7 @@ import type { Runtime } from '../harness/ports.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import type { RuntimeName } from '../harness/spec.ts';
 import { findConfig } from '../library/config/config.ts';
+import type { Options } from '../library/options/table.ts';
 import { createRegistry } from '../library/registry.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { lackOfDisks } from '../runtime/disk/missing.ts';
@@ -22,12 +23,11 @@ import { askKernel as askOwnKernel } from '../runtime/namespace/runtime.ts';
 import type { Kernel } from '../runtime/pods/kernel.ts';
 import { describeMachine, type Finding, type NemesisRow } from './doctor-text.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
-import type { ConfigOption, JsonOption } from './program.ts';
 import { lineWidth } from './terminal/layout.ts';
 import { printJson } from './terminal/output.ts';
 
 /** Exit code 0 where tests can run in containers, else 1. */
-export async function doctorCommand({ json, config }: JsonOption & ConfigOption): Promise<ExitCode> {
+export async function doctorCommand({ json, config }: Options<'doctor'>): Promise<ExitCode> {
   const registry = createRegistry({ own: (await findConfig(config)) ?? {} });
   const programs = await Promise.all([...Object.entries(podPrograms), ['ldd', 'libc-bin'] as const].map(findNeeded));
   const docker = await findDocker();

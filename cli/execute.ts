@@ -3,34 +3,45 @@ import { CommanderError } from 'commander';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { displayText } from '../history/display.ts';
 import { commandNames } from '../library/command-names.ts';
+import type { CommandName } from '../library/options/definition.ts';
+import { type GivenOptions, withDefaults } from '../library/options/table.ts';
+import { oneOf } from '../library/options/value-types.ts';
 import { version } from '../library/version.ts';
+import { listKinds } from './command-table.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
-import { type Commands, createProgram, expandShortForm } from './program.ts';
-import { isOfProgram } from './program-options.ts';
+import { createProgram, type Dispatch, expandShortForm, isOfProgram } from './program.ts';
 import { refusalOf } from './refusal.ts';
 import { annotate, isOnGithub } from './terminal/annotations.ts';
 
-/** Each command loads what it needs when it is asked for: `ftest --help` loads none of it. */
+type Commands = {
+  readonly [Name in CommandName]: (args: readonly string[], options: GivenOptions<Name>) => Promise<ExitCode>;
+};
+
+/** Each command is loaded only when it is called, so that `ftest --help` loads none of them. */
 const commands: Commands = {
-  test: async (target, options, extra, command) =>
-    (await import('./commands/run.ts')).runCommand(target, options, extra, command),
-  testProgram: async (options, args, command) => (await import('./commands/run.ts')).runProgram(options, args, command),
-  explore: async (target, options, extra, command) =>
-    (await import('./commands/explore.ts')).exploreCommand(target, options, extra, command),
-  worker: async (queue, options) => (await import('./commands/worker.ts')).workerCommand(queue, options),
-  check: async (files, options) => (await import('./check.ts')).checkCommand(files, options),
-  shrink: async (run, options) => (await import('./commands/shrink.ts')).shrinkCommand(run, options),
-  replay: async (...args) => (await import('./commands/replay.ts')).replayCommand(...args),
-  merge: async (paths, options) => (await import('./commands/merge.ts')).mergeCommand(paths, options),
-  report: async (run, options) => (await import('./commands/report.ts')).reportCommand(run, options),
-  open: async (run, options) => (await import('./commands/open.ts')).openCommand(run, options),
-  playground: async (...args) => (await import('./commands/playground.ts')).playgroundCommand(...args),
-  scorecard: async (target, options) => (await import('./commands/scorecard.ts')).scorecardCommand(target, options),
-  serve: async (options) => (await import('./commands/serve.ts')).serveCommand(options),
-  list: async (...args) => (await import('./commands/list.ts')).listCommand(...args),
-  init: async (options) => (await import('./init.ts')).initCommand(options),
-  doctor: async (options) => (await import('./doctor.ts')).doctorCommand(options),
-  clean: async (options) => (await import('./clean.ts')).cleanCommand(options),
+  test: async (...call) => (await import('./commands/run.ts')).runCommand(...call),
+  bin: async (...call) => (await import('./commands/run.ts')).runProgramCommand(...call),
+  explore: async (...call) => (await import('./commands/explore.ts')).exploreCommand(...call),
+  shrink: async ([run], options) => (await import('./commands/shrink.ts')).shrinkCommand(run!, options),
+  replay: async ([run], options) => (await import('./commands/replay.ts')).replayCommand(run!, options),
+  merge: async (...call) => (await import('./commands/merge.ts')).mergeCommand(...call),
+  report: async ([run], options) => (await import('./commands/report.ts')).reportCommand(run!, options),
+  scorecard: async ([target], options) => (await import('./commands/scorecard.ts')).scorecardCommand(target!, options),
+  worker: async ([queue], options) => (await import('./commands/worker.ts')).workerCommand(queue!, options),
+  check: async (files, options) => (await import('./check.ts')).checkCommand(files, withDefaults('check', options)),
+  open: async ([run], options) => (await import('./commands/open.ts')).openCommand(run, withDefaults('open', options)),
+  playground: async ([run], options) =>
+    (await import('./commands/playground.ts')).playgroundCommand(run, withDefaults('playground', options)),
+  serve: async (_, options) => (await import('./commands/serve.ts')).serveCommand(withDefaults('serve', options)),
+  list: async ([kind, target], options) =>
+    (await import('./commands/list.ts')).listCommand(
+      kind === undefined ? kind : oneOf(listKinds).parse(kind, 'list'),
+      target,
+      options,
+    ),
+  init: async (_, options) => (await import('./init.ts')).initCommand(options),
+  doctor: async (_, options) => (await import('./doctor.ts')).doctorCommand(options),
+  clean: async (_, options) => (await import('./clean.ts')).cleanCommand(options),
 };
 
 /** Errors that say that the caller must give something else; known by name, so that nothing is loaded for their sake. */
@@ -81,16 +92,10 @@ export function codeOfFailure(error: unknown): ExitCode {
 export async function execute(args: readonly string[]): Promise<ExitCode> {
   let code: ExitCode = exitCodes.valid;
   const words = expandShortForm(args);
-  const create = (name?: string) =>
-    createProgram(
-      version,
-      commands,
-      (ended) => {
-        code = ended;
-      },
-      name,
-      isOfProgram(words),
-    );
+  const dispatch: Dispatch = async (command, commandArguments, options) => {
+    code = await commands[command](commandArguments, options);
+  };
+  const create = (name?: string) => createProgram(version, dispatch, name, isOfProgram(words));
   if (words.length === 0) {
     process.stderr.write(create().helpInformation());
     return exitCodes.badInput;

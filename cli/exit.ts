@@ -13,11 +13,6 @@ export const exitCodes = {
 
 export type ExitCode = (typeof exitCodes)[keyof typeof exitCodes];
 
-/** The user's own target cannot go on. This is neither a verdict on it nor a failure of ftest. */
-export class TargetFailed extends Error {
-  override readonly name = 'TargetFailed';
-}
-
 export function exitCodeOf(valid: Validity): ExitCode {
   if (valid === 'unknown') return exitCodes.unknown;
   return valid ? exitCodes.valid : exitCodes.invalid;

@@ -2,23 +2,18 @@
 import { asTyped } from '../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { nearMatches, unknownName } from '../harness/diagnostics/did-you-mean.ts';
-import type { Registry } from '../harness/resolved-test.ts';
 import { commandNames } from '../library/command-names.ts';
-import { fullTargetName } from '../library/registry.ts';
+import { findConfig } from '../library/config/config.ts';
+import type { GivenOptions } from '../library/options/table.ts';
+import { createRegistry, fullTargetName } from '../library/registry.ts';
 
-/**
- * Throws a BadInput, one sentence, where there are extra words.
- *
- * @param first the word in the place of the target.
- * @param nemesis what --nemesis has got.
- */
-export function refuseExtraWords(
-  first: string,
-  [word]: readonly string[],
-  nemesis: readonly string[],
-  { targets, nemeses, workloads }: Registry,
-): void {
+/** Throws a BadInput if there are more arguments than the target. */
+export async function refuseExtraWords(
+  [first = '', word]: readonly string[],
+  { nemesis = [], config }: Pick<GivenOptions<'explore'>, 'nemesis' | 'config'>,
+): Promise<void> {
   if (word === undefined) return;
+  const { targets, nemeses, workloads } = createRegistry({ own: (await findConfig(config)) ?? {} });
   const target = targets.get(fullTargetName(first));
   const isTarget = targets.has(fullTargetName(word));
   if (target === undefined) {

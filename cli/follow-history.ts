@@ -10,10 +10,10 @@ import { displayText, plural } from '../history/display.ts';
 import { entriesOf, formatValue } from '../history/value.ts';
 import { limitedByGaps } from '../judging/gaps.ts';
 import { GrowingHistory } from '../judging/growing-history.ts';
+import type { Options } from '../library/options/table.ts';
 import { findHistory } from '../reports/recorded-run.ts';
 import { readValue } from './check-value.ts';
 import { type ExitCode, exitCodeOf } from './exit.ts';
-import type { CheckOptions } from './program.ts';
 import { onInterrupt } from './terminal/interrupt.ts';
 import { printJson } from './terminal/output.ts';
 
@@ -25,7 +25,7 @@ const pieceBytes = 1 << 16;
 const judgingOptions = [
   ...(['workload', 'model', 'nilIsUnknown', 'observeFailedCas', 'order', 'merge', 'key', 'total', 'accounts'] as const),
   ...(['sequentialKeys', 'linearizableKeys', 'writesFollowReads'] as const),
-  ...(['lease', 'fenced', 'budget', 'timeout', 'strict', 'linearization', 'html'] as const),
+  ...(['leaseMs', 'fenced', 'budget', 'timeoutMs', 'strict', 'linearization', 'html'] as const),
 ];
 
 /** What `--json` prints. */
@@ -44,12 +44,12 @@ interface FollowedHistory {
 /**
  * Until the first violation, Ctrl-C, the end of standard input, or, of a run's folder, the end of the run.
  */
-export async function followHistory(paths: readonly string[], options: CheckOptions): Promise<ExitCode> {
+export async function followHistory(paths: readonly string[], options: Options<'check'>): Promise<ExitCode> {
   const [path, ...others] = paths;
   if (path === undefined || others.length > 0) throw new BadInput('--follow judges one history at a time');
   const refused = judgingOptions.find((name) => options[name] !== undefined);
   if (refused !== undefined) {
-    const option = refused.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+    const option = refused.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
     throw new BadInput(
       `--follow holds registers to linearizability, and cannot heed --${option}: judge the history when it is over`,
     );

@@ -1,11 +1,12 @@
 /** The questions of `ftest init` on a terminal: three at most, each with an answer that Enter takes. */
 import { createInterface } from 'node:readline/promises';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import { commandOptions } from '../library/options/command-options.ts';
+import type { Options } from '../library/options/table.ts';
 import { type Kind, kinds, type OwnSystem } from './init-files.ts';
-import type { InitOptions } from './program.ts';
 
 /** What flags have said already. */
-export type Given = Omit<InitOptions, 'yes'>;
+export type Given = Omit<Options<'init'>, 'yes'>;
 
 export interface Streams {
   readonly input: NodeJS.ReadableStream;
@@ -23,11 +24,12 @@ const kindOf: Reader<Kind> = (text) => {
   return kind;
 };
 
+const portOf: Reader<number> = (text) => commandOptions.port.type.parse(text, '--port');
+
 /** Asks for what is not given. Throws a BadInput where the input ends, or Ctrl-C is pressed, before all is answered. */
 export async function askFor(
   given: Given,
   usual: { readonly kind: Kind; readonly command: string; readonly port: number },
-  portOf: Reader<number>,
   { input, output }: Streams,
 ): Promise<OwnSystem> {
   const lines = createInterface({ input, output });

@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { shellWord } from '../harness/diagnostics/shell-word.ts';
-import { port } from '../library/options/arguments.ts';
 import { isThorough } from '../testing/cases.ts';
 import { askFor } from './init-questions.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
@@ -92,7 +91,7 @@ async function answered(given: Parameters<typeof askFor>[0], ...lines: readonly 
     else input.write(`${line}\n`);
   });
   const usual = { kind: 'state-machine', command: './a', port: 8080 } as const;
-  return { system: await askFor(given, usual, port, { input, output }), said };
+  return { system: await askFor(given, usual, { input, output }), said };
 }
 
 test('on a terminal three questions are enough, and one that cannot be used comes again', async () => {

@@ -5,12 +5,11 @@ import { asTyped } from '../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../harness/diagnostics/shell-word.ts';
 import { usualNames } from '../library/config/config.ts';
-import { port } from '../library/options/arguments.ts';
+import type { Options } from '../library/options/table.ts';
 import { makeFolder } from '../library/runs/writable.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
 import { contentOf, type FileName, fileNames, type OwnSystem, targetNames } from './init-files.ts';
 import { askFor, type Given } from './init-questions.ts';
-import type { InitOptions } from './program.ts';
 import { indented, lineWidth, table } from './terminal/layout.ts';
 
 /** A state machine runs as it is written; a service has to be there. */
@@ -23,13 +22,11 @@ const purposes: Readonly<Record<FileName, string>> = {
 };
 
 /** Writes all files, or none where one is there already. */
-export async function initCommand({ yes, ...flags }: InitOptions): Promise<ExitCode> {
+export async function initCommand({ yes, ...flags }: Options<'init'>): Promise<ExitCode> {
   const given = withKind(flags);
   refuseToReplace();
   const asks = !yes && process.stdin.isTTY && process.stderr.isTTY;
-  const system = asks
-    ? await askFor(given, usual, port, { input: process.stdin, output: process.stderr })
-    : withUsual(given);
+  const system = asks ? await askFor(given, usual, { input: process.stdin, output: process.stderr }) : withUsual(given);
   const isLocked = ['package-lock.json', 'npm-shrinkwrap.json'].some((name) => existsSync(name));
   for (const name of fileNames) write(name, contentOf(name, system, isLocked));
   const parts = [written(), ...(asks ? [] : assumed(given, system)), ...missing(), next(system)];

@@ -1,4 +1,5 @@
 /** TestSpec: a test as JSON. What test.json holds, and what replay and workers exchange. */
+import { BadInput } from './diagnostics/bad-input.ts';
 
 /** The largest seed; the smallest is 0. */
 export const seedMax = 2 ** 32 - 1;
@@ -135,7 +136,7 @@ export const nodeIdsOf = ({ nodes, nodeNames }: Pick<TestSpec, 'nodes' | 'nodeNa
 const usualIds = ['n1', 'n2', 'n3', 'n4', 'n5', 'n6', 'n7', 'n8', 'n9'];
 
 /** A spec that cannot be run as it stands: exit code 254. `message` is one sentence for people. */
-export class SpecError extends Error {
+export class SpecError extends BadInput {
   override readonly name = 'SpecError';
 }
 

@@ -1,5 +1,6 @@
 /** Worker threads, each doing one job at a time. */
 import { once } from 'node:events';
+import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 
 /** What a worker answers to a job. */
@@ -25,7 +26,23 @@ export interface Pool<Job, Answer> {
 /** Most of what a run allocates is garbage at once: room for it saves a tenth of the time. */
 export const workerLimits = { maxYoungGenerationSizeMb: 192 };
 
-/** Only in the built program: a worker is not started from its source. */
+/** A pool that does its jobs in this thread, one at a time. A signal cancels a job only before it starts. */
+export function startLocalPool<Job, Answer>(work: (job: Job) => Promise<Answer>): Pool<Job, Answer> {
+  let last: Promise<unknown> = Promise.resolve();
+  return {
+    run(job, signal) {
+      // Waiting for the event loop between jobs lets timers and signal handlers run.
+      const answer = last
+        .then(() => setImmediate())
+        .then(() => (signal?.aborted ? Promise.reject(signal.reason) : work(job)));
+      last = answer.catch(() => {});
+      return answer;
+    },
+    async close() {},
+  };
+}
+
+/** `script` must be JavaScript. Workers do not inherit Node's options, because some, such as `--input-type`, break them. */
 export function startPool<Job, Answer>(script: URL, size: number): Pool<Job, Answer> {
   const workers = new Set<Worker>();
   const idle: Worker[] = [];
@@ -36,7 +53,7 @@ export function startPool<Job, Answer>(script: URL, size: number): Pool<Job, Ans
     else next(worker);
   };
   const add = (): void => {
-    const worker = new Worker(script, { resourceLimits: workerLimits });
+    const worker = new Worker(script, { resourceLimits: workerLimits, execArgv: [] });
     workers.add(worker);
     offer(worker);
   };

@@ -10,10 +10,9 @@ import { targets } from '../targets/index.ts';
 import { realSystems } from '../targets/real/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { maelstromWorkloads } from '../workloads/maelstrom/index.ts';
+import { builtFile } from './built-file.ts';
 
-/** Built by `npm run build`, also where this file runs from its source. */
-const built = (name: string): string =>
-  fileURLToPath(new URL(`${import.meta.url.endsWith('.ts') ? '../dist/cli' : '../cli'}/${name}`, import.meta.url));
+const built = (name: string): string => fileURLToPath(builtFile(`cli/${name}`));
 
 const nodeProgram = built('node.js');
 

@@ -15,11 +15,12 @@ import { ownJudged } from '../../judging/own-workloads.ts';
 import { transactionModelsByName, transactionWorkloads } from '../../judging/transaction-workloads.ts';
 import { judgedWorkloads } from '../../judging/workloads.ts';
 import { findConfig } from '../../library/config/config.ts';
+import type { Options } from '../../library/options/table.ts';
 import { builtInTargets, createRegistry, fullTargetName } from '../../library/registry.ts';
 import type { Guarantee, Moment } from '../../protocol/system.ts';
 import { impossibleFaults } from '../../runtime/pods/impossible-faults.ts';
+import { type ListKind, listKinds } from '../command-table.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import { type ConfigOption, type JsonOption, type ListKind, listKinds } from '../program.ts';
 import { indented, lineWidth, table, wrap } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';
 
@@ -176,7 +177,7 @@ const faultsInShort = (under: Guarantee['under']): string =>
 export async function listCommand(
   kind: ListKind | undefined,
   target: string | undefined,
-  options: JsonOption & ConfigOption,
+  options: Options<'list'>,
 ): Promise<ExitCode> {
   const config = await findConfig(options.config);
   const all = createRegistry({ own: config ?? {} });

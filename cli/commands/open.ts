@@ -3,12 +3,12 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { Options } from '../../library/options/table.ts';
 import { readRun } from '../../reports/recorded-run.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import type { OpenOptions } from '../program.ts';
 import { showPage } from '../terminal/show-page.ts';
 
-export async function openCommand(run: string | undefined, { store }: OpenOptions): Promise<ExitCode> {
+export async function openCommand(run: string | undefined, { store }: Options<'open'>): Promise<ExitCode> {
   const latest = join(store, 'latest');
   if (run === undefined && !existsSync(latest)) {
     throw new BadInput(`${store} has no run yet: give a run's folder, or another store with --store`);

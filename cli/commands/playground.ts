@@ -1,29 +1,26 @@
 /** `ftest playground`: writes the page in which a run can be gone through and changed, and shows it. */
 import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { CommandUnknownOpts as Command } from '@commander-js/extra-typings';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { registryOf } from '../../library/config/config.ts';
+import type { Options } from '../../library/options/table.ts';
 import { readRun } from '../../reports/recorded-run.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { notPlayable, renderPlayground } from '../playground-page.ts';
-import type { ConfigOption, OpenOptions } from '../program.ts';
 import { showPage } from '../terminal/show-page.ts';
 
-/** @param newRun gives the options of a run, with their defaults: a schedule has its own. */
 export async function playgroundCommand(
   given: string | undefined,
-  { store, config }: OpenOptions & ConfigOption,
-  newRun: () => Command,
+  { store, config }: Options<'playground'>,
 ): Promise<ExitCode> {
   const latest = join(store, 'latest');
   if (given === undefined && !existsSync(latest)) {
     throw new BadInput(`${store} has no run yet: give a run's folder, a schedule, or another store with --store`);
   }
   const path = given ?? latest;
-  const { spec, page, sha256 } = await read(path, config, newRun);
+  const { spec, page, sha256 } = await read(path, config);
   const reason = notPlayable(spec);
   if (reason !== undefined) throw new BadInput(`${path} cannot be played with: ${reason}`);
   const ownCode = spec.config === undefined ? '' : (await import('../own-code.ts')).scriptOfOwnCode(spec.config);
@@ -35,11 +32,10 @@ export async function playgroundCommand(
 async function read(
   path: string,
   config: string | undefined,
-  newRun: () => Command,
 ): Promise<{ readonly spec: TestSpec; readonly page: string; readonly sha256?: string | undefined }> {
   if (/\.ya?ml$/.test(path) && statSync(path, { throwIfNoEntry: false })?.isFile()) {
-    const { readFinding } = await import('./replay-findings.ts');
-    const { spec } = await readFinding(path, { config }, newRun());
+    const { prepareSchedule } = await import('../../library/replay/replay-schedules.ts');
+    const { spec } = await prepareSchedule(path, config);
     return { spec, page: path.replace(/\.ya?ml$/, '.html') };
   }
   const { spec: recorded, path: folder, results } = readRun(path);

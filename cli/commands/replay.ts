@@ -1,126 +1,37 @@
-/** `ftest replay`: runs a stored run again in memory, and compares the two histories line by line; or runs schedules again. */
-
-import { createHash } from 'node:crypto';
-import { existsSync, readFileSync } from 'node:fs';
-import { gunzipSync } from 'node:zlib';
-import type { CommandUnknownOpts as Command } from '@commander-js/extra-typings';
+/** `ftest replay` */
+import type { Validity } from '../../checkers/checker.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import type { Journal } from '../../harness/ports.ts';
-import { encodeOp } from '../../history/jsonl.ts';
-import type { Op } from '../../history/op.ts';
-import { registryOf } from '../../library/config/config.ts';
-import { filesBelow } from '../../library/runs/files-below.ts';
-import { perform } from '../../library/runs/stored-run.ts';
-import { version } from '../../library/version.ts';
-import { type RecordedRun, readRun } from '../../reports/recorded-run.ts';
-import { type ExitCode, exitCodes } from '../exit.ts';
-import type { ConfigOption, JsonOption } from '../program.ts';
-import { printJson } from '../terminal/output.ts';
+import { displayText, plural } from '../../history/display.ts';
+import type { GivenOptions } from '../../library/options/table.ts';
+import { type ReplayResults, replay } from '../../library/replay/replay.ts';
+import type { ReplayedSchedule, ReplayedSchedules } from '../../library/replay/replay-schedules.ts';
+import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
+import { tellGithub } from '../terminal/github.ts';
+import { printJson, Transcript } from '../terminal/output.ts';
+import { inTerminal } from '../terminal/session.ts';
 
-/** The first line that is not the same; null on the side that has ended. */
-export interface Difference {
-  readonly index: number;
-  readonly stored: string | null;
-  readonly replayed: string | null;
-}
-
-export interface ReplayResults {
-  readonly identical: boolean;
-  /** Lines of the stored history. */
-  readonly lines: number;
-  /** SHA-256 (hex) of the stored history, uncompressed. */
-  readonly sha256: string;
-  readonly difference: Difference | null;
-  /** The stored history ends early, because the harness died: it was compared as far as it goes. */
-  readonly cutShort: boolean;
-  readonly versions: { readonly recorded: string; readonly replaying: string };
-}
-
-/** @param newRun as for replayFindings. */
-export async function replayCommand(
-  path: string,
-  options: JsonOption & ConfigOption,
-  newRun: () => Command,
-): Promise<ExitCode> {
-  const schedules = existsSync(path) ? filesBelow(path, /\.ya?ml$/) : [];
-  if (schedules.length > 0) {
-    const { replayFindings } = await import('./replay-findings.ts');
-    return replayFindings(schedules, options, newRun);
+export async function replayCommand(run: string, { json, ...options }: GivenOptions<'replay'>): Promise<ExitCode> {
+  const transcript = new Transcript(json);
+  const results = await inTerminal(
+    (controls) => replay({ run, ...options, ...controls }),
+    'stopping: says what was seen so far',
+    (event) => event.type === 'replayed' && transcript.write(`${describeSchedule(event.schedule)}\n`),
+  );
+  if (json) printJson(results);
+  if ('identical' in results) {
+    transcript.write(`${describe(results)}\n`);
+    return results.identical ? exitCodes.valid : exitCodes.invalid;
   }
-  const results = await replay(path, options.config);
-  if (options.json) printJson(results);
-  else process.stdout.write(`${describe(results)}\n`);
-  return results.identical ? exitCodes.valid : exitCodes.invalid;
-}
-
-/** @param config a file to use instead of the one that the run names. */
-async function replay(path: string, config: string | undefined): Promise<ReplayResults> {
-  const run = readRun(path);
-  checkReplayable(path, run);
-  const registry = await registryOf(config === undefined ? run.spec : { ...run.spec, config });
-  const history = readStored(run);
-  const stored = history.split('\n');
-  if (stored.at(-1) === '') stored.pop();
-  const comparison = new Comparison(stored);
-  await perform(run.spec, registry, comparison);
-  const cutShort = run.results === undefined;
-  const difference = comparison.difference(cutShort);
-  return {
-    identical: difference === null,
-    lines: stored.length,
-    sha256: createHash('sha256').update(history).digest('hex'),
-    difference,
-    cutShort,
-    versions: { recorded: run.versions.ftest, replaying: version },
-  };
-}
-
-function checkReplayable(path: string, { spec, results }: RecordedRun): void {
-  if (spec.runtime !== 'sim') {
-    throw new BadInput(
-      `${path} ran in the ${spec.runtime} runtime, where real time decides: only runs of the simulator can be replayed, but ${asTyped('ftest check')} judges its history again`,
-    );
-  }
-  if (results?.interrupted) {
-    throw new BadInput(
-      `${path} was interrupted, at a moment that no seed decides: it cannot be replayed, but ${asTyped('ftest check')} judges its history again`,
-    );
-  }
-}
-
-function readStored({ historyPath }: RecordedRun): string {
-  const bytes = readFileSync(historyPath);
-  return (historyPath.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString('utf8');
-}
-
-/** Compares each line of the new run with the stored one. */
-class Comparison implements Journal {
-  readonly #stored: readonly string[];
-  #lines = 0;
-  #first: Difference | null = null;
-
-  constructor(stored: readonly string[]) {
-    this.#stored = stored;
-  }
-
-  record(op: Op): void {
-    const index = this.#lines++;
-    if (this.#first !== null) return;
-    const replayed = encodeOp(op);
-    const stored = this.#stored[index] ?? null;
-    if (stored !== replayed) this.#first = { index, stored, replayed };
-  }
-
-  log(): void {}
-
-  flush(): void {}
-
-  difference(cutShort: boolean): Difference | null {
-    if (this.#first?.stored === null && cutShort) return null;
-    const missing = this.#stored[this.#lines];
-    return this.#first ?? (missing === undefined ? null : { index: this.#lines, stored: missing, replayed: null });
-  }
+  const { valid, findings } = results;
+  transcript.write(`${describeAll(results)}\n`);
+  const code = valid !== false && findings.some((each) => 'error' in each) ? exitCodes.badInput : exitCodeOf(valid);
+  const problems = [false, 'unknown'].flatMap((each) => findings.filter((finding) => finding.valid === each));
+  await tellGithub(code, () => ({
+    valid,
+    results: transcript.texts.map((text) => text.trimEnd()),
+    problems: problems.map((finding) => ({ message: describeSchedule(finding).split('\n', 1)[0]! })),
+  }));
+  return code;
 }
 
 function describe({ lines, sha256, difference, cutShort, versions }: ReplayResults): string {
@@ -136,4 +47,21 @@ function describe({ lines, sha256, difference, cutShort, versions }: ReplayResul
     `  replayed  ${difference.replayed ?? '(the replay has ended)'}`,
     ...other,
   ].join('\n');
+}
+
+function describeSchedule(finding: ReplayedSchedule): string {
+  const { file } = finding;
+  if ('error' in finding) return displayText(`${file}: refused: ${finding.error}`);
+  const { valid, runs, violation, reproduce } = finding;
+  if (violation !== null) {
+    return `${displayText(`${file}: still shows: ${violation.checker}: ${violation.reason}`)}\n  ${asTyped(reproduce)}`;
+  }
+  const what = valid === true ? 'not seen again' : 'unknown, as nothing was tested';
+  return displayText(`${file}: ${what}, in ${plural(runs, 'run')}`);
+}
+
+function describeAll({ findings, notTried: left = 0 }: ReplayedSchedules): string {
+  const count = (valid: Validity): number => findings.filter((finding) => finding.valid === valid).length;
+  const parts = [`${count(false)} still shown`, `${count(true)} not seen again`, `${count('unknown')} unknown`];
+  return `${plural(findings.length + left, 'finding')}: ${[...parts, ...(left > 0 ? [`${left} not tried`] : [])].join(', ')}`;
 }

@@ -1,124 +1,113 @@
-/** `ftest <target>`: one run, stored and reported; with --runs or --for, many. */
-import { writeFileSync } from 'node:fs';
-import type { CommandUnknownOpts as Command } from '@commander-js/extra-typings';
-import { untestedWarnings } from '../../harness/container-system.ts';
+/** `ftest TARGET` and `ftest --bin PROGRAM`: one run, or many with `--runs` or `--for`. */
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
-import { displayMs } from '../../history/display.ts';
-import { findConfig } from '../../library/config/config.ts';
-import { createRegistry } from '../../library/registry.ts';
-import { type AskedSeeds, askedSeeds } from '../../library/runs/asked-seeds.ts';
-import { runStored } from '../../library/runs/stored-run.ts';
-import { checkStore, checkWritable } from '../../library/runs/writable.ts';
-import { createProgramSpec } from '../../library/spec/program-spec.ts';
-import { createSpec } from '../../library/spec/spec.ts';
-import { renderJunit } from '../../reports/junit.ts';
+import { displayMs, displayText, plural } from '../../history/display.ts';
+import { type GivenOptions, libraryOptions, withDefaults } from '../../library/options/table.ts';
+import type { ProgressEvent, StartEvent } from '../../library/progress.ts';
+import { type ProgramRunSpec, run } from '../../library/runs/run.ts';
+import { runMany } from '../../library/runs/run-many.ts';
+import { type ProgressSnapshot, startProgress } from '../../reports/progress.ts';
 import { renderSummary } from '../../reports/terminal.ts';
 import type { ExitCode } from '../exit.ts';
 import { refuseExtraWords } from '../extra-words.ts';
-import type { AnyRunOptions, RunOptions } from '../program.ts';
-import type { ProgramOptions } from '../program-options.ts';
 import { exitCodeWanted } from '../terminal/expect.ts';
 import { tellGithub } from '../terminal/github.ts';
-import { onInterrupt } from '../terminal/interrupt.ts';
-import { printJson } from '../terminal/output.ts';
+import { LiveDisplay } from '../terminal/live-display.ts';
+import { printJson, printProgress } from '../terminal/output.ts';
 import { problemsOfRun } from '../terminal/problems.ts';
-import { plainTerminal, terminal } from '../terminal/terminal.ts';
+import { RunsReport } from '../terminal/report-runs.ts';
+import { inTerminal } from '../terminal/session.ts';
+import { isWatched, plainTerminal, terminal } from '../terminal/terminal.ts';
 
-export const runCommand = (
-  target: string,
-  given: RunOptions,
-  extra: readonly string[],
-  command: Command,
-): Promise<ExitCode> =>
-  run(given, command, async (options, seed) => {
-    const config = await findConfig(options.config);
-    const registry = createRegistry({ keep: options.keep ?? false, own: config ?? {} });
-    refuseExtraWords(target, extra, options.nemesis ?? [], registry);
-    return { registry, spec: await createSpec(target, options, seed, registry, config) };
-  });
+type RunOptions = Omit<GivenOptions<'test'>, 'nodes'>;
 
-/** `ftest --bin PROGRAM`. */
-export const runProgram = (given: ProgramOptions, args: readonly string[], command: Command): Promise<ExitCode> =>
-  run(withRuns(given), command, async (options, seed) => {
-    const registry = createRegistry({ ofProgram: true });
-    return { registry, spec: await createProgramSpec(options, args, seed, registry) };
-  });
+export async function runCommand(args: readonly string[], options: GivenOptions<'test'>): Promise<ExitCode> {
+  await refuseExtraWords(args, options);
+  return test({ ...libraryOptions('test', options), target: args[0]!, loadsDefaultConfig: true }, options);
+}
 
-/** Maelstrom's `--test-count 1` is a run as any other. */
-const withRuns = (options: ProgramOptions): ProgramOptions =>
-  options.runs === undefined && (options.testCount ?? 1) > 1 ? { ...options, runs: options.testCount } : options;
+export function runProgramCommand(args: readonly string[], given: GivenOptions<'bin'>): Promise<ExitCode> {
+  // Maelstrom's `--test-count 1` is a single run.
+  const options = (given.testCount ?? 1) > 1 ? { runs: given.testCount, ...given } : given;
+  return test({ ...libraryOptions('bin', options), args }, options);
+}
 
-/** @param create makes the test that was asked for, with the first seed. */
-async function run<Options extends AnyRunOptions>(
-  given: Options,
-  command: Command,
-  create: (options: Options, seed: number) => Promise<{ readonly registry: Registry; readonly spec: TestSpec }>,
-): Promise<ExitCode> {
-  const schedule =
-    given.schedule === undefined
-      ? undefined
-      : (await import('../../library/spec/schedule.ts')).readGiven(given.schedule, command);
-  const options = schedule === undefined ? given : ({ ...given, ...schedule.options } as Options);
-  if (options.keepGoing && options.runs === undefined && options.for === undefined) {
+/** Thrown when another process has run the test, with that process's exit code. */
+class Delegated {
+  readonly code: ExitCode;
+
+  constructor(code: ExitCode) {
+    this.code = code;
+  }
+}
+
+async function test(fields: object, options: RunOptions): Promise<ExitCode> {
+  const isMany = [options.runs, options.forMs, options.shard, options.queue].some((value) => value !== undefined);
+  if (options.keepGoing && !isMany) {
     throw new BadInput('--keep-going goes with --runs N or --for 5m: a single run has nothing to go on to');
   }
-  if (options.junit !== undefined) checkWritable('--junit', options.junit);
-  const seeds = askedSeeds(options);
-  const { registry, spec: asked } = await create(options, seeds.first);
-  const spec = schedule?.addTo(asked) ?? asked;
-  // A misspelt name ends the command here, before it makes a folder or announces a seed.
-  const { hindrances = [], system } = resolveTest(spec, registry);
-  if (
-    options.queue !== undefined &&
-    (options.runs === undefined || options.for !== undefined || spec.runtime !== 'sim')
-  ) {
-    throw new BadInput(
-      '--queue goes with --runs N, without --for, and with the simulator: other machines do these runs',
-    );
+  if (options.shard !== undefined && options.expect !== undefined) {
+    throw new BadInput('--expect is about all runs together: give it to ftest merge');
   }
+  try {
+    return await (isMany ? many : one)(
+      { ...fields, store: withDefaults('test', options).store } as ProgramRunSpec,
+      options,
+    );
+  } catch (error) {
+    if (error instanceof Delegated) return error.code;
+    throw error;
+  }
+}
+
+const stopping = 'stopping: heals and checks what there is; Ctrl-C again ends at once';
+
+/** Announces the test, so that a run that never ends can be repeated. Without root, a namespace needs a new process. */
+async function start({ spec, runs }: StartEvent, { quiet, forMs, shard }: RunOptions): Promise<void> {
   if (spec.runtime === 'namespace') {
     const code = await (await import('../../runtime/namespace/as-own-root.ts')).runAsOwnRoot();
-    if (code !== undefined) return code as ExitCode;
+    if (code !== undefined) throw new Delegated(code as ExitCode);
     (await import('../../runtime/namespace/root.ts')).actAsCaller();
   }
-  checkStore(options.store);
-  const interrupt = onInterrupt(() =>
-    process.stderr.write('stopping: heals and checks what there is; Ctrl-C again ends at once\n'),
+  if (quiet) return;
+  const { target, workload, nemesis, runtime, seed } = spec;
+  const isOpen = runs === undefined && forMs !== undefined;
+  const seeds = isOpen
+    ? `seeds from ${seed} on`
+    : (runs ?? 1) === 1
+      ? `seed ${seed}`
+      : `seeds ${seed} to ${seed + runs! - 1}`;
+  const limits = [
+    ...(shard === undefined ? [] : [`shard ${shard}`]),
+    ...(forMs === undefined ? [] : [`for ${displayMs(forMs)}`]),
+  ];
+  const faults = `${nemesis.length > 0 ? 'nemesis ' : ''}${describeNemeses(spec)}`;
+  printProgress([target, workload, faults, `${runtime} runtime`, seeds, ...limits].join(', '));
+}
+
+/** A simulated run often ends before the live view would have loaded, so the view waits this long. */
+const liveAfterMs = 500;
+
+async function one(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode> {
+  const display = new LiveDisplay<ProgressSnapshot>();
+  const interactive = isWatched();
+  let started: { readonly spec: TestSpec; readonly atMs: number };
+  const show = (): Promise<void> =>
+    display.start(() => startProgress({ stream: process.stderr, spec: started.spec, interactive }));
+  const onEvent = async (event: ProgressEvent): Promise<void> => {
+    if (event.type === 'start') {
+      await start(event, options);
+      started = { spec: event.spec, atMs: performance.now() };
+      if (!interactive && !options.quiet) await show();
+    } else if (event.type === 'load') {
+      if (performance.now() - started.atMs >= liveAfterMs) void show();
+      display.update(event.snapshot);
+    } else if (event.type === 'violation' && !interactive) printProgress(`violation: ${displayText(event.reason)}`);
+  };
+  const outcome = await inTerminal((controls) => run({ ...input, ...controls }), stopping, onEvent).finally(() =>
+    display.stop(),
   );
-  try {
-    if (!options.quiet) process.stderr.write(`${describeStart(spec, seeds, options)}\n`);
-    for (const hindrance of hindrances) process.stderr.write(`warning: ${hindrance}: the verdict may be unknown\n`);
-    for (const warning of untestedWarnings(system)) process.stderr.write(`warning: ${warning}\n`);
-    if (!seeds.isMany) return await runOne(spec, registry, options, interrupt.signal);
-    const { runSeeds } = await import('./run-seeds.ts');
-    return await runSeeds(spec, seeds, registry, options, interrupt.signal);
-  } finally {
-    interrupt.release();
-  }
-}
-
-/** Printed first, so that a run that never ends can be done again. */
-const describeStart = (spec: TestSpec, seeds: AskedSeeds, options: AnyRunOptions): string =>
-  `${spec.target}, ${spec.workload}, ${spec.nemesis.length > 0 ? 'nemesis ' : ''}${describeNemeses(spec)}, ${spec.runtime} runtime, ${describeSeeds(seeds, options)}`;
-
-function describeSeeds({ first, runs }: AskedSeeds, { runs: asked, for: forMs, shard }: AnyRunOptions): string {
-  const part = shard === undefined ? '' : `, shard ${shard.number}/${shard.of}`;
-  const time = forMs === undefined ? '' : `, for ${displayMs(forMs)}`;
-  if (asked === undefined && forMs !== undefined) return `seeds from ${first} on${time}`;
-  return `${runs === 1 ? `seed ${first}` : `seeds ${first} to ${first + runs - 1}`}${part}${time}`;
-}
-
-async function runOne(
-  spec: TestSpec,
-  registry: Registry,
-  options: AnyRunOptions,
-  signal: AbortSignal,
-): Promise<ExitCode> {
-  const outcome = await runStored(spec, registry, options, signal);
   const { results } = outcome;
-  if (options.junit !== undefined) writeFileSync(options.junit, renderJunit([outcome]));
   if (options.json) printJson(results);
   else process.stdout.write(renderSummary(outcome, terminal()));
   const code = exitCodeWanted(results.valid, results.expected, options.expect);
@@ -128,4 +117,25 @@ async function runOne(
     problems: problemsOfRun(results),
   }));
   return code;
+}
+
+const countEveryMs = 2000;
+
+async function many(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode> {
+  const report = new RunsReport();
+  let done = 0;
+  let countedMs = performance.now();
+  const onEvent = (event: ProgressEvent): unknown => {
+    report.note(event);
+    if (event.type === 'start') return start(event, options);
+    if (event.type !== 'run' || options.quiet) return undefined;
+    done++;
+    if (performance.now() - countedMs >= countEveryMs) {
+      countedMs = performance.now();
+      printProgress(`${plural(done, 'run')} done`);
+    }
+    const { seed, valid } = event.results;
+    return valid === true || printProgress(`seed ${seed}: ${valid === false ? 'invalid' : 'unknown'}`);
+  };
+  return report.print(await inTerminal((controls) => runMany({ ...input, ...controls }), stopping, onEvent), options);
 }

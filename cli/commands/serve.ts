@@ -4,12 +4,12 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { Options } from '../../library/options/table.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import type { ServeOptions } from '../program.ts';
 import { createStoreServer } from '../store-server.ts';
 import { onInterrupt } from '../terminal/interrupt.ts';
 
-export async function serveCommand({ store, port }: ServeOptions): Promise<ExitCode> {
+export async function serveCommand({ store, port }: Options<'serve'>): Promise<ExitCode> {
   if (!existsSync(store)) {
     throw new BadInput(`${store} should be a folder with runs, but there is nothing there: give another with --store`);
   }

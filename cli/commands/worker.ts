@@ -8,11 +8,11 @@ import { findConfig } from '../../library/config/config.ts';
 import { startWorkers, type Workers } from '../../library/explore/smaller-run.ts';
 import { type Block, pack, refusalOf, type TaskName, type Tasks } from '../../library/fleet/block.ts';
 import { connectRedis, queueName } from '../../library/fleet/redis.ts';
+import type { Options } from '../../library/options/table.ts';
 import { createRegistry } from '../../library/registry.ts';
 import { type RunPool, startRunPool } from '../../library/runs/run-pool.ts';
 import { version } from '../../library/version.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import type { WorkerOptions } from '../program.ts';
 import { onInterrupt } from '../terminal/interrupt.ts';
 
 /** What a worker has begun and does not renew is another's after this time. */
@@ -24,7 +24,7 @@ const startsMax = 4;
 const questionMsMax = 120_000;
 const progressEveryMs = 10_000;
 
-export async function workerCommand(url: string, options: WorkerOptions): Promise<ExitCode> {
+export async function workerCommand(url: string, options: Options<'worker'>): Promise<ExitCode> {
   const config = await findConfig(options.config);
   const registry = createRegistry({ own: config ?? {} });
   const width = options.workers ?? availableParallelism();

@@ -1,12 +1,12 @@
 /** `--expect`: the run should find a violation. */
 import type { Validity } from '../../checkers/checker.ts';
 import type { Results } from '../../harness/results.ts';
+import type { GivenOptions } from '../../library/options/table.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
 import { annotate } from './annotations.ts';
 
 /** `violation` is any; `limit` is one that, as the target states, may happen under these faults. */
-export const expectations = ['violation', 'limit'] as const;
-export type Expectation = (typeof expectations)[number];
+export type Expectation = NonNullable<GivenOptions<'test'>['expect']>;
 
 /**
  * The exit code: that of the verdict, or, where a violation is wanted, 0 if it was found and 1 if not. In that case stderr

@@ -1,5 +1,9 @@
 /** Standard output belongs to the result, standard error to everything else. */
 
+export function printProgress(text: string): void {
+  process.stderr.write(`${text}\n`);
+}
+
 /** One JSON value on a line of its own. */
 export function printJson(value: unknown): void {
   process.stdout.write(`${JSON.stringify(value)}\n`);
@@ -14,5 +18,20 @@ export function tolerateClosedPipes(): void {
     stream.on('error', (error: NodeJS.ErrnoException) => {
       if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
     });
+  }
+}
+
+/** Text for people. It is printed unless the command prints JSON, and is kept for GitHub's job summary. */
+export class Transcript {
+  readonly texts: string[] = [];
+  readonly #isSilent: boolean;
+
+  constructor(json = false) {
+    this.#isSilent = json;
+  }
+
+  write(text: string): void {
+    this.texts.push(text);
+    if (!this.#isSilent) process.stdout.write(text);
   }
 }

@@ -3,7 +3,7 @@ import { type Job, type JobReport, type Perform, runJob } from '../../exploring/
 import { type RecordedSchedule, ScheduleRecorder } from '../../exploring/recorded-schedule.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { performUnwatched } from '../runs/stored-run.ts';
+import { performUnwatched } from '../runs/perform.ts';
 
 export type Question = { readonly job: Job } | { readonly record: TestSpec };
 

@@ -1,10 +1,11 @@
 /** The rounds of an exploration on workers, until something is found or the time is over. */
 
-import type { ExploreOptions } from '../../cli/program.ts';
 import type { Exploration } from '../../exploring/exploration.ts';
 import type { Finding, Job, JobReport } from '../../exploring/job.ts';
 import { withDeadline } from '../../harness/deadline.ts';
 import type { SearchSnapshot } from '../../reports/search-progress.ts';
+import type { Options } from '../options/table.ts';
+import type { Session } from '../progress.ts';
 import { Standstill } from './standstill.ts';
 
 /** A run that goes on for so long after the end of the search is given up, or half as long as the search, if less. */
@@ -30,7 +31,8 @@ const noRound: Round = { jobs: [], reports: [] };
 export class Search {
   readonly exploration: Exploration;
   readonly #workers: Searchers;
-  readonly #options: ExploreOptions;
+  readonly #options: Options<'explore'>;
+  readonly #onFinding: (finding: Finding) => void;
   readonly #signal: AbortSignal;
   /** Ends also what is under way. */
   readonly #late: AbortSignal;
@@ -46,13 +48,14 @@ export class Search {
   /** Those that did not end. */
   readonly givenUp: Job[] = [];
 
-  constructor(exploration: Exploration, workers: Searchers, options: ExploreOptions, signal: AbortSignal) {
+  constructor(exploration: Exploration, workers: Searchers, options: Options<'explore'>, { signal, emit }: Session) {
+    this.#onFinding = (finding) => emit({ type: 'found', finding });
     this.exploration = exploration;
     this.#workers = workers;
     this.#options = options;
     this.#signal = signal;
     this.#rounds = options.rounds ?? Number.POSITIVE_INFINITY;
-    this.#forMs = options.rounds === undefined ? options.for : Number.POSITIVE_INFINITY;
+    this.#forMs = options.rounds === undefined ? options.forMs : Number.POSITIVE_INFINITY;
     const ended = AbortSignal.any([signal, this.#standstill.signal]);
     this.#late = withDeadline(ended, this.#forMs + Math.min(lateMs, this.#forMs / 2));
   }
@@ -105,7 +108,10 @@ export class Search {
         });
         if (done === undefined) return;
         reports[i] = done as JobReport;
-        for (const finding of reports[i].findings) this.foundAfterMs.set(finding, performance.now() - this.#beganMs);
+        for (const finding of reports[i].findings) {
+          this.foundAfterMs.set(finding, performance.now() - this.#beganMs);
+          this.#onFinding(finding);
+        }
       }
     };
     await Promise.all(Array.from({ length: this.#workers.width }, work)).finally(() => this.#standstill.release());

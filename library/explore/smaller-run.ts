@@ -1,38 +1,45 @@
-/** Makes a run with a violation small, stores the smaller one with its schedule, and tells what happens in it. */
+/** Shrinks a run that has a violation, and stores the result with its schedule. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { terminal } from '../../cli/terminal/terminal.ts';
 import { differenceOf } from '../../exploring/determinism.ts';
 import type { Finding, JobReport } from '../../exploring/job.ts';
 import type { RecordedSchedule } from '../../exploring/recorded-schedule.ts';
 import { shrink } from '../../exploring/shrink.ts';
 import type { Violation } from '../../exploring/violation.ts';
 import { withDeadline } from '../../harness/deadline.ts';
-import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
-import type { Results } from '../../harness/results.ts';
 import { scheduleOf } from '../../harness/schedule/schedule-of.ts';
-import { readTimedStep } from '../../harness/schedule/step-words.ts';
-import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
-import { type Pool, startPool } from '../../harness/worker-pool.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { type Pool, startLocalPool, startPool } from '../../harness/worker-pool.ts';
 import { displayText } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
-import { storyOf } from '../../reports/run-story.ts';
-import { renderSummary } from '../../reports/terminal.ts';
-import { type Outcome, perform, runStored, type StoreOptions } from '../runs/stored-run.ts';
-import type { Question } from './explore-questions.ts';
+import { builtFile } from '../built-file.ts';
+import type { Session } from '../progress.ts';
+import { perform, type TestedRun } from '../runs/perform.ts';
+import { rerunStored, type StoreOptions } from '../runs/stored-run.ts';
+import { answer, type Question } from './explore-questions.ts';
 
 /** Threads that are started once, and do jobs until they are closed. */
 export interface Workers extends Pool<Question, JobReport | RecordedSchedule> {
   readonly width: number;
 }
 
-export const startWorkers = (width: number): Workers => ({
-  ...startPool<Question, JobReport | RecordedSchedule>(new URL('./explore-worker.js', import.meta.url), width),
-  width,
-});
+/** With a `local` registry, which has parts that were passed by value, the jobs run in this thread. */
+export const startWorkers = (width: number, local?: Registry): Workers =>
+  local === undefined
+    ? {
+        ...startPool<Question, JobReport | RecordedSchedule>(builtFile('library/explore/explore-worker.js'), width),
+        width,
+      }
+    : { ...startLocalPool((question: Question) => answer(question, local)), width: 1 };
+
+/** A finding after shrinking, and the run in which it is stored. */
+export interface ShrunkFinding {
+  readonly small: SmallerRun;
+  readonly stored: StoredFinding;
+}
 
 /** A run that goes on for so long after the time is given up. */
 const lateMs = 5000;
@@ -88,7 +95,7 @@ function workloadOfGivenOps(name: string, { workloads }: Registry): string | und
 
 export interface StoredFinding {
   /** Undefined where the run ends in an error, as when a node throws: that is no verdict. */
-  readonly outcome: Outcome | undefined;
+  readonly outcome: TestedRun | undefined;
   /** Up to the error, where there is one. */
   readonly history: History;
   /** The schedule file, which does the run again. */
@@ -102,6 +109,7 @@ export async function storeFinding(
   { spec, violation }: Finding,
   registry: Registry,
   options: StoreOptions,
+  session: Pick<Session, 'commandLine'>,
 ): Promise<StoredFinding> {
   const folder = join(options.store, 'schedules');
   mkdirSync(folder, { recursive: true });
@@ -109,7 +117,7 @@ export async function storeFinding(
   const schedule = writeBesideOthers(join(folder, `${spec.target}-${violation.checker}-${spec.seed}`), text);
   const named = spec.schedule === undefined ? spec : { ...spec, schedule: { ...spec.schedule, file: schedule } };
   try {
-    const outcome = await runStored(named, registry, { ...options, quiet: true }, new AbortController().signal);
+    const outcome = await rerunStored(named, registry, options, session);
     const { history, results } = outcome;
     if (results.valid === false || violation.checker === 'determinism')
       return { outcome, history, schedule, violation };
@@ -137,60 +145,4 @@ async function historyUntilError(spec: TestSpec, registry: Registry): Promise<Hi
   // The error is the one that is known already.
   await perform(spec, registry, { ...unrecorded, record: (op) => void ops.push(op) }).catch(() => {});
   return History.from(ops);
-}
-
-/** What happens, event by event, what of it is needed, and the summary of the run. */
-export function describeFinding(small: SmallerRun, { outcome, history, schedule, violation }: StoredFinding): string {
-  const { spec, isSmallest, isInterrupted } = small;
-  if (violation === undefined) return '';
-  // What happens in one run says nothing of why the next is another.
-  if (violation.checker === 'determinism') {
-    return `  compare   ${asTyped(`ftest replay ${outcome?.results.store}`)}\n`;
-  }
-  const again = asTyped(`ftest ${spec.target} --schedule ${schedule}`);
-  const more = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
-  const late = outcome === undefined ? 'more might be left out' : `${more} may leave out more`;
-  const commands = [
-    `  smaller   ${again}`,
-    ...(isSmallest ? [] : [`            ${isInterrupted ? 'It was interrupted' : 'The time was over'}: ${late}.`]),
-    ...(outcome === undefined ? [] : [`  look      ${asTyped(`ftest playground ${schedule}`)}`]),
-  ];
-  const nodeIds = nodeIdsOf(spec);
-  const steps = (spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
-  const story = storyOf({
-    history,
-    results: outcome?.results ?? { checkers: {} },
-    nodeIds,
-    steps,
-    isCutShort: outcome === undefined,
-  });
-  const events = [
-    ...(story.length === 0 ? ['Nothing from outside: no client asks anything, and there is no fault.'] : story),
-    ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
-  ];
-  const told = ['What happens:', ...events.map((sentence) => `  ${sentence}`), ...causeOf(small)];
-  const summary = outcome === undefined ? [''] : [...ruleOf(outcome.results), '', summaryOf(outcome)];
-  return [...commands, '', ...told, ...summary].join('\n');
-}
-
-/** Without warnings that little was tested: that is what it was made small for. */
-const summaryOf = (outcome: Outcome): string =>
-  renderSummary({ ...outcome, results: { ...outcome.results, warnings: [] } }, terminal());
-
-/** Only of faults in a schedule is it tried, and each alone only in the last pass. */
-function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: SmallerRun): readonly string[] {
-  const early = isInterrupted ? 'it was interrupted' : 'the time was over';
-  const faults = schedule?.faults.length ?? 0;
-  const why = isSmallest ? 'they could not be given as a schedule' : `${early} before they were a schedule`;
-  if (nemesis.length > 0) return [`Which faults are needed is not known: ${why}.`];
-  if (faults + (schedule?.steps?.length ?? 0) === 0) return ['No fault is needed.'];
-  return isSmallest
-    ? ['Each fault is needed: the run was done without each in turn.']
-    : [`Not each fault may be needed: ${early} before each was left out.`];
-}
-
-/** What clients see may be far from the mistake. The first rule that broke inside is nearer. */
-function ruleOf({ headline, brokenInvariants: [broken] }: Results): readonly string[] {
-  if (broken?.rule === undefined || headline?.checker === 'invariants') return [];
-  return [displayText(`Look first at what keeps ${broken.name}: ${broken.rule}`)];
 }

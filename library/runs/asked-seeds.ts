@@ -1,41 +1,32 @@
-/** Which seeds a command runs, by `--seed`, `--runs`, `--for`, and `--shard`. */
-
-import type { AnyRunOptions } from '../../cli/program.ts';
-import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { seedMax } from '../../harness/spec.ts';
-import { checkSeedRange, runsMax, type Shard } from '../options/arguments.ts';
-import { freshSeed } from './fresh-seed.ts';
-import { partOf } from './shard.ts';
+/** The seeds that a command runs, according to `seed`, `runs`, `forMs`, and `shard`. */
+import { SpecError, seedMax } from '../../harness/spec.ts';
+import { runsMax } from '../options/command-options.ts';
+import type { GivenOptions } from '../options/table.ts';
+import { partOf, readShard } from './shard.ts';
 
 /** The seeds first, first + 1, …, first + runs - 1. */
 export interface AskedSeeds {
   readonly first: number;
   readonly runs: number;
-  /** False: only one run is meant, which is stored and reported as such. */
-  readonly isMany: boolean;
 }
 
-/** Where only time is limited, as many as there may be. */
-export function askedSeeds(options: AnyRunOptions): AskedSeeds {
-  if (options.shard !== undefined) return seedsOfShard(options.shard, options);
-  const isMany = options.runs !== undefined || options.for !== undefined;
-  const runs = options.runs ?? (isMany ? Math.min(runsMax, seedMax - (options.seed ?? 0) + 1) : 1);
-  const first = options.seed ?? freshSeed(runs);
-  checkSeedRange(first, runs);
-  return { first, runs, isMany };
-}
+type SeedOptions = Pick<GivenOptions<'test'>, 'seed' | 'runs' | 'forMs' | 'shard' | 'strict'>;
 
-function seedsOfShard(shard: Shard, { seed, runs, strict, expect }: AnyRunOptions): AskedSeeds {
-  if (seed === undefined || runs === undefined) {
-    throw new BadInput('--shard needs --seed and --runs, the same on each machine: it is a part of these runs');
+/** If only the time is limited, there are as many seeds as possible. Without `seed`, the first one is random. */
+export function askedSeeds({ seed, runs: asked, forMs, shard, strict }: SeedOptions): AskedSeeds {
+  const runs = asked ?? (forMs === undefined ? 1 : Math.min(runsMax, seedMax - (seed ?? 0) + 1));
+  const first = seed ?? Math.floor(Math.random() * (seedMax - runs + 2));
+  if (first + runs - 1 > seedMax) {
+    throw new SpecError(
+      `--runs ${runs} from --seed ${first} passes the largest seed, ${seedMax}: begin at ${seedMax - runs + 1} or below`,
+    );
   }
-  if (strict || expect !== undefined) {
-    throw new BadInput(`--${strict ? 'strict' : 'expect'} is about all runs together: give it to ftest merge`);
+  if (shard === undefined) return { first, runs };
+  if (seed === undefined || asked === undefined) {
+    throw new SpecError('--shard needs --seed and --runs, the same on each machine: it is a part of these runs');
   }
-  checkSeedRange(seed, runs);
-  const part = partOf(shard, seed, runs);
-  if (part.runs > 0) return { ...part, isMany: true };
-  throw new BadInput(
-    `--shard ${shard.number}/${shard.of} of --runs ${runs} has no run: there are more shards than runs`,
-  );
+  if (strict) throw new SpecError('--strict is about all runs together: give it to ftest merge');
+  const part = partOf(readShard(shard), seed, runs);
+  if (part.runs > 0) return part;
+  throw new SpecError(`--shard ${shard} of --runs ${runs} has no run: there are more shards than runs`);
 }

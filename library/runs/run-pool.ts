@@ -1,7 +1,10 @@
 /** Worker threads that run specs, started when there is enough to do for them. */
+
+import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { type Pool, startPool } from '../../harness/worker-pool.ts';
+import { type Pool, startLocalPool, startPool } from '../../harness/worker-pool.ts';
+import { builtFile } from '../built-file.ts';
 import { runUnstored } from './unstored-run.ts';
 
 export type RunPool = Pool<TestSpec, Results>;
@@ -13,20 +16,20 @@ const opsHereMax = 6000;
 const costOf = ({ timeLimitMs, rate, nodes }: TestSpec): number =>
   (timeLimitMs / 1000 + 1) * Math.max(rate, 20 * nodes);
 
-/** Runs specs as `runUnstored` does. The user's own code always runs on a worker, which it may end or keep for ever. */
-export function startRunPool(size: number): RunPool {
+/**
+ * Runs specs as `runUnstored` does. Code from a config file always runs on a worker, because it may end or block its
+ * thread. Parts that were passed by value exist only in this thread, so with their registry every run stays here.
+ */
+export function startRunPool(size: number, local?: Registry): RunPool {
+  const here = startLocalPool((spec: TestSpec) => runUnstored(spec, local));
+  if (local !== undefined) return here;
   let workers: RunPool | undefined;
   let opsHere = 0;
-  let lastHere: Promise<unknown> = Promise.resolve();
   return {
     run(spec, signal) {
       opsHere += spec.config === undefined ? costOf(spec) : Number.POSITIVE_INFINITY;
-      if (opsHere <= opsHereMax) {
-        const results = lastHere.then(() => signal?.throwIfAborted()).then(() => runUnstored(spec));
-        lastHere = results.catch(() => {});
-        return results;
-      }
-      workers ??= startPool(new URL('./run-worker.js', import.meta.url), size);
+      if (opsHere <= opsHereMax) return here.run(spec, signal);
+      workers ??= startPool(builtFile('library/runs/run-worker.js'), size);
       return workers.run(spec, signal);
     },
     close: async () => workers?.close(),

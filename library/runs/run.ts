@@ -1,85 +1,90 @@
-import { type AnySystem, type ContainerSystem, isThirdParty, nodesOf } from '../../harness/container-system.ts';
-import { completeCluster } from '../../harness/define-cluster.ts';
-import { checkSystem, runtimesFor } from '../../harness/define-target.ts';
-import { type ExternalCluster, isExternalCluster } from '../../harness/external-cluster.ts';
+/** `run`: one run of a test. */
+import { writeFileSync } from 'node:fs';
+import { untestedWarnings } from '../../harness/container-system.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
-import { type Nemesis, resolveTest, type Workload } from '../../harness/resolved-test.ts';
-import { type RunOutcome, runTest } from '../../harness/run.ts';
-import { defaultSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
+import type { Test } from '../../harness/resolved-test.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
-import { withHeadline } from '../../reports/headline.ts';
-import { createRegistry, fullTargetName } from '../registry.ts';
-import { freshSeed } from './fresh-seed.ts';
+import { renderJunit } from '../../reports/junit.ts';
+import { warn } from '../options/read-options.ts';
+import type { LibraryOptions } from '../options/table.ts';
+import { type Controls, type ProgressEvent, type Session, splitControls } from '../progress.ts';
+import type { Parts } from '../spec/parts.ts';
+import { prepareTest, type SpecFields } from '../spec/prepare-test.ts';
+import { follow } from './follow.ts';
+import { perform, type TestedRun } from './perform.ts';
+import { createStoredRun, store, withMessagesOfMoment } from './stored-run.ts';
+import { checkStore, checkWritable } from './writable.ts';
 
-/** What to run; what is left out has the defaults of the command line, the seed a fresh one. */
+const manyRunsFields = ['runs', 'forMs', 'shard', 'queue', 'keepGoing'] as const;
+
+/** The options that only `runMany` takes. */
+export type ManyRunsField = (typeof manyRunsFields)[number];
+
+/**
+ * A test: the options of `ftest TARGET` in camelCase, with durations in milliseconds. Omitted options have the defaults
+ * of the command line, except that nothing is stored unless `store` is given.
+ */
 export interface RunSpec<State, Config, B extends Body, D extends Description>
-  extends Partial<Omit<TestSpec, 'target' | 'config' | 'workload' | 'nemesis'>> {
-  /** The name of a workload, or one of defineWorkload. */
-  readonly workload?: string | Workload;
-  /** Names of nemeses, and those of defineNemesis. */
-  readonly nemesis?: readonly (string | Nemesis)[];
-  /**
-   * The name of a target, or a target of one's own: a state machine, which runs in the simulator, or a system in containers
-   * or processes (see defineTarget), for which the runtime is docker, or namespace where its plan has no image, or a
-   * cluster that runs already (see defineCluster).
-   */
-  readonly target: string | NodeSystem<State, Config, B, D> | ContainerSystem | ExternalCluster;
+  extends Omit<LibraryOptions<'test'>, ManyRunsField | keyof Parts | keyof SpecFields | 'bug'>,
+    Parts<State, Config, B, D>,
+    SpecFields,
+    Controls {
+  readonly target: NonNullable<Parts<State, Config, B, D>['target']>;
+  readonly bug?: string | null | undefined;
 }
 
-export interface TestedRun extends RunOutcome {
-  /** The whole test, with what was left to the defaults and the seed. */
-  readonly spec: TestSpec;
+/** A test of a program that speaks Maelstrom's protocol: the options of `ftest --bin PROGRAM`. */
+export interface ProgramRunSpec extends Omit<LibraryOptions<'bin'>, ManyRunsField>, Controls {
+  readonly bin: string;
+  readonly args?: readonly string[] | undefined;
 }
 
 /**
- * Runs a test and keeps everything in memory. An abort of the signal ends it early, with a heal and the verdict on what
- * there is. Throws a SpecError for a name or a number that cannot be used.
+ * Runs a test once. Aborting the signal ends the run early, with a heal and a verdict on the history so far. With
+ * `store`, the run gets a folder and a report, and `results.store` and `results.report` are their paths. Throws a
+ * SpecError for an option that cannot be used.
  */
 export async function run<State, Config, B extends Body, D extends Description>(
-  { target, workload: asked, nemesis: nemeses = [], ...given }: RunSpec<State, Config, B, D>,
+  input: RunSpec<State, Config, B, D> | ProgramRunSpec,
   signal?: AbortSignal,
 ): Promise<TestedRun> {
-  // A system's own types for state, configuration, and messages are nobody else's business.
-  const own = typeof target === 'string' ? undefined : (target as AnySystem);
-  const name = typeof target === 'string' ? fullTargetName(target) : target.name;
-  const registry = createRegistry({
-    own: {
-      targets: own === undefined ? [] : [own],
-      workloads: [asked].filter((each) => typeof each === 'object'),
-      nemeses: nemeses.filter((each) => typeof each === 'object'),
-    },
-  });
-  const system = registry.targets.get(name);
-  const runtimes = system !== undefined && isThirdParty(system) ? runtimesFor(system) : [];
-  const workload = nameOf(asked) ?? system?.defaultWorkload ?? '';
-  const nodes = given.nodes ?? (system === undefined ? undefined : nodesOf(system));
-  const usual = defaultSpec(name, workload, given.seed ?? freshSeed(1), nodes);
-  const spec: TestSpec = {
-    ...usual,
-    ...(runtimes[0] === undefined ? {} : { runtime: runtimes[0] }),
-    ...given,
-    workload,
-    nemesis: nemeses.map((each) => nameOf(each) as string),
+  const [session, fields] = splitControls({ ...input, signal: signal ?? input.signal });
+  const ignored = manyRunsFields.filter((field) => field in fields);
+  for (const field of ignored) warn(`the option ${field} has no effect on run: use runMany`);
+  const withoutIgnored = { ...fields, ...Object.fromEntries(ignored.map((field) => [field, undefined])) };
+  const { spec, registry, test, given, options } = await prepareTest('test', withoutIgnored);
+  if (options.junit !== undefined) checkWritable('--junit', options.junit);
+  await session.emit({ type: 'start', spec });
+  if (given.store !== undefined) checkStore(given.store);
+  emitWarnings(test, session);
+
+  const folder = given.store === undefined ? undefined : createStoredRun(spec, options, session);
+  const violated = new AbortController();
+  const isReported = session.isObserved && options.quiet !== true;
+  const onEvent = (event: ProgressEvent): void => {
+    if (isReported) session.emit(event);
+    // The abort is deferred because the run is in the middle of a step.
+    if (event.type === 'violation' && options.failFast) setImmediate(() => violated.abort());
   };
-  if (own !== undefined) checkOwn(own, spec);
-  const test = resolveTest(spec, registry);
-  const runtime = await registry.runtimes.get(spec.runtime)?.();
-  if (runtime === undefined) throw new Error(`the registry has no runtime ${spec.runtime}`);
-  const { results, history } = await runTest(test, runtime, unrecorded, signal);
-  return { results: withHeadline(results, history), history, spec: test.spec };
+  const follower = isReported || options.failFast ? follow(folder ?? unrecorded, spec, onEvent) : undefined;
+  const stopped = AbortSignal.any([session.signal, violated.signal]);
+  try {
+    let outcome = await perform(spec, registry, follower?.journal ?? folder ?? unrecorded, stopped);
+    if (folder !== undefined)
+      outcome = await store(folder, await withMessagesOfMoment(outcome, registry, stopped), options);
+    if (options.junit !== undefined) writeFileSync(options.junit, renderJunit([outcome]));
+    return outcome;
+  } finally {
+    follower?.stop();
+  }
 }
 
-const nameOf = (part: string | { readonly name: string } | undefined): string | undefined =>
-  typeof part === 'object' ? part.name : part;
-
-function checkOwn(own: AnySystem, { runtime }: TestSpec): void {
-  if (isExternalCluster(own)) {
-    completeCluster(own);
-  } else if (isThirdParty(own)) {
-    checkSystem(own);
-  } else if (runtime !== 'sim') {
-    throw new SpecError(`${own.name} is a target of your own, which runs in the runtime sim only, not in ${runtime}`);
-  }
+/** Emits the warnings that are known before a test starts. */
+export function emitWarnings({ hindrances = [], system }: Test, { emit }: Session): void {
+  const messages = [
+    ...hindrances.map((hindrance) => `${hindrance}: the verdict may be unknown`),
+    ...untestedWarnings(system),
+  ];
+  for (const message of messages) emit({ type: 'warning', message });
 }

@@ -1,7 +1,10 @@
 /** What many runs came to together. */
+import { writeFileSync } from 'node:fs';
 import { type Validity, worst } from '../../checkers/checker.ts';
 import type { Results } from '../../harness/results.ts';
+import type { TestSpec } from '../../harness/spec.ts';
 import { describeUnreached } from '../../harness/tested.ts';
+import { renderJunit } from '../../reports/junit.ts';
 import { describeVerdict } from '../../reports/verdict.ts';
 
 /** A run that was not valid. */
@@ -109,4 +112,15 @@ export class RunsSum {
     const reached = marks.length === 0 ? [] : [describeUnreached('No run has', marks)];
     return [...(this.#warnings ?? []), ...reached];
   }
+}
+
+/** Writes one JUnit file for all runs. The failing run appears as it was stored, so that it names its report. */
+export function writeRunsJunit(
+  path: string,
+  spec: TestSpec,
+  each: readonly Results[],
+  { firstFailure }: RunsResults,
+): void {
+  const stored = each.map((results) => (results.seed === firstFailure?.seed ? firstFailure : results));
+  writeFileSync(path, renderJunit(stored.map((results) => ({ spec: { ...spec, seed: results.seed }, results }))));
 }

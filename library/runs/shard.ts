@@ -7,8 +7,19 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import type { Shard } from '../options/arguments.ts';
 import type { RunsResults } from './runs-results.ts';
+
+/** One of several parts of the runs. */
+export interface Shard {
+  /** Starts at 1. */
+  readonly number: number;
+  readonly of: number;
+}
+
+export function readShard(text: `${number}/${number}`): Shard {
+  const [number, of] = text.split('/').map(Number) as [number, number];
+  return { number, of };
+}
 
 /** All that a shard has to say for the whole to be as it would be without shards. */
 export interface ShardRecord extends Shard {

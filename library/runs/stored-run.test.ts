@@ -3,7 +3,8 @@ import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec } from '../../harness/spec.ts';
 import { momentOfInterest } from '../../reports/html.ts';
 import { createRegistry } from '../registry.ts';
-import { perform, withMessagesOfMoment } from './stored-run.ts';
+import { perform } from './perform.ts';
+import { withMessagesOfMoment } from './stored-run.ts';
 
 test('where the log of messages was full before the violation, the report has those around it all the same', async () => {
   const registry = createRegistry();

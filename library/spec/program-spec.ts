@@ -1,43 +1,15 @@
-/** Makes a TestSpec of the options of a run of a program. `resolveTest` checks the names of workloads and nemeses. */
+/** The parts of a TestSpec that only a test of a program (`--bin`) has. */
 import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
-import { basename, delimiter, join } from 'node:path';
-import type { ProgramOptions } from '../../cli/program-options.ts';
+import { delimiter, join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { programSystem } from '../../harness/program-system.ts';
-import type { Registry } from '../../harness/resolved-test.ts';
-import { programDefaults, type TestSpec, usualNemesisIntervalMs } from '../../harness/spec.ts';
-import { aimOptions, readNemeses } from './spec.ts';
+import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import type { GivenOptions } from '../options/table.ts';
 
-export async function createProgramSpec(
-  options: ProgramOptions,
-  args: readonly string[],
-  seed: number,
-  registry: Registry,
-): Promise<TestSpec> {
-  const { bin, workload = 'lin-kv' } = options;
+/** Throws a BadInput unless the program, and the one that an upgrade switches to, can be executed. */
+export function checkPrograms(bin: string, upgradeTo = ''): void {
   checkProgram(bin);
-  const later = /(?:^|,)bin=([^,]+)/.exec(options.upgradeTo ?? '')?.[1];
+  const later = /(?:^|,)bin=([^,]+)/.exec(upgradeTo)?.[1];
   if (later !== undefined) checkProgram(later);
-  const { nodes, nodeNames } = nodesOf(options);
-  const target = basename(bin);
-  const program = { bin, args };
-  const system = programSystem({ target, workload }, program, []);
-  const nemesis = await readNemeses(options.nemesis ?? ['none'], system, 'process', registry);
-  const ownOptions = { ...programOptionsOf(options), ...aimOptions(options, nemesis) };
-  const usual = programDefaults({ target, workload, seed, nodes, options: ownOptions });
-  const { count, perNode } = options.concurrency;
-  return {
-    ...usual,
-    program,
-    nemesis,
-    ...(nodeNames === undefined ? {} : { nodeNames }),
-    concurrency: perNode ? count * nodes : count,
-    rate: options.rate,
-    timeLimitMs: options.timeLimit,
-    opTimeoutMs: options.opTimeout ?? usual.opTimeoutMs,
-    nemesisIntervalMs: options.nemesisInterval ?? usualNemesisIntervalMs(options.timeLimit),
-    options: ownOptions,
-  };
 }
 
 function checkProgram(bin: string): void {
@@ -57,14 +29,19 @@ function checkProgram(bin: string): void {
 }
 
 /** As in Maelstrom, `--node-count` wins and begins at n0. The other options add up. */
-function nodesOf({ nodes, node = [], nodesFile, nodeCount }: ProgramOptions): Pick<TestSpec, 'nodes' | 'nodeNames'> {
+export function programNodesOf({
+  nodes,
+  node = [],
+  nodesFile,
+  nodeCount,
+}: GivenOptions<'bin'>): Pick<TestSpec, 'nodes' | 'nodeNames'> {
   if (nodeCount !== undefined) {
     return { nodes: nodeCount, nodeNames: Array.from({ length: nodeCount }, (_, i) => `n${i}`) };
   }
   const names = [...namesInFile(nodesFile), ...(typeof nodes === 'object' ? nodes : []), ...node];
   if (names.length === 0) return { nodes: typeof nodes === 'number' ? nodes : 5 };
   if (typeof nodes === 'number') {
-    throw new BadInput(`--nodes ${nodes} is a number of nodes, so it cannot be combined with --node or --nodes-file`);
+    throw new SpecError(`--nodes ${nodes} is a number of nodes, so it cannot be combined with --node or --nodes-file`);
   }
   const wrong = names.find((name) => !/^[A-Za-z0-9_.:-]+$/.test(name) || name.startsWith('c'));
   if (wrong !== undefined) {
@@ -88,31 +65,4 @@ function namesInFile(path: string | undefined): readonly string[] {
   const names = text.split(/\s+/).filter((name) => name !== '');
   if (names.length === 0) throw new BadInput(`--nodes-file expects one node name on each line, but ${path} is empty`);
   return names;
-}
-
-/** By the names that they have on the command line. What does not concern the workload is of no consequence. */
-function programOptionsOf(options: ProgramOptions): Record<string, string> {
-  const given = {
-    topology: options.topology,
-    'consistency-models': options.consistencyModels?.replaceAll(/[\s:[\]]/g, ''),
-    availability: options.availability,
-    latency: options.latency,
-    'latency-dist': options.latencyDist,
-    'p-loss': options.pLoss,
-    values: options.values,
-    'key-count': options.keyCount,
-    'key-dist': options.keyDist,
-    'min-txn-length': options.minTxnLength,
-    'max-txn-length': options.maxTxnLength,
-    'max-writes-per-key': options.maxWritesPerKey,
-    'max-outage': options.maxOutage === undefined ? undefined : options.maxOutage / 1000,
-    settle: options.settle === undefined ? undefined : options.settle / 1000,
-    strict: options.strict,
-    'log-stderr': options.logStderr,
-    'log-net-send': options.logNetSend,
-    'log-net-recv': options.logNetRecv,
-  };
-  return Object.fromEntries(
-    Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)]])),
-  );
 }

@@ -1,7 +1,5 @@
 /** `--schedule FILE`: the options and the faults of a schedule file. */
 import { readFileSync, statSync } from 'node:fs';
-import type { CommandUnknownOpts as Command } from '@commander-js/extra-typings';
-import type { RunOptions } from '../../cli/program.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { WrongWords } from '../../harness/schedule/fault-words.ts';
@@ -17,60 +15,37 @@ import { readScheduled } from '../../harness/schedule/scheduled-faults.ts';
 import { readTimedStep } from '../../harness/schedule/step-words.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { displayText } from '../../history/display.ts';
+import type { CommandName } from '../options/definition.ts';
+import { optionsOf } from '../options/table.ts';
 
 /** Larger files are no schedules that anybody wrote or that were shrunk. */
 const bytesMax = 4 * 1024 * 1024;
 
-/** Options of a run that say what it is: these a schedule may have. The others say where to put what comes of it. */
-const groups = ['What to test:', 'Load:', 'Network:', 'Faults:'];
-
 export interface GivenSchedule {
-  /** Those of the command line, and those of the file that were not given there. */
-  readonly options: RunOptions;
-  /** What the file says, for people and for whoever has no command line. */
+  /** The options that the file sets, by their fields in the library. */
+  readonly options: Readonly<Record<string, unknown>>;
   readonly target: string | undefined;
-  /** The spec with the faults of the file. Throws a BadInput that names the place of the first wrong word. */
+  /** Adds the file's faults to a spec. Throws a BadInput that names the place of the first wrong word. */
   addTo(spec: TestSpec): TestSpec;
 }
 
-/** Reads the file, and gives the command its options. Throws a BadInput with file, line, and column. */
-export function readGiven(path: string, command: Command): GivenSchedule {
+/** Reads a schedule file for a command. Throws a BadInput with file, line, and column. */
+export function loadSchedule(path: string, command: CommandName): GivenSchedule {
   const file = load(path);
-  const known = command.options.filter(
-    ({ long, helpGroupHeading }) =>
-      long === '--seed' || (long !== '--schedule' && groups.includes(helpGroupHeading ?? '')),
-  );
-  for (const [name, value] of file.test) {
-    // A command line says itself what is run.
+  const known = optionsOf(command).filter(({ goesTo }) => goesTo === 'spec' || goesTo === 'spec.options');
+  const options: Record<string, unknown> = {};
+  for (const [name, { text, place }] of file.test) {
     if (name === 'target') continue;
-    const option = known.find(({ long }) => long === `--${name}`);
-    if (option === undefined) {
-      const names = ['target', ...known.flatMap(({ long }) => long?.slice(2) ?? [])];
-      refuse(path, value.place, unknownName('option', name, names));
-    } else if (command.getOptionValueSource(option.attributeName()) !== 'cli') {
-      const isFlag = !option.required && !option.optional;
-      if (isFlag && value.text !== 'true')
-        refuse(path, value.place, `${name} expects true, got ${JSON.stringify(value.text)}`);
-      command.setOptionValueWithSource(option.attributeName(), isFlag || readValue(path, value, option), 'config');
+    const option =
+      known.find((each) => each.name === name) ??
+      refuse(path, place, unknownName('option', name, ['target', ...known.map((each) => each.name)]));
+    try {
+      options[option.field] = option.type.parse(text, name);
+    } catch (error) {
+      refuse(path, place, (error as Error).message);
     }
   }
-  return {
-    options: command.opts() as unknown as RunOptions,
-    target: file.test.get('target')?.text,
-    addTo: (spec) => withFaults(spec, path, file),
-  };
-}
-
-function readValue(
-  path: string,
-  value: { readonly text: string; readonly place: Place },
-  { parseArg }: Command['options'][number],
-): unknown {
-  try {
-    return parseArg === undefined ? value.text : parseArg(value.text, undefined);
-  } catch (error) {
-    return refuse(path, value.place, (error as Error).message.replace(/^--/, ''));
-  }
+  return { options, target: file.test.get('target')?.text, addTo: (spec) => withFaults(spec, path, file) };
 }
 
 function withFaults(spec: TestSpec, path: string, { test, faults, ops, addedOps, steps }: ScheduleFile): TestSpec {

@@ -6,18 +6,13 @@ import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import { seedMax, type TestSpec } from '../../harness/spec.ts';
-import type { RunPool } from './run-pool.ts';
-import { type SeedRunner, searchSeeds } from './seed-search.ts';
-import { perform } from './stored-run.ts';
+import { perform } from '../runs/perform.ts';
+import type { RunPool } from '../runs/run-pool.ts';
+import { type SeedRunner, searchSeeds } from '../runs/seed-search.ts';
+import type { Subject } from '../spec/parts.ts';
 
 /** That are tried where the run itself no longer shows it. */
 const otherSeeds = 100;
-
-/** The run that showed it once. */
-export interface Replayable {
-  readonly spec: TestSpec;
-  readonly registry: Registry;
-}
 
 export interface Seen {
   readonly runs: number;
@@ -29,7 +24,7 @@ export interface Seen {
 }
 
 /** The run itself, and if it shows nothing, others up to the first that does. */
-export async function seenAgain({ spec, registry }: Replayable, pool: RunPool, signal: AbortSignal): Promise<Seen> {
+export async function seenAgain({ spec, registry }: Subject, pool: RunPool, signal: AbortSignal): Promise<Seen> {
   const { valid, violation } = await again(spec, registry, signal);
   signal.throwIfAborted();
   if (violation !== undefined) return { runs: 1, unknown: 0, violation, seed: spec.seed };

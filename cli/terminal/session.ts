@@ -1,0 +1,43 @@
+/** Connects a function of the library to the terminal: Ctrl-C, warnings, and the recorded command line. */
+import { writeSync } from 'node:fs';
+import type { Controls, ProgressEvent } from '../../library/progress.ts';
+import { commandLine } from '../command-line.ts';
+import { exitCodes } from '../exit.ts';
+import { onInterrupt } from './interrupt.ts';
+import { printProgress } from './output.ts';
+
+/**
+ * Calls `work` with its controls. From the `start` event on, the first Ctrl-C prints `stopping` and aborts the signal.
+ * Before that, Ctrl-C ends the process, so that a config file that never finishes loading can be interrupted.
+ */
+export async function inTerminal<Result>(
+  work: (controls: Controls) => Promise<Result>,
+  stopping: string,
+  onEvent: (event: ProgressEvent) => unknown,
+): Promise<Result> {
+  const controller = new AbortController();
+  let interrupt: ReturnType<typeof onInterrupt> | undefined;
+  const onProgress = async (event: ProgressEvent): Promise<void> => {
+    if (event.type === 'warning') printProgress(`warning: ${event.message}`);
+    if (event.type === 'notice') printProgress(event.message);
+    const handled = onEvent(event);
+    if (event.type !== 'start' || interrupt !== undefined) return;
+    await handled;
+    process.prependListener('exit', refuseVerdict);
+    interrupt = onInterrupt(() => printProgress(stopping));
+    interrupt.signal.addEventListener('abort', () => controller.abort());
+  };
+  try {
+    return await work({ signal: controller.signal, onProgress, commandLine: commandLine(process.argv.slice(2)) });
+  } finally {
+    interrupt?.release();
+    process.off('exit', refuseVerdict);
+  }
+}
+
+/** A target that calls `process.exit()` in the middle of a run must not make CI pass. */
+function refuseVerdict(code: number): void {
+  if (code > exitCodes.unknown) return;
+  process.exitCode = exitCodes.harnessFailed;
+  writeSync(2, 'ftest: code of the target ended the process before there was a verdict, as process.exit() does\n');
+}

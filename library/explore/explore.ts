@@ -1,0 +1,182 @@
+/** `explore`: searches for a violation in rounds of many runs, shrinks what it finds, and stores it. */
+import { availableParallelism } from 'node:os';
+import type { Validity } from '../../checkers/checker.ts';
+import { notDeterministic } from '../../exploring/determinism.ts';
+import { Exploration, type Progress } from '../../exploring/exploration.ts';
+import type { Doubt } from '../../exploring/job.ts';
+import { spaceOf } from '../../exploring/settings.ts';
+import type { Violation } from '../../exploring/violation.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { isNodeSystem } from '../../harness/program-system.ts';
+import { type Results, reproduceCommand } from '../../harness/results.ts';
+import { SpecError } from '../../harness/spec.ts';
+import type { Body } from '../../protocol/message.ts';
+import type { Description } from '../../protocol/node.ts';
+import type { LibraryOptions } from '../options/table.ts';
+import { type Controls, type Session, splitControls } from '../progress.ts';
+import { localPartsInQueue } from '../runs/run-many.ts';
+import { checkStore } from '../runs/writable.ts';
+import type { Parts } from '../spec/parts.ts';
+import { type PreparedTest, prepareTest } from '../spec/prepare-test.ts';
+import { Search, type Searchers } from './search.ts';
+import { makeSmaller, startWorkers, storeFinding, type Workers } from './smaller-run.ts';
+
+/** The options of `ftest explore`. The search chooses the load and the faults at random, except for those given here. */
+export interface ExploreOptions<State, Config, B extends Body, D extends Description>
+  extends Omit<LibraryOptions<'explore'>, keyof Parts>,
+    Parts<State, Config, B, D>,
+    Controls {
+  readonly target: NonNullable<Parts<State, Config, B, D>['target']>;
+}
+
+export interface ExploreFinding {
+  readonly violation: Violation;
+  /** Seconds since the search began. */
+  readonly foundAfterS: number;
+  /** The command for the run in which the violation was found. */
+  readonly reproduce: string;
+  /** The results of the minimized run, which is stored. Null if that run ends in an error. */
+  readonly shrunk: Results | null;
+  /** The path of the minimized run's schedule file. */
+  readonly schedule: string;
+}
+
+export interface ExploreResults {
+  readonly valid: Validity;
+  /** Why the verdict is unknown. */
+  readonly reason?: string;
+  readonly target: string;
+  /** The seed of the search. With the same number of rounds, it gives the same findings. */
+  readonly seed: number;
+  readonly runs: number;
+  readonly unknown: number;
+  readonly progress: Progress;
+  /** The target's coverage points that no run reached. */
+  readonly unreached: readonly string[];
+  /** For each checker, the first run that was unknown or showed a known limitation. */
+  readonly doubts: readonly (Omit<Doubt, 'spec'> & { readonly reproduce: string })[];
+  readonly findings: readonly ExploreFinding[];
+  readonly interrupted: boolean;
+}
+
+const shrinkForMsDefault = 30_000;
+const snapshotEveryMs = 250;
+
+/** Enough runs per round to keep a few dozen threads busy. */
+const queuedBreadth = 16;
+/** A few seconds of work. */
+const jobsPerBlock = 8;
+const queuedJobsMax = 4096 * jobsPerBlock;
+
+/** Resolves with what `ftest explore --json` prints. Throws a SpecError for an option that cannot be used. */
+export async function explore<State, Config, B extends Body, D extends Description>(
+  input: ExploreOptions<State, Config, B, D>,
+): Promise<ExploreResults> {
+  const [session, fields] = splitControls(input);
+  const prepared = await prepareTest('explore', fields);
+  const { spec, registry, isLocal, given, options } = prepared;
+  const { system } = prepared.test;
+  if (!isNodeSystem(system) || spec.runtime !== 'sim') {
+    throw new SpecError(`explore needs a target that runs in the simulator, and ${spec.target} does not`);
+  }
+  if (isLocal && options.queue !== undefined) throw new SpecError(localPartsInQueue);
+  checkStore(options.store);
+  const sim = await registry.runtimes.get('sim')?.();
+  const space = spaceOf(spec, new Set(Object.keys(given)), system, registry, ({ faults }) =>
+    faults.some((fault) => sim?.refuses(fault, system) !== undefined),
+  );
+  await session.emit({ type: 'start', spec });
+  if (!options.quiet && !space.anyOrder && !space.fixed.has('nemesis')) {
+    session.emit({ type: 'notice', message: `leaves out any-order, which ${spec.target} does not promise to stand` });
+  }
+  const workers = startWorkers(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
+  let searchers: Searchers = workers;
+  try {
+    if (options.queue !== undefined) searchers = await startQueuedJobs(options.queue, session);
+    const breadth = options.breadth ?? (options.queue === undefined ? 1 : queuedBreadth);
+    const search = new Search(new Exploration(space, spec.seed, breadth), searchers, options, session);
+    const emitSnapshot = (): unknown => session.emit({ type: 'search', snapshot: search.snapshot() });
+    const timer = session.isObserved && !options.quiet ? setInterval(emitSnapshot, snapshotEveryMs) : undefined;
+    await search.run().finally(() => clearInterval(timer));
+    session.emit({ type: 'searched', progress: search.exploration.progress, marks: system.marks });
+    for (const job of search.givenUp) {
+      const again = asTyped(`${reproduceCommand(job.spec)}${job.runs > 1 ? ` --runs ${job.runs}` : ''}`);
+      const message = `gave up what does not end, as when a node never comes back from a step: ${again}`;
+      session.emit({ type: 'notice', message });
+    }
+    return resultsOf(search, await shrinkFindings(search, workers, prepared, session), prepared, session.signal);
+  } finally {
+    await Promise.all([...new Set([workers, searchers])].map((pool) => pool.close()));
+  }
+}
+
+async function startQueuedJobs(url: string, { emit }: Session): Promise<Searchers> {
+  const { startQueuePool } = await import('../fleet/queue-pool.ts');
+  const onLonely = (message: string): void => void emit({ type: 'warning', message });
+  const pool = await startQueuePool({ url, task: 'jobs', perBlock: jobsPerBlock, onLonely });
+  return {
+    width: queuedJobsMax,
+    close: () => pool.close(),
+    async run({ job }, signal) {
+      const report = await pool.run(job, signal);
+      const { config } = job.spec;
+      if (config === undefined) return report;
+      // A worker loads the custom parts from its own config file, which a finding must not name.
+      return { ...report, findings: report.findings.map((each) => ({ ...each, spec: { ...each.spec, config } })) };
+    },
+  };
+}
+
+async function shrinkFindings(
+  { exploration, foundAfterMs }: Search,
+  workers: Workers,
+  { registry, options }: PreparedTest<'explore'>,
+  session: Session,
+): Promise<readonly ExploreFinding[]> {
+  const forMs = options.shrinkForMs ?? (options.rounds === undefined ? shrinkForMsDefault : Number.POSITIVE_INFINITY);
+  const findings: ExploreFinding[] = [];
+  for (const found of options.keepGoing ? exploration.findings : exploration.findings.slice(0, 1)) {
+    const small = await makeSmaller(found, workers, registry, forMs, session.signal);
+    const stored = await storeFinding(small, registry, options, session);
+    const again = stored.violation ?? notDeterministic(`a violation of ${found.violation.checker} does not show again`);
+    const finding = {
+      violation: again.checker === 'determinism' ? again : found.violation,
+      foundAfterS: Number(((foundAfterMs.get(found) ?? 0) / 1000).toFixed(1)),
+      reproduce: reproduceCommand(found.spec),
+      shrunk: stored.outcome?.results ?? null,
+      schedule: stored.schedule,
+    };
+    findings.push(finding);
+    session.emit({ type: 'shrunk', shrunk: { small, stored }, finding });
+  }
+  return findings;
+}
+
+function resultsOf(
+  { exploration, givenUp }: Search,
+  findings: readonly ExploreFinding[],
+  { spec }: PreparedTest<'explore'>,
+  signal: AbortSignal,
+): ExploreResults {
+  const { progress, unreached } = exploration;
+  const [reason] = [
+    ...(signal.aborted ? ['interrupted'] : []),
+    ...(givenUp.length > 0 ? ['a run did not end'] : []),
+    ...(progress.validWhole === 0 ? ['no whole run was valid'] : []),
+  ];
+  return {
+    ...(findings.length > 0 ? { valid: false } : reason === undefined ? { valid: true } : { valid: 'unknown', reason }),
+    target: spec.target,
+    seed: spec.seed,
+    runs: progress.shortRuns + progress.longRuns,
+    unknown: progress.unknown,
+    progress,
+    unreached,
+    doubts: exploration.doubts.map(({ spec: doubted, ...doubt }) => ({
+      ...doubt,
+      reproduce: reproduceCommand(doubted),
+    })),
+    findings,
+    interrupted: signal.aborted,
+  };
+}

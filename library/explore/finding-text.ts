@@ -1,0 +1,77 @@
+/** The explanation of a shrunk finding, as the terminal and `faultTest` show it. */
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import type { Results } from '../../harness/results.ts';
+import { readTimedStep } from '../../harness/schedule/step-words.ts';
+import { nodeIdsOf } from '../../harness/spec.ts';
+import { displayText } from '../../history/display.ts';
+import { storyOf } from '../../reports/run-story.ts';
+import type { Terminal } from '../../reports/summary-writer.ts';
+import { renderSummary } from '../../reports/terminal.ts';
+import type { TestedRun } from '../runs/perform.ts';
+import type { ShrunkFinding, SmallerRun } from './smaller-run.ts';
+
+/**
+ * The events of the shrunk run, whether each fault is needed, and the run's summary. `hasCommands` is false if some part
+ * of the test was passed by value, because no command line can name it.
+ */
+export function describeFinding({ small, stored }: ShrunkFinding, terminal: Terminal, hasCommands = true): string {
+  const { outcome, history, schedule, violation } = stored;
+  const { spec, isSmallest, isInterrupted } = small;
+  if (violation === undefined) return '';
+  // What happens in one run says nothing of why the next is another.
+  if (violation.checker === 'determinism') {
+    return `  compare   ${asTyped(`ftest replay ${outcome?.results.store}`)}\n`;
+  }
+  const again = asTyped(`ftest ${spec.target} --schedule ${schedule}`);
+  const more = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
+  const late = outcome === undefined ? 'more might be left out' : `${more} may leave out more`;
+  const commands = [
+    `  smaller   ${again}`,
+    ...(isSmallest ? [] : [`            ${isInterrupted ? 'It was interrupted' : 'The time was over'}: ${late}.`]),
+    ...(outcome === undefined ? [] : [`  look      ${asTyped(`ftest playground ${schedule}`)}`]),
+  ];
+  const nodeIds = nodeIdsOf(spec);
+  const steps = (spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
+  const story = storyOf({
+    history,
+    results: outcome?.results ?? { checkers: {} },
+    nodeIds,
+    steps,
+    isCutShort: outcome === undefined,
+  });
+  const events = [
+    ...(story.length === 0 ? ['Nothing from outside: no client asks anything, and there is no fault.'] : story),
+    ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
+  ];
+  const told = ['What happens:', ...events.map((sentence) => `  ${sentence}`), ...causeOf(small)];
+  const summary =
+    outcome === undefined
+      ? ['']
+      : [...ruleOf(outcome.results), '', summaryOf(outcome, schedule, terminal, hasCommands)];
+  return [...(hasCommands ? commands : []), '', ...told, ...summary].join('\n');
+}
+
+/** Without warnings that little was tested: that is what it was made small for. */
+function summaryOf(outcome: TestedRun, schedule: string, terminal: Terminal, hasCommands: boolean): string {
+  const { results } = outcome;
+  const reproduce = hasCommands ? results.reproduce : `run({ target, schedule: ${JSON.stringify(schedule)} })`;
+  return renderSummary({ ...outcome, results: { ...results, reproduce, warnings: [] } }, terminal);
+}
+
+/** Only of faults in a schedule is it tried, and each alone only in the last pass. */
+function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: SmallerRun): readonly string[] {
+  const early = isInterrupted ? 'it was interrupted' : 'the time was over';
+  const faults = schedule?.faults.length ?? 0;
+  const why = isSmallest ? 'they could not be given as a schedule' : `${early} before they were a schedule`;
+  if (nemesis.length > 0) return [`Which faults are needed is not known: ${why}.`];
+  if (faults + (schedule?.steps?.length ?? 0) === 0) return ['No fault is needed.'];
+  return isSmallest
+    ? ['Each fault is needed: the run was done without each in turn.']
+    : [`Not each fault may be needed: ${early} before each was left out.`];
+}
+
+/** What clients see may be far from the mistake. The first rule that broke inside is nearer. */
+function ruleOf({ headline, brokenInvariants: [broken] }: Results): readonly string[] {
+  if (broken?.rule === undefined || headline?.checker === 'invariants') return [];
+  return [displayText(`Look first at what keeps ${broken.name}: ${broken.rule}`)];
+}

@@ -1,0 +1,71 @@
+/** `shrink`: minimizes a stored run that has a violation. */
+import { availableParallelism } from 'node:os';
+import { violationOf } from '../../exploring/violation.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { Results } from '../../harness/results.ts';
+import type { Body } from '../../protocol/message.ts';
+import type { Description } from '../../protocol/node.ts';
+import type { RecordedRun } from '../../reports/recorded-run.ts';
+import { readOptions } from '../options/read-options.ts';
+import { type LibraryOptions, withDefaults } from '../options/table.ts';
+import { type Controls, splitControls } from '../progress.ts';
+import { checkStore } from '../runs/writable.ts';
+import { openRun, type StoredRunInput } from '../spec/parts.ts';
+import { makeSmaller, startWorkers, storeFinding } from './smaller-run.ts';
+
+/** The options of `ftest shrink`. */
+export interface ShrinkOptions<State, Config, B extends Body, D extends Description>
+  extends LibraryOptions<'shrink'>,
+    StoredRunInput<State, Config, B, D>,
+    Controls {}
+
+export interface ShrinkResults {
+  /** The results of the minimized run, which is stored. Null if that run ends in an error. */
+  readonly shrunk: Results | null;
+  /** The path of its schedule file. */
+  readonly schedule: string;
+}
+
+/**
+ * Resolves with what `ftest shrink --json` prints. After an abort it stores the smallest run so far. Throws a BadInput
+ * if the run has no violation, or cannot be repeated.
+ */
+export async function shrink<State, Config, B extends Body, D extends Description>(
+  input: ShrinkOptions<State, Config, B, D>,
+): Promise<ShrinkResults> {
+  const [session, { run: path, target, workload, nemesis, ...fields }] = splitControls(
+    input as ShrinkOptions<unknown, unknown, Body, Description>,
+  );
+  const options = withDefaults('shrink', readOptions('shrink', fields, ['run', 'target']));
+  const { run, spec, registry, isLocal } = await openRun(
+    path,
+    options.config,
+    { target, workload, nemesis },
+    checkShrinkable,
+  );
+  const violation = violationOf(run.results!, true)!;
+  checkStore(options.store);
+  await session.emit({ type: 'start', spec });
+  const workers = startWorkers(availableParallelism(), isLocal ? registry : undefined);
+  const small = await makeSmaller({ spec, violation }, workers, registry, options.forMs, session.signal).finally(() =>
+    workers.close(),
+  );
+  const stored = await storeFinding(small, registry, options, session);
+  if (stored.violation?.checker !== violation.checker) {
+    const why = stored.violation?.reason ?? 'the code of the target, or of ftest, may have changed since';
+    throw new BadInput(`${path} does not show its violation when it is done again: ${why}`);
+  }
+  session.emit({ type: 'shrunk', shrunk: { small, stored } });
+  return { shrunk: stored.outcome?.results ?? null, schedule: stored.schedule };
+}
+
+function checkShrinkable(path: string, { spec, results }: RecordedRun): void {
+  if (spec.runtime !== 'sim') {
+    throw new BadInput(
+      `${path} ran in the ${spec.runtime} runtime: only runs of the simulator can be done again, smaller`,
+    );
+  }
+  if (results === undefined || violationOf(results, true) === undefined) {
+    throw new BadInput(`${path} has no violation that could be kept: its verdict is ${results?.valid ?? 'missing'}`);
+  }
+}

@@ -1,0 +1,70 @@
+/** The shape of one row in the table of options. */
+import type { TestSpec } from '../../harness/spec.ts';
+import type { ValueType } from './value-types.ts';
+
+/** The commands that have options. `bin` is `test` with `--bin`. */
+export type CommandName =
+  | 'test'
+  | 'bin'
+  | 'explore'
+  | 'worker'
+  | 'check'
+  | 'shrink'
+  | 'replay'
+  | 'merge'
+  | 'report'
+  | 'open'
+  | 'playground'
+  | 'serve'
+  | 'scorecard'
+  | 'list'
+  | 'init'
+  | 'doctor'
+  | 'clean';
+
+/** The headings in help, in order. */
+export const optionGroups = [
+  'Search',
+  'Scorecard',
+  'What to test',
+  'What it is',
+  'What it should be',
+  'How far to go',
+  'Load',
+  'Network',
+  'Faults',
+  'Verdict',
+  'Seeds',
+  'Output',
+] as const;
+
+/** The parts of an option that may differ between commands. */
+export interface OptionVariant {
+  /** In Commander's notation: `-w, --workload <name>`. */
+  readonly flags: string;
+  readonly type: ValueType<unknown>;
+  readonly group: (typeof optionGroups)[number];
+  /** Undefined hides the option from help. */
+  readonly help: string | undefined;
+  readonly default?: unknown;
+}
+
+export interface OptionDefinition extends OptionVariant {
+  readonly commands: readonly CommandName[];
+  readonly variants?: { readonly [Command in CommandName]?: Partial<OptionVariant> };
+  /**
+   * Where the value goes.
+   *
+   * - `spec`: into a field of the TestSpec. Schedule files may set it.
+   * - `spec.options`: into `TestSpec.options`, as text under the name of the flag. Schedule files may set it.
+   * - `command`: to the command's function.
+   * - `terminal`: only to the command line. The library does not take it.
+   */
+  readonly goesTo: 'spec' | 'spec.options' | 'command' | 'terminal';
+  /** Whether `explore` chooses the value at random unless it is given. */
+  readonly isExplored?: true;
+  /** If the option has no effect on this test, the rest of a sentence that says why. */
+  readonly misuse?: (spec: TestSpec) => string | undefined;
+}
+
+export type OptionTable = Readonly<Record<string, OptionDefinition>>;

@@ -1,0 +1,55 @@
+/** Validates the options that a program passes to the library, with the parsers of the command line. */
+import { editDistance, orList } from '../../harness/diagnostics/did-you-mean.ts';
+import { SpecError } from '../../harness/spec.ts';
+import type { CommandName } from './definition.ts';
+import { type GivenOptions, type Option, optionsOf } from './table.ts';
+
+export const warn = (message: string): void => process.emitWarning(message, 'FtestWarning');
+
+/**
+ * Returns the options that are set, normalized. Throws a SpecError for a misspelt name or a value that the command line
+ * would refuse. Any other unknown name is ignored with a warning.
+ *
+ * @param otherFields the fields that the caller has already removed, for suggestions.
+ */
+export function readOptions<Command extends CommandName>(
+  command: Command,
+  input: object,
+  otherFields: readonly string[] = [],
+): GivenOptions<Command> {
+  const options = optionsOf(command);
+  const given: Record<string, unknown> = {};
+  for (const [field, value] of Object.entries(input)) {
+    if (value === undefined || value === null) continue;
+    const option = options.find((each) => each.field === field);
+    if (option !== undefined && option.goesTo !== 'terminal') given[field] = readValue(option, value);
+    else if (optionsOf().some((each) => each.field === field)) warn(`the option ${field} has no effect here`);
+    else {
+      const fields = options.filter(({ goesTo }) => goesTo !== 'terminal').map((each) => each.field);
+      reportUnknown(field, [...fields, ...otherFields, 'signal', 'onProgress']);
+    }
+  }
+  return given as GivenOptions<Command>;
+}
+
+function readValue({ type, field }: Option, value: unknown): unknown {
+  const text = type.format(value);
+  if (text === undefined) {
+    throw new SpecError(
+      `${field} must be of type ${type.name}, got ${typeof value === 'object' ? 'an object' : JSON.stringify(String(value))}`,
+    );
+  }
+  return Array.isArray(value) && value.length === 0 ? value : type.parse(text, field);
+}
+
+/** Throws a SpecError if `name` is a misspelling of one of `known`. Otherwise warns, because it was always accepted. */
+export function reportUnknown(name: string, known: readonly string[]): void {
+  const plain = (text: string): string => text.replace(/Ms$|[-_]/g, '').toLowerCase();
+  const distances = known.map((each) => editDistance(plain(name), plain(each)));
+  const least = Math.min(...distances);
+  if (least <= Math.min(2, Math.floor((name.length + 1) / 4))) {
+    const nearest = known.filter((_, i) => distances[i] === least);
+    throw new SpecError(`unknown option ${JSON.stringify(name)}: did you mean ${orList(nearest)}?`);
+  }
+  warn(`unknown option ${JSON.stringify(name)}; docs/options.md lists all options`);
+}

@@ -1,0 +1,77 @@
+/** How a caller follows and stops a running command. */
+
+import type { Progress } from '../exploring/exploration.ts';
+import type { Finding } from '../exploring/job.ts';
+import type { Results } from '../harness/results.ts';
+import type { TestSpec } from '../harness/spec.ts';
+import type { ProgressSnapshot } from '../reports/progress.ts';
+import type { ScorecardRow } from '../reports/scorecard.ts';
+import type { SearchSnapshot } from '../reports/search-progress.ts';
+import type { Summary } from '../reports/terminal.ts';
+import type { ExploreFinding } from './explore/explore.ts';
+import type { ShrunkFinding } from './explore/smaller-run.ts';
+import type { ReplayedSchedule } from './replay/replay-schedules.ts';
+
+export interface StartEvent {
+  readonly type: 'start';
+  /** The test, with the first seed. */
+  readonly spec: TestSpec;
+  /** For `runMany` and `merge`: the number of runs that were requested, if it is limited. */
+  readonly runs?: number | undefined;
+  readonly keepGoing?: boolean | undefined;
+}
+
+/** Later versions may add types of event. */
+export type ProgressEvent =
+  /** The input is valid, and the work begins. If the callback returns a promise for this event, the work waits for it. */
+  | StartEvent
+  /** Something may make the verdict unknown or less meaningful. */
+  | { readonly type: 'warning' | 'notice'; readonly message: string }
+  /** The state of a single run, about ten times a second. */
+  | { readonly type: 'load'; readonly snapshot: ProgressSnapshot }
+  /** A cheap check has seen a violation while a single run is still in progress. */
+  | { readonly type: 'violation'; readonly reason: string }
+  /** One of many runs has ended. These events are in the order of the seeds. */
+  | { readonly type: 'run'; readonly results: Results }
+  /** The first failing run of `runMany` or `merge`, with its history. */
+  | { readonly type: 'failure'; readonly run: Summary }
+  /** The state of a search, about four times a second. */
+  | { readonly type: 'search'; readonly snapshot: SearchSnapshot }
+  /** A search has found a violation, which is not shrunk yet. */
+  | { readonly type: 'found'; readonly finding: Finding }
+  /** A search has ended. `marks` describes the target's coverage points. */
+  | { readonly type: 'searched'; readonly progress: Progress; readonly marks: Readonly<Record<string, string>> }
+  /** A violation has been shrunk and stored. `finding` is its entry in the results of `explore`. */
+  | { readonly type: 'shrunk'; readonly shrunk: ShrunkFinding; readonly finding?: ExploreFinding }
+  /** One row of a scorecard is complete. */
+  | { readonly type: 'row'; readonly row: ScorecardRow }
+  /** One schedule file has been replayed. */
+  | { readonly type: 'replayed'; readonly schedule: ReplayedSchedule };
+
+/** The fields that every command function takes besides its options. */
+export interface Controls {
+  /** Stops the work early. Faults are healed, and the function resolves with the results so far. */
+  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: ((event: ProgressEvent) => unknown) | undefined;
+  /** The command line to record in stored runs. Default: the command that reproduces the run. */
+  readonly commandLine?: string | undefined;
+}
+
+/** Controls with their defaults. */
+export interface Session {
+  readonly signal: AbortSignal;
+  readonly emit: (event: ProgressEvent) => unknown;
+  /** Whether anybody receives the events. */
+  readonly isObserved: boolean;
+  readonly commandLine: string | undefined;
+}
+
+/** Separates the controls from the rest of a function's input. */
+export function splitControls<Input extends Controls>({
+  signal = new AbortController().signal,
+  onProgress,
+  commandLine,
+  ...rest
+}: Input): readonly [Session, Omit<Input, keyof Controls>] {
+  return [{ signal, emit: onProgress ?? (() => {}), isObserved: onProgress !== undefined, commandLine }, rest];
+}

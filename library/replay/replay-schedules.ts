@@ -1,0 +1,93 @@
+/**
+ * Replays schedule files, each of which showed a violation once. Any change to the code can move a violation, so one that
+ * no longer appears is also searched for with other seeds.
+ */
+import { availableParallelism } from 'node:os';
+import { type Validity, worst } from '../../checkers/checker.ts';
+import type { Violation } from '../../exploring/violation.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { reproduceCommand } from '../../harness/results.ts';
+import type { Session } from '../progress.ts';
+import { type RunPool, startRunPool } from '../runs/run-pool.ts';
+import type { Parts, Subject } from '../spec/parts.ts';
+import { prepareTest } from '../spec/prepare-test.ts';
+import { seenAgain } from './seen-again.ts';
+
+interface ReplayedFinding {
+  readonly file: string;
+  /** False if the violation still appears. True if it did not appear, which does not prove that it is fixed. */
+  readonly valid: Validity;
+  readonly runs: number;
+  readonly violation: Violation | null;
+  /** The command that shows the violation, or showed it once. */
+  readonly reproduce: string;
+}
+
+/** A schedule that cannot be run, for example because one of its options no longer exists. */
+interface RefusedFinding {
+  readonly file: string;
+  readonly valid: 'unknown';
+  readonly error: string;
+}
+
+export type ReplayedSchedule = ReplayedFinding | RefusedFinding;
+
+export interface ReplayedSchedules {
+  readonly valid: Validity;
+  readonly findings: readonly ReplayedSchedule[];
+  /** The number of files that were not replayed because of an interrupt. Absent if there are none. */
+  readonly notTried?: number;
+}
+
+export async function replaySchedules(
+  files: readonly string[],
+  config: string | undefined,
+  parts: Parts,
+  session: Session,
+): Promise<ReplayedSchedules> {
+  const workers = startRunPool(availableParallelism());
+  const findings: ReplayedSchedule[] = [];
+  try {
+    for (const file of files) {
+      const schedule = await replayFile(file, () => prepareSchedule(file, config, parts), workers, session);
+      if (schedule === undefined) break;
+      findings.push(schedule);
+      session.emit({ type: 'replayed', schedule });
+    }
+  } finally {
+    await workers.close();
+  }
+  const notTried = files.length - findings.length;
+  const valid = worst([...findings.map((finding) => finding.valid), notTried === 0 || 'unknown']);
+  return { valid, findings, ...(notTried === 0 ? {} : { notTried }) };
+}
+
+/** Returns undefined after an interrupt. */
+async function replayFile(
+  file: string,
+  prepare: () => Promise<Subject>,
+  workers: RunPool,
+  { signal, emit }: Session,
+): Promise<ReplayedSchedule | undefined> {
+  try {
+    signal.throwIfAborted();
+    const subject = await prepare();
+    await emit({ type: 'start', spec: subject.spec });
+    const pool = subject.isLocal ? startRunPool(1, subject.registry) : workers;
+    const { runs, unknown, violation = null, seed } = await seenAgain(subject, pool, signal);
+    const valid = violation !== null ? false : unknown === runs ? 'unknown' : true;
+    return { file, valid, runs, violation, reproduce: reproduceCommand({ ...subject.spec, seed }) };
+  } catch (error) {
+    if (signal.aborted) return undefined;
+    if (!(error instanceof BadInput)) throw error;
+    return { file, valid: 'unknown', error: error.message };
+  }
+}
+
+/** The test that a schedule file describes. Throws a BadInput unless it can run in the simulator. */
+export async function prepareSchedule(file: string, config: string | undefined, parts: Parts = {}): Promise<Subject> {
+  const subject = await prepareTest('test', { schedule: file, config, loadsDefaultConfig: true }, {}, parts);
+  const { runtime } = subject.spec;
+  if (runtime === 'sim') return subject;
+  throw new BadInput(`${file} is for the ${runtime} runtime: only schedules for the simulator are replayed`);
+}

@@ -1,0 +1,124 @@
+/** `replay`: repeats a stored run and compares the two histories line by line, or replays schedule files. */
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { Journal } from '../../harness/ports.ts';
+import { encodeOp } from '../../history/jsonl.ts';
+import type { Op } from '../../history/op.ts';
+import type { Body } from '../../protocol/message.ts';
+import type { Description } from '../../protocol/node.ts';
+import type { RecordedRun } from '../../reports/recorded-run.ts';
+import { readOptions } from '../options/read-options.ts';
+import { type Controls, splitControls } from '../progress.ts';
+import { filesBelow } from '../runs/files-below.ts';
+import { perform } from '../runs/perform.ts';
+import { openRun, requiredPath, type StoredRunInput } from '../spec/parts.ts';
+import { version } from '../version.ts';
+import { type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
+
+/** The first line that is not the same; null on the side that has ended. */
+export interface Difference {
+  readonly index: number;
+  readonly stored: string | null;
+  readonly replayed: string | null;
+}
+
+export interface ReplayResults {
+  readonly identical: boolean;
+  /** Lines of the stored history. */
+  readonly lines: number;
+  /** SHA-256 (hex) of the stored history, uncompressed. */
+  readonly sha256: string;
+  readonly difference: Difference | null;
+  /** The stored history ends early, because the harness died: it was compared as far as it goes. */
+  readonly cutShort: boolean;
+  readonly versions: { readonly recorded: string; readonly replaying: string };
+}
+
+/** The options of `ftest replay`. `run` may also be a schedule file, or a folder of them. */
+export interface ReplayOptions<State, Config, B extends Body, D extends Description>
+  extends StoredRunInput<State, Config, B, D>,
+    Controls {}
+
+/**
+ * Resolves with what `ftest replay --json` prints: ReplayResults for a stored run, and ReplayedSchedules for schedule
+ * files. Throws a BadInput for a run that cannot be repeated exactly.
+ */
+export async function replay<State, Config, B extends Body, D extends Description>(
+  input: ReplayOptions<State, Config, B, D>,
+): Promise<ReplayResults | ReplayedSchedules> {
+  const [session, { run: path, target, workload, nemesis, ...fields }] = splitControls(
+    input as ReplayOptions<unknown, unknown, Body, Description>,
+  );
+  const { config } = readOptions('replay', fields, ['run', 'target']);
+  const parts = { target, workload, nemesis };
+  const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
+  if (schedules.length > 0) return replaySchedules(schedules, config, parts, session);
+  const { run, registry } = await openRun(path, config, parts, checkReplayable);
+  await session.emit({ type: 'start', spec: run.spec });
+  const history = readStored(run);
+  const stored = history.split('\n');
+  if (stored.at(-1) === '') stored.pop();
+  const comparison = new Comparison(stored);
+  await perform(run.spec, registry, comparison, session.signal);
+  session.signal.throwIfAborted();
+  const cutShort = run.results === undefined;
+  const difference = comparison.difference(cutShort);
+  return {
+    identical: difference === null,
+    lines: stored.length,
+    sha256: createHash('sha256').update(history).digest('hex'),
+    difference,
+    cutShort,
+    versions: { recorded: run.versions.ftest, replaying: version },
+  };
+}
+
+function checkReplayable(path: string, { spec, results }: RecordedRun): void {
+  if (spec.runtime !== 'sim') {
+    throw new BadInput(
+      `${path} ran in the ${spec.runtime} runtime, where real time decides: only runs of the simulator can be replayed, but ${asTyped('ftest check')} judges its history again`,
+    );
+  }
+  if (results?.interrupted) {
+    throw new BadInput(
+      `${path} was interrupted, at a moment that no seed decides: it cannot be replayed, but ${asTyped('ftest check')} judges its history again`,
+    );
+  }
+}
+
+function readStored({ historyPath }: RecordedRun): string {
+  const bytes = readFileSync(historyPath);
+  return (historyPath.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString('utf8');
+}
+
+/** Compares each line of the new run with the stored one. */
+class Comparison implements Journal {
+  readonly #stored: readonly string[];
+  #lines = 0;
+  #first: Difference | null = null;
+
+  constructor(stored: readonly string[]) {
+    this.#stored = stored;
+  }
+
+  record(op: Op): void {
+    const index = this.#lines++;
+    if (this.#first !== null) return;
+    const replayed = encodeOp(op);
+    const stored = this.#stored[index] ?? null;
+    if (stored !== replayed) this.#first = { index, stored, replayed };
+  }
+
+  log(): void {}
+
+  flush(): void {}
+
+  difference(cutShort: boolean): Difference | null {
+    if (this.#first?.stored === null && cutShort) return null;
+    const missing = this.#stored[this.#lines];
+    return this.#first ?? (missing === undefined ? null : { index: this.#lines, stored: missing, replayed: null });
+  }
+}

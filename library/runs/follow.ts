@@ -1,0 +1,46 @@
+/** Observes a run while it is in progress, for progress events and for `failFast`. */
+import { OverwrittenReads } from '../../checkers/linearizable/overwritten-reads.ts';
+import type { Journal } from '../../harness/ports.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import type { Op } from '../../history/op.ts';
+import { ProgressTracker } from '../../reports/progress.ts';
+import type { ProgressEvent } from '../progress.ts';
+
+const snapshotEveryMs = 100;
+
+export interface Follower {
+  /** The journal to give to the run. It forwards everything to the original one. */
+  readonly journal: Journal;
+  stop(): void;
+}
+
+/** Emits `load` events, and one `violation` event as soon as an invariant or the cheap check of registers fails. */
+export function follow(journal: Journal, spec: TestSpec, emit: (event: ProgressEvent) => void): Follower {
+  const tracker = new ProgressTracker(spec);
+  // The cheap check understands only registers that are nil at first.
+  const reads = spec.workload === 'register' ? new OverwrittenReads() : undefined;
+  let isFound = false;
+  const found = (reason: string): void => {
+    tracker.onViolation(reason);
+    if (!isFound) emit({ type: 'violation', reason });
+    isFound = true;
+  };
+  const timer = setInterval(() => emit({ type: 'load', snapshot: tracker.snapshot() }), snapshotEveryMs);
+  return {
+    journal: {
+      record(op: Op): void {
+        journal.record(op);
+        tracker.onOp(op);
+        const reason = isFound ? undefined : reads?.onOp(op);
+        if (reason !== undefined) found(reason);
+      },
+      log: (node, time, text) => journal.log(node, time, text),
+      flush: () => journal.flush(),
+      nodeChanged: (change) => tracker.onNode(change),
+      invariantBroken: ({ node, breach, name, reason }) => found(`${breach ?? name} on ${node}: ${reason}`),
+      ...(journal.digest === undefined ? {} : { digest: () => journal.digest!() }),
+      messagesFromMs: journal.messagesFromMs,
+    },
+    stop: () => clearInterval(timer),
+  };
+}

@@ -1,0 +1,61 @@
+/** Performs one run of a spec. Every command that runs a test ends up here. */
+import type { Journal, Runtime } from '../../harness/ports.ts';
+import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
+import { type RunOutcome, runTest } from '../../harness/run.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { withHeadline } from '../../reports/headline.ts';
+import { placeOf } from '../config/own-files.ts';
+import { watchedRuntime } from './endless-step.ts';
+
+export interface TestedRun extends RunOutcome {
+  /** The whole test, including the defaults and the seed. */
+  readonly spec: TestSpec;
+}
+
+/** A custom target cannot continue. This is neither a verdict on the target nor a failure of ftest. */
+export class TargetFailed extends Error {
+  override readonly name = 'TargetFailed';
+}
+
+/**
+ * Runs the spec, and gives each line to the journal as it happens. Throws a TargetFailed if a target from a config file
+ * cannot continue, and kills the process if such a target never returns from a step.
+ */
+export function perform(
+  spec: TestSpec,
+  registry: Registry,
+  journal: Journal,
+  signal?: AbortSignal,
+): Promise<TestedRun> {
+  const isWatched = spec.config !== undefined && spec.runtime === 'sim';
+  return performWith(isWatched ? watchedRuntime : (runtime) => runtime, spec, registry, journal, signal);
+}
+
+/** As `perform`, for callers that enforce a time limit themselves. */
+export const performUnwatched = (spec: TestSpec, registry: Registry, journal: Journal): Promise<TestedRun> =>
+  performWith((runtime) => runtime, spec, registry, journal);
+
+async function performWith(
+  wrap: (runtime: Runtime) => Runtime,
+  spec: TestSpec,
+  registry: Registry,
+  journal: Journal,
+  signal?: AbortSignal,
+): Promise<TestedRun> {
+  const runtime = await registry.runtimes.get(spec.runtime)?.();
+  if (runtime === undefined) throw new Error(`the registry has no runtime ${spec.runtime}`);
+  const test = resolveTest(spec, registry);
+  try {
+    const outcome = await runTest(test, wrap(runtime), journal, signal);
+    return { ...outcome, results: withHeadline(outcome.results, outcome.history), spec };
+  } catch (error) {
+    throw spec.config === undefined && spec.program === undefined ? error : blameTarget(error);
+  }
+}
+
+/** Runtimes throw a plain Error if a node throws or crashes. */
+function blameTarget(error: unknown): unknown {
+  if (!(error instanceof Error) || error.name !== 'Error') return error;
+  const place = placeOf(error.cause);
+  return new TargetFailed(place === undefined ? error.message : `${error.message} (${place})`, { cause: error });
+}

@@ -1,0 +1,46 @@
+/** `report`: renders the reports of a stored run again. */
+import { join } from 'node:path';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { readHistory } from '../../history/read.ts';
+import { withHeadline } from '../../reports/headline.ts';
+import { renderJunit } from '../../reports/junit.ts';
+import { readNodeLogs } from '../../reports/node-logs.ts';
+import { readRun } from '../../reports/recorded-run.ts';
+import { rewriteReports } from '../../reports/store.ts';
+import { readOptions } from '../options/read-options.ts';
+import { type Controls, splitControls } from '../progress.ts';
+import { requiredPath } from '../spec/parts.ts';
+
+export interface ReportOptions extends Controls {
+  /** The folder of a stored run, such as `store/latest`. */
+  readonly run: string;
+}
+
+/** The paths of the files that were written. */
+export interface ReportResults {
+  readonly report: string;
+  readonly junit: string;
+}
+
+/** Writes index.html and junit.xml into the run's folder. Throws a BadInput if the run did not finish. */
+export async function report(input: ReportOptions): Promise<ReportResults> {
+  const [{ emit, signal }, { run: path, ...fields }] = splitControls(input);
+  readOptions('report', fields, ['run']);
+  const run = readRun(requiredPath(path));
+  const { results: stored, spec, historyPath, messages } = run;
+  if (stored === undefined) {
+    throw new BadInput(
+      `${path} has no results.json, because the run did not end: ${asTyped('ftest check')} judges its history`,
+    );
+  }
+  await emit({ type: 'start', spec });
+  const [history, { renderHtml }] = await Promise.all([readHistory(historyPath), import('../../reports/html.ts')]);
+  signal.throwIfAborted();
+  const results = withHeadline(stored, history);
+  const html = await renderHtml({ results, spec, history, messages, logs: readNodeLogs(run.path) });
+  return {
+    report: rewriteReports(run, { html, junit: renderJunit([{ results, spec }]) }),
+    junit: join(run.path, 'junit.xml'),
+  };
+}

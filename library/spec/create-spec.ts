@@ -1,0 +1,106 @@
+/** Builds the TestSpec of a test from its options. Every front end uses this. */
+import { existsSync } from 'node:fs';
+import { isThirdParty, nodesOf } from '../../harness/container-system.ts';
+import { runtimesFor } from '../../harness/define-target.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { programSystem, type TestedSystem } from '../../harness/program-system.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
+import { withNodeNames } from '../../harness/roles.ts';
+import {
+  defaultSpec,
+  type ProgramSpec,
+  programDefaults,
+  type RuntimeName,
+  SpecError,
+  type TestSpec,
+  usualNemesisIntervalMs,
+} from '../../harness/spec.ts';
+import { commandNames } from '../command-names.ts';
+import { type Options, optionsOf } from '../options/table.ts';
+import { fullTargetName } from '../registry.ts';
+import { checkPrograms, programNodesOf } from './program-spec.ts';
+
+/** The options of `test` and of `test --bin`, with their defaults. */
+export type SpecOptions = Omit<Options<'test'>, 'nodes'> & Partial<Options<'bin'>>;
+
+export interface SpecSource {
+  readonly target: string;
+  /** The program, if the target is one. */
+  readonly program?: ProgramSpec | undefined;
+  readonly registry: Registry;
+  readonly seed: number;
+}
+
+/** Throws a SpecError for an unknown target. `resolveTest` checks the other names. */
+export async function createSpec(source: SpecSource, options: SpecOptions): Promise<TestSpec> {
+  const { system, base } =
+    source.program === undefined ? ofTarget(source, options) : ofProgram(source, source.program, options);
+  const { concurrency, image, dockerfile } = options;
+  if (image !== undefined && dockerfile !== undefined) {
+    throw new SpecError('--image and --dockerfile both say what containers are made of: leave one out');
+  }
+  if (dockerfile !== undefined && base.runtime === 'docker' && !existsSync(dockerfile)) {
+    throw new BadInput(`--dockerfile expects a Dockerfile, and there is no file ${dockerfile}`);
+  }
+  const spec = {
+    ...base,
+    nemesis: await expandNemeses(options.nemesis ?? [], system, base.runtime, source.registry),
+    concurrency: typeof concurrency === 'number' ? concurrency : Number.parseInt(concurrency, 10) * base.nodes,
+    rate: options.rate,
+    timeLimitMs: options.timeLimitMs,
+    opTimeoutMs: options.opTimeoutMs ?? base.opTimeoutMs,
+    nemesisIntervalMs: options.nemesisIntervalMs ?? usualNemesisIntervalMs(options.timeLimitMs),
+    bug: options.bug ?? null,
+    options: textOptionsOf(options),
+  };
+  return withNodeNames(spec, system);
+}
+
+interface Base {
+  readonly system: TestedSystem;
+  /** The defaults, with the target, workload, runtime, nodes, and seed. */
+  readonly base: TestSpec;
+}
+
+function ofTarget({ target, registry, seed }: SpecSource, { workload, nodes, runtime }: SpecOptions): Base {
+  const system = registry.targets.get(fullTargetName(target));
+  if (system === undefined) {
+    throw new SpecError(unknownName('target or command', target, [...registry.targets.keys(), ...commandNames]));
+  }
+  const count = typeof nodes === 'number' ? nodes : nodesOf(system);
+  const base = defaultSpec(system.name, workload ?? system.defaultWorkload, seed, count);
+  return { system, base: { ...base, runtime: runtime ?? (isThirdParty(system) ? runtimesFor(system)[0]! : 'sim') } };
+}
+
+function ofProgram({ target, seed }: SpecSource, program: ProgramSpec, options: SpecOptions): Base {
+  checkPrograms(program.bin, options.upgradeTo);
+  const { workload = '' } = options;
+  const nodes = programNodesOf(options);
+  const base = programDefaults({ target, workload, seed, nodes: nodes.nodes, options: textOptionsOf(options) });
+  return { system: programSystem({ target, workload }, program, []), base: { ...base, program, ...nodes } };
+}
+
+/** The options that `TestSpec.options` holds, as text under the names of their flags. */
+function textOptionsOf(options: Readonly<Record<string, unknown>>): Record<string, string> {
+  const isSet = (value: unknown): boolean => value !== undefined && value !== false && String(value) !== '';
+  const set = optionsOf().filter(({ field, goesTo }) => goesTo === 'spec.options' && isSet(options[field]));
+  return Object.fromEntries(set.map(({ name, field, type }) => [name, type.format(options[field])!]));
+}
+
+/** Expands `none` to no nemesis, and `all` to each default nemesis whose faults the runtime can inject. */
+export async function expandNemeses(
+  names: readonly string[],
+  system: TestedSystem,
+  runtime: RuntimeName,
+  registry: Registry,
+): Promise<readonly string[]> {
+  const alone = ['none', 'all'].find((name) => names.includes(name));
+  if (alone === undefined) return names;
+  if (names.length > 1) throw new SpecError(`--nemesis ${names.join(',')} contradicts itself: ${alone} stands alone`);
+  if (alone === 'none') return [];
+  const host = await registry.runtimes.get(runtime)?.();
+  return [...registry.nemeses.values()]
+    .filter(({ usual, faults }) => usual && faults.every((fault) => host?.refuses(fault, system) === undefined))
+    .map(({ name }) => name);
+}

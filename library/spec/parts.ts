@@ -1,0 +1,101 @@
+/** Targets, workloads, and nemeses, which a program may pass by name or by value. */
+import { type AnySystem, type ContainerSystem, isThirdParty } from '../../harness/container-system.ts';
+import { completeCluster } from '../../harness/define-cluster.ts';
+import { checkSystem } from '../../harness/define-target.ts';
+import { type ExternalCluster, isExternalCluster } from '../../harness/external-cluster.ts';
+import type { Nemesis, Registry, Workload } from '../../harness/resolved-test.ts';
+import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import type { Body } from '../../protocol/message.ts';
+import type { Description } from '../../protocol/node.ts';
+import type { NodeSystem } from '../../protocol/system.ts';
+import { type RecordedRun, readRun } from '../../reports/recorded-run.ts';
+import { registryOf } from '../config/config.ts';
+import { createRegistry, type OwnParts } from '../registry.ts';
+
+export interface Parts<State = unknown, Config = unknown, B extends Body = Body, D extends Description = Description> {
+  /**
+   * The name of a target, or a target by value: a state machine, the result of defineTarget, or the result of
+   * defineCluster. A state machine that is passed by value runs only in the simulator.
+   */
+  readonly target?: string | NodeSystem<State, Config, B, D> | ContainerSystem | ExternalCluster | undefined;
+  /** The name of a workload, or the result of defineWorkload. */
+  readonly workload?: string | Workload | undefined;
+  /** Names of nemeses, and results of defineNemesis. */
+  readonly nemesis?: readonly (string | Nemesis)[] | undefined;
+}
+
+/** The input of a command that works on a stored run. If the run had parts that were passed by value, pass them again. */
+export interface StoredRunInput<State, Config, B extends Body, D extends Description>
+  extends Parts<State, Config, B, D> {
+  /** The folder of a stored run, such as `store/latest`. */
+  readonly run: string;
+  /** The config file that the target comes from. Default: the one that the run names. */
+  readonly config?: string | undefined;
+}
+
+/** A test that is ready to run. */
+export interface Subject {
+  readonly spec: TestSpec;
+  readonly registry: Registry;
+  /** Whether some part was passed by value. Such a test cannot be sent to a worker, so it runs in this thread. */
+  readonly isLocal: boolean;
+}
+
+interface SplitParts {
+  readonly names: { readonly target: string | undefined; readonly workload: unknown; readonly nemesis: unknown };
+  /** Undefined if every part was passed by name. */
+  readonly own: Required<OwnParts> | undefined;
+}
+
+const isNamedObject = (part: unknown): part is { readonly name: string } =>
+  typeof part === 'object' && part !== null && 'name' in part;
+
+const nameOf = (part: unknown): unknown => (isNamedObject(part) ? part.name : part);
+
+/** Replaces the parts that were passed by value with their names. Throws a SpecError for a malformed target. */
+export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
+  const name = nameOf(target);
+  if (name !== undefined && typeof name !== 'string') {
+    throw new SpecError('target must be the name of a target, or a target with a name');
+  }
+  const own = {
+    targets: [target].filter(isNamedObject) as AnySystem[],
+    workloads: [workload].filter(isNamedObject) as Workload[],
+    nemeses: [nemesis].flat().filter(isNamedObject) as Nemesis[],
+  };
+  for (const system of own.targets) {
+    if (isExternalCluster(system)) completeCluster(system);
+    else if (isThirdParty(system)) checkSystem(system);
+  }
+  return {
+    names: {
+      target: name,
+      workload: nameOf(workload),
+      nemesis: Array.isArray(nemesis) ? nemesis.map(nameOf) : nemesis,
+    },
+    own: Object.values(own).some((parts) => parts.length > 0) ? own : undefined,
+  };
+}
+
+/**
+ * Opens a stored run. Its custom parts come from `parts` if any are passed by value, and otherwise from `config` or the
+ * config file that the run names. `check` can refuse the run before any config file is loaded.
+ */
+export async function openRun(
+  path: string,
+  config: string | undefined,
+  parts: Parts,
+  check: (path: string, run: RecordedRun) => void,
+): Promise<Subject & { readonly run: RecordedRun }> {
+  const run = readRun(requiredPath(path));
+  check(path, run);
+  const spec = config === undefined ? run.spec : { ...run.spec, config };
+  const { own } = splitParts(parts);
+  const registry = own === undefined ? await registryOf(spec) : createRegistry({ own });
+  return { run, spec, registry, isLocal: own !== undefined };
+}
+
+export function requiredPath(run: unknown): string {
+  if (typeof run === 'string') return run;
+  throw new SpecError("run must be the path of a stored run, such as 'store/latest'");
+}

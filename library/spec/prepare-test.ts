@@ -1,0 +1,195 @@
+/** Turns the input of any command into a test that is ready to run, and fails early if it cannot be. */
+import { basename } from 'node:path';
+import { isThirdParty } from '../../harness/container-system.ts';
+import { resolveTest, type Test } from '../../harness/resolved-test.ts';
+import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
+import { nemeses } from '../../nemesis/index.ts';
+import { workloads } from '../../workloads/index.ts';
+import { findConfig, type LoadedConfig } from '../config/config.ts';
+import { readOptions, reportUnknown, warn } from '../options/read-options.ts';
+import { type GivenOptions, type Options, optionsOf, withDefaults } from '../options/table.ts';
+import { builtInTargets, createRegistry, fullTargetName, type OwnParts } from '../registry.ts';
+import { type AskedSeeds, askedSeeds } from '../runs/asked-seeds.ts';
+import { createSpec, type SpecOptions } from './create-spec.ts';
+import { type Parts, type Subject, splitParts } from './parts.ts';
+
+type TestCommand = 'test' | 'explore' | 'scorecard';
+
+/** The fields of a TestSpec that are not options. They are accepted so that the spec of one run can start another. */
+export interface SpecFields {
+  /** The program to test. `bin` and `args` say the same. */
+  readonly program?: ProgramSpec | undefined;
+  readonly nodeNames?: readonly string[] | undefined;
+  /** The path of a schedule file, or its content. */
+  readonly schedule?: string | ScheduleSpec | undefined;
+  /**
+   * Options under the names of their flags, as text: `{ 'max-outage': '2s' }`. The camelCase fields say the same, and
+   * are checked by the compiler.
+   */
+  readonly options?: Readonly<Record<string, string>> | undefined;
+}
+
+interface TestInput extends Parts, SpecFields {
+  readonly bin?: string | undefined;
+  readonly args?: readonly string[] | undefined;
+  /** Loads the default config file even if the test names only built-in parts, because it may redefine some. */
+  readonly loadsDefaultConfig?: boolean;
+}
+
+export interface PreparedTest<Command extends TestCommand> extends Subject {
+  readonly test: Test;
+  /** The options that the caller or a schedule file set. */
+  readonly given: GivenOptions<Command>;
+  readonly options: Options<Command>;
+  readonly seeds: AskedSeeds;
+}
+
+/**
+ * Throws a SpecError or a BadInput for input that cannot be used, before anything is started or stored.
+ *
+ * @param overrides options that replace the given ones in the spec.
+ * @param definitions parts that a schedule file may name. They do not select anything themselves.
+ */
+export async function prepareTest<Command extends TestCommand>(
+  command: Command,
+  input: object,
+  overrides: Partial<SpecOptions> = {},
+  definitions: Parts = {},
+): Promise<PreparedTest<Command>> {
+  const {
+    target,
+    workload,
+    nemesis,
+    program,
+    args,
+    nodeNames,
+    schedule,
+    options: texts,
+    loadsDefaultConfig,
+    ...rest
+  } = input as TestInput;
+  const { names, own = splitParts(definitions).own } = splitParts({ target, workload, nemesis });
+  const bin = rest.bin ?? program?.bin;
+  const variant = command === 'test' && bin !== undefined ? 'bin' : command;
+  const { target: named, ...parts } = names;
+  const path = typeof schedule === 'string' ? schedule : undefined;
+  const fields = readOptions(variant, { ...rest, ...parts, bin, schedule: path }, ['target', 'options', 'args']);
+  const fromText = readTextOptions(texts ?? {});
+  const file = path === undefined ? undefined : (await import('./schedule.ts')).loadSchedule(path, variant);
+  const given = { ...file?.options, ...fromText.known, ...fields } as GivenOptions<'test'>;
+  const options = { ...withDefaults(variant as 'test', given), ...overrides } as SpecOptions;
+  // The `forMs` of explore limits the search, not a range of seeds.
+  const seeds = askedSeeds(command === 'explore' ? { seed: options.seed } : options);
+
+  const targetName = named ?? (bin === undefined ? file?.target : basename(bin));
+  if (targetName === undefined) {
+    throw new SpecError(
+      path === undefined
+        ? "target is missing: name one, such as 'raft'"
+        : `${path} should name its target, as in target: raft, and does not`,
+    );
+  }
+  const needsConfig = loadsDefaultConfig || options.config !== undefined || !isBuiltIn(targetName, options, own);
+  const config = bin === undefined && needsConfig ? await findConfig(options.config) : undefined;
+  const registry = createRegistry({
+    keep: options.keep === true,
+    own: merged(config, own),
+    ofProgram: bin !== undefined,
+  });
+  const programSpec = bin === undefined ? undefined : { bin, args: args ?? program?.args ?? [] };
+  const created = await createSpec({ target: targetName, program: programSpec, registry, seed: seeds.first }, options);
+  checkHosting(created, config, own);
+  checkUse(created, options, (field) => field in fromText.known && !(field in fields));
+
+  const isCustom = own !== undefined || usesConfig(created, config);
+  const { target: _, ...others } = created;
+  const withoutSchedule: TestSpec = {
+    target: created.target,
+    ...(usesConfig(created, config) ? { config: config!.path } : {}),
+    ...others,
+    ...(nodeNames === undefined ? {} : { nodeNames }),
+    // Only custom parts can read an option that ftest does not know.
+    options: { ...created.options, ...(isCustom ? fromText.unknown : {}) },
+    ...(typeof schedule === 'object' ? { schedule } : {}),
+  };
+  const spec = file?.addTo(withoutSchedule) ?? withoutSchedule;
+  const test = resolveTest(spec, registry);
+  return {
+    spec: test.spec,
+    test,
+    registry,
+    isLocal: own !== undefined,
+    given,
+    options,
+    seeds,
+  } as PreparedTest<Command>;
+}
+
+/** Parses the field `options`. */
+function readTextOptions(texts: Readonly<Record<string, string>>): Record<'known' | 'unknown', Record<string, never>> {
+  const options = optionsOf().filter(({ goesTo }) => goesTo === 'spec.options');
+  const [known, unknown]: Record<string, never>[] = [{}, {}];
+  for (const [name, text] of Object.entries(texts).filter(([, text]) => text !== undefined)) {
+    const option = options.find((each) => each.name === name);
+    if (option !== undefined) known![option.field] = option.type.parse(String(text), name) as never;
+    else {
+      reportUnknown(
+        name,
+        options.map((each) => each.name),
+      );
+      unknown![name] = text as never;
+    }
+  }
+  return { known: known!, unknown: unknown! };
+}
+
+/** Whether every part that the test names is built in or was passed by value. */
+function isBuiltIn(target: string, options: SpecOptions, own: OwnParts = {}): boolean {
+  const has = (parts: readonly { readonly name: string }[] = [], name: string): boolean =>
+    parts.some((part) => part.name === name);
+  return (
+    (builtInTargets.has(fullTargetName(target)) || has(own.targets, target)) &&
+    (options.workload === undefined || workloads.has(options.workload) || has(own.workloads, options.workload)) &&
+    (options.nemesis ?? []).every((name) => nemeses.has(name) || has(own.nemeses, name) || /^(?:all|none)$/.test(name))
+  );
+}
+
+const merged = (config: OwnParts = {}, own: OwnParts = {}): OwnParts => ({
+  targets: [...(config.targets ?? []), ...(own.targets ?? [])],
+  workloads: [...(config.workloads ?? []), ...(own.workloads ?? [])],
+  nemeses: [...(config.nemeses ?? []), ...(own.nemeses ?? [])],
+});
+
+const usesConfig = ({ target, workload, nemesis }: TestSpec, config: LoadedConfig | undefined): boolean =>
+  config !== undefined &&
+  (config.targets.some(({ name }) => name === target) ||
+    config.workloads.some(({ name }) => name === workload) ||
+    config.nemeses.some(({ name }) => nemesis.includes(name)));
+
+/** Outside the simulator, each node's process must be able to load the code of a custom state machine. */
+function checkHosting({ target, runtime }: TestSpec, config: LoadedConfig | undefined, own: OwnParts = {}): void {
+  const isStateMachineOf = ({ targets = [] }: OwnParts): boolean =>
+    targets.some((system) => system.name === target && !isThirdParty(system));
+  if (isStateMachineOf(own) && runtime !== 'sim') {
+    throw new SpecError(`${target} is a target of your own, which runs in the runtime sim only, not in ${runtime}`);
+  }
+  if (config !== undefined && isStateMachineOf(config) && runtime === 'docker') {
+    throw new SpecError(
+      `${target} is a state machine of ${config.path}, which the image of the nodes does not contain: choose --runtime sim or process`,
+    );
+  }
+}
+
+/** Refuses an option that has no effect on the test. The field `options` has always accepted those, so it only warns. */
+function checkUse(
+  spec: TestSpec,
+  options: Readonly<Record<string, unknown>>,
+  isTolerated: (field: string) => boolean,
+): void {
+  for (const { name, field, misuse } of optionsOf()) {
+    const problem = options[field] === undefined || options[field] === false ? undefined : misuse?.(spec);
+    if (problem === undefined) continue;
+    if (!isTolerated(field)) throw new SpecError(`--${name} ${problem}`);
+    warn(`--${name} ${problem}`);
+  }
+}
