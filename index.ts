@@ -21,6 +21,12 @@ export type { SequentialVerdict } from './checkers/sequential/sequential.ts';
 export type { SessionGuarantee } from './checkers/session/guarantees.ts';
 export type { SessionVerdict } from './checkers/session/session.ts';
 export type { TransactionalVerdict } from './checkers/transactional/evidence.ts';
+export { BadInput } from './harness/diagnostics/bad-input.ts';
+export type { Fault, FaultName } from './harness/fault.ts';
+export type { Nemesis, Workload } from './harness/resolved-test.ts';
+export type { Results } from './harness/results.ts';
+export type { RunOutcome } from './harness/run.ts';
+export { SpecError, type TestSpec } from './harness/spec.ts';
 export type {
   ClientSetting,
   ContainerPlan,
@@ -31,18 +37,12 @@ export type {
   MemberStatus,
   Placement,
   SystemClient,
-} from './harness/container-system.ts';
-export type { ClusterDefinition } from './harness/define-cluster.ts';
-export type { TargetDefinition } from './harness/define-target.ts';
-export { BadInput } from './harness/diagnostics/bad-input.ts';
-export type { ClusterFaults, ClusterLink, ExternalCluster, FaultControl } from './harness/external-cluster.ts';
-export type { Fault, FaultName } from './harness/fault.ts';
-export { type HttpAnswer, HttpClient, NoAnswer } from './harness/http-client.ts';
-export type { Nemesis, Workload } from './harness/resolved-test.ts';
-export type { Results } from './harness/results.ts';
-export type { RunOutcome } from './harness/run.ts';
-export { SpecError, type TestSpec } from './harness/spec.ts';
-export type { Credentials, TlsFiles } from './harness/tls.ts';
+} from './harness/systems/container-system.ts';
+export type { ClusterFaults, ClusterLink, ExternalCluster, FaultControl } from './harness/systems/external-cluster.ts';
+export { type HttpAnswer, HttpClient, NoAnswer } from './harness/systems/http-client.ts';
+export type { Credentials, TlsFiles } from './harness/systems/tls.ts';
+export type { ClusterDefinition } from './harness/systems/validate-cluster.ts';
+export type { TargetDefinition } from './harness/systems/validate-target.ts';
 export type { Call } from './history/calls.ts';
 export type { Gap } from './history/gaps.ts';
 export { History } from './history/history.ts';
@@ -90,6 +90,6 @@ export type {
 export { Outbox } from './protocol/outbox.ts';
 export type { Outcome, ServiceName, ServiceOp } from './protocol/service.ts';
 export type { Bug, Guarantee, Invariant, InvariantMonitor, NodeSystem, TargetOption } from './protocol/system.ts';
-export type { Scorecard } from './reports/scorecard.ts';
+export type { Scorecard } from './reports/html/scorecard.ts';
 export { type ComposeOptions, fromCompose } from './runtime/docker/compose.ts';
 export { type AskedOp, defineWorkload, type Turn, type WorkloadDefinition } from './workloads/define-workload.ts';

@@ -6,7 +6,7 @@ const testsOf = (...rooms: readonly string[]): string[] => rooms.map((room) => `
 const exclude = ['node_modules/**', 'dist/**', 'store/**', 'cli/templates/**'];
 
 /** They replace modules, or must say something before any is loaded. */
-const isolated = ['runtime/docker/runtime.test.ts', 'reports/live.test.tsx'];
+const isolated = ['runtime/docker/runtime.test.ts', 'reports/terminal/live.test.tsx'];
 
 /** They need servers and compilers of others: `npm run test:systems`. */
 const systems = [...testsOf('targets/real', 'examples'), 'cli/commands/worker.test.ts'];
@@ -15,16 +15,17 @@ const systems = [...testsOf('targets/real', 'examples'), 'cli/commands/worker.te
 const processes = [
   ...testsOf('runtime/!(sim|host|provided)'),
   'runtime/*.test.ts',
-  'reports/browser.test.ts',
+  'reports/html/browser.test.ts',
   'cli/commands/playground.test.ts',
-  'cli/{clean,cluster,config,containers,disk-full,docker-docs,follow-history,interrupt,live,namespace}.test.ts',
+  'cli/commands/{clean/clean,check/follow-history}.test.ts',
+  'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace}.test.ts',
   'cli/{own-parts,program-run}.test.ts',
 ];
 
 /** Files share a process, and Node itself loads their modules: by Vite each use of an import is a call. */
 const sharing = (...flags: readonly string[]) => ({
   isolate: false,
-  execArgv: ['--import', new URL('testing/typescript.js', import.meta.url).href, ...flags],
+  execArgv: ['--import', new URL('dev/testing/typescript.js', import.meta.url).href, ...flags],
   experimental: { viteModuleRunner: false, nodeLoader: false },
 });
 
@@ -47,7 +48,7 @@ const waiting = { maxWorkers: availableParallelism() + 4, sequence: { groupOrder
 
 export default defineConfig({
   test: {
-    setupFiles: ['testing/cases.ts'],
+    setupFiles: ['dev/testing/cases.ts'],
     // For a test that never ends: on a busy machine one that does may take a minute.
     testTimeout: 300_000,
     hookTimeout: 300_000,

@@ -17,8 +17,8 @@ import type { TestedRun } from './library/runs/perform.ts';
 import type { RunSpec } from './library/runs/run.ts';
 import type { Body } from './protocol/message.ts';
 import type { Description } from './protocol/node.ts';
-import { evidenceOf } from './reports/evidence-text.ts';
-import { renderSummary } from './reports/terminal.ts';
+import { evidenceOf } from './reports/explain/evidence-text.ts';
+import { renderSummary } from './reports/terminal/terminal.ts';
 
 export { casRegister, register } from './checkers/models/register.ts';
 

@@ -10,10 +10,10 @@ import {
   isSnapshotIsolated,
   type SmallTransaction,
 } from '../checkers/transactional/testing/brute-force.ts';
+import { isThorough, numRuns as usualRuns } from '../dev/testing/cases.ts';
 import { validateCompletions } from '../history/completions.ts';
 import { type History, validatePairing } from '../history/history.ts';
 import type { Value } from '../history/value.ts';
-import { isThorough, numRuns as usualRuns } from '../testing/cases.ts';
 import { type DatabaseOptions, databaseHistories, type IsolationLevel, isolationLevels } from './database-histories.ts';
 import { mutated } from './mutated.ts';
 import { textOf } from './readable.ts';

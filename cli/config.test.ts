@@ -2,9 +2,9 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { findConfig } from '../library/config/config.ts';
-import { isThorough } from '../testing/cases.ts';
 import { type Ended, ftest, temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 

@@ -7,10 +7,10 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { sampled } from '../dev/testing/cases.ts';
 import type { Results } from '../harness/results.ts';
 import { runsOf, whyNoDocker } from '../runtime/testing/docker.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
-import { sampled } from '../testing/cases.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));

@@ -7,10 +7,10 @@ import type { CommandName } from '../library/options/definition.ts';
 import { type GivenOptions, withDefaults } from '../library/options/table.ts';
 import { oneOf } from '../library/options/value-types.ts';
 import { version } from '../library/version.ts';
-import { listKinds } from './command-table.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
-import { createProgram, type Dispatch, expandShortForm, isOfProgram } from './program.ts';
-import { refusalOf } from './refusal.ts';
+import { listKinds } from './parsing/command-table.ts';
+import { createProgram, type Dispatch, expandShortForm, isOfProgram } from './parsing/program.ts';
+import { refusalOf } from './parsing/refusal.ts';
 import { annotate, isOnGithub } from './terminal/annotations.ts';
 
 type Commands = {
@@ -28,7 +28,8 @@ const commands: Commands = {
   report: async ([run], options) => (await import('./commands/report.ts')).reportCommand(run!, options),
   scorecard: async ([target], options) => (await import('./commands/scorecard.ts')).scorecardCommand(target!, options),
   worker: async ([queue], options) => (await import('./commands/worker.ts')).workerCommand(queue!, options),
-  check: async (files, options) => (await import('./check.ts')).checkCommand(files, withDefaults('check', options)),
+  check: async (files, options) =>
+    (await import('./commands/check/check.ts')).checkCommand(files, withDefaults('check', options)),
   open: async ([run], options) => (await import('./commands/open.ts')).openCommand(run, withDefaults('open', options)),
   playground: async ([run], options) =>
     (await import('./commands/playground.ts')).playgroundCommand(run, withDefaults('playground', options)),
@@ -39,9 +40,9 @@ const commands: Commands = {
       target,
       options,
     ),
-  init: async (_, options) => (await import('./init.ts')).initCommand(options),
-  doctor: async (_, options) => (await import('./doctor.ts')).doctorCommand(options),
-  clean: async (_, options) => (await import('./clean.ts')).cleanCommand(options),
+  init: async (_, options) => (await import('./commands/init/init.ts')).initCommand(options),
+  doctor: async (_, options) => (await import('./commands/doctor/doctor.ts')).doctorCommand(options),
+  clean: async (_, options) => (await import('./commands/clean/clean.ts')).cleanCommand(options),
 };
 
 /** Errors that say that the caller must give something else; known by name, so that nothing is loaded for their sake. */

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { readRun } from '../reports/recorded-run.ts';
+import { readRun } from '../reports/store/recorded-run.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
 
 const cwd = temporaryFolder();

@@ -26,7 +26,7 @@ describe('the process ends with the exit code of the command, once all is writte
 test('ftest --help loads neither ink nor targets, so that it is there at once', () => {
   const { files, modules } = loadedBy(['--help']);
   expect(files).toEqual(['dist/cli/main.js', 'dist/cli/execute.js']);
-  expect(modules).toContain('// cli/program.ts');
+  expect(modules).toContain('// cli/parsing/program.ts');
   for (const module of modules) expect(module).not.toMatch(/^\/\/ (?:targets|runtime|checkers|reports)\//);
 });
 

@@ -5,9 +5,9 @@ import { chownSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
+import { isThorough } from '../dev/testing/cases.ts';
 import { shellWord } from '../harness/diagnostics/shell-word.ts';
 import { namespaceRunsOf, whyNoNamespaces } from '../runtime/testing/namespaces.ts';
-import { isThorough } from '../testing/cases.ts';
 import { ftest, program, temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 

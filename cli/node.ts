@@ -2,8 +2,8 @@
  * The program in every process and container: hosts one node of a target, on stdin and stdout or on a TCP port. The
  * user's own targets come from their configuration: `--config=FILE`.
  */
-import { isThirdParty } from '../harness/container-system.ts';
-import { readTargetOptions } from '../harness/target-options.ts';
+import { isThirdParty } from '../harness/systems/container-system.ts';
+import { readTargetOptions } from '../harness/systems/target-options.ts';
 import type { ServiceName } from '../protocol/service.ts';
 import { configured, type NodeSystem } from '../protocol/system.ts';
 import { hostNodeOnTcp } from '../runtime/pods/tcp.ts';

@@ -2,7 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../testing/cases.ts';
+import { isThorough } from '../dev/testing/cases.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 

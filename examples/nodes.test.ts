@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { ftestHere } from '../cli/testing/here.ts';
-import { sampled } from '../testing/cases.ts';
+import { sampled } from '../dev/testing/cases.ts';
 
 const folder = temporaryFolder();
 cpSync(fileURLToPath(new URL('nodes', import.meta.url)), folder, { recursive: true });

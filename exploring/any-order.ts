@@ -11,7 +11,7 @@
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { brokenInvariant } from '../harness/broken-invariant.ts';
 import type { Fault } from '../harness/fault.ts';
-import type { AskingTurn, ClusterView } from '../harness/generator.ts';
+import type { AskingTurn, ClusterView } from '../harness/generators/generator.ts';
 import { allClients, MessageLog } from '../harness/message-log.ts';
 import type {
   BrokenInvariant,
@@ -26,8 +26,8 @@ import type {
 } from '../harness/ports.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import { nodeSystemOf } from '../harness/resolved-test.ts';
-import { clientNodesOf } from '../harness/roles.ts';
 import { readTimedStep } from '../harness/schedule/step-words.ts';
+import { clientNodesOf } from '../harness/systems/roles.ts';
 import type { Trace } from '../harness/trace.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { seeds } from '../dev/testing/cases.ts';
 import { unrecorded } from '../harness/memory-journal.ts';
 import { resolveTest } from '../harness/resolved-test.ts';
 import { runTest } from '../harness/run.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { createRegistry } from '../library/registry.ts';
-import { seeds } from '../testing/cases.ts';
 import { beginningOf, FirstLooks } from './first-looks.ts';
 import { runJob } from './job.ts';
 

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { seeds } from '../dev/testing/cases.ts';
 import { randomStream } from '../harness/random.ts';
 import { resolveTest } from '../harness/resolved-test.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { createRegistry } from '../library/registry.ts';
 import { targets } from '../targets/index.ts';
-import { seeds } from '../testing/cases.ts';
 import { crossed, drawLongRun, drawShortRun, spaceOf } from './settings.ts';
 
 const registry = createRegistry();

@@ -3,11 +3,11 @@
  * (swarm testing: Groce et al., ISSTA 2012). What the user has fixed stays.
  */
 import { beginsFault } from '../harness/fault.ts';
-import { isStatedLimit, promisesWithin } from '../harness/promises.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis, Registry, Setting, Workload } from '../harness/resolved-test.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../harness/spec.ts';
-import { readTargetOptions } from '../harness/target-options.ts';
+import { isStatedLimit, promisesWithin } from '../harness/systems/promises.ts';
+import { readTargetOptions } from '../harness/systems/target-options.ts';
 import type { Guarantee, NodeSystem } from '../protocol/system.ts';
 
 export interface Space {

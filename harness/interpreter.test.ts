@@ -18,8 +18,8 @@ import {
   sleep,
   stagger,
   timeLimit,
-} from './combinators.ts';
-import type { Generator } from './generator.ts';
+} from './generators/combinators.ts';
+import type { Generator } from './generators/generator.ts';
 import { Interpreter, type InterpreterOptions } from './interpreter.ts';
 import type { Completion, Decision } from './ports.ts';
 import { simulate } from './testing/simulate.ts';

@@ -10,11 +10,11 @@
 import { type AskedNemesis, isBegunFault } from '../checkers/properties/faults.ts';
 import type { Op, OpType, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { canStart, fillIn, RunContext } from './context.ts';
-import type { ClusterView, Generator, OpDraft, Thread } from './generator.ts';
+import { canStart, fillIn, RunContext } from './generators/context.ts';
+import type { ClusterView, Generator, OpDraft, Thread } from './generators/generator.ts';
 import { nothing } from './generators/ops.ts';
-import type { Balancer } from './load-balancing.ts';
 import type { Completion, Decider, Decision, Invocation } from './ports.ts';
+import type { Balancer } from './systems/load-balancing.ts';
 
 export interface InterpreterOptions {
   readonly generator: Generator;

@@ -2,12 +2,12 @@
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import type { FaultName } from './fault.ts';
-import type { ClusterView } from './generator.ts';
+import type { ClusterView } from './generators/generator.ts';
 import type { RecordedMessages } from './message-log.ts';
-import type { TestedSystem } from './program-system.ts';
 import type { Test } from './resolved-test.ts';
 import type { TimedStep } from './schedule/step-words.ts';
 import type { RuntimeName } from './spec.ts';
+import type { TestedSystem } from './systems/program-system.ts';
 import type { Trace } from './trace.ts';
 
 /** How an invocation ended, as a runtime reports it to the interpreter. */

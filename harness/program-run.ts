@@ -14,11 +14,11 @@ import {
   sleep,
   timeLimit,
   untilOk,
-} from './combinators.ts';
-import type { Generator } from './generator.ts';
-import { programRecoveryMs } from './program-system.ts';
+} from './generators/combinators.ts';
+import type { Generator } from './generators/generator.ts';
 import type { WorkloadParts } from './resolved-test.ts';
 import type { TestSpec } from './spec.ts';
+import { programRecoveryMs } from './systems/program-system.ts';
 
 interface ProgramRun {
   readonly spec: TestSpec;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Op } from '../history/op.ts';
-import { clients, delay, limit, nemesis, once, phases, repeat, sequence, sleep } from './combinators.ts';
-import type { Generator } from './generator.ts';
+import { clients, delay, limit, nemesis, once, phases, repeat, sequence, sleep } from './generators/combinators.ts';
+import type { Generator } from './generators/generator.ts';
 import { Interpreter } from './interpreter.ts';
 import type { Completion, Journal } from './ports.ts';
 import { driveRealTime } from './real-time-driver.ts';

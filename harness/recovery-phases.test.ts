@@ -2,13 +2,13 @@
 import { describe, expect, test } from 'vitest';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
-import { once, repeat, sequence, sleep } from './combinators.ts';
-import { completeTarget } from './define-target.ts';
-import type { Generator } from './generator.ts';
+import { once, repeat, sequence, sleep } from './generators/combinators.ts';
+import type { Generator } from './generators/generator.ts';
 import { eachThread, nemesis } from './generators/threads.ts';
 import { recoveryChecker, withRecovery } from './recovery-phases.ts';
 import type { WorkloadParts } from './resolved-test.ts';
 import { defaultSpec } from './spec.ts';
+import { completeTarget } from './systems/validate-target.ts';
 import { type Simulation, simulate } from './testing/simulate.ts';
 
 const system = completeTarget({

@@ -16,14 +16,14 @@ import {
   sleep,
   timeLimit,
   untilOk,
-} from './combinators.ts';
-import { type AnySystem, isThirdParty, recoveryMsOf } from './container-system.ts';
-import type { Generator } from './generator.ts';
+} from './generators/combinators.ts';
+import type { Generator } from './generators/generator.ts';
 import { rewrap } from './generators/ops.ts';
-import { isNodeSystem } from './program-system.ts';
 import type { Probe, WorkloadParts } from './resolved-test.ts';
 import { untilConverged, untilRoundsAgree } from './settling.ts';
 import { nodeIdsOf, type TestSpec } from './spec.ts';
+import { type AnySystem, isThirdParty, recoveryMsOf } from './systems/container-system.ts';
+import { isNodeSystem } from './systems/program-system.ts';
 
 const probeIntervalMs = 200;
 

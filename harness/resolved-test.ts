@@ -10,6 +10,9 @@ import type { Op } from '../history/op.ts';
 import type { Body } from '../protocol/message.ts';
 import type { Service, ServiceName } from '../protocol/service.ts';
 import type { Guarantee, Moment, NodeSystem, Target } from '../protocol/system.ts';
+import { orList, unknownName } from './diagnostics/did-you-mean.ts';
+import type { FaultName } from './fault.ts';
+import { hasNodesFor, hindrancesOf } from './fault-hindrances.ts';
 import {
   anyInOrder,
   clients,
@@ -21,28 +24,12 @@ import {
   sleep,
   stagger,
   timeLimit,
-} from './combinators.ts';
-import {
-  type AnySystem,
-  type ContainerSystem,
-  isContainerSystem,
-  isThirdParty,
-  type ThirdPartySystem,
-} from './container-system.ts';
-import { processesOf, runtimesFor } from './define-target.ts';
-import { orList, unknownName } from './diagnostics/did-you-mean.ts';
-import { checkDisposable, isExternalCluster } from './external-cluster.ts';
-import type { FaultName } from './fault.ts';
-import { hasNodesFor, hindrancesOf } from './fault-hindrances.ts';
-import type { Context, Generator } from './generator.ts';
+} from './generators/combinators.ts';
+import type { Context, Generator } from './generators/generator.ts';
 import { watched } from './generators/ops.ts';
-import { checkHaproxy } from './haproxy.ts';
-import { readBalance } from './load-balancing.ts';
 import type { Runtime } from './ports.ts';
 import { programRun } from './program-run.ts';
-import { isNodeSystem, isProgram, programRecoveryMs, programSystem, type TestedSystem } from './program-system.ts';
 import { recoveryChecker, withRecovery } from './recovery-phases.ts';
-import { type RoleNodes, rolesOf, withNodeNames } from './roles.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { addedOps, scheduledOps } from './schedule/scheduled-ops.ts';
 import { givesTurn } from './schedule/step-words.ts';
@@ -56,7 +43,26 @@ import {
   startingRuntimes,
   type TestSpec,
 } from './spec.ts';
-import { type Version, versionOf, versionsOf, withVersion } from './versions.ts';
+import {
+  type AnySystem,
+  type ContainerSystem,
+  isContainerSystem,
+  isThirdParty,
+  type ThirdPartySystem,
+} from './systems/container-system.ts';
+import { checkDisposable, isExternalCluster } from './systems/external-cluster.ts';
+import { checkHaproxy } from './systems/haproxy.ts';
+import { readBalance } from './systems/load-balancing.ts';
+import {
+  isNodeSystem,
+  isProgram,
+  programRecoveryMs,
+  programSystem,
+  type TestedSystem,
+} from './systems/program-system.ts';
+import { type RoleNodes, rolesOf, withNodeNames } from './systems/roles.ts';
+import { processesOf, runtimesFor } from './systems/validate-target.ts';
+import { type Version, versionOf, versionsOf, withVersion } from './systems/versions.ts';
 
 /** What workloads and nemeses may look at when they are made for a test. */
 export interface Setting {

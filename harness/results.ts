@@ -6,14 +6,14 @@ import { unservedUnderLoad } from '../checkers/properties/outages.ts';
 import type { History } from '../history/history.ts';
 import { isRefusal } from '../history/refusal.ts';
 import type { Guarantee } from '../protocol/system.ts';
-import { untestedWarnings } from './container-system.ts';
 import { shellWord } from './diagnostics/shell-word.ts';
 import type { BrokenInvariant, Execution, NodeChange, Server } from './ports.ts';
-import { expectedOutcome, promisesUnderDrift, reasonsNeverPromised } from './promises.ts';
 import type { Test } from './resolved-test.ts';
 import { defaultSpec, programDefaults, type RuntimeName, type TestSpec, usualNemesisIntervalMs } from './spec.ts';
+import { untestedWarnings } from './systems/container-system.ts';
+import { expectedOutcome, promisesUnderDrift, reasonsNeverPromised } from './systems/promises.ts';
+import { bugOf } from './systems/versions.ts';
 import { countAsked, gapsOf, type Tested, testedBy } from './tested.ts';
-import { bugOf } from './versions.ts';
 
 export interface OpCounts {
   readonly invoke: number;

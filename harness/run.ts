@@ -3,16 +3,16 @@ import { checkSafely, type Verdict } from '../checkers/checker.ts';
 import { type History, HistoryBuilder } from '../history/history.ts';
 import { encodeHistory } from '../history/jsonl.ts';
 import type { Op } from '../history/op.ts';
-import type { ClusterView } from './generator.ts';
+import { quoteLog } from './diagnostics/log-tail.ts';
+import type { ClusterView } from './generators/generator.ts';
 import { Interpreter } from './interpreter.ts';
-import { balancerOf } from './load-balancing.ts';
-import { quoteLog } from './log-tail.ts';
 import type { RecordedMessages } from './message-log.ts';
 import type { Decider, Execution, Journal, Misdeed, NodeExit, Rest, Runtime } from './ports.ts';
 import type { Test } from './resolved-test.ts';
 import { type Results, resultsOf } from './results.ts';
-import { clientNodesOf } from './roles.ts';
 import { SpecError } from './spec.ts';
+import { balancerOf } from './systems/load-balancing.ts';
+import { clientNodesOf } from './systems/roles.ts';
 
 export interface RunOutcome {
   /** Everything but where it is stored: `store` and `report` are null. */

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Op } from '../history/op.ts';
-import { clients, eachThread, once, phases } from './combinators.ts';
+import { clients, eachThread, once, phases } from './generators/combinators.ts';
 import { untilConverged, untilRoundsAgree } from './settling.ts';
 import { simulate, timetable } from './testing/simulate.ts';
 

@@ -4,8 +4,8 @@
  */
 import type { Op, Process } from '../history/op.ts';
 import { type Value, valueKey } from '../history/value.ts';
-import { once, phase, sequence, synchronize } from './combinators.ts';
-import type { Context, Emission, Generator } from './generator.ts';
+import { once, phase, sequence, synchronize } from './generators/combinators.ts';
+import type { Context, Emission, Generator } from './generators/generator.ts';
 import { rewrap } from './generators/ops.ts';
 
 /** What the value of a `settle` says: the op is done when the system has converged, or fails after this time. */

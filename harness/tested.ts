@@ -3,8 +3,8 @@ import { isMajority, stretchesOf } from '../checkers/properties/majorities.ts';
 import { lineOfHeal, lineOfPhase } from '../checkers/properties/phases.ts';
 import type { History } from '../history/history.ts';
 import type { Execution, NodeChange } from './ports.ts';
-import { isNodeSystem, isProgram } from './program-system.ts';
 import type { Test } from './resolved-test.ts';
+import { isNodeSystem, isProgram } from './systems/program-system.ts';
 
 export interface Tested {
   /** How often a node that led was killed, paused, or cut off from a majority. Absent where nobody is elected. */

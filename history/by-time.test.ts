@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { numRuns } from '../testing/cases.ts';
+import { numRuns } from '../dev/testing/cases.ts';
 import { inTimeOrder } from './by-time.ts';
 import { History, validatePairing } from './history.ts';
 import type { Op } from './op.ts';

@@ -1,7 +1,7 @@
 import { Buffer } from 'node:buffer';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { numRuns } from '../testing/cases.ts';
+import { numRuns } from '../dev/testing/cases.ts';
 import { History, HistoryBuilder } from './history.ts';
 import { encodeHistory, encodeOp, encodeValue } from './jsonl.ts';
 import type { Op } from './op.ts';

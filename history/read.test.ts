@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
-import { numRuns, sampled } from '../testing/cases.ts';
+import { numRuns, sampled } from '../dev/testing/cases.ts';
 import type { History } from './history.ts';
 import { validatePairing } from './history.ts';
 import { encodeHistory } from './jsonl.ts';

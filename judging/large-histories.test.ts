@@ -1,8 +1,8 @@
 /** Long valid histories of many shapes. `npm run fuzz` makes them much longer. */
 import { expect, test } from 'vitest';
 import { serialHistory } from '../checkers/testing/serial-history.ts';
+import { sized } from '../dev/testing/cases.ts';
 import { History } from '../history/history.ts';
-import { sized } from '../testing/cases.ts';
 import { judgeFor } from './workloads.ts';
 
 const verdictOn = (history, workload, model) =>

@@ -2,8 +2,8 @@
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import type { Body } from '../protocol/message.ts';
 import type { Description } from '../protocol/node.ts';
-import { renderSeeds } from '../reports/seeds-summary.ts';
-import { renderSummary, type Summary } from '../reports/terminal.ts';
+import { renderSeeds } from '../reports/terminal/seeds-summary.ts';
+import { renderSummary, type Summary } from '../reports/terminal/terminal.ts';
 import { describeFinding } from './explore/finding-text.ts';
 import { shrink } from './explore/shrink.ts';
 import type { ProgressEvent } from './progress.ts';

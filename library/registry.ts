@@ -1,9 +1,9 @@
 /** Everything that can be named on the command line: the one place that knows every part. */
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { AnySystem } from '../harness/container-system.ts';
 import type { Nemesis, Registry, Workload } from '../harness/resolved-test.ts';
 import type { TestSpec } from '../harness/spec.ts';
+import type { AnySystem } from '../harness/systems/container-system.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../protocol/services/index.ts';
 import { targets } from '../targets/index.ts';

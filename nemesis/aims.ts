@@ -2,7 +2,7 @@
  * What `--kill`, `--pause`, `--clock`, and `--partition` may name besides: whom faults hit (a selector), or when (a
  * moment of the target: then the node that has come to it is hit, there and then).
  */
-import type { ClusterView } from '../harness/generator.ts';
+import type { ClusterView } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Setting } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';

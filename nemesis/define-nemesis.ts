@@ -1,10 +1,10 @@
 /** Nemeses of the user's own: which fault comes next, in code of theirs. */
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/fault.ts';
+import { undoAll, undoing } from '../harness/generators/undo-all.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';
-import { undoAll, undoing } from '../harness/undo-all.ts';
 import { schedule } from './fault-times.ts';
 import { running } from './node-selectors.ts';
 

@@ -7,9 +7,10 @@
  * in the same way, so that each failure is a mistake of the system): `recoverable` damages the disks of one minority in
  * the whole run, and in no way that a node could not notice. With `none` any disk may be damaged, in any way.
  */
-import { sequence } from '../harness/combinators.ts';
+
 import type { Fault, FaultName } from '../harness/fault.ts';
-import type { ClusterView } from '../harness/generator.ts';
+import { sequence } from '../harness/generators/combinators.ts';
+import type { ClusterView } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/resolved-test.ts';
 import { budgetOf } from '../harness/spec.ts';

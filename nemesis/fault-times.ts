@@ -11,12 +11,13 @@
  * A fault that is to begin at a moment is due as all others, and then waits for it. While the moment does not come, the
  * nemesis goes on as if it did not wait, which may bring it about.
  */
-import { once } from '../harness/combinators.ts';
+
 import type { Fault, FaultName } from '../harness/fault.ts';
-import type { ClusterView, Context, Emission, Generator, OpDraft } from '../harness/generator.ts';
+import { once } from '../harness/generators/combinators.ts';
+import type { ClusterView, Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { injection } from '../harness/generators/undo-all.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
-import { injection } from '../harness/undo-all.ts';
 import { hasMajority, majorityOf, running } from './node-selectors.ts';
 
 const nsPerMs = 1_000_000;

@@ -3,7 +3,7 @@
  * it waits. Any nodes may be hit, all of them included: what is durable survives. They come back before long, often at
  * once. Only nodes that a fault can hit are hit: those that are down are neither killed nor paused.
  */
-import type { ClusterView, NodeState } from '../harness/generator.ts';
+import type { ClusterView, NodeState } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/resolved-test.ts';
 import { readAims } from './aims.ts';

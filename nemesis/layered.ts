@@ -2,8 +2,9 @@
  * Nemeses whose faults add up, on some nodes or links after others, until one inverse undoes all of them: those of
  * packets, of speed, and of clocks.
  */
-import { nothing } from '../harness/combinators.ts';
+
 import type { Fault, FaultName } from '../harness/fault.ts';
+import { nothing } from '../harness/generators/combinators.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/resolved-test.ts';
 import { readAims } from './aims.ts';

@@ -3,7 +3,7 @@
  * meanwhile, and do not know what the others do. A majority of all nodes always belongs to the cluster: what disks may lose
  * goes by the number of all.
  */
-import { nothing } from '../harness/combinators.ts';
+import { nothing } from '../harness/generators/combinators.ts';
 import type { Nemesis } from '../harness/resolved-test.ts';
 import { inject, schedule } from './fault-times.ts';
 import { damageable, majorityOf } from './node-selectors.ts';

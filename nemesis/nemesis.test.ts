@@ -2,17 +2,24 @@ import assert from 'node:assert';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { faultsHappened } from '../checkers/properties/faults.ts';
-import { any, anyInOrder, limit, nemesis as onNemesis, sequence, timeLimit } from '../harness/combinators.ts';
+import { numRuns as usualRuns } from '../dev/testing/cases.ts';
 import { type Fault, type FaultName, inverses } from '../harness/fault.ts';
 import { hasNodesFor } from '../harness/fault-hindrances.ts';
-import type { NodeState } from '../harness/generator.ts';
+import {
+  any,
+  anyInOrder,
+  limit,
+  nemesis as onNemesis,
+  sequence,
+  timeLimit,
+} from '../harness/generators/combinators.ts';
+import type { NodeState } from '../harness/generators/generator.ts';
 import type { Setting } from '../harness/resolved-test.ts';
 import { defaultSpec, SpecError, type TestSpec } from '../harness/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { numRuns as usualRuns } from '../testing/cases.ts';
 import { nemeses } from './index.ts';
 
 /** Each case is a whole run. */

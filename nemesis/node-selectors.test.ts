@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { ClusterView } from '../harness/generator.ts';
+import type { ClusterView } from '../harness/generators/generator.ts';
 import { randomStream } from '../harness/random.ts';
 import { aim, aimAtRandom, damageable, majorityOf, type Selector, selectors } from './node-selectors.ts';
 

@@ -1,5 +1,5 @@
 /** Whom a fault hits: node selectors, defined as in Jepsen's nemesis.combined (db-nodes). */
-import type { ClusterView } from '../harness/generator.ts';
+import type { ClusterView } from '../harness/generators/generator.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import type { Setting } from '../harness/resolved-test.ts';
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { type Direction, type Fault, type PartitionShape, partitionShapes } from '../harness/fault.ts';
-import type { ClusterView } from '../harness/generator.ts';
+import type { ClusterView } from '../harness/generators/generator.ts';
 import { randomStream } from '../harness/random.ts';
 import { majorityOf } from './node-selectors.ts';
 import { partition, shapesFor } from './partition.ts';

@@ -19,8 +19,8 @@
  * Links of clients are never cut. A cluster of one node has no partitions.
  */
 
-import { nothing } from '../harness/combinators.ts';
 import { type Direction, type Fault, type Link, type PartitionShape, partitionShapes } from '../harness/fault.ts';
+import { nothing } from '../harness/generators/combinators.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis, Setting } from '../harness/resolved-test.ts';
 import type { Moment } from '../protocol/system.ts';

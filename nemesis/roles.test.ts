@@ -1,7 +1,7 @@
 /** Faults of clusters whose nodes have roles: three databases, and five that watch them. */
 import { expect, test } from 'vitest';
-import { limit, nemesis as onNemesis } from '../harness/combinators.ts';
 import type { Fault } from '../harness/fault.ts';
+import { limit, nemesis as onNemesis } from '../harness/generators/combinators.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { nemeses } from './index.ts';

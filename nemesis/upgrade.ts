@@ -4,7 +4,7 @@
  * ever goes back, unless `rollback` is set: then an upgrade may be taken back before half of the nodes have it, and one that
  * is finished is followed by one the other way.
  */
-import { nothing } from '../harness/combinators.ts';
+import { nothing } from '../harness/generators/combinators.ts';
 import type { Nemesis } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';
 import { inject, schedule } from './fault-times.ts';

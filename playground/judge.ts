@@ -2,8 +2,8 @@
 import { checkSafely, type Verdict } from '../checkers/checker.ts';
 import type { Headline } from '../harness/results.ts';
 import { History } from '../history/history.ts';
-import { headlineOf } from '../reports/headline.ts';
-import { casesOf, violationsOf, worstAnomaly } from '../reports/verdict.ts';
+import { headlineOf } from '../reports/explain/headline.ts';
+import { casesOf, violationsOf, worstAnomaly } from '../reports/explain/verdict.ts';
 import { registry } from './parts.ts';
 import type { Tape } from './tape.ts';
 

@@ -6,7 +6,7 @@ import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { type Body, isClientId, type Json, type Message } from '../protocol/message.ts';
 import type { Effect, Event } from '../protocol/node.ts';
-import { microOpsOf } from '../reports/transaction-text.ts';
+import { microOpsOf } from '../reports/explain/transaction-text.ts';
 import type { Happening, Tape } from './tape.ts';
 
 const wordsMax = 90;

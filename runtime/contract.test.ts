@@ -3,10 +3,10 @@
  * expectation inside a script fails the run, and so the test.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { sampled } from '../dev/testing/cases.ts';
 import type { Fault, FaultName, FileDamageDone, Link } from '../harness/fault.ts';
 import type { Runtime } from '../harness/ports.ts';
 import type { Effect } from '../protocol/node.ts';
-import { sampled } from '../testing/cases.ts';
 import { dockerRuntime } from './docker/runtime.ts';
 import { namespaceRuntime } from './namespace/runtime.ts';
 import { hostedBy, processRuntime } from './process/runtime.ts';

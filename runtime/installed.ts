@@ -1,8 +1,8 @@
 /** What is installed on this machine. */
 import { existsSync, readdirSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
-import type { ContainerPlan, Installation } from '../harness/container-system.ts';
-import { isOlder, versionIn } from '../harness/version-numbers.ts';
+import type { ContainerPlan, Installation } from '../harness/systems/container-system.ts';
+import { isOlder, versionIn } from '../harness/systems/version-numbers.ts';
 
 /** The path of a program; undefined where there is none. */
 export function findProgram(name: string): string | undefined {

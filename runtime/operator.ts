@@ -3,10 +3,11 @@
  * take themselves for its leader, or any node where there is none, for one change after the other, until it has them. What a
  * fault holds up comes later.
  */
-import { isContainerSystem } from '../harness/container-system.ts';
+
 import type { Fault, FaultName } from '../harness/fault.ts';
-import { isNodeSystem, type TestedSystem } from '../harness/program-system.ts';
 import { nodeSystemOf, type Test } from '../harness/resolved-test.ts';
+import { isContainerSystem } from '../harness/systems/container-system.ts';
+import { isNodeSystem, type TestedSystem } from '../harness/systems/program-system.ts';
 import type { Body, Message } from '../protocol/message.ts';
 import type { Description } from '../protocol/node.ts';
 import type { Membership } from '../protocol/system.ts';

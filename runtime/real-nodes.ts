@@ -1,5 +1,5 @@
 /** The nodes of a cluster in real time, as a nemesis sees them: the same for processes and for containers. */
-import type { NodeState } from '../harness/generator.ts';
+import type { NodeState } from '../harness/generators/generator.ts';
 import type { Description } from '../protocol/node.ts';
 
 interface SeenNode {

@@ -1,7 +1,7 @@
 /** Which version each node runs, and which ones a rolling upgrade restarts. */
 import type { Fault } from '../harness/fault.ts';
 import type { Test } from '../harness/resolved-test.ts';
-import { withVersion } from '../harness/versions.ts';
+import { withVersion } from '../harness/systems/versions.ts';
 
 export type UpgradeFault = Extract<Fault, { readonly f: 'upgrade' | 'finish-upgrade' }>;
 

@@ -1,6 +1,7 @@
 /** Detects which version of a third-party system each node runs. */
-import type { Endpoint, ThirdPartySystem } from '../harness/container-system.ts';
+
 import type { Server } from '../harness/ports.ts';
+import type { Endpoint, ThirdPartySystem } from '../harness/systems/container-system.ts';
 import { askSystem } from './pods/ask-system.ts';
 
 const answerTimeoutMs = 5000;

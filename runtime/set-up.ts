@@ -1,5 +1,5 @@
 /** Has a third-party system set up, as its author says, when all nodes are ready. */
-import type { Endpoint, ThirdPartySystem } from '../harness/container-system.ts';
+import type { Endpoint, ThirdPartySystem } from '../harness/systems/container-system.ts';
 import { RuntimeFailed } from './failure.ts';
 import { askSystem, wordsOf } from './pods/ask-system.ts';
 

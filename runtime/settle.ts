@@ -1,8 +1,8 @@
 /** Waits until a third-party system says that it has converged. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Endpoint, ThirdPartySystem } from '../harness/container-system.ts';
 import type { Completion } from '../harness/ports.ts';
 import type { Settle } from '../harness/settling.ts';
+import type { Endpoint, ThirdPartySystem } from '../harness/systems/container-system.ts';
 import type { Op } from '../history/op.ts';
 import { askSystem } from './pods/ask-system.ts';
 

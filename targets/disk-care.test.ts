@@ -1,12 +1,12 @@
 /** The mistake that all protocols have in common, and what they do instead. */
 import { describe, expect, test } from 'vitest';
+import { sampled } from '../dev/testing/cases.ts';
 import { unrecorded } from '../harness/memory-journal.ts';
 import { resolveTest } from '../harness/resolved-test.ts';
 import { runTest } from '../harness/run.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { createRegistry } from '../library/registry.ts';
 import { simRuntime } from '../runtime/sim/runtime.ts';
-import { sampled } from '../testing/cases.ts';
 import { targets } from './index.ts';
 
 const run = async (system, nemesis, bug, options = {}, seed = 1) => {

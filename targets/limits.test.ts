@@ -1,6 +1,6 @@
 /** What targets say that they do not promise is real: a run shows each limit, as `--expect limit` wants it. */
 import { expect, test } from 'vitest';
-import { once } from '../testing/once.ts';
+import { once } from '../dev/testing/once.ts';
 import { runOnRaft } from '../workloads/testing/on-raft.ts';
 import { targets } from './index.ts';
 

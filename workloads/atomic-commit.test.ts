@@ -5,6 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Verdict } from '../checkers/checker.ts';
 import type { AtomicCommitmentVerdict } from '../checkers/properties/atomic-commitment.ts';
+import { sampled } from '../dev/testing/cases.ts';
 import type { Results } from '../harness/results.ts';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
@@ -14,7 +15,6 @@ import { threePhaseCommit } from '../targets/three-phase-commit/system.ts';
 import { noCommitBesideWait } from '../targets/three-phase-commit/testing/no-commit-beside-wait.ts';
 import { bugs as bugsOfTwo } from '../targets/two-phase-commit/bugs.ts';
 import { twoPhaseCommit } from '../targets/two-phase-commit/system.ts';
-import { sampled } from '../testing/cases.ts';
 import { ask, invocations, partsOf } from './testing/imagined.ts';
 import { firstConviction, type RaftRun, runOnRaft } from './testing/on-raft.ts';
 

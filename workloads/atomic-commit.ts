@@ -4,8 +4,8 @@
  * outcome came late or was not seen, and those begun last, about what they have not decided again and again.
  */
 import { atomicCommitment } from '../checkers/properties/atomic-commitment.ts';
-import { each, eachThread, sequence, sleep } from '../harness/combinators.ts';
-import type { Context, Emission, Generator, OpDraft } from '../harness/generator.ts';
+import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
+import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

@@ -3,8 +3,8 @@
  * 1 to 5 between two different accounts, half reads.
  */
 import { bank } from '../checkers/properties/bank.ts';
-import { each, eachThread, once } from '../harness/combinators.ts';
-import type { Context, OpDraft } from '../harness/generator.ts';
+import { each, eachThread, once } from '../harness/generators/combinators.ts';
+import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { bankAccounts, bankTotal } from '../protocol/services/bank.ts';
 import { stream } from './run-memory.ts';

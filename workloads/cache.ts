@@ -3,8 +3,8 @@
  * Values are distinct, so that each read tells how old it is.
  */
 import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts';
-import { each, phases, sleep } from '../harness/combinators.ts';
-import type { Context, OpDraft } from '../harness/generator.ts';
+import { each, phases, sleep } from '../harness/generators/combinators.ts';
+import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { staleMsMax } from '../protocol/services/cache.ts';
 import { finalReads } from './final-reads.ts';

@@ -3,8 +3,8 @@
  * values are written once each, and all are read at once; each key for a while, since every read returns all of it.
  */
 import { causalReverse } from '../checkers/properties/causal-reverse.ts';
-import { each } from '../harness/combinators.ts';
-import type { Context, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { independentObjects } from './independent-objects.ts';
 import { freshNumbers, stream } from './run-memory.ts';

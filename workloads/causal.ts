@@ -3,8 +3,8 @@
  * Each value is written once to a key, so every read identifies its write.
  */
 import { causal } from '../checkers/properties/causal/causal.ts';
-import { each } from '../harness/combinators.ts';
-import type { Context, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 import { wholeOption } from './whole-option.ts';

@@ -4,8 +4,8 @@
  * can cost too much.
  */
 import { counter } from '../checkers/properties/counter.ts';
-import { each } from '../harness/combinators.ts';
-import type { Context, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { independentObjects } from './independent-objects.ts';
 import { stream } from './run-memory.ts';

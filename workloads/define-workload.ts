@@ -2,9 +2,9 @@
 import type { Checker, Verdict } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import type { Model } from '../checkers/models/model.ts';
-import { each } from '../harness/combinators.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
-import type { Context, Generator, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clients, limit } from '../harness/combinators.ts';
+import { clients, limit } from '../harness/generators/combinators.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';

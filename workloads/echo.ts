@@ -1,7 +1,7 @@
 /** Nodes that send back what they are sent, as Maelstrom's echo: the smallest workload, for the smallest target. */
 import { echo } from '../checkers/properties/echo.ts';
-import { each } from '../harness/combinators.ts';
-import type { Generator } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Generator } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 
 const echoing = (text: string) => ({ f: 'echo', value: text });

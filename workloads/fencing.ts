@@ -4,8 +4,8 @@
  * it. It goes on until it is told that the lock is lost: so writes of former holders come late, as they do in earnest.
  */
 import { exclusionByLease, exclusionBySequencer } from '../checkers/properties/lock-exclusion.ts';
-import { each, eachThread } from '../harness/combinators.ts';
-import type { Context, Generator, OpDraft } from '../harness/generator.ts';
+import { each, eachThread } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Op } from '../history/op.ts';
 import { freshNumbers, stream } from './run-memory.ts';

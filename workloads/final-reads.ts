@@ -2,8 +2,8 @@
  * What has become of everything is read by several clients, thread i of which talks to node i mod n: so they are on
  * different nodes.
  */
-import { eachThread } from '../harness/combinators.ts';
-import type { Context, Generator, OpDraft } from '../harness/generator.ts';
+import { eachThread } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { isUnsupported } from '../history/refusal.ts';
 

@@ -2,8 +2,8 @@
  * Workloads on objects that have nothing to do with each other, as jepsen.independent has them: each key is worked on
  * by a group of clients on different nodes for a while, then the next; at last the keys begun last are read.
  */
-import { concurrent, eachThread, limit, map } from '../harness/combinators.ts';
-import type { Generator, OpDraft } from '../harness/generator.ts';
+import { concurrent, eachThread, limit, map } from '../harness/generators/combinators.ts';
+import type { Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { Value } from '../history/value.ts';
 import { retried } from './final-reads.ts';

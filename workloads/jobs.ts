@@ -3,8 +3,8 @@
  * submits another job of a name that is taken. In the end all that may run are read until they do not.
  */
 import { exactlyOnceResult } from '../checkers/properties/exactly-once-result.ts';
-import { each, eachThread } from '../harness/combinators.ts';
-import type { Context, Emission, Generator, OpDraft } from '../harness/generator.ts';
+import { each, eachThread } from '../harness/generators/combinators.ts';
+import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

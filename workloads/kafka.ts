@@ -7,8 +7,8 @@
 import { kafka } from '../checkers/properties/kafka/kafka.ts';
 import { keyName } from '../checkers/properties/kafka/log-ops.ts';
 import { isOffset, nextOffset, type Offset } from '../checkers/properties/kafka/offsets.ts';
-import { each, eachThread } from '../harness/combinators.ts';
-import type { Context, Generator, OpDraft } from '../harness/generator.ts';
+import { each, eachThread } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload, WorkloadParts } from '../harness/resolved-test.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { Op, Process } from '../history/op.ts';

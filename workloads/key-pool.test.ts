@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../dev/testing/cases.ts';
 import { SpecError } from '../harness/spec.ts';
 import type { Op } from '../history/op.ts';
-import { numRuns } from '../testing/cases.ts';
 import { ask, type Imagined, invocations, partsOf, probed } from './testing/imagined.ts';
 
 type MicroOp = readonly [f: string, key: number, value: number | null];

@@ -4,9 +4,10 @@
  * micro-ops read, half write; a key that has been written often enough gives its place to a fresh one, so that no
  * history of a key becomes long.
  */
-import { each } from '../harness/combinators.ts';
+
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
-import type { Context, Generator, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { WorkloadParts } from '../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../harness/spec.ts';

@@ -4,8 +4,8 @@
  * being written.
  */
 import { longFork } from '../checkers/properties/long-fork.ts';
-import { each } from '../harness/combinators.ts';
-import type { Context, Generator, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Process } from '../history/op.ts';

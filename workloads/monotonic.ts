@@ -4,8 +4,8 @@
  * their timestamps.
  */
 import { monotonic } from '../checkers/properties/monotonic.ts';
-import { eachThread, once, repeat } from '../harness/combinators.ts';
-import type { OpDraft } from '../harness/generator.ts';
+import { eachThread, once, repeat } from '../harness/generators/combinators.ts';
+import type { OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 
 const add: OpDraft = { f: 'add', value: null };

@@ -1,12 +1,12 @@
 /** Every workload on Raft: a correct one passes under faults, and one with a named bug is convicted. */
 import { describe, expect, test } from 'vitest';
 import type { StatsVerdict } from '../checkers/properties/stats.ts';
+import { sampled } from '../dev/testing/cases.ts';
 import type { NodeSystem } from '../protocol/system.ts';
 import { bankMachine } from '../targets/machines/bank.ts';
 import type { StateMachine } from '../targets/machines/machine.ts';
 import { correct } from '../targets/raft/config.ts';
 import { raft } from '../targets/raft/system.ts';
-import { sampled } from '../testing/cases.ts';
 import { workloads } from './index.ts';
 import { firstConviction, runOnRaft } from './testing/on-raft.ts';
 

@@ -7,8 +7,8 @@
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { fifoQueue } from '../checkers/models/fifo-queue.ts';
 import { totalQueue } from '../checkers/properties/total-queue.ts';
-import { each, eachThread, nothing } from '../harness/combinators.ts';
-import type { Context, Generator, OpDraft } from '../harness/generator.ts';
+import { each, eachThread, nothing } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { clients, limit, phase, phases, stagger } from '../harness/combinators.ts';
+import { clients, limit, phase, phases, stagger } from '../harness/generators/combinators.ts';
 import { defaultSpec, SpecError, type TestSpec } from '../harness/spec.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';

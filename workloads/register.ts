@@ -10,9 +10,9 @@
 
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../checkers/models/register.ts';
-import { each } from '../harness/combinators.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
-import type { Generator, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Probe, Workload } from '../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../harness/spec.ts';

@@ -3,7 +3,7 @@
  * probes: neither is told what happened before it. So it is kept beside the generators, for each run by one of its
  * streams, which no other run shares.
  */
-import type { Context } from '../harness/generator.ts';
+import type { Context } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 
 /** The stream from which workloads draw. */

@@ -6,8 +6,8 @@
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { set } from '../checkers/models/set.ts';
 import { setFull } from '../checkers/properties/set-full.ts';
-import { each } from '../harness/combinators.ts';
-import type { Context, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { independentObjects } from './independent-objects.ts';
 import { freshNumbers, stream } from './run-memory.ts';

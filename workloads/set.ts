@@ -1,7 +1,7 @@
 /** Elements added to one set, each once, which clients on every node read at the end, as Jepsen's `set` has it. */
 import { set } from '../checkers/properties/set.ts';
-import { each, eachThread, nothing, once, reserve } from '../harness/combinators.ts';
-import type { Context, OpDraft } from '../harness/generator.ts';
+import { each, eachThread, nothing, once, reserve } from '../harness/generators/combinators.ts';
+import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import { scannersOf } from '../harness/recovery-phases.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import { retried } from './final-reads.ts';

@@ -4,8 +4,8 @@
  * without having read.
  */
 import { siblings } from '../checkers/properties/siblings.ts';
-import { each } from '../harness/combinators.ts';
-import type { Generator, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

@@ -4,8 +4,8 @@
  */
 import { kafka } from '../checkers/properties/kafka/kafka.ts';
 import { processedOnce } from '../checkers/properties/kafka/processed-once.ts';
-import { each, eachThread, sequence, sleep } from '../harness/combinators.ts';
-import type { Context, Generator, OpDraft } from '../harness/generator.ts';
+import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';

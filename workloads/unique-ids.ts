@@ -1,7 +1,7 @@
 /** Ids asked for by all clients, as Maelstrom's unique-ids has it. */
 import { uniqueIds } from '../checkers/properties/unique-ids.ts';
-import { repeat } from '../harness/combinators.ts';
-import type { OpDraft } from '../harness/generator.ts';
+import { repeat } from '../harness/generators/combinators.ts';
+import type { OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 
 const generate: OpDraft = { f: 'generate', value: null };

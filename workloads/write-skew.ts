@@ -3,8 +3,8 @@
  * look whether the key has a row in either of two tables, and one inserts into the first, the other into the second.
  */
 import { writeSkew } from '../checkers/properties/write-skew.ts';
-import { each } from '../harness/combinators.ts';
-import type { Generator, OpDraft } from '../harness/generator.ts';
+import { each } from '../harness/generators/combinators.ts';
+import type { Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Value } from '../history/value.ts';
 import { freshNumbers } from './run-memory.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { type Calls, CRASHED, RETURNED } from '../models/calls.ts';
 import { casRegister, register } from '../models/register.ts';
 import { set } from '../models/set.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import type { Value } from '../../history/value.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { type Calls, CRASHED } from '../models/calls.ts';
 import { casRegister } from '../models/register.ts';
 import { applyCall, isLinearizable } from '../testing/permutations.ts';

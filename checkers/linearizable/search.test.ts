@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { numRuns } from '../../testing/cases.ts';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { casRegister } from '../models/register.ts';
 import { allRules, type Rules } from '../models/search-rules.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns as usualRuns } from '../../dev/testing/cases.ts';
 import type { Value } from '../../history/value.ts';
-import { numRuns as usualRuns } from '../../testing/cases.ts';
 import { expectAgreement } from '../linearizable/testing/agreement.ts';
 import { isLinearizableBy, type Specification } from '../testing/permutations.ts';
 import { type Player, playedHistories } from '../testing/played-histories.ts';

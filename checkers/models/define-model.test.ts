@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { numRuns as usualRuns } from '../../dev/testing/cases.ts';
 import { Keyword, type Value, ValueSet } from '../../history/value.ts';
-import { numRuns as usualRuns } from '../../testing/cases.ts';
 import { expectAgreement } from '../linearizable/testing/agreement.ts';
 import { refusalOf, sequential, statesOf, verdictOf, wordsOf } from '../linearizable/testing/verdict-of.ts';
 import { historyOf } from '../testing/history-of.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { parseHistory } from '../../history/read.ts';
-import { numRuns } from '../../testing/cases.ts';
 import type { Validity } from '../checker.ts';
 import { checkLinearizable } from '../linearizable/linearizable.ts';
 import { correctHistories, hasLinearization, type Server } from './testing/porcupine-operations.ts';

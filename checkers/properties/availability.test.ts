@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
 import type { Op, OpType } from '../../history/op.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { historyOf } from '../testing/history-of.ts';
 import { availability, checkAvailability } from './availability.ts';
 import { plainOps } from './testing/made-up.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
 import { exactInteger } from '../../history/value.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { committedOffsets } from './committed-offsets.ts';
 
 const did = (f, asked, answer = asked) => [

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { historyOf } from '../testing/history-of.ts';
 import { checkCounter, counter } from './counter.ts';
 import { type MadeUpOp, madeUpHistories, plainOps } from './testing/made-up.ts';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
 import type { Op, OpType } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { echo as echoChecker } from './echo.ts';
 
 const nodeIds = ['n1', 'n2', 'n3'];

@@ -1,8 +1,8 @@
 /** The checkers of final reads against simulated replicas that converge, with one mutation per anomaly. */
 import { describe, expect, test } from 'vitest';
+import { seeds } from '../../dev/testing/cases.ts';
 import { randomStream } from '../../harness/random.ts';
 import { parseHistory } from '../../history/read.ts';
-import { seeds } from '../../testing/cases.ts';
 import { eventualCounter } from './eventual-counter.ts';
 import { finalReads } from './final-reads.ts';
 import { set } from './set.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { seeds } from '../../dev/testing/cases.ts';
 import { randomStream } from '../../harness/random.ts';
 import { History, HistoryBuilder } from '../../history/history.ts';
-import { seeds } from '../../testing/cases.ts';
 import { interleavedWrites } from './interleaved-writes.ts';
 
 type Txn = readonly (readonly [f: 'r' | 'w', key: number, value: number])[];

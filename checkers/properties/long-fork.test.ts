@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import type { Value } from '../../history/value.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { historyOf } from '../testing/history-of.ts';
 import { checkLongFork, longFork } from './long-fork.ts';
 import { type MadeUpOp, madeUpHistories, plainOps } from './testing/made-up.ts';

@@ -1,8 +1,8 @@
 /** The checkers that every run has, against their definitions, on generated runs whose events are known. */
 import { expect, test } from 'vitest';
+import { seeds } from '../../dev/testing/cases.ts';
 import { randomStream } from '../../harness/random.ts';
 import { History } from '../../history/history.ts';
-import { seeds } from '../../testing/cases.ts';
 import { checkAvailability } from './availability.ts';
 import { faultsHappened } from './faults.ts';
 import { checkRecovery } from './recovery.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import type { History } from '../../history/history.ts';
 import { Keyword, type Value, ValueSet } from '../../history/value.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { historyOf } from '../testing/history-of.ts';
 import { checkSet, set } from './set.ts';
 import { type MadeUpOp, madeUpHistories, plainOps } from './testing/made-up.ts';

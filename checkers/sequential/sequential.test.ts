@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns as usualRuns } from '../../dev/testing/cases.ts';
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
-import { numRuns as usualRuns } from '../../testing/cases.ts';
 import { linearizer } from '../linearizable/judge-object.ts';
 import { counter } from '../models/counter.ts';
 import { fifoQueue } from '../models/fifo-queue.ts';

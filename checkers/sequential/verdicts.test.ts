@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns, sized } from '../../dev/testing/cases.ts';
 import type { Value } from '../../history/value.ts';
-import { numRuns, sized } from '../../testing/cases.ts';
 import { linearizer } from '../linearizable/judge-object.ts';
 import { fifoQueue } from '../models/fifo-queue.ts';
 import { ModelMismatch } from '../models/model.ts';

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { randomStream } from '../../harness/random.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { ModelMismatch } from '../models/model.ts';
 import { replicaHistory } from '../sequential/testing/replicas.ts';
 import { historyOf } from '../testing/history-of.ts';

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { numRuns } from '../../testing/cases.ts';
+import { numRuns } from '../../dev/testing/cases.ts';
 import {
   anomalyNames,
   canonicalModel,

@@ -1,7 +1,7 @@
 /** The search for cycles against all simple cycles of small graphs. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { numRuns } from '../../testing/cases.ts';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { type CycleFindings, findCycles } from './cycles.ts';
 import {
   BY_COMMITTED_READS,

@@ -1,7 +1,7 @@
 /** The checkers of transactions against each model's own definition: on small histories they are right both ways. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { numRuns } from '../../testing/cases.ts';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { checkListAppend } from './list-append.ts';
 import { checkRwRegister } from './rw-register.ts';
 import { definedModels, satisfies } from './testing/definitions.ts';

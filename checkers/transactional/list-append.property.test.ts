@@ -1,7 +1,7 @@
 /** The checker of list-append against brute force: on small histories it is right both ways. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { numRuns } from '../../testing/cases.ts';
+import { numRuns } from '../../dev/testing/cases.ts';
 import { checkListAppend } from './list-append.ts';
 import { historyOfTransactions, smallTransactions } from './testing/arbitrary-transactions.ts';
 import { isSerializable, isSnapshotIsolated, type SmallTransaction } from './testing/brute-force.ts';

@@ -4,7 +4,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { numRuns as usualRuns } from '../../testing/cases.ts';
+import { numRuns as usualRuns } from '../../dev/testing/cases.ts';
 import { impossibleModels, modelNames, prohibitedAnomalies } from './consistency-models.ts';
 import { checkRwRegister, type RwRegisterOptions } from './rw-register.ts';
 import { onlyOps } from './testing/only-ops.ts';

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { isThorough } from '../../testing/cases.ts';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { ftest, temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere } from '../testing/here.ts';
 

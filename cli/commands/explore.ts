@@ -8,9 +8,9 @@ import { type ExploreFinding, type ExploreResults, explore } from '../../library
 import { describeFinding } from '../../library/explore/finding-text.ts';
 import { type GivenOptions, libraryOptions } from '../../library/options/table.ts';
 import type { ProgressEvent } from '../../library/progress.ts';
-import { describeSearch, type SearchSnapshot, startSearchDisplay } from '../../reports/search-progress.ts';
+import { describeSearch, type SearchSnapshot, startSearchDisplay } from '../../reports/terminal/search-progress.ts';
 import { type ExitCode, exitCodeOf } from '../exit.ts';
-import { refuseExtraWords } from '../extra-words.ts';
+import { refuseExtraWords } from '../parsing/extra-words.ts';
 import { tellGithub } from '../terminal/github.ts';
 import { LiveDisplay } from '../terminal/live-display.ts';
 import { printJson, printProgress, Transcript } from '../terminal/output.ts';

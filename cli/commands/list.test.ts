@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { nodesOf, untestedWarnings } from '../../harness/container-system.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
+import { nodesOf, untestedWarnings } from '../../harness/systems/container-system.ts';
 import { createRegistry } from '../../library/registry.ts';
 import { ftestHere } from '../testing/here.ts';
 

@@ -1,14 +1,15 @@
 /** `ftest list`: everything that can be named on the command line. */
-import { type AnySystem, isThirdParty } from '../../harness/container-system.ts';
-import { runtimesFor } from '../../harness/define-target.ts';
+
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { canBeInjected } from '../../harness/external-cluster.ts';
 import type { FaultName } from '../../harness/fault.ts';
-import { promisesByChoice } from '../../harness/promises.ts';
 import type { Registry, Workload } from '../../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames, startingRuntimes } from '../../harness/spec.ts';
-import { describeOptions } from '../../harness/target-options.ts';
+import { type AnySystem, isThirdParty } from '../../harness/systems/container-system.ts';
+import { canBeInjected } from '../../harness/systems/external-cluster.ts';
+import { promisesByChoice } from '../../harness/systems/promises.ts';
+import { describeOptions } from '../../harness/systems/target-options.ts';
+import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import type { JudgedWorkload } from '../../judging/judge.ts';
 import { consistencyModels } from '../../judging/object-workloads.ts';
 import { ownJudged } from '../../judging/own-workloads.ts';
@@ -19,8 +20,8 @@ import type { Options } from '../../library/options/table.ts';
 import { builtInTargets, createRegistry, fullTargetName } from '../../library/registry.ts';
 import type { Guarantee, Moment } from '../../protocol/system.ts';
 import { impossibleFaults } from '../../runtime/pods/impossible-faults.ts';
-import { type ListKind, listKinds } from '../command-table.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
+import { type ListKind, listKinds } from '../parsing/command-table.ts';
 import { indented, lineWidth, table, wrap } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';
 

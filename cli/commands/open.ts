@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Options } from '../../library/options/table.ts';
-import { readRun } from '../../reports/recorded-run.ts';
+import { readRun } from '../../reports/store/recorded-run.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { showPage } from '../terminal/show-page.ts';
 

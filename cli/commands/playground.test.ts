@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { launchBrowser, whyNoBrowser } from '../../testing/browser.ts';
+import { launchBrowser, whyNoBrowser } from '../../dev/testing/browser.ts';
 import { temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere } from '../testing/here.ts';
 

@@ -6,9 +6,9 @@ import { resolveTest } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { registryOf } from '../../library/config/config.ts';
 import type { Options } from '../../library/options/table.ts';
-import { readRun } from '../../reports/recorded-run.ts';
+import { notPlayable, renderPlayground } from '../../reports/server/playground-page.ts';
+import { readRun } from '../../reports/store/recorded-run.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import { notPlayable, renderPlayground } from '../playground-page.ts';
 import { showPage } from '../terminal/show-page.ts';
 
 export async function playgroundCommand(
@@ -23,7 +23,8 @@ export async function playgroundCommand(
   const { spec, page, sha256 } = await read(path, config);
   const reason = notPlayable(spec);
   if (reason !== undefined) throw new BadInput(`${path} cannot be played with: ${reason}`);
-  const ownCode = spec.config === undefined ? '' : (await import('../own-code.ts')).scriptOfOwnCode(spec.config);
+  const ownCode =
+    spec.config === undefined ? '' : (await import('../../library/config/own-code.ts')).scriptOfOwnCode(spec.config);
   writeFileSync(page, renderPlayground({ spec, sha256, ownCode }));
   await showPage(page);
   return exitCodes.valid;

@@ -6,10 +6,10 @@ import { type GivenOptions, libraryOptions, withDefaults } from '../../library/o
 import type { ProgressEvent, StartEvent } from '../../library/progress.ts';
 import { type ProgramRunSpec, run } from '../../library/runs/run.ts';
 import { runMany } from '../../library/runs/run-many.ts';
-import { type ProgressSnapshot, startProgress } from '../../reports/progress.ts';
-import { renderSummary } from '../../reports/terminal.ts';
+import { type ProgressSnapshot, startProgress } from '../../reports/terminal/progress.ts';
+import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { ExitCode } from '../exit.ts';
-import { refuseExtraWords } from '../extra-words.ts';
+import { refuseExtraWords } from '../parsing/extra-words.ts';
 import { exitCodeWanted } from '../terminal/expect.ts';
 import { tellGithub } from '../terminal/github.ts';
 import { LiveDisplay } from '../terminal/live-display.ts';

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { isThorough } from '../../testing/cases.ts';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere } from '../testing/here.ts';
 

@@ -1,7 +1,7 @@
 /** `ftest scorecard` */
 import { type GivenOptions, libraryOptions } from '../../library/options/table.ts';
 import { scorecard } from '../../library/runs/scorecard.ts';
-import { renderScorecard, type Scorecard } from '../../reports/scorecard.ts';
+import { renderScorecard, type Scorecard } from '../../reports/html/scorecard.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { printJson, printProgress } from '../terminal/output.ts';
 import { inTerminal } from '../terminal/session.ts';

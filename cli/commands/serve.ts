@@ -5,8 +5,8 @@ import { existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Options } from '../../library/options/table.ts';
+import { createStoreServer } from '../../reports/server/store-server.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import { createStoreServer } from '../store-server.ts';
 import { onInterrupt } from '../terminal/interrupt.ts';
 
 export async function serveCommand({ store, port }: Options<'serve'>): Promise<ExitCode> {

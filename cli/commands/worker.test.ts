@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { blockOf, refusalOf } from '../../library/fleet/block.ts';
 import { createRegistry } from '../../library/registry.ts';
 import { findProgram } from '../../runtime/installed.ts';
-import { isThorough } from '../../testing/cases.ts';
 import { environmentOf, ftest, program, temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere } from '../testing/here.ts';
 

@@ -1,9 +1,9 @@
 /** Tells GitHub what a command came to, where it runs in a job of GitHub Actions. */
 import { appendFileSync, statSync } from 'node:fs';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import type { JobSummary } from '../../reports/github-summary.ts';
-import { commandLine } from '../command-line.ts';
+import type { JobSummary } from '../../reports/ci/github-summary.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
+import { commandLine } from '../parsing/command-line.ts';
 import { annotate, isOnGithub, type Problem } from './annotations.ts';
 
 export interface ForGithub extends Omit<JobSummary, 'command'> {
@@ -18,7 +18,7 @@ export async function tellGithub(code: ExitCode, outcome: () => ForGithub): Prom
   if (code !== exitCodes.valid) annotate(problems);
   const file = process.env.GITHUB_STEP_SUMMARY;
   if (!file) return;
-  const { renderJobSummary, summaryBytesMax } = await import('../../reports/github-summary.ts');
+  const { renderJobSummary, summaryBytesMax } = await import('../../reports/ci/github-summary.ts');
   const command = asTyped(commandLine(process.argv.slice(2)));
   try {
     const taken = statSync(file, { throwIfNoEntry: false })?.size ?? 0;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { commandLine } from '../command-line.ts';
-import { expandShortForm } from '../program.ts';
+import { commandLine } from '../parsing/command-line.ts';
+import { expandShortForm } from '../parsing/program.ts';
 import { tolerateClosedPipes } from './output.ts';
 
 test('a reader or a terminal that is gone is tolerated, and no other error', () => {

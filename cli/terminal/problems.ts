@@ -2,8 +2,8 @@
 import type { Validity } from '../../checkers/checker.ts';
 import type { Results } from '../../harness/results.ts';
 import type { RunsResults, TellingRun } from '../../library/runs/runs-results.ts';
-import { describeMissing } from '../../reports/seeds-summary.ts';
-import { describeVerdict, verdictSign, verdictWord } from '../../reports/verdict.ts';
+import { describeVerdict, verdictSign, verdictWord } from '../../reports/explain/verdict.ts';
+import { describeMissing } from '../../reports/terminal/seeds-summary.ts';
 import type { Problem } from './annotations.ts';
 
 type Of = Pick<Results, 'target' | 'workload'>;

@@ -2,9 +2,9 @@
 import type { GivenOptions } from '../../library/options/table.ts';
 import type { ProgressEvent, StartEvent } from '../../library/progress.ts';
 import type { RunsResults } from '../../library/runs/runs-results.ts';
-import { renderSeeds } from '../../reports/seeds-summary.ts';
-import type { Terminal } from '../../reports/summary-writer.ts';
-import { renderSummary, type Summary } from '../../reports/terminal.ts';
+import { renderSeeds } from '../../reports/terminal/seeds-summary.ts';
+import type { Terminal } from '../../reports/terminal/summary-writer.ts';
+import { renderSummary, type Summary } from '../../reports/terminal/terminal.ts';
 import type { ExitCode } from '../exit.ts';
 import { exitCodeWanted, expectedOfAll } from './expect.ts';
 import { tellGithub } from './github.ts';

@@ -1,8 +1,8 @@
 /** Connects a function of the library to the terminal: Ctrl-C, warnings, and the recorded command line. */
 import { writeSync } from 'node:fs';
 import type { Controls, ProgressEvent } from '../../library/progress.ts';
-import { commandLine } from '../command-line.ts';
 import { exitCodes } from '../exit.ts';
+import { commandLine } from '../parsing/command-line.ts';
 import { onInterrupt } from './interrupt.ts';
 import { printProgress } from './output.ts';
 

@@ -1,5 +1,5 @@
 /** Where texts for people go. */
-import { type Terminal, terminalOf } from '../../reports/summary-writer.ts';
+import { type Terminal, terminalOf } from '../../reports/terminal/summary-writer.ts';
 
 /** What stdout can show. */
 export const terminal = (): Terminal =>

@@ -1,7 +1,7 @@
 import type { TestSpec } from '../../harness/spec.ts';
 import { libraryOptions } from '../../library/options/table.ts';
 import { prepareTest } from '../../library/spec/prepare-test.ts';
-import { createProgram, type Dispatch } from '../program.ts';
+import { createProgram, type Dispatch } from '../parsing/program.ts';
 
 /** The spec that `ftest TARGET …` would run, without running it. */
 export async function specOfCommand(target: string, ...words: readonly string[]): Promise<TestSpec> {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { simulate, timetable } from '../testing/simulate.ts';
 import {
   any,
   clients,
@@ -14,9 +15,8 @@ import {
   sequence,
   stagger,
   timeLimit,
-} from '../combinators.ts';
-import type { Generator } from '../generator.ts';
-import { simulate, timetable } from '../testing/simulate.ts';
+} from './combinators.ts';
+import type { Generator } from './generator.ts';
 
 const a = { f: 'a', value: null };
 const b = { f: 'b', value: null };

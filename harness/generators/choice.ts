@@ -1,6 +1,6 @@
 /** Choosing among generators. */
 import type { Op } from '../../history/op.ts';
-import type { Context, Emission, Generator, OpDraft } from '../generator.ts';
+import type { Context, Emission, Generator, OpDraft } from './generator.ts';
 import { updateAll } from './ops.ts';
 
 /** A random one of the generators for each op; those that are exhausted drop out. */

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Op } from '../../history/op.ts';
-import { clients, concurrent, each, independentSequential, limit, repeat } from '../combinators.ts';
-import type { Generator } from '../generator.ts';
 import { simulate } from '../testing/simulate.ts';
+import { clients, concurrent, each, independentSequential, limit, repeat } from './combinators.ts';
+import type { Generator } from './generator.ts';
 
 const write = { f: 'write', value: 1 };
 const invocations = (history: readonly Op[]) => history.filter((op) => op.type === 'invoke');

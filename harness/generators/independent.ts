@@ -1,8 +1,8 @@
 /** Independent keys, as `jepsen.independent` has them: a workload on one object becomes one on many. */
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { copyDraft } from '../context.ts';
-import type { Context, Emission, Generator, OpDraft, Thread } from '../generator.ts';
+import { copyDraft } from './context.ts';
+import type { Context, Emission, Generator, OpDraft, Thread } from './generator.ts';
 import { entersHistory, nothing } from './ops.ts';
 import { lanesOf } from './threads.ts';
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { type Simulation, simulate, timetable } from '../testing/simulate.ts';
 import {
   clients,
   cycle,
@@ -17,8 +18,7 @@ import {
   sequence,
   sleep,
   untilOk,
-} from '../combinators.ts';
-import { type Simulation, simulate, timetable } from '../testing/simulate.ts';
+} from './combinators.ts';
 
 const write = { f: 'write', value: 1 };
 const read = { f: 'read', value: null };

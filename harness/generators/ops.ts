@@ -2,8 +2,8 @@
 
 import type { Op, Process } from '../../history/op.ts';
 import { isUnsupported } from '../../history/refusal.ts';
-import { canStart, fillIn } from '../context.ts';
-import type { Context, Emission, Generator, OpDraft } from '../generator.ts';
+import { canStart, fillIn } from './context.ts';
+import type { Context, Emission, Generator, OpDraft } from './generator.ts';
 
 /** One op. */
 export function once(draft: OpDraft): Generator {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { simulate, timetable } from '../testing/simulate.ts';
 import {
   andThen,
   any,
@@ -14,9 +15,8 @@ import {
   sequence,
   synchronize,
   untilOk,
-} from '../combinators.ts';
-import type { Emission, Generator } from '../generator.ts';
-import { simulate, timetable } from '../testing/simulate.ts';
+} from './combinators.ts';
+import type { Emission, Generator } from './generator.ts';
 
 const write = { f: 'write', value: 1 };
 const op = (f: string) => ({ f, value: null });

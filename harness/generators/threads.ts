@@ -1,8 +1,8 @@
 /** Which threads do what. Narrowing is by thread, so that it outlives the processes that a thread plays. */
 import type { Op } from '../../history/op.ts';
-import { fillIn, Narrowing } from '../context.ts';
-import type { Context, Emission, Generator, Thread } from '../generator.ts';
 import { type Choice, soonest } from './choice.ts';
+import { fillIn, Narrowing } from './context.ts';
+import type { Context, Emission, Generator, Thread } from './generator.ts';
 import { sequence } from './ops.ts';
 
 /** Ops for the threads that satisfy the predicate; only their events are passed on. */

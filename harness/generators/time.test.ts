@@ -1,4 +1,6 @@
 import { expect, test } from 'vitest';
+import { Interpreter } from '../interpreter.ts';
+import { simulate, timetable } from '../testing/simulate.ts';
 import {
   any,
   clients,
@@ -13,9 +15,7 @@ import {
   sleep,
   stagger,
   timeLimit,
-} from '../combinators.ts';
-import { Interpreter } from '../interpreter.ts';
-import { simulate, timetable } from '../testing/simulate.ts';
+} from './combinators.ts';
 
 const write = { f: 'write', value: 1 };
 const alone = { concurrency: 1 };

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { faultSchedules } from '../../arbitraries/fault-schedules.ts';
-import '../../testing/cases.ts';
+import '../../dev/testing/cases.ts';
 import { aimed, readTimedFault, WrongWords, writeTimedFault } from './fault-words.ts';
 
 const nodeIds = ['n1', 'n2', 'n3', 'n4', 'n5'];

@@ -7,7 +7,7 @@
  */
 import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
 import type { Fault, FaultName, Link } from '../fault.ts';
-import type { ClusterView } from '../generator.ts';
+import type { ClusterView } from '../generators/generator.ts';
 
 /** A fault, and when it is injected. */
 export interface TimedFault {

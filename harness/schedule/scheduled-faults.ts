@@ -1,10 +1,10 @@
 /** The faults of a schedule as a nemesis: each at its time, and in the end what undoes them. */
 import type { AskedNemesis } from '../../checkers/properties/faults.ts';
-import { nothing } from '../combinators.ts';
 import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
-import type { Context, Emission, Generator, OpDraft } from '../generator.ts';
+import { nothing } from '../generators/combinators.ts';
+import type { Context, Emission, Generator, OpDraft } from '../generators/generator.ts';
+import { injection, undoAll, undoing } from '../generators/undo-all.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../spec.ts';
-import { injection, undoAll, undoing } from '../undo-all.ts';
 import { aimed, readTimedFault, type TimedFault, WrongWords } from './fault-words.ts';
 
 /** Where a fault aims at nodes of which there are none, it is tried again after this time. */

@@ -1,5 +1,5 @@
 /** The ops of a schedule: each client does its own, in order, none before its time. */
-import type { Context, Emission, Generator, OpDraft } from '../generator.ts';
+import type { Context, Emission, Generator, OpDraft } from '../generators/generator.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import { WrongWords } from './fault-words.ts';
 import { readTimedOp, type TimedOp } from './op-words.ts';

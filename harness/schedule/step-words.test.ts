@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import '../../testing/cases.ts';
+import '../../dev/testing/cases.ts';
 import { WrongWords } from './fault-words.ts';
 import { readTimedStep, writeTimedStep } from './step-words.ts';
 

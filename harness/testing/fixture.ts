@@ -3,7 +3,7 @@ import type { Checker } from '../../checkers/checker.ts';
 import type { Op } from '../../history/op.ts';
 import type { Service } from '../../protocol/service.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
-import { cycle, delay, nemesis, once, repeat, sequence } from '../combinators.ts';
+import { cycle, delay, nemesis, once, repeat, sequence } from '../generators/combinators.ts';
 import type { Completion, Execution, Runtime, Session } from '../ports.ts';
 import type { Nemesis, Registry, Workload } from '../resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../spec.ts';

@@ -2,7 +2,7 @@
 import type { AskedNemesis } from '../../checkers/properties/faults.ts';
 import type { Op, Process } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import type { ClusterView, Generator } from '../generator.ts';
+import type { ClusterView, Generator } from '../generators/generator.ts';
 import { Interpreter } from '../interpreter.ts';
 import type { Completion } from '../ports.ts';
 

@@ -2,10 +2,10 @@
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Model } from '../../checkers/models/model.ts';
-import type { AnySystem } from '../../harness/container-system.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Nemesis, Registry, Workload } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import type { AnySystem } from '../../harness/systems/container-system.ts';
 import { createRegistry } from '../registry.ts';
 import { defineConfig } from './define-config.ts';
 import { placeOf, reasonOf } from './own-files.ts';

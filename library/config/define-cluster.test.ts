@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ClusterDefinition } from '../../harness/define-cluster.ts';
+import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import { defineCluster } from './define-target.ts';
 
 const control = { inject() {}, undo() {}, isThere: () => true };

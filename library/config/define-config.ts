@@ -1,11 +1,11 @@
 /** What ftest.config.ts says, and what it may not say. */
 import type { Model } from '../../checkers/models/model.ts';
-import type { AnySystem } from '../../harness/container-system.ts';
-import type { ClusterDefinition } from '../../harness/define-cluster.ts';
-import type { TargetDefinition } from '../../harness/define-target.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import type { Nemesis, Workload } from '../../harness/resolved-test.ts';
 import { SpecError } from '../../harness/spec.ts';
+import type { AnySystem } from '../../harness/systems/container-system.ts';
+import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
+import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import { judgedWorkloads } from '../../judging/workloads.ts';
 import { nemeses as knownNemeses } from '../../nemesis/index.ts';
 import { services } from '../../protocol/services/index.ts';

@@ -1,12 +1,13 @@
 /** Holds targets of your own to the workloads, checkers, and faults that there are. */
-import type { ContainerSystem } from '../../harness/container-system.ts';
-import { type ClusterDefinition, completeCluster } from '../../harness/define-cluster.ts';
-import { completeTarget, type TargetDefinition } from '../../harness/define-target.ts';
+
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import type { ExternalCluster } from '../../harness/external-cluster.ts';
 import { faultNames } from '../../harness/fault.ts';
 import type { Workload } from '../../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf, SpecError } from '../../harness/spec.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ExternalCluster } from '../../harness/systems/external-cluster.ts';
+import { type ClusterDefinition, completeCluster } from '../../harness/systems/validate-cluster.ts';
+import { completeTarget, type TargetDefinition } from '../../harness/systems/validate-target.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { NodeSystem, Target } from '../../protocol/system.ts';
 import { workloads } from '../../workloads/index.ts';

@@ -4,9 +4,9 @@ import type { Results } from '../../harness/results.ts';
 import { readTimedStep } from '../../harness/schedule/step-words.ts';
 import { nodeIdsOf } from '../../harness/spec.ts';
 import { displayText } from '../../history/display.ts';
-import { storyOf } from '../../reports/run-story.ts';
-import type { Terminal } from '../../reports/summary-writer.ts';
-import { renderSummary } from '../../reports/terminal.ts';
+import { storyOf } from '../../reports/explain/run-story.ts';
+import type { Terminal } from '../../reports/terminal/summary-writer.ts';
+import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { TestedRun } from '../runs/perform.ts';
 import type { ShrunkFinding, SmallerRun } from './smaller-run.ts';
 

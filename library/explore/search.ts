@@ -3,7 +3,7 @@
 import type { Exploration } from '../../exploring/exploration.ts';
 import type { Finding, Job, JobReport } from '../../exploring/job.ts';
 import { withDeadline } from '../../harness/deadline.ts';
-import type { SearchSnapshot } from '../../reports/search-progress.ts';
+import type { SearchSnapshot } from '../../reports/terminal/search-progress.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
 import { Standstill } from './standstill.ts';

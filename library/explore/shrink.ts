@@ -5,7 +5,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Results } from '../../harness/results.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
-import type { RecordedRun } from '../../reports/recorded-run.ts';
+import type { RecordedRun } from '../../reports/store/recorded-run.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type LibraryOptions, withDefaults } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';

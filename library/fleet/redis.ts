@@ -2,7 +2,7 @@
 import type * as BullMQ from 'bullmq';
 import type { Redis } from 'ioredis';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { checkPeerVersion } from '../../harness/peer-packages.ts';
+import { checkPeerVersion } from '../../harness/systems/peer-packages.ts';
 import { RuntimeFailed } from '../../runtime/failure.ts';
 
 export type Bull = typeof BullMQ;

@@ -9,7 +9,7 @@ import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
-import type { RecordedRun } from '../../reports/recorded-run.ts';
+import type { RecordedRun } from '../../reports/store/recorded-run.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { filesBelow } from '../runs/files-below.ts';

@@ -3,7 +3,7 @@ import { OverwrittenReads } from '../../checkers/linearizable/overwritten-reads.
 import type { Journal } from '../../harness/ports.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { Op } from '../../history/op.ts';
-import { ProgressTracker } from '../../reports/progress.ts';
+import { ProgressTracker } from '../../reports/terminal/progress.ts';
 import type { ProgressEvent } from '../progress.ts';
 
 const snapshotEveryMs = 100;

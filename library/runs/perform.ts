@@ -3,7 +3,7 @@ import type { Journal, Runtime } from '../../harness/ports.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import { type RunOutcome, runTest } from '../../harness/run.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { withHeadline } from '../../reports/headline.ts';
+import { withHeadline } from '../../reports/explain/headline.ts';
 import { placeOf } from '../config/own-files.ts';
 import { watchedRuntime } from './endless-step.ts';
 

@@ -3,11 +3,11 @@ import { join } from 'node:path';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { readHistory } from '../../history/read.ts';
-import { withHeadline } from '../../reports/headline.ts';
-import { renderJunit } from '../../reports/junit.ts';
-import { readNodeLogs } from '../../reports/node-logs.ts';
-import { readRun } from '../../reports/recorded-run.ts';
-import { rewriteReports } from '../../reports/store.ts';
+import { renderJunit } from '../../reports/ci/junit.ts';
+import { withHeadline } from '../../reports/explain/headline.ts';
+import { readNodeLogs } from '../../reports/html/node-logs.ts';
+import { readRun } from '../../reports/store/recorded-run.ts';
+import { rewriteReports } from '../../reports/store/store.ts';
 import { readOptions } from '../options/read-options.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { requiredPath } from '../spec/parts.ts';
@@ -35,7 +35,7 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
     );
   }
   await emit({ type: 'start', spec });
-  const [history, { renderHtml }] = await Promise.all([readHistory(historyPath), import('../../reports/html.ts')]);
+  const [history, { renderHtml }] = await Promise.all([readHistory(historyPath), import('../../reports/html/html.ts')]);
   signal.throwIfAborted();
   const results = withHeadline(stored, history);
   const html = await renderHtml({ results, spec, history, messages, logs: readNodeLogs(run.path) });

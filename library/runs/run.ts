@@ -1,11 +1,11 @@
 /** `run`: one run of a test. */
 import { writeFileSync } from 'node:fs';
-import { untestedWarnings } from '../../harness/container-system.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Test } from '../../harness/resolved-test.ts';
+import { untestedWarnings } from '../../harness/systems/container-system.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
-import { renderJunit } from '../../reports/junit.ts';
+import { renderJunit } from '../../reports/ci/junit.ts';
 import { warn } from '../options/read-options.ts';
 import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, type ProgressEvent, type Session, splitControls } from '../progress.ts';

@@ -4,8 +4,8 @@ import { type Validity, worst } from '../../checkers/checker.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { describeUnreached } from '../../harness/tested.ts';
-import { renderJunit } from '../../reports/junit.ts';
-import { describeVerdict } from '../../reports/verdict.ts';
+import { renderJunit } from '../../reports/ci/junit.ts';
+import { describeVerdict } from '../../reports/explain/verdict.ts';
 
 /** A run that was not valid. */
 export interface TellingRun {

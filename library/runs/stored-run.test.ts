@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec } from '../../harness/spec.ts';
-import { momentOfInterest } from '../../reports/html.ts';
+import { momentOfInterest } from '../../reports/html/html.ts';
 import { createRegistry } from '../registry.ts';
 import { perform } from './perform.ts';
 import { withMessagesOfMoment } from './stored-run.ts';

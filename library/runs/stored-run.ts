@@ -3,8 +3,8 @@ import { MemoryJournal, unrecorded } from '../../harness/memory-journal.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { renderJunit } from '../../reports/junit.ts';
-import { createRun, type StoredRun } from '../../reports/store.ts';
+import { renderJunit } from '../../reports/ci/junit.ts';
+import { createRun, type StoredRun } from '../../reports/store/store.ts';
 import type { Session } from '../progress.ts';
 import { version } from '../version.ts';
 import { perform, type TestedRun } from './perform.ts';
@@ -65,7 +65,7 @@ export async function withMessagesOfMoment(
   if (messages === undefined || messages.sentUs.length === messages.total) return outcome;
   if (spec.runtime !== 'sim' || results.valid !== false || signal.aborted) return outcome;
   const fullMs = (messages.sentUs.at(-1) ?? 0) / 1000;
-  const { momentOfInterest } = await import('../../reports/html.ts');
+  const { momentOfInterest } = await import('../../reports/html/html.ts');
   const atMs = momentOfInterest(outcome);
   if (atMs <= fullMs) return outcome;
   const again = await perform(spec, registry, { ...unrecorded, messagesFromMs: atMs - fullMs / 10 }, signal);
@@ -100,9 +100,9 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
   }
   if (options.report) {
     const [{ renderHtml, momentOfInterest }, { messagesAround }, { readNodeLogs }] = await Promise.all([
-      import('../../reports/html.ts'),
-      import('../../reports/messages.ts'),
-      import('../../reports/node-logs.ts'),
+      import('../../reports/html/html.ts'),
+      import('../../reports/html/messages.ts'),
+      import('../../reports/html/node-logs.ts'),
     ]);
     const input = { results, spec, history };
     const messages =

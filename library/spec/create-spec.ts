@@ -1,12 +1,8 @@
 /** Builds the TestSpec of a test from its options. Every front end uses this. */
 import { existsSync } from 'node:fs';
-import { isThirdParty, nodesOf } from '../../harness/container-system.ts';
-import { runtimesFor } from '../../harness/define-target.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { programSystem, type TestedSystem } from '../../harness/program-system.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
-import { withNodeNames } from '../../harness/roles.ts';
 import {
   defaultSpec,
   type ProgramSpec,
@@ -16,6 +12,10 @@ import {
   type TestSpec,
   usualNemesisIntervalMs,
 } from '../../harness/spec.ts';
+import { isThirdParty, nodesOf } from '../../harness/systems/container-system.ts';
+import { programSystem, type TestedSystem } from '../../harness/systems/program-system.ts';
+import { withNodeNames } from '../../harness/systems/roles.ts';
+import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import { commandNames } from '../command-names.ts';
 import { type Options, optionsOf } from '../options/table.ts';
 import { fullTargetName } from '../registry.ts';

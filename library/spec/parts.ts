@@ -1,14 +1,15 @@
 /** Targets, workloads, and nemeses, which a program may pass by name or by value. */
-import { type AnySystem, type ContainerSystem, isThirdParty } from '../../harness/container-system.ts';
-import { completeCluster } from '../../harness/define-cluster.ts';
-import { checkSystem } from '../../harness/define-target.ts';
-import { type ExternalCluster, isExternalCluster } from '../../harness/external-cluster.ts';
+
 import type { Nemesis, Registry, Workload } from '../../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import { type AnySystem, type ContainerSystem, isThirdParty } from '../../harness/systems/container-system.ts';
+import { type ExternalCluster, isExternalCluster } from '../../harness/systems/external-cluster.ts';
+import { completeCluster } from '../../harness/systems/validate-cluster.ts';
+import { checkSystem } from '../../harness/systems/validate-target.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
-import { type RecordedRun, readRun } from '../../reports/recorded-run.ts';
+import { type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
 import { registryOf } from '../config/config.ts';
 import { createRegistry, type OwnParts } from '../registry.ts';
 

@@ -1,8 +1,8 @@
 /** Turns the input of any command into a test that is ready to run, and fails early if it cannot be. */
 import { basename } from 'node:path';
-import { isThirdParty } from '../../harness/container-system.ts';
 import { resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
+import { isThirdParty } from '../../harness/systems/container-system.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { workloads } from '../../workloads/index.ts';
 import { findConfig, type LoadedConfig } from '../config/config.ts';

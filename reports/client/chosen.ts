@@ -1,6 +1,6 @@
 /** The message or op that the reader has chosen, and what all others are to it. */
 
-import type { PageHead } from '../page-data.ts';
+import type { PageHead } from '../html/page-data.ts';
 import { HappensBefore, type Relation, type Span } from './happens-before.ts';
 
 const words: Readonly<Record<Relation, string>> = {

@@ -1,5 +1,5 @@
 /** Lanes that show what acted on the cluster: phases, faults, and what each node took itself for. */
-import type { PageFault, PageHead, PageNodeChange } from '../page-data.ts';
+import type { PageFault, PageHead, PageNodeChange } from '../html/page-data.ts';
 import { type Interval, intervalLane, type Lane } from './lanes.ts';
 import { secondsText } from './run.ts';
 

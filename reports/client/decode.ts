@@ -1,4 +1,4 @@
-import type { ColumnsHead, PageColumns, PageHead } from '../page-data.ts';
+import type { ColumnsHead, PageColumns, PageHead } from '../html/page-data.ts';
 
 /** Reads what `encodePage` wrote. */
 export function decodePage<Head extends ColumnsHead = PageHead>(

@@ -2,7 +2,7 @@
  * Draws the ops around a contradiction, or an order of a whole history: bars in lanes, and each order as a path through
  * them.
  */
-import type { Drawing, DrawnOp, DrawnOrder } from '../drawing-data.ts';
+import type { Drawing, DrawnOp, DrawnOrder } from '../html/drawing-data.ts';
 import { hideTip, showTip } from './tip.ts';
 
 const laneHeight = 40;

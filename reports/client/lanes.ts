@@ -1,5 +1,5 @@
 /** Rows of intervals on one axis of time, drawn on a canvas. */
-import type { PageFault } from '../page-data.ts';
+import type { PageFault } from '../html/page-data.ts';
 import { font, onThemeChange, type Palette, readPalette } from './palette.ts';
 import type { Range } from './range.ts';
 import { secondsText } from './run.ts';

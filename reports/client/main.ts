@@ -1,6 +1,6 @@
 /** The report page's own code: reads the columns in the page and draws what the markup leaves to be drawn. */
 
-import type { Drawing } from '../drawing-data.ts';
+import type { Drawing } from '../html/drawing-data.ts';
 import { mountCharts } from './charts.ts';
 import { clusterLanes } from './cluster-lanes.ts';
 import { mountDrawings } from './drawing.ts';

@@ -1,5 +1,5 @@
 /** Finds ops by their words: among those of the page, or where a server can be asked, among all. */
-import type { FoundOps } from '../page-data.ts';
+import type { FoundOps } from '../html/page-data.ts';
 import { Asker, canAsk } from './rest.ts';
 import { opDetails, type Run } from './run.ts';
 

@@ -1,5 +1,5 @@
 /** What the page does not hold, and `ftest serve` reads from the run's folder. */
-import type { PartHead } from '../page-data.ts';
+import type { PartHead } from '../html/page-data.ts';
 import { decodePage } from './decode.ts';
 import type { Range } from './range.ts';
 import type { Run } from './run.ts';

@@ -1,5 +1,5 @@
 /** The run as the page holds it: columns decoded, with starts and ends in milliseconds. */
-import type { ColumnsHead, PageColumns, PageHead } from '../page-data.ts';
+import type { ColumnsHead, PageColumns, PageHead } from '../html/page-data.ts';
 import { decodePage } from './decode.ts';
 
 interface Ops {

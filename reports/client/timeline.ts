@@ -1,6 +1,6 @@
 /** The timeline of ops: opens at the first counterexample, or on the whole run. */
 
-import type { FoundOps } from '../page-data.ts';
+import type { FoundOps } from '../html/page-data.ts';
 import { Chosen } from './chosen.ts';
 import { clusterLanes } from './cluster-lanes.ts';
 import { Lanes } from './lanes.ts';

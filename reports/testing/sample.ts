@@ -8,7 +8,7 @@ import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import type { Lines } from '../spans.ts';
+import type { Lines } from '../explain/spans.ts';
 
 export interface SampleOptions {
   readonly valid?: Validity;

@@ -1,7 +1,7 @@
 /** The disk that forgets, against a model of it: what a sync has kept is there after any power failure. */
 import { expect, test } from 'vitest';
+import { seeds } from '../../dev/testing/cases.ts';
 import { randomStream } from '../../harness/random.ts';
-import { seeds } from '../../testing/cases.ts';
 import { compareWithModel, type DiskStep, type Files, type Subject } from '../testing/disk-model.ts';
 import { Disk, File, FileError, Folder, type Node } from './disk.ts';
 

@@ -4,10 +4,10 @@
  */
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isContainerSystem } from '../../harness/container-system.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import { SpecError } from '../../harness/spec.ts';
+import { isContainerSystem } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { type Program, startProgram } from '../namespace/program.ts';
 import { askSystem } from '../pods/ask-system.ts';

@@ -1,7 +1,7 @@
 /** Third-party systems whose disks fail, in containers and as processes of this machine. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { sampled } from '../../dev/testing/cases.ts';
 import type { Runtime } from '../../harness/ports.ts';
-import { sampled } from '../../testing/cases.ts';
 import { dockerRuntime } from '../docker/runtime.ts';
 import { lackOfNamespaces } from '../namespace/missing.ts';
 import { namespaceRuntime } from '../namespace/runtime.ts';

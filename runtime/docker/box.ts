@@ -3,8 +3,8 @@
 import { relative } from 'node:path/posix';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
-import type { ContainerPlan } from '../../harness/container-system.ts';
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
+import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import type { Box, BoxState } from '../pods/box.ts';
 import { filesToWrite } from '../pods/planned-files.ts';
 import type { Attached } from '../pods/shell.ts';

@@ -10,9 +10,9 @@
 import { readFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { parseDocument } from 'yaml';
-import type { ContainerPlan, ContainerSystem, ImageSource } from '../../harness/container-system.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec.ts';
+import type { ContainerPlan, ContainerSystem, ImageSource } from '../../harness/systems/container-system.ts';
 import { decodedText } from '../../history/encoding.ts';
 import { interpolate, type Variables, wordsIn } from './compose-text.ts';
 

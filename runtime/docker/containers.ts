@@ -1,6 +1,6 @@
 /** The containers of one run: its network, a pod for each node, and what runs in their networks. */
 import type Docker from 'dockerode';
-import type { ContainerPlan, ImageSource } from '../../harness/container-system.ts';
+import type { ContainerPlan, ImageSource } from '../../harness/systems/container-system.ts';
 import type { Disks } from '../disk/disks.ts';
 import { unlessAborted } from '../interruption.ts';
 import type { Box } from '../pods/box.ts';

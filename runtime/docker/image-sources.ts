@@ -3,7 +3,12 @@ import { createHash } from 'node:crypto';
 import { existsSync, realpathSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import type Docker from 'dockerode';
-import { type ImageSource, type Installation, type MachineProgram, toHave } from '../../harness/container-system.ts';
+import {
+  type ImageSource,
+  type Installation,
+  type MachineProgram,
+  toHave,
+} from '../../harness/systems/container-system.ts';
 import { findProgram, pathOf, whyTooOld } from '../installed.ts';
 import { BuildContext } from './build-context.ts';
 import { openBuildSession } from './build-session.ts';

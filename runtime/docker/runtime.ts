@@ -4,10 +4,10 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isContainerSystem, namedImage } from '../../harness/container-system.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
+import { isContainerSystem, namedImage } from '../../harness/systems/container-system.ts';
 import { type Disks, disksFor } from '../disk/disks.ts';
 import { unlessAborted } from '../interruption.ts';
 import { whyNoMoments } from '../node-faults.ts';

@@ -1,13 +1,13 @@
 /** A cluster that runs already, as a run sees it: its nodes, what was done to them, and what they say of themselves. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Endpoint, MemberStatus } from '../../harness/container-system.ts';
-import { type ExternalCluster, prefixOf } from '../../harness/external-cluster.ts';
 import type { Fault } from '../../harness/fault.ts';
-import type { ClusterView, NodeState } from '../../harness/generator.ts';
+import type { ClusterView, NodeState } from '../../harness/generators/generator.ts';
 import type { Completion } from '../../harness/ports.ts';
-import { type Reach, reachAmong } from '../../harness/reach.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import { SpecError } from '../../harness/spec.ts';
+import type { Endpoint, MemberStatus } from '../../harness/systems/container-system.ts';
+import { type ExternalCluster, prefixOf } from '../../harness/systems/external-cluster.ts';
+import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { RuntimeFailed } from '../failure.ts';

@@ -3,9 +3,9 @@
  * when it is seen to be.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Endpoint } from '../../harness/container-system.ts';
-import type { ExternalCluster, FaultControl } from '../../harness/external-cluster.ts';
 import type { Fault } from '../../harness/fault.ts';
+import type { Endpoint } from '../../harness/systems/container-system.ts';
+import type { ExternalCluster, FaultControl } from '../../harness/systems/external-cluster.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { settleAll } from '../interruption.ts';
 import { askSystem, wordsOf } from '../pods/ask-system.ts';

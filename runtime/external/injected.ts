@@ -2,8 +2,9 @@
  * What is to be injected into a cluster that runs already, and what undone, so that it is as a fault says. A node or a
  * link has one fault of each kind at most: the next takes its place.
  */
-import type { ClusterFaultName } from '../../harness/external-cluster.ts';
+
 import { type Fault, inverses, type Link } from '../../harness/fault.ts';
+import type { ClusterFaultName } from '../../harness/systems/external-cluster.ts';
 
 /** A fault at one place. Written down as JSON. */
 export interface Injected {

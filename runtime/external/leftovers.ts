@@ -1,5 +1,5 @@
 /** What killed runs have left in clusters that ran before them: undone by the next run there, and by `ftest clean`. */
-import { type ExternalCluster, prefixOf } from '../../harness/external-cluster.ts';
+import { type ExternalCluster, prefixOf } from '../../harness/systems/external-cluster.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { askSystem, wordsOf } from '../pods/ask-system.ts';
 import { isOrphan, ownerPid } from '../pods/labels.ts';

@@ -7,7 +7,7 @@ import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSyn
 import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import type { Endpoint } from '../../harness/container-system.ts';
+import type { Endpoint } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import type { Labels } from '../pods/labels.ts';
 import type { Injected } from './injected.ts';

@@ -1,11 +1,11 @@
 /** Runs a test on a cluster that runs already: through its clients, and functions of its author's for each fault. */
 import { resolve } from 'node:path';
-import type { AnySystem } from '../../harness/container-system.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { canBeInjected, type ExternalCluster, isExternalCluster } from '../../harness/external-cluster.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import { driveRealTime } from '../../harness/real-time-driver.ts';
+import type { AnySystem } from '../../harness/systems/container-system.ts';
+import { canBeInjected, type ExternalCluster, isExternalCluster } from '../../harness/systems/external-cluster.ts';
 import { unlessAborted } from '../interruption.ts';
 import { whyNoMoments } from '../node-faults.ts';
 import { machineNs, Observer } from '../observer.ts';

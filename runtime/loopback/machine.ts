@@ -1,14 +1,14 @@
 /** The nodes of a third-party system as plain processes, which share this machine's network, its files, and its user. */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { SpecError } from '../../harness/spec.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
   type Placement,
   type Ports,
   portsOf,
-} from '../../harness/container-system.ts';
-import { SpecError } from '../../harness/spec.ts';
+} from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import type { Box } from '../pods/box.ts';
 import type { Pod, PodMaker, PodNeeds } from '../pods/pod.ts';

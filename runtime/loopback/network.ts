@@ -8,8 +8,8 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Ports } from '../../harness/container-system.ts';
 import type { Link } from '../../harness/fault.ts';
+import type { Ports } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import type { PodNetwork } from '../pods/pod.ts';
 import { type Connection, connectionsOf } from './connections.ts';

@@ -1,7 +1,8 @@
 /** Which faults nodes that are plain processes cannot have. */
-import type { ContainerSystem } from '../../harness/container-system.ts';
-import { firstPlan } from '../../harness/define-target.ts';
+
 import type { FaultName } from '../../harness/fault.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { firstPlan } from '../../harness/systems/validate-target.ts';
 import { diskFaults } from '../disk/disks.ts';
 import { refusalsOfOneProcess } from '../one-process.ts';
 import { refusalOfMembership } from '../operator.ts';

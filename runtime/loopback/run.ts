@@ -5,8 +5,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ContainerSystem } from '../../harness/container-system.ts';
 import type { Execution, Session } from '../../harness/ports.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { Observer } from '../observer.ts';
 import { Cluster } from '../pods/cluster.ts';
 import { runOn } from '../pods/run.ts';

@@ -1,8 +1,8 @@
 /** What a node's program runs in as a process of this machine: the namespaces of its pod, and folders of its own. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ContainerPlan } from '../../harness/container-system.ts';
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
+import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import type { Box, BoxState } from '../pods/box.ts';
 import { filesBesideVolumes, filesToWrite, type PlannedFile } from '../pods/planned-files.ts';

@@ -1,7 +1,7 @@
 /** Checks that this machine can run a plan, before a node starts. */
 import { existsSync } from 'node:fs';
-import { type ContainerPlan, toHave } from '../../harness/container-system.ts';
 import { SpecError } from '../../harness/spec.ts';
+import { type ContainerPlan, toHave } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { findProgram, pathOf, whyTooOld } from '../installed.ts';
 import { identityOf } from './identity.ts';

@@ -1,6 +1,6 @@
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { ContainerPlan } from '../../harness/container-system.ts';
+import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import type { Disks } from '../disk/disks.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { serverOf } from '../installed.ts';

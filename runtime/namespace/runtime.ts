@@ -3,12 +3,12 @@
  * own nodes or a third-party system.
  */
 import { existsSync } from 'node:fs';
-import { isContainerSystem } from '../../harness/container-system.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
-import type { TestedSystem } from '../../harness/program-system.ts';
 import type { Test } from '../../harness/resolved-test.ts';
+import { isContainerSystem } from '../../harness/systems/container-system.ts';
+import type { TestedSystem } from '../../harness/systems/program-system.ts';
 import { disksFor } from '../disk/disks.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { whyNoMoments } from '../node-faults.ts';

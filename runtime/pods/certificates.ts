@@ -9,8 +9,8 @@ import { isIP } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { ContainerPlan } from '../../harness/container-system.ts';
-import type { Credentials, TlsFiles } from '../../harness/tls.ts';
+import type { ContainerPlan } from '../../harness/systems/container-system.ts';
+import type { Credentials, TlsFiles } from '../../harness/systems/tls.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { findProgram } from '../installed.ts';
 

@@ -10,7 +10,7 @@
  * no failure. Before a network or process fault is said to be done, it is seen to be there.
  */
 import type { Fault, Link } from '../../harness/fault.ts';
-import type { ClusterView, NodeState } from '../../harness/generator.ts';
+import type { ClusterView, NodeState } from '../../harness/generators/generator.ts';
 import type { Completion, NodeExit, Server } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import type { Op } from '../../history/op.ts';

@@ -2,8 +2,8 @@
  * How HAProxy is started in front of a system. It passes on connections, not requests: so it sends nothing twice, answers nothing
  * in a node's place, and TLS goes from end to end. What a client takes for a definite failure is therefore still one.
  */
-import type { BalancedPort, BalancedPorts, ContainerPlan, Member } from '../../harness/container-system.ts';
-import type { TlsFiles } from '../../harness/tls.ts';
+import type { BalancedPort, BalancedPorts, ContainerPlan, Member } from '../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../harness/systems/tls.ts';
 
 const configuration = '/conf/haproxy.cfg';
 

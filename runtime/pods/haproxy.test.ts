@@ -1,13 +1,13 @@
 /** HAProxy in front of a system: where it is refused, and what a history shows of it. */
 import { expect, test } from 'vitest';
-import { completeTarget } from '../../harness/define-target.ts';
-import { isStatedLimit } from '../../harness/promises.ts';
+import { isThorough } from '../../dev/testing/cases.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { defaultSpec } from '../../harness/spec.ts';
+import { isStatedLimit } from '../../harness/systems/promises.ts';
+import { completeTarget } from '../../harness/systems/validate-target.ts';
 import { History } from '../../history/history.ts';
 import { createRegistry } from '../../library/registry.ts';
-import { nodesIn } from '../../reports/finding-story.ts';
-import { isThorough } from '../../testing/cases.ts';
+import { nodesIn } from '../../reports/explain/finding-story.ts';
 import { findProgram } from '../installed.ts';
 import { namespaceRuntime } from '../namespace/runtime.ts';
 import { whyNoNamespaces } from '../testing/namespaces.ts';

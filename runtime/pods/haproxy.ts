@@ -4,11 +4,12 @@
  * Fault model: none concerns it, nor its links. Like a client it reaches both sides of a partition. If it ends, the run has failed:
  * that says nothing of the system.
  */
-import type { ContainerPlan, ContainerSystem, Member } from '../../harness/container-system.ts';
-import { balancedPortsOf, haproxyId } from '../../harness/haproxy.ts';
+
 import type { Test } from '../../harness/resolved-test.ts';
-import { clientNodesOf } from '../../harness/roles.ts';
-import { tlsFilesBeside } from '../../harness/tls.ts';
+import type { ContainerPlan, ContainerSystem, Member } from '../../harness/systems/container-system.ts';
+import { balancedPortsOf, haproxyId } from '../../harness/systems/haproxy.ts';
+import { clientNodesOf } from '../../harness/systems/roles.ts';
+import { tlsFilesBeside } from '../../harness/systems/tls.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { type Certificates, filesOf } from './certificates.ts';
 import { haproxyPlan } from './haproxy-plan.ts';

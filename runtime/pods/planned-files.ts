@@ -1,5 +1,5 @@
 /** The files that a plan gives its node, besides what its image has: where they lie, and when each is written. */
-import type { ContainerPlan } from '../../harness/container-system.ts';
+import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 
 type Plan = Pick<ContainerPlan, 'files' | 'volumes'>;
 

@@ -2,10 +2,11 @@
  * Which faults cannot be injected into nodes in pods: whatever they hold, or because of the system, or for want of the
  * kernel.
  */
-import { type ContainerSystem, isContainerSystem } from '../../harness/container-system.ts';
-import { firstPlan } from '../../harness/define-target.ts';
+
 import type { FaultName } from '../../harness/fault.ts';
-import type { TestedSystem } from '../../harness/program-system.ts';
+import { type ContainerSystem, isContainerSystem } from '../../harness/systems/container-system.ts';
+import type { TestedSystem } from '../../harness/systems/program-system.ts';
+import { firstPlan } from '../../harness/systems/validate-target.ts';
 import { diskFaults } from '../disk/disks.ts';
 import { lackOfDisks } from '../disk/missing.ts';
 import { faketimePackage, findLibfaketime } from '../installed.ts';

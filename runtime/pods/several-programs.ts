@@ -3,8 +3,9 @@
  * node's network and volumes, and a fault concerns all of them, or one by name. Where one ends by itself the node has ended:
  * the others are killed, and its exit code is that of the node.
  */
-import type { ContainerPlan } from '../../harness/container-system.ts';
+
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
+import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { type Box, type BoxState, expectState, type Processes } from './box.ts';
 import { filesBesideVolumes } from './planned-files.ts';
 import type { Attached } from './shell.ts';

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
-import type { ClientSetting, SystemClient } from '../../harness/container-system.ts';
-import { NoAnswer } from '../../harness/http-client.ts';
 import { SpecError } from '../../harness/spec.ts';
+import type { ClientSetting, SystemClient } from '../../harness/systems/container-system.ts';
+import { NoAnswer } from '../../harness/systems/http-client.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import type { Outcome, ServiceName } from '../../protocol/service.ts';

@@ -2,10 +2,11 @@
  * The clients of a third-party system, one for each process: opened at its first op, closed when the process is dead.
  * What the author of the system wrote may throw, reject, or never answer.
  */
-import type { ClientSetting, Endpoint, SystemClient } from '../../harness/container-system.ts';
-import { NoAnswer } from '../../harness/http-client.ts';
+
 import type { Completion, Invocation } from '../../harness/ports.ts';
 import { SpecError } from '../../harness/spec.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/container-system.ts';
+import { NoAnswer } from '../../harness/systems/http-client.ts';
 import type { Value } from '../../history/value.ts';
 import type { Outcome, ServiceName } from '../../protocol/service.ts';
 import { wordsOf } from './ask-system.ts';

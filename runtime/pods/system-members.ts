@@ -3,7 +3,7 @@
  * other, each change to its end. What a fault holds up comes later.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ContainerSystem, Endpoint } from '../../harness/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../harness/systems/container-system.ts';
 import type { MembershipFault } from '../operator.ts';
 import { askSystem, wordsOf } from './ask-system.ts';
 import type { SystemNode } from './system-node.ts';

@@ -1,7 +1,12 @@
 /** A node of a third-party system: a program, of which ftest knows what the author of the target says. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ContainerPlan, type ContainerSystem, type Endpoint, mainPortOf } from '../../harness/container-system.ts';
 import { SpecError } from '../../harness/spec.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Endpoint,
+  mainPortOf,
+} from '../../harness/systems/container-system.ts';
 import type { NodeDisk } from '../disk/disks.ts';
 import type { DiskFault } from '../disk/faulty-disk.ts';
 import { RuntimeFailed } from '../failure.ts';

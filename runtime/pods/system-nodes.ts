@@ -1,4 +1,9 @@
 /** A cluster of a third-party system, started and asked as the author of the target says. */
+
+import type { Link } from '../../harness/fault.ts';
+import type { Completion, NodeExit, Server } from '../../harness/ports.ts';
+import type { Test } from '../../harness/resolved-test.ts';
+import { SpecError } from '../../harness/spec.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
@@ -8,17 +13,13 @@ import {
   ownFolder,
   ownPorts,
   type Placement,
-} from '../../harness/container-system.ts';
-import { checkPlan } from '../../harness/define-target.ts';
-import type { Link } from '../../harness/fault.ts';
-import { haproxyId } from '../../harness/haproxy.ts';
-import { readBalance } from '../../harness/load-balancing.ts';
-import type { Completion, NodeExit, Server } from '../../harness/ports.ts';
-import { type Reach, reachAmong } from '../../harness/reach.ts';
-import type { Test } from '../../harness/resolved-test.ts';
-import { roleOf } from '../../harness/roles.ts';
-import { SpecError } from '../../harness/spec.ts';
-import { tlsFilesBeside, usesTls } from '../../harness/tls.ts';
+} from '../../harness/systems/container-system.ts';
+import { haproxyId } from '../../harness/systems/haproxy.ts';
+import { readBalance } from '../../harness/systems/load-balancing.ts';
+import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
+import { roleOf } from '../../harness/systems/roles.ts';
+import { tlsFilesBeside, usesTls } from '../../harness/systems/tls.ts';
+import { checkPlan } from '../../harness/systems/validate-target.ts';
 import type { Op } from '../../history/op.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';

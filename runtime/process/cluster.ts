@@ -10,13 +10,13 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Fault } from '../../harness/fault.ts';
-import type { ClusterView, NodeState } from '../../harness/generator.ts';
+import type { ClusterView, NodeState } from '../../harness/generators/generator.ts';
 import { allClients, MessageLog } from '../../harness/message-log.ts';
 import type { Completion, Execution } from '../../harness/ports.ts';
-import { isProgram } from '../../harness/program-system.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { isProgram } from '../../harness/systems/program-system.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { stringifyExact } from '../../protocol/exact-json.ts';

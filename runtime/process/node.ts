@@ -1,6 +1,7 @@
 /** A node of the cluster across its lives, as the harness sees it from its end of the pipes. */
+
+import { LogTail } from '../../harness/diagnostics/log-tail.ts';
 import type { DamagedFile, FileDamage, StrobeFault } from '../../harness/fault.ts';
-import { LogTail } from '../../harness/log-tail.ts';
 import { type Body, errorCodes, isClientId, type Message } from '../../protocol/message.ts';
 import { errorCode } from '../../protocol/services/errors.ts';
 import { NodeClock } from '../host/clock.ts';

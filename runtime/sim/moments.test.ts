@@ -1,5 +1,6 @@
 /** Faults at moments that targets state: exactly there, in every run, and judged as such. */
 import { describe, expect, test } from 'vitest';
+import { sampled } from '../../dev/testing/cases.ts';
 import { randomStream } from '../../harness/random.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
@@ -9,7 +10,6 @@ import { createRegistry } from '../../library/registry.ts';
 import type { Description, Effect } from '../../protocol/node.ts';
 import type { Moment, NodeSystem } from '../../protocol/system.ts';
 import { targets } from '../../targets/index.ts';
-import { sampled } from '../../testing/cases.ts';
 import { processRuntime } from '../process/runtime.ts';
 import { MomentWatch } from './moment-watch.ts';
 import { simRuntime } from './runtime.ts';

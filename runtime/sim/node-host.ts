@@ -2,7 +2,7 @@
  * Hosts one node in the simulator: its life, its effect queue, its timers, its disk, and its clocks. The cluster
  * moves messages and time.
  */
-import type { NodeState } from '../../harness/generator.ts';
+import type { NodeState } from '../../harness/generators/generator.ts';
 import type { Random } from '../../harness/random.ts';
 import type { Trace } from '../../harness/trace.ts';
 import type { Body, Message } from '../../protocol/message.ts';

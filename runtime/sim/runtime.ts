@@ -9,7 +9,7 @@
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { brokenInvariant } from '../../harness/broken-invariant.ts';
 import { beginsFault, type Fault, type FaultName } from '../../harness/fault.ts';
-import type { AtMoment, ClusterView } from '../../harness/generator.ts';
+import type { AtMoment, ClusterView } from '../../harness/generators/generator.ts';
 import { allClients, MessageLog } from '../../harness/message-log.ts';
 import type {
   BrokenInvariant,

@@ -1,6 +1,6 @@
 /** A run that follows a script: what the contract suite drives a runtime with, instead of a generator. */
 import { type Fault, type FaultName, inverses } from '../../harness/fault.ts';
-import type { ClusterView } from '../../harness/generator.ts';
+import type { ClusterView } from '../../harness/generators/generator.ts';
 import type { Completion, Decider, Decision, Execution, Runtime } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import type { Op, Process } from '../../history/op.ts';

@@ -1,6 +1,6 @@
 /** Registers that the first node keeps, and the others ask it for, in nodes that listen where their plan says. */
-import type { ContainerPlan, ContainerSystem, Endpoint } from '../../harness/container-system.ts';
-import { completeTarget } from '../../harness/define-target.ts';
+import type { ContainerPlan, ContainerSystem, Endpoint } from '../../harness/systems/container-system.ts';
+import { completeTarget } from '../../harness/systems/validate-target.ts';
 
 const [clientPort, peerPort] = [80, 81];
 

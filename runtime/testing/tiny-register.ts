@@ -1,5 +1,5 @@
 /** A system in containers of a few lines: registers that the first node keeps, and the others ask it for. */
-import type { ContainerPlan, ContainerSystem, Endpoint, SystemClient } from '../../harness/container-system.ts';
+import type { ContainerPlan, ContainerSystem, Endpoint, SystemClient } from '../../harness/systems/container-system.ts';
 
 const [clientPort, peerPort] = [8080, 8081];
 

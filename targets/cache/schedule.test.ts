@@ -1,7 +1,7 @@
 /** Any message next, late, lost, or doubled, and any node's death, while time passes alike for all. */
 import { describe, expect, test } from 'vitest';
+import { seeds } from '../../dev/testing/cases.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
-import { seeds } from '../../testing/cases.ts';
 import { firstConviction, runOnRaft } from '../../workloads/testing/on-raft.ts';
 import { cache } from './system.ts';
 

@@ -1,7 +1,7 @@
 /** The cache in the simulator: what it promises holds, and clients see what is wrong. */
 import { describe, expect, test } from 'vitest';
+import { seeds } from '../../dev/testing/cases.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
-import { seeds } from '../../testing/cases.ts';
 import { firstConviction, runOnRaft } from '../../workloads/testing/on-raft.ts';
 import { cache } from './system.ts';
 

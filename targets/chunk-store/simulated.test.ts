@@ -1,6 +1,6 @@
 /** The store in the simulator: what it promises holds, clients see what is wrong, and what hflush costs is a stated limit. */
 import { describe, expect, test } from 'vitest';
-import { sampled } from '../../testing/cases.ts';
+import { sampled } from '../../dev/testing/cases.ts';
 import { firstConviction, runOnRaft } from '../../workloads/testing/on-raft.ts';
 import { bugs } from './bugs.ts';
 import { chunkStore } from './system.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { sampled, seeds } from '../../testing/cases.ts';
+import { sampled, seeds } from '../../dev/testing/cases.ts';
 import { isConvicted, outcomesWith, sizes } from '../machines/testing/schedules.ts';
 import { bugs } from './bugs.ts';
 import { Cluster } from './testing/cluster.ts';

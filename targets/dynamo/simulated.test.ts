@@ -1,6 +1,6 @@
 /** Dynamo in the simulator: the correct one keeps its promises, and clients see each mistake. */
 import { describe, expect, test } from 'vitest';
-import { sampled } from '../../testing/cases.ts';
+import { sampled } from '../../dev/testing/cases.ts';
 import { runOnRaft } from '../../workloads/testing/on-raft.ts';
 import { bugs } from './bugs.ts';
 import { dynamo as system } from './system.ts';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { seeds } from '../../dev/testing/cases.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
-import { seeds } from '../../testing/cases.ts';
 import { firstConviction, runOnRaft } from '../../workloads/testing/on-raft.ts';
 import { isConvicted, outcomesWith, sizes } from '../machines/testing/schedules.ts';
 import { bugs } from './bugs.ts';

@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../dev/testing/cases.ts';
 import type { Body, Json } from '../../protocol/message.ts';
 import type { ServiceName } from '../../protocol/service.ts';
 import { bankAccounts, bankTotal } from '../../protocol/services/bank.ts';
-import { numRuns } from '../../testing/cases.ts';
 import { machines } from './index.ts';
 import type { Reply, Request } from './machine.ts';
 

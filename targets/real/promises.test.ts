@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { firstPlan } from '../../harness/define-target.ts';
-import { expectedOutcome } from '../../harness/promises.ts';
+import { expectedOutcome } from '../../harness/systems/promises.ts';
+import { firstPlan } from '../../harness/systems/validate-target.ts';
 import { History } from '../../history/history.ts';
 import { createRegistry } from '../../library/registry.ts';
 import { partsOf } from '../../workloads/testing/imagined.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { seeds } from '../../testing/cases.ts';
+import { seeds } from '../../dev/testing/cases.ts';
 import { isConvicted, outcomesWith, sizes } from '../machines/testing/schedules.ts';
 import { Cluster } from './testing/cluster.ts';
 

@@ -1,7 +1,7 @@
 /** Single-decree Paxos in the simulator: the correct one keeps its promises, and each bug is convicted. */
 import { describe, expect, test } from 'vitest';
+import { sampled } from '../../dev/testing/cases.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
-import { sampled } from '../../testing/cases.ts';
 import { runOnRaft } from '../../workloads/testing/on-raft.ts';
 import { bugs } from './bugs.ts';
 import { singleDecreePaxos } from './system.ts';

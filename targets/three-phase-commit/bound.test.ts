@@ -3,6 +3,7 @@
  * made for.
  */
 import { expect, test } from 'vitest';
+import { seeds } from '../../dev/testing/cases.ts';
 import { Interpreter } from '../../harness/interpreter.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
@@ -11,7 +12,6 @@ import { createRegistry } from '../../library/registry.ts';
 import type { Description } from '../../protocol/node.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
 import { simRuntime } from '../../runtime/sim/runtime.ts';
-import { seeds } from '../../testing/cases.ts';
 import { threePhaseCommit } from './system.ts';
 import type { ThreePhaseDescription } from './three-phase-commit.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { seeds } from '../../testing/cases.ts';
-import { once } from '../../testing/once.ts';
+import { seeds } from '../../dev/testing/cases.ts';
+import { once } from '../../dev/testing/once.ts';
 import { isConvicted, outcomesWith, sizes } from '../machines/testing/schedules.ts';
 import type { CommitConfig } from './config.ts';
 import { Cluster } from './testing/cluster.ts';

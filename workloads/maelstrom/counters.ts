@@ -1,6 +1,6 @@
 /** Counters that are added to on all nodes, which show the sum in the end: Maelstrom's g-counter and pn-counter. */
 import { eventualCounter } from '../../checkers/properties/eventual-counter.ts';
-import { each } from '../../harness/combinators.ts';
+import { each } from '../../harness/generators/combinators.ts';
 import type { Workload } from '../../harness/resolved-test.ts';
 import { stream } from '../run-memory.ts';
 import { eventualParts, inTheEnd } from './eventual.ts';

@@ -2,7 +2,7 @@
 import type { Checker } from '../../checkers/checker.ts';
 import { finalReads } from '../../checkers/properties/final-reads.ts';
 import { setFull } from '../../checkers/properties/set-full.ts';
-import type { Generator } from '../../harness/generator.ts';
+import type { Generator } from '../../harness/generators/generator.ts';
 import type { Workload, WorkloadParts } from '../../harness/resolved-test.ts';
 import { SpecError } from '../../harness/spec.ts';
 import type { Body } from '../../protocol/message.ts';

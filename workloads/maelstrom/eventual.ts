@@ -1,8 +1,8 @@
 /** The shared parts of Maelstrom's broadcast, g-set, and counters, in which a write reaches other nodes only eventually. */
 import type { Checker } from '../../checkers/checker.ts';
 import { lineOfPhase } from '../../checkers/properties/phases.ts';
-import { each, eachThread, mix, once } from '../../harness/combinators.ts';
-import type { Generator, OpDraft } from '../../harness/generator.ts';
+import { each, eachThread, mix, once } from '../../harness/generators/combinators.ts';
+import type { Generator, OpDraft } from '../../harness/generators/generator.ts';
 import type { WorkloadParts } from '../../harness/resolved-test.ts';
 
 const read: OpDraft = { f: 'read', value: null };

@@ -5,10 +5,10 @@
 import { committedOffsets } from '../../checkers/properties/committed-offsets.ts';
 import { kafka } from '../../checkers/properties/kafka/kafka.ts';
 import { isOffset, type Offset } from '../../checkers/properties/kafka/offsets.ts';
-import { eachThread } from '../../harness/combinators.ts';
-import type { Context, Generator } from '../../harness/generator.ts';
-import { programRecoveryMs } from '../../harness/program-system.ts';
+import { eachThread } from '../../harness/generators/combinators.ts';
+import type { Context, Generator } from '../../harness/generators/generator.ts';
 import type { Workload } from '../../harness/resolved-test.ts';
+import { programRecoveryMs } from '../../harness/systems/program-system.ts';
 import type { Op, Process } from '../../history/op.ts';
 import { entriesOf, type Value } from '../../history/value.ts';
 import { consumed, finalPolls, kafkaParts, polledBy } from '../kafka.ts';

@@ -1,5 +1,5 @@
 /** Maelstrom's lin-kv: the workload `register`, on keys that are numbers, without reads at the end. */
-import { each } from '../../harness/combinators.ts';
+import { each } from '../../harness/generators/combinators.ts';
 import type { Workload } from '../../harness/resolved-test.ts';
 import { registerWorkload } from '../register.ts';
 

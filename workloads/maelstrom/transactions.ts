@@ -4,8 +4,8 @@ import { interleavedWrites } from '../../checkers/properties/interleaved-writes.
 import { modelNames } from '../../checkers/transactional/consistency-models.ts';
 import { listAppend } from '../../checkers/transactional/list-append.ts';
 import { rwRegister } from '../../checkers/transactional/rw-register.ts';
-import { each } from '../../harness/combinators.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { each } from '../../harness/generators/combinators.ts';
 import type { Workload } from '../../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import { transactionParts } from '../key-pool.ts';

@@ -1,5 +1,5 @@
 /** Drives workloads at imagined clients: what a test of what they ask needs in place of a cluster. */
-import { clients, limit, nothing, phase, phases, stagger, timeLimit } from '../../harness/combinators.ts';
+import { clients, limit, nothing, phase, phases, stagger, timeLimit } from '../../harness/generators/combinators.ts';
 import { watched } from '../../harness/generators/ops.ts';
 import type { WorkloadParts } from '../../harness/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';

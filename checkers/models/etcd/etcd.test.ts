@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns, sized } from '../../../dev/testing/cases.ts';
 import { parseHistory } from '../../../history/read.ts';
-import { numRuns, sized } from '../../../testing/cases.ts';
 import type { LinearizableVerdict } from '../../linearizable/evidence.ts';
 import { checkLinearizable } from '../../linearizable/linearizable.ts';
 import { etcdRequests, etcdServer, firstRead, mutated } from '../testing/etcd-server.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns as usualRuns } from '../../../dev/testing/cases.ts';
 import type { Value } from '../../../history/value.ts';
-import { numRuns as usualRuns } from '../../../testing/cases.ts';
 import { Search } from '../../linearizable/search.ts';
 import { historyOf } from '../../testing/history-of.ts';
 import { type Calls, selectCalls } from '../calls.ts';

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../../dev/testing/cases.ts';
 import { ValueSet } from '../../../history/value.ts';
-import { numRuns } from '../../../testing/cases.ts';
 import { historyOf } from '../../testing/history-of.ts';
 import type { Calls } from '../calls.ts';
 import { objectsOf } from '../objects.ts';

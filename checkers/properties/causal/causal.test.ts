@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { seeds } from '../../../dev/testing/cases.ts';
 import { randomStream } from '../../../harness/random.ts';
 import { History } from '../../../history/history.ts';
 import { parseHistory } from '../../../history/read.ts';
-import { seeds } from '../../../testing/cases.ts';
 import { unknownValue } from '../../models/first-values.ts';
 import { plainOps } from '../testing/made-up.ts';
 import { checkCausal } from './causal.ts';

@@ -1,11 +1,11 @@
 import { Buffer } from 'node:buffer';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns, sized } from '../../../dev/testing/cases.ts';
 import { History } from '../../../history/history.ts';
 import type { OpType } from '../../../history/op.ts';
 import { parseHistory } from '../../../history/read.ts';
 import type { Value } from '../../../history/value.ts';
-import { numRuns, sized } from '../../../testing/cases.ts';
 import { plainOps } from '../testing/made-up.ts';
 import { type Asked, type Draw, type PlayedObject, playedHistories } from '../testing/played.ts';
 import { checkKafka, type KafkaOptions, type KafkaVerdict, kafka } from './kafka.ts';

@@ -1,9 +1,9 @@
 /** Two oracles for the kafka checker: correct executions with one mutation per anomaly, and a search for a commit order. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { numRuns } from '../../../dev/testing/cases.ts';
 import { HistoryBuilder } from '../../../history/history.ts';
 import { exactInteger } from '../../../history/value.ts';
-import { numRuns } from '../../../testing/cases.ts';
 import { checkKafka, type KafkaVerdict } from './kafka.ts';
 
 type Draw = (below: number) => number;

@@ -1,8 +1,8 @@
 /** Each sentence of a contradiction is true of the transactions that it names. */
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { numRuns } from '../../../dev/testing/cases.ts';
 import { formatValue } from '../../../history/value.ts';
-import { numRuns } from '../../../testing/cases.ts';
 import { checkListAppend } from '../list-append.ts';
 import { checkRwRegister } from '../rw-register.ts';
 import { historyOfTried, triedTransactions } from '../testing/tried-transactions.ts';

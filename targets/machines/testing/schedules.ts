@@ -1,5 +1,5 @@
 /** Many random schedules of one protocol, for the tests of each. */
-import { once } from '../../../testing/once.ts';
+import { once } from '../../../dev/testing/once.ts';
 
 /** A cluster that carries out a random schedule, and says what is wrong afterwards. */
 interface Scheduled {

@@ -7,7 +7,7 @@ import type {
   Endpoint,
   ImageSource,
   Placement,
-} from '../../../harness/container-system.ts';
+} from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { clientPort, encode, Gateway } from '../etcd/gateway.ts';
 import { registerThat } from '../etcd/register.ts';

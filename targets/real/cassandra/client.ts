@@ -1,6 +1,7 @@
 /** Clients of Cassandra: the node of each is the coordinator of all its ops. */
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
+
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import { type Connection, connect, type Level } from './connection.ts';
 import type { CarryOut } from './rows.ts';

@@ -1,7 +1,7 @@
 /** Connections to one node, by Cassandra's own driver, which here neither repeats a statement nor turns to another node. */
 import type { Client, types } from 'cassandra-driver';
-import type { Endpoint } from '../../../harness/container-system.ts';
-import { optionalPackage } from '../../../harness/peer-packages.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
 
 export const nativePort = 9042;
 

@@ -1,6 +1,6 @@
 /** How a node of Cassandra starts: by its main class, since Maven has its jars and not its scripts. */
-import type { ContainerPlan, Placement } from '../../../harness/container-system.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { imageOfJars } from '../java/jars.ts';
 import { javaCommand } from '../java/java.ts';
 import { nativePort } from './connection.ts';

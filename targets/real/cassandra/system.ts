@@ -1,5 +1,5 @@
 /** Cassandra as it is: a ring in which each row has three replicas. */
-import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/container-system.ts';
+import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
 import { until } from '../until.ts';
 import { clientThat } from './client.ts';
 import { type Connection, connect, nativePort } from './connection.ts';

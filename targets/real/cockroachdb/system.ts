@@ -1,5 +1,5 @@
 /** CockroachDB, on all of whose nodes clients read and write. Written from its documentation, and not run yet. */
-import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { connect as connectPostgres, isolationOption, isRolledBack } from '../postgres/connection.ts';
 import { promisesAt } from '../postgres/promises.ts';

@@ -3,8 +3,8 @@
  *
  * @see https://developer.hashicorp.com/consul/api-docs/kv
  */
-import type { Endpoint } from '../../../harness/container-system.ts';
-import { HttpClient } from '../../../harness/http-client.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { HttpClient } from '../../../harness/systems/http-client.ts';
 import type { Json } from '../../../protocol/message.ts';
 
 export const httpPort = 8500;

@@ -1,5 +1,5 @@
 /** Clients of Consul, each of which speaks to the agent of its own node. */
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import { errorCodes, type Json } from '../../../protocol/message.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import { Agent, contentOf, type Entry, Refusal } from './agent.ts';

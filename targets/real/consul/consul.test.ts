@@ -5,9 +5,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { Endpoint, Placement } from '../../../harness/container-system.ts';
-import { isStatedLimit } from '../../../harness/promises.ts';
-import { reachAmong } from '../../../harness/reach.ts';
+import type { Endpoint, Placement } from '../../../harness/systems/container-system.ts';
+import { isStatedLimit } from '../../../harness/systems/promises.ts';
+import { reachAmong } from '../../../harness/systems/reach.ts';
 import { Agent, httpPort, Refusal } from './agent.ts';
 import { consul } from './system.ts';
 

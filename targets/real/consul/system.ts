@@ -6,8 +6,8 @@ import {
   installed,
   type Placement,
   recoveryAfter,
-} from '../../../harness/container-system.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+} from '../../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { until } from '../until.ts';

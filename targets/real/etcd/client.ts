@@ -1,5 +1,5 @@
 /** What the clients of all services share: one op at a time through one gateway, and what a failure makes of it. */
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import { EtcdFailure, Gateway } from './gateway.ts';
 

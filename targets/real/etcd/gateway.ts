@@ -4,8 +4,8 @@
  *
  * @see https://etcd.io/docs/v3.4/dev-guide/api_grpc_gateway/
  */
-import type { Endpoint } from '../../../harness/container-system.ts';
-import { type HttpAnswer, HttpClient, NoAnswer } from '../../../harness/http-client.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { type HttpAnswer, HttpClient, NoAnswer } from '../../../harness/systems/http-client.ts';
 
 export const clientPort = 2379;
 

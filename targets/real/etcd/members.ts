@@ -3,7 +3,7 @@
  *
  * @see https://etcd.io/docs/v3.4/op-guide/runtime-configuration/
  */
-import type { Endpoint } from '../../../harness/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { Gateway } from './gateway.ts';
 import { urlOf } from './tls.ts';
 

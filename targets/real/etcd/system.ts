@@ -5,8 +5,8 @@ import {
   type Endpoint,
   installed,
   type Placement,
-} from '../../../harness/container-system.ts';
-import { HttpClient } from '../../../harness/http-client.ts';
+} from '../../../harness/systems/container-system.ts';
+import { HttpClient } from '../../../harness/systems/http-client.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { clientPort, Gateway } from './gateway.ts';

@@ -1,5 +1,5 @@
 /** How members of etcd speak TLS, to clients and to each other: both must show a certificate. */
-import type { TlsFiles } from '../../../harness/tls.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 
 export const urlOf = (host: string, port: number, tls: object | undefined): string =>
   `${tls === undefined ? 'http' : 'https'}://${host}:${port}`;

@@ -1,6 +1,6 @@
 /** A connection on which every record begins with its length, and answers come in the order of requests. Nothing is sent twice. */
 import type { Socket } from 'node:net';
-import type { Reachable } from '../../../harness/reach.ts';
+import type { Reachable } from '../../../harness/systems/reach.ts';
 import { Reader, sized } from './big-endian.ts';
 import { openSocket } from './socket.ts';
 

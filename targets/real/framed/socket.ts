@@ -2,8 +2,8 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import type { Reachable } from '../../../harness/reach.ts';
-import { secureOptions } from '../../../harness/secure-context.ts';
+import type { Reachable } from '../../../harness/systems/reach.ts';
+import { secureOptions } from '../../../harness/systems/secure-context.ts';
 
 const connectTimeoutMs = 2000;
 

@@ -1,7 +1,7 @@
 /** A connection to one MariaDB, by mysql2, which neither connects again nor repeats a statement. */
 import type { ConnectionOptions, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import type { Endpoint } from '../../../harness/container-system.ts';
-import { optionalPackage } from '../../../harness/peer-packages.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
 export const mariadbPort = 3306;

@@ -1,7 +1,12 @@
 /** How a node of MariaDB with Galera is started: for the first time with an empty database, later where it was. */
 import { existsSync } from 'node:fs';
-import { type ContainerPlan, type ImageSource, installed, type Placement } from '../../../harness/container-system.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+import {
+  type ContainerPlan,
+  type ImageSource,
+  installed,
+  type Placement,
+} from '../../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { mariadbPort } from './connection.ts';
 
 /** Of the group, of the last transactions that a node has missed, and of a copy of the whole. */

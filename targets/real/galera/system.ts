@@ -1,6 +1,6 @@
 /** MariaDB with Galera, as it is: all nodes take reads and writes, and agree on transactions when they commit. */
 
-import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/container-system.ts';
+import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
 import { askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';

@@ -2,8 +2,8 @@
  * Clients of systems whose own client library exists only on the JVM. That library runs in a node, behind Gateway.java, so
  * that faults concern it too. Which errors are definite is decided there.
  */
-import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/container-system.ts';
-import { HttpClient } from '../../../harness/http-client.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
+import { HttpClient } from '../../../harness/systems/http-client.ts';
 import type { ServiceOp } from '../../../protocol/service.ts';
 
 export const gatewayPort = 8000;

@@ -1,5 +1,5 @@
 /** What a node needs that runs Hadoop's libraries. */
-import type { ContainerPlan, ImageSource, Member } from '../../../harness/container-system.ts';
+import type { ContainerPlan, ImageSource, Member } from '../../../harness/systems/container-system.ts';
 import { imageOfJars } from '../java/jars.ts';
 import { configuration, jarsOf, type Program, sourceFilesOf, volume } from './program.ts';
 

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { jarVersion, javaCommand } from '../java/java.ts';
 import { gatewayPort } from './gateway.ts';
 

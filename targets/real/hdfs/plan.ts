@@ -1,5 +1,5 @@
 /** What each node runs: HDFS with two name nodes, a quorum of journals, and automatic fail-over by ZooKeeper. */
-import type { ContainerPlan, Member, Placement } from '../../../harness/container-system.ts';
+import type { ContainerPlan, Member, Placement } from '../../../harness/systems/container-system.ts';
 import { nodePlan } from '../hadoop/node.ts';
 import { commandOf, configuration, keyStore, type Program, type Settings, volume } from '../hadoop/program.ts';
 import { dataNodePorts, exitLog, nameNodePort, properties, siteFiles, xml } from '../hadoop/site.ts';

@@ -1,6 +1,6 @@
 /** What HDFS promises, by what is synced and who confirms reads. */
 
-import type { Placement } from '../../../harness/container-system.ts';
+import type { Placement } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { withoutPowerFailure, withoutSilence } from '../fault-sets.ts';
 

@@ -1,6 +1,6 @@
 /** HDFS, as it is, with high availability. */
 
-import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';

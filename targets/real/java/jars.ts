@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import type { ImageSource } from '../../../harness/container-system.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import type { ImageSource } from '../../../harness/systems/container-system.ts';
 import { javaFiles, javaInstallation } from './java.ts';
 
 interface Jars {

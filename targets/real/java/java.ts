@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { machine } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { Installation } from '../../../harness/container-system.ts';
+import type { Installation } from '../../../harness/systems/container-system.ts';
 import { onPath } from '../on-path.ts';
 
 /** Native libraries in jars ask for these, though libc has long had all that was in them. */

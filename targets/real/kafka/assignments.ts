@@ -2,7 +2,7 @@
  * Which client of a run processes which log. This stands in the place of a group's rebalances, and is as bad as they can be:
  * who loses a log is not told, and goes on until the brokers fence it.
  */
-import type { ClientSetting } from '../../../harness/container-system.ts';
+import type { ClientSetting } from '../../../harness/systems/container-system.ts';
 
 /** After so long another may take a log. */
 const tenureMs = 10_000;

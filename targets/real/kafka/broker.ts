@@ -4,7 +4,7 @@
  *
  * @see https://kafka.apache.org/protocol.html
  */
-import type { Reachable } from '../../../harness/reach.ts';
+import type { Reachable } from '../../../harness/systems/reach.ts';
 import { int, long, type Reader, short, sized } from '../framed/big-endian.ts';
 import { FramedConnection } from '../framed/connection.ts';
 import { batchOf, type KafkaRecord, recordsIn } from './records.ts';

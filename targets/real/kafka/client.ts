@@ -3,7 +3,7 @@
  * own node first, and stay with that leader until it refuses them or cannot be reached.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import { errorCodes, type Json } from '../../../protocol/message.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import { Broker, errors, type Metadata } from './broker.ts';

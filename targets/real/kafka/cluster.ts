@@ -1,6 +1,6 @@
 /** Whether brokers have found each other, as far as Kafka's protocol shows it. */
-import type { Endpoint } from '../../../harness/container-system.ts';
-import { type Reachable, reachAmong, reachPort } from '../../../harness/reach.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { type Reachable, reachAmong, reachPort } from '../../../harness/systems/reach.ts';
 import { until } from '../until.ts';
 import { Broker, type Metadata, type Partition } from './broker.ts';
 import { clientPort, topicOf } from './client.ts';

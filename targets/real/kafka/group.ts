@@ -1,5 +1,5 @@
 /** The one group of consumers that a run has. */
-import type { ClientSetting } from '../../../harness/container-system.ts';
+import type { ClientSetting } from '../../../harness/systems/container-system.ts';
 import { Broker } from './broker.ts';
 import { clientPort } from './client.ts';
 

@@ -1,6 +1,6 @@
 /** How a node of Kafka starts: a broker and a controller in one process. */
-import type { ContainerPlan, Placement } from '../../../harness/container-system.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { imageOfJars } from '../java/jars.ts';
 import { jarVersion, javaCommand } from '../java/java.ts';
 import { clientPort } from './client.ts';

@@ -4,8 +4,8 @@
  * asking: nothing but the brokers' fencing keeps two from processing one message.
  */
 import type { Transaction } from 'kafkajs';
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Json } from '../../../protocol/message.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import { type Assignments, assignmentsOf } from './assignments.ts';

@@ -1,5 +1,5 @@
 /** Kafka, as it is, in KRaft mode: each node is a broker and a controller. */
-import { type ContainerSystem, recoveryAfter } from '../../../harness/container-system.ts';
+import { type ContainerSystem, recoveryAfter } from '../../../harness/systems/container-system.ts';
 import { clientPort, openLog } from './client.ts';
 import { acks, isolationLevel } from './client-options.ts';
 import { settled, setUpWith } from './cluster.ts';

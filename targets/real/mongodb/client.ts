@@ -3,8 +3,8 @@
  * concerns one document, or is a transaction.
  */
 import type { ClientSession, MongoClient, MongoError, ReadConcernLevel } from 'mongodb';
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import type { MicroOp } from '../../../protocol/services/txn.ts';
 import { connect, connectPrimary, database, letGo } from './connection.ts';

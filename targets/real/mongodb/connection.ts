@@ -1,10 +1,10 @@
 /** Connections to one member of a replica set, by MongoDB's own driver, which repeats nothing here but a commit. */
 
 import type { Document, MongoClient } from 'mongodb';
-import type { ClientSetting, Endpoint } from '../../../harness/container-system.ts';
-import { optionalPackage } from '../../../harness/peer-packages.ts';
-import { secureOptions } from '../../../harness/secure-context.ts';
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting, Endpoint } from '../../../harness/systems/container-system.ts';
+import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
+import { secureOptions } from '../../../harness/systems/secure-context.ts';
 
 export const mongodPort = 27017;
 

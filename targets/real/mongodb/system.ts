@@ -8,7 +8,7 @@ import {
   installed,
   type Placement,
   recoveryAfter,
-} from '../../../harness/container-system.ts';
+} from '../../../harness/systems/container-system.ts';
 import { bankAccounts, bankTotal } from '../../../protocol/services/bank.ts';
 import { until } from '../until.ts';
 import { clientThat } from './client.ts';

@@ -1,7 +1,7 @@
 /** Where MySQL lies on this machine. Debian's `mysqld` is a link to MariaDB, which must not be tested under this name. */
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, delimiter, join } from 'node:path';
-import { type ImageSource, installed } from '../../../harness/container-system.ts';
+import { type ImageSource, installed } from '../../../harness/systems/container-system.ts';
 
 const official = 'mysql:8.4';
 

@@ -1,7 +1,7 @@
 /** How a node of MySQL is started: for the first time with an empty database, later where it was. */
 import { dirname } from 'node:path';
-import type { ContainerPlan, Placement } from '../../../harness/container-system.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { flagsOf } from '../sql/flags.ts';
 import { findServer, imageOf } from './installation.ts';
 

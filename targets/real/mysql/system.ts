@@ -1,6 +1,6 @@
 /** MySQL as it is: the first node is the source, and the others follow its binary log. Nothing fails over. */
-import { type ContainerSystem, type Endpoint, ownFolder } from '../../../harness/container-system.ts';
-import { tlsFilesBeside } from '../../../harness/tls.ts';
+import { type ContainerSystem, type Endpoint, ownFolder } from '../../../harness/systems/container-system.ts';
+import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
 import { connect, database, isRolledBack, mariadbPort as port } from '../galera/connection.ts';
 import { isolationOption } from '../postgres/connection.ts';
 import { askOnce, askValue, using } from '../sql/connection.ts';

@@ -4,9 +4,9 @@
  */
 import type { JetStreamClient } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/container-system.ts';
-import { optionalPackage } from '../../../harness/peer-packages.ts';
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
+import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
 import type { Json } from '../../../protocol/message.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 

@@ -7,8 +7,8 @@ import {
   installed,
   type Placement,
   recoveryAfter,
-} from '../../../harness/container-system.ts';
-import { HttpClient } from '../../../harness/http-client.ts';
+} from '../../../harness/systems/container-system.ts';
+import { HttpClient } from '../../../harness/systems/http-client.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { withoutPowerFailure } from '../fault-sets.ts';
 import { until } from '../until.ts';

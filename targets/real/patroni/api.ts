@@ -3,8 +3,8 @@
  *
  * @see https://patroni.readthedocs.io/en/latest/rest_api.html
  */
-import type { Endpoint } from '../../../harness/container-system.ts';
-import { HttpClient } from '../../../harness/http-client.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { HttpClient } from '../../../harness/systems/http-client.ts';
 
 export const apiPort = 8008;
 

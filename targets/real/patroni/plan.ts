@@ -1,5 +1,5 @@
 /** What each node runs: a member of etcd, and Patroni, which starts and stops its PostgreSQL. */
-import type { ContainerPlan, ImageSource, Placement } from '../../../harness/container-system.ts';
+import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
 import { tlsFlags, urlOf } from '../etcd/tls.ts';
 import { postgresPort } from '../postgres/connection.ts';
 import {

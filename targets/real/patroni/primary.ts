@@ -4,8 +4,9 @@
  *
  * @see https://www.postgresql.org/docs/15/libpq-connect.html
  */
-import type { ClientSetting } from '../../../harness/container-system.ts';
+
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting } from '../../../harness/systems/container-system.ts';
 import { connect, postgresPort } from '../postgres/connection.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 

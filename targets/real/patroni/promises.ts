@@ -1,6 +1,6 @@
 /** What PostgreSQL promises under Patroni, by how it replicates and who is asked. */
 
-import type { LossyGuarantee } from '../../../harness/promises.ts';
+import type { LossyGuarantee } from '../../../harness/systems/promises.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { promisesAt } from '../postgres/promises.ts';
 

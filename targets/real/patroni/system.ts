@@ -2,7 +2,7 @@
  * PostgreSQL replicated under Patroni, as it is: each node has both, and a member of the etcd in which Patroni keeps who
  * leads.
  */
-import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
 import { isolationOption, isRolledBack, postgresPort } from '../postgres/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';

@@ -1,7 +1,7 @@
 /** A connection to one PostgreSQL, by pg, which neither connects again nor repeats a statement. */
 import type { ClientConfig } from 'pg';
-import type { Endpoint } from '../../../harness/container-system.ts';
-import { optionalPackage } from '../../../harness/peer-packages.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
 import type { TargetOption } from '../../../protocol/system.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 

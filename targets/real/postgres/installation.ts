@@ -2,14 +2,14 @@
 
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import {
   type ContainerPlan,
   type ImageSource,
   installed,
   type MachineProgram,
-} from '../../../harness/container-system.ts';
-import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+} from '../../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { onPath } from '../on-path.ts';
 
 /** Debian has a folder for each major version. */

@@ -1,6 +1,6 @@
 /** One server of PostgreSQL, as it is: no replica, no fail-over. */
 
-import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
+import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { withoutDeath } from '../fault-sets.ts';
 import { askValue } from '../sql/connection.ts';

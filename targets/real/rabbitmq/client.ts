@@ -5,9 +5,9 @@
  * @see https://www.rabbitmq.com/docs/confirms
  */
 import type { ConfirmChannel } from 'amqplib';
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
-import { optionalPackage } from '../../../harness/peer-packages.ts';
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
+import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 
 export const amqpPort = 5672;

@@ -3,8 +3,8 @@
  *
  * @see https://www.rabbitmq.com/docs/management#http-api
  */
-import type { Endpoint } from '../../../harness/container-system.ts';
-import { HttpClient } from '../../../harness/http-client.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { HttpClient } from '../../../harness/systems/http-client.ts';
 
 export const managementPort = 15672;
 

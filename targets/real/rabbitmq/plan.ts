@@ -1,7 +1,7 @@
 /** How a node of RabbitMQ is started. */
 import { existsSync } from 'node:fs';
-import type { ContainerPlan, ImageSource, Placement } from '../../../harness/container-system.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { amqpPort } from './client.ts';
 import { managementPort } from './management.ts';
 

@@ -1,5 +1,5 @@
 /** RabbitMQ, as it is: a cluster with one replicated queue, of either kind that it has. */
-import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { until } from '../until.ts';
 import { amqpPort, openQueue, queueName } from './client.ts';

@@ -2,8 +2,9 @@
  * Clients of Redis with Sentinel, as its documentation says: they ask one Sentinel after the other who the master is, see
  * that it says so itself, and stay with it until it refuses them or their connection ends.
  */
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
+
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import { errorCodes } from '../../../protocol/message.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import { ask, connect, type Redis } from './connection.ts';

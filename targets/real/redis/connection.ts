@@ -4,9 +4,9 @@
  */
 
 import type { Redis } from 'ioredis';
-import { optionalPackage } from '../../../harness/peer-packages.ts';
-import type { Reachable } from '../../../harness/reach.ts';
-import { secureOptions } from '../../../harness/secure-context.ts';
+import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
+import type { Reachable } from '../../../harness/systems/reach.ts';
+import { secureOptions } from '../../../harness/systems/secure-context.ts';
 
 export type { Redis };
 

@@ -8,9 +8,9 @@ import {
   installed,
   type Placement,
   recoveryAfter,
-} from '../../../harness/container-system.ts';
-import { reachPort } from '../../../harness/reach.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+} from '../../../harness/systems/container-system.ts';
+import { reachPort } from '../../../harness/systems/reach.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { withoutDeath } from '../fault-sets.ts';
 import { until } from '../until.ts';

@@ -3,8 +3,8 @@
  *
  * @see https://docs.redpanda.com/docs/platform/deployment/custom-deployment/ for .bootstrap.yaml
  */
-import type { ContainerPlan, Placement } from '../../../harness/container-system.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import { clientPort } from '../kafka/client.ts';
 
 export const rpcPort = 33145;

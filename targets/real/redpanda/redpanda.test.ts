@@ -1,7 +1,7 @@
 /** No Redpanda runs here: its plan and its promises. */
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { isStatedLimit } from '../../../harness/promises.ts';
+import { isStatedLimit } from '../../../harness/systems/promises.ts';
 import { redpanda } from './system.ts';
 
 test('all nodes found one cluster, and each names its own address to clients', () => {

@@ -1,6 +1,6 @@
 /** Redpanda, by the clients of Kafka. This plan has never been run: it is written from the documentation. */
 
-import type { ClientSetting, ContainerSystem } from '../../../harness/container-system.ts';
+import type { ClientSetting, ContainerSystem } from '../../../harness/systems/container-system.ts';
 import { withoutDeath } from '../fault-sets.ts';
 import { clientPort, openLog } from '../kafka/client.ts';
 import { acks, isolationLevel } from '../kafka/client-options.ts';

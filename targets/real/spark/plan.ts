@@ -1,6 +1,6 @@
 /** What each node runs: a worker, which starts an executor; or the master with the driver, and the HDFS for the output. */
 import { dirname } from 'node:path';
-import type { ContainerPlan, Placement } from '../../../harness/container-system.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { nodePlan } from '../hadoop/node.ts';
 import {
   commandOf,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { isStatedLimit } from '../../../harness/promises.ts';
-import { tlsFilesBeside } from '../../../harness/tls.ts';
+import { isStatedLimit } from '../../../harness/systems/promises.ts';
+import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
 import type { JobState } from '../../../protocol/services/jobs.ts';
 import { jarsOf } from '../hadoop/program.ts';
 import { canRun, planOf, runUnder } from '../hadoop/testing/cluster.ts';

@@ -1,6 +1,6 @@
 /** Spark, as it is: a standalone cluster whose jobs commit their output to HDFS. */
 
-import type { ContainerSystem, Endpoint, Placement } from '../../../harness/container-system.ts';
+import type { ContainerSystem, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';

@@ -2,8 +2,9 @@
  * Clients of servers of SQL: each op is one transaction. Until COMMIT has been sent nothing has happened, whatever fails:
  * the server rolls back what it is not told to commit. After that only the server can say that nothing has.
  */
-import type { ClientSetting, SystemClient } from '../../../harness/container-system.ts';
+
 import { SpecError } from '../../../harness/spec.ts';
+import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import type { MicroOp } from '../../../protocol/services/txn.ts';
 import type { SqlAccess, SqlConnection } from './connection.ts';

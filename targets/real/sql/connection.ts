@@ -1,5 +1,5 @@
 /** What the clients of all servers of SQL need of the library that speaks to one. */
-import type { ClientSetting } from '../../../harness/container-system.ts';
+import type { ClientSetting } from '../../../harness/systems/container-system.ts';
 
 /** What a statement found, and how many rows it changed or would have left as they are. */
 export interface SqlAnswer {

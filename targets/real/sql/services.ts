@@ -2,7 +2,7 @@
  * What clients of SQL do for the ops of the services whose objects are rows. Numbers may come as text: CockroachDB's INT has
  * 64 bits, which pg does not make a number of.
  */
-import type { ContainerSystem } from '../../../harness/container-system.ts';
+import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
 import { errorCodes } from '../../../protocol/message.ts';
 import type { Transfer } from '../../../protocol/services/bank.ts';
 import { type CarryOut, clientThat, type Query } from './client.ts';

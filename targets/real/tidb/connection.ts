@@ -1,5 +1,5 @@
 /** A connection to one server of TiDB, by MySQL's protocol. */
-import type { ClientSetting, Endpoint } from '../../../harness/container-system.ts';
+import type { ClientSetting, Endpoint } from '../../../harness/systems/container-system.ts';
 import { connect as connectMysql, database } from '../galera/connection.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 import { ports } from './plan.ts';

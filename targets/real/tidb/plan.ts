@@ -1,5 +1,5 @@
 /** How the three kinds of nodes of TiDB are started, each in its official image, whose entrypoint is its server. */
-import type { ContainerPlan, Placement } from '../../../harness/container-system.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { flagsOf } from '../sql/flags.ts';
 
 /** By role, where a node serves. */

@@ -1,5 +1,5 @@
 /** TiDB: stores, placement drivers, and servers of SQL, on nodes of their own. Written from its documentation, and not run yet. */
-import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { makeDatabase } from '../mysql/database.ts';
 import { promisesAt } from '../postgres/promises.ts';

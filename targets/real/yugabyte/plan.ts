@@ -1,6 +1,6 @@
 /** How a node of YugabyteDB is started in its official image: a master and a tablet server, side by side. */
 import { dirname } from 'node:path/posix';
-import type { ContainerPlan, Placement } from '../../../harness/container-system.ts';
+import type { ContainerPlan, Placement } from '../../../harness/systems/container-system.ts';
 import { flagsOf } from '../sql/flags.ts';
 
 export const sqlPort = 5433;

@@ -1,6 +1,6 @@
 /** YugabyteDB by YSQL, on all of whose nodes clients read and write. Written from its documentation, and not run yet. */
 
-import type { ContainerSystem, Endpoint } from '../../../harness/container-system.ts';
+import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { ofClocks, withoutPowerFailure } from '../fault-sets.ts';
 import { connect as connectPostgres, isolationOption } from '../postgres/connection.ts';

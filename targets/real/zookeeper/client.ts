@@ -1,6 +1,6 @@
 /** What the clients of all services share: a session with their own server, and what a failure makes of an op. */
-import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/container-system.ts';
-import { reachPort } from '../../../harness/reach.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
+import { reachPort } from '../../../harness/systems/reach.ts';
 import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
 import { Refused, Session } from './session.ts';
 

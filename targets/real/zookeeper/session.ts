@@ -5,7 +5,7 @@
  *
  * @see https://github.com/apache/zookeeper/blob/master/zookeeper-jute/src/main/resources/zookeeper.jute
  */
-import type { Reachable } from '../../../harness/reach.ts';
+import type { Reachable } from '../../../harness/systems/reach.ts';
 import { int, long, type Reader, sized } from '../framed/big-endian.ts';
 import { FramedConnection } from '../framed/connection.ts';
 

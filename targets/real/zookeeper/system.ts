@@ -10,8 +10,8 @@ import {
   type ImageSource,
   type Placement,
   recoveryAfter,
-} from '../../../harness/container-system.ts';
-import type { TlsFiles } from '../../../harness/tls.ts';
+} from '../../../harness/systems/container-system.ts';
+import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
 import type { Guarantee } from '../../../protocol/system.ts';
 import { withoutSilence } from '../fault-sets.ts';

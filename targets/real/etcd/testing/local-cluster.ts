@@ -5,7 +5,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Endpoint } from '../../../../harness/container-system.ts';
+import type { Endpoint } from '../../../../harness/systems/container-system.ts';
 import { etcd } from '../system.ts';
 
 export const etcdBinary = (process.env.PATH ?? '')

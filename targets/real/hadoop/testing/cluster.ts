@@ -1,10 +1,10 @@
 /** Plans and whole runs of the systems that are made of Hadoop's jars. */
 import { existsSync } from 'node:fs';
-import type { ContainerPlan, ContainerSystem, Placement } from '../../../../harness/container-system.ts';
-import { rolesOf } from '../../../../harness/roles.ts';
-import { readTargetOptions } from '../../../../harness/target-options.ts';
+import { isThorough } from '../../../../dev/testing/cases.ts';
+import type { ContainerPlan, ContainerSystem, Placement } from '../../../../harness/systems/container-system.ts';
+import { rolesOf } from '../../../../harness/systems/roles.ts';
+import { readTargetOptions } from '../../../../harness/systems/target-options.ts';
 import { whyNoNamespaces } from '../../../../runtime/testing/namespaces.ts';
-import { isThorough } from '../../../../testing/cases.ts';
 
 /** Among three nodes of the first role; `option` is as `--target-option` takes it. */
 export function planOf(

@@ -1,10 +1,14 @@
 /** What can be seen of a target without its servers. */
 import { spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
-import { type ContainerPlan, type ContainerSystem, ownFolder as folder } from '../../../../harness/container-system.ts';
-import { checkPlan } from '../../../../harness/define-target.ts';
-import { isStatedLimit } from '../../../../harness/promises.ts';
-import { tlsFilesBeside } from '../../../../harness/tls.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  ownFolder as folder,
+} from '../../../../harness/systems/container-system.ts';
+import { isStatedLimit } from '../../../../harness/systems/promises.ts';
+import { tlsFilesBeside } from '../../../../harness/systems/tls.ts';
+import { checkPlan } from '../../../../harness/systems/validate-target.ts';
 
 type Options = Readonly<Record<string, string>>;
 

@@ -1,7 +1,7 @@
 /** What clients must do on every server of SQL or of documents, and how to ask one on loopback. */
 import { expect, test } from 'vitest';
-import type { ContainerSystem, Endpoint } from '../../../../harness/container-system.ts';
-import { reachAmong } from '../../../../harness/reach.ts';
+import type { ContainerSystem, Endpoint } from '../../../../harness/systems/container-system.ts';
+import { reachAmong } from '../../../../harness/systems/reach.ts';
 import { freePorts } from '../../../../runtime/loopback/free-ports.ts';
 
 export const never = new AbortController().signal;

@@ -1,0 +1,59 @@
+/** The numbers of checkers that measure rather than judge, for people: availability, rates, and latencies. */
+import type { AvailabilityVerdict } from '../../../checkers/properties/availability.ts';
+import type { PerfVerdict } from '../../../checkers/properties/perf.ts';
+import { cut, displayCount, displayMs, displayText } from '../../../history/display.ts';
+import type { History } from '../../../history/history.ts';
+
+const phasesMax = 20;
+const kindsMax = 20;
+
+/** Lines for a terminal; none where the checker measured nothing. */
+export function measuresOf(evidence: object, history: History): string[] {
+  if ('phases' in evidence && 'share' in evidence) return availabilityLines(evidence as AvailabilityVerdict, history);
+  return 'windows' in evidence && 'byF' in evidence ? perfLines(evidence as PerfVerdict) : [];
+}
+
+const percent = (share: number | null): string =>
+  share === null ? '–' : `${(Math.floor(share * 1000) / 10).toFixed(1)} %`;
+
+const duration = (ns: number | undefined): string => (ns === undefined ? '–' : displayMs(ns / 1e6));
+
+function availabilityLines({ share, ok, phases, longestOutage }: AvailabilityVerdict, history: History): string[] {
+  const lines = [`  ${percent(share)} of ops were ok (${displayCount(ok)}).`];
+  if (longestOutage !== undefined) {
+    const { from, to, durationNs } = longestOutage;
+    const lasted = durationNs === undefined ? '' : `${duration(durationNs)}, `;
+    lines.push(`  The longest time in which none was: ${lasted}lines ${history.line(from)} to ${history.line(to)}.`);
+  }
+  const rows = phases.map((phase) => [
+    phase.after === null ? 'the beginning' : cut(displayText(phase.after), 30),
+    duration(phase.durationNs),
+    percent(phase.share),
+    ...[phase.ok, phase.fail, phase.info].map(displayCount),
+  ]);
+  return [...lines, ...aligned(['after', 'for', 'share', 'ok', 'fail', 'info'], rows, phasesMax)];
+}
+
+function perfLines({ byF }: PerfVerdict): string[] {
+  const rows = Object.entries(byF).map(([f, { ok, fail, info, okPerSecond, latencyNs }]) => [
+    cut(displayText(f), 30),
+    ...[ok, fail, info].map(displayCount),
+    okPerSecond === undefined ? '–' : String(Number(okPerSecond.toPrecision(3))),
+    ...[latencyNs?.p50, latencyNs?.p95, latencyNs?.p99, latencyNs?.max].map(duration),
+  ]);
+  return aligned(['op', 'ok', 'fail', 'info', 'ok/s', 'median', '95 %', '99 %', 'slowest'], rows, kindsMax);
+}
+
+/** Columns as wide as their widest cell, all but the first to the right. */
+function aligned(head: readonly string[], rows: readonly (readonly string[])[], most: number): string[] {
+  const shown = [head, ...rows.slice(0, most)];
+  const widths = head.map((_, column) => Math.max(...shown.map((row) => row[column]!.length)));
+  const lines = shown.map((row) =>
+    row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]!) : cell.padStart(widths[i]!))).join('  '),
+  );
+  const left = rows.length - most;
+  return [
+    ...lines.map((line) => `  ${line.trimEnd()}`),
+    ...(left > 0 ? [`  … and ${left} more; --json gives all`] : []),
+  ];
+}

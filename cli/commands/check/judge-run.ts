@@ -1,0 +1,31 @@
+/** Judges the history of a stored run by the checkers that the run had. */
+import { type Checker, checkSafely, type Validity, type Verdict, worst } from '../../../checkers/checker.ts';
+import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
+import { availabilityOf, thresholdsOf } from '../../../harness/resolved-test.ts';
+import { nodeIdsOf } from '../../../harness/spec.ts';
+import type { History } from '../../../history/history.ts';
+import { provedBy } from '../../../judging/judge-history.ts';
+import { registryOf } from '../../../library/config/config.ts';
+import { createRegistry } from '../../../library/registry.ts';
+import type { RecordedRun } from '../../../reports/store/recorded-run.ts';
+import { workloads } from '../../../workloads/index.ts';
+
+export const availabilityOfRun = ({ spec }: RecordedRun): Checker =>
+  availabilityOf(spec, createRegistry().targets.get(spec.target));
+
+/** The verdicts of the checkers that the run's own workload has. Throws BadInput for a workload that is not known. */
+export async function judgeByRun(history: History, run: RecordedRun): Promise<Verdict> {
+  const { spec, path } = run;
+  const known = spec.program === undefined ? workloads.get(spec.workload) : undefined;
+  const workload = known ?? (await registryOf(spec)).workloads.get(spec.workload);
+  if (workload === undefined) {
+    throw new BadInput(`${path} is a run of the workload ${spec.workload}, which is not known here: give --workload`);
+  }
+  const nodeIds = nodeIdsOf(spec);
+  const judges = [...workload.create({ spec, nodeIds }).checkers, availabilityOfRun(run), ...thresholdsOf(spec)];
+  const verdicts = judges.map((checker) => [checker.name, checkSafely(checker, history)] as const);
+  const valid: Validity = worst(verdicts.map(([, verdict]) => verdict.valid));
+  const reason = verdicts.find(([, verdict]) => verdict.valid === valid)?.[1].reason;
+  const checkers = Object.fromEntries(verdicts);
+  return provedBy(history, { valid, ...(reason === undefined ? {} : { reason }), checkers }, true);
+}

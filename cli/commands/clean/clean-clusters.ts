@@ -1,0 +1,46 @@
+/** What killed runs have left in clusters that ran before them, undone as their configurations say. */
+import { isExternalCluster } from '../../../harness/systems/external-cluster.ts';
+import { findConfig } from '../../../library/config/config.ts';
+import { describeLeft, undoLeft } from '../../../runtime/external/leftovers.ts';
+import { type Left, listLeft, pathOf } from '../../../runtime/external/record.ts';
+import { RuntimeFailed } from '../../../runtime/failure.ts';
+import { isOrphan } from '../../../runtime/pods/labels.ts';
+
+interface CleanedClusters {
+  /** Runs of which nothing is left. */
+  readonly clusters: number;
+  /** What could not be undone, and why. */
+  readonly stays?: RuntimeFailed;
+}
+
+/** @param run only what this one did, even if it goes on; else what all did that were killed */
+export async function cleanClusters(run: string | undefined): Promise<CleanedClusters> {
+  const all = (await listLeft()).filter((left) => (run === undefined ? isOrphan(left.labels) : left.run === run));
+  const problems: string[] = [];
+  for (const left of all) {
+    await undo(left).catch((error: Error) => {
+      problems.push(
+        `in ${left.target} (${left.nodes.map(({ address }) => address).join(', ')}) may still be ${describeLeft(left)}: ${error.message}; if you undo it yourself, remove ${pathOf(left.run)}`,
+      );
+    });
+  }
+  const clusters = all.length - problems.length;
+  return problems.length === 0 ? { clusters } : { clusters, stays: new RuntimeFailed(problems.join('\n')) };
+}
+
+/** In the folder in which the run was: functions of the user's may name files from there. */
+async function undo(left: Left): Promise<void> {
+  if (left.config === null) throw new Error('a program gave the target, and no configuration: run that program again');
+  const before = process.cwd();
+  process.chdir(left.folder);
+  try {
+    const config = await findConfig(left.config);
+    const cluster = config?.targets.find(({ name }) => name === left.target);
+    if (cluster === undefined || !isExternalCluster(cluster)) {
+      throw new Error(`${left.config} has no cluster ${left.target} any more`);
+    }
+    await undoLeft(left, cluster);
+  } finally {
+    process.chdir(before);
+  }
+}

@@ -1,0 +1,101 @@
+/** What `ftest doctor` tells people. */
+import type { RuntimeName } from '../../../harness/spec.ts';
+import { displayList } from '../../../history/display.ts';
+import { table, wrap } from '../../terminal/layout.ts';
+
+/** A program or a part of the kernel that a runtime needs or can use. */
+export interface Finding {
+  readonly name: string;
+  /** Its version or place; null where it is missing. */
+  readonly found: string | null;
+  /** What its absence means, and what to do about it. */
+  readonly otherwise: string;
+}
+
+/** Why a runtime, or a system in containers, refuses the faults of a nemesis; null where it can carry them out. */
+export interface NemesisRow {
+  readonly nemesis: string;
+  readonly refusals: Readonly<Record<string, string | null>>;
+}
+
+interface Machine {
+  readonly general: readonly Finding[];
+  /** The programs of which each third-party system is made. */
+  readonly bySystem: ReadonlyMap<string, readonly Finding[]>;
+  readonly faults: readonly NemesisRow[];
+  /** Those that work here. */
+  readonly runtimes: readonly RuntimeName[];
+}
+
+/** Not netem, without which all works. Nor what only root can have, who need not run this. */
+const isNeeded = (name: string): boolean => !['kernel: netem', 'namespaces', 'disks'].includes(name);
+
+export function describeMachine({ general, bySystem, faults, runtimes }: Machine, width: number): string {
+  const findings = [...general, ...[...bySystem].flatMap(asOne)];
+  const found = findings.map(({ name, found, otherwise }) => [
+    name,
+    found ?? (isNeeded(name) ? `missing: ${otherwise}` : otherwise),
+  ]);
+  const parts = [
+    table(found, width),
+    ...faultsOfRuntimes(faults, runtimes).map((rows) => table(rows, width)),
+    table(faultsOfSystems(faults, [...bySystem.keys()]), width),
+    wrap(summaryOf(findings, runtimes), width).join('\n'),
+  ];
+  return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
+}
+
+/** A system is there if all its programs are. Nothing of one that only comes as an image. */
+function asOne([name, programs]: readonly [string, readonly Finding[]]): readonly Finding[] {
+  const missing = programs.filter(({ found }) => found === null);
+  const otherwise = [...new Set(missing.map((each) => each.otherwise))].join('; ');
+  return programs.length === 0 ? [] : [{ name, found: missing.length === 0 ? 'there' : null, otherwise }];
+}
+
+/** A table with a column for each, and its notes. */
+function faultsOfRuntimes(faults: readonly NemesisRow[], runtimes: readonly string[]): readonly string[][][] {
+  const reasons = [...new Set(faults.flatMap(({ refusals }) => runtimes.flatMap((name) => refusals[name] ?? [])))];
+  const cell = (reason: string | null = null): string =>
+    reason === null ? 'yes' : `no (${reasons.indexOf(reason) + 1})`;
+  const can = faults.map(({ nemesis, refusals }) => [nemesis, ...runtimes.map((name) => cell(refusals[name]))]);
+  return [[['nemesis', ...runtimes], ...can], reasons.map((reason, index) => [`(${index + 1})`, reason])];
+}
+
+/** There are too many for columns: so what is refused stands by its reason. */
+function faultsOfSystems(faults: readonly NemesisRow[], all: readonly string[]): readonly string[][] {
+  const systems = all.filter((name) => faults.some(({ refusals }) => name in refusals));
+  const nemesesBy = new Map<string, string[]>();
+  for (const { nemesis, refusals } of faults) {
+    const reasonOf = (name: string): string | undefined => refusals[name]?.replace(` of ${name} `, ' ');
+    for (const reason of new Set(systems.flatMap((name) => reasonOf(name) ?? []))) {
+      const refusing = systems.filter((name) => reasonOf(name) === reason);
+      const sentence = `${someOf(refusing, systems)}: ${reason}`;
+      nemesesBy.set(sentence, [...(nemesesBy.get(sentence) ?? []), nemesis]);
+    }
+  }
+  const rows = [...nemesesBy].map(([sentence, nemeses]) => [nemeses.join(', '), sentence]);
+  return rows.length === 0 ? [] : [['nemesis', 'third-party systems that refuse it'], ...rows];
+}
+
+/** By the shorter list. */
+function someOf(some: readonly string[], all: readonly string[]): string {
+  const others = all.filter((name) => !some.includes(name));
+  if (others.length >= some.length) return displayList(some);
+  return others.length === 0 ? 'all' : `all but ${displayList(others)}`;
+}
+
+const places: Readonly<Record<RuntimeName, string>> = {
+  sim: 'in the simulator',
+  process: 'in processes',
+  docker: 'in containers',
+  namespace: 'in namespaces',
+  external: 'in clusters that run already',
+};
+
+/** One line that says whether all is there. */
+function summaryOf(findings: readonly Finding[], runtimes: readonly RuntimeName[]): string {
+  const where = runtimes.map((name) => places[name]);
+  const all = `tests run ${where.slice(0, -1).join(', ')}${where.length > 2 ? ',' : ''} and ${where.at(-1)}.`;
+  const missing = findings.filter(({ name, found }) => found === null && isNeeded(name)).map(({ name }) => name);
+  return missing.length === 0 ? `All is there: ${all}` : `T${all.slice(1)} Missing: ${missing.join(', ')}.`;
+}

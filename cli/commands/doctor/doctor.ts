@@ -1,0 +1,189 @@
+/** `ftest doctor`: what this machine can do, and what is missing for the rest. */
+import { execFile } from 'node:child_process';
+import { release } from 'node:os';
+import { promisify } from 'node:util';
+import type { FaultName } from '../../../harness/fault.ts';
+import type { Runtime } from '../../../harness/ports.ts';
+import type { Registry } from '../../../harness/resolved-test.ts';
+import type { RuntimeName } from '../../../harness/spec.ts';
+import {
+  type AnySystem,
+  type ContainerSystem,
+  isContainerSystem,
+  toHave,
+} from '../../../harness/systems/container-system.ts';
+import { firstPlan, runtimesFor } from '../../../harness/systems/validate-target.ts';
+import { findConfig } from '../../../library/config/config.ts';
+import type { Options } from '../../../library/options/table.ts';
+import { createRegistry } from '../../../library/registry.ts';
+import { nemeses } from '../../../nemesis/index.ts';
+import { lackOfDisks } from '../../../runtime/disk/missing.ts';
+import { askKernel } from '../../../runtime/docker/ask-kernel.ts';
+import { connectEngine } from '../../../runtime/docker/engine.ts';
+import { ensurePodImage, podPrograms } from '../../../runtime/docker/images.ts';
+import { faketimePackage, findLibfaketime, findProgram } from '../../../runtime/installed.ts';
+import { insteadOfNamespaces, lackOfNamespaces } from '../../../runtime/namespace/missing.ts';
+import { isRoot } from '../../../runtime/namespace/root.ts';
+import { askKernel as askOwnKernel } from '../../../runtime/namespace/runtime.ts';
+import type { Kernel } from '../../../runtime/pods/kernel.ts';
+import { type ExitCode, exitCodes } from '../../exit.ts';
+import { lineWidth } from '../../terminal/layout.ts';
+import { printJson } from '../../terminal/output.ts';
+import { describeMachine, type Finding, type NemesisRow } from './doctor-text.ts';
+
+/** Exit code 0 where tests can run in containers, else 1. */
+export async function doctorCommand({ json, config }: Options<'doctor'>): Promise<ExitCode> {
+  const registry = createRegistry({ own: (await findConfig(config)) ?? {} });
+  const programs = await Promise.all([...Object.entries(podPrograms), ['ldd', 'libc-bin'] as const].map(findNeeded));
+  const docker = await findDocker();
+  const namespaces = await findNamespaces();
+  const isDockerReady = docker.found !== null && programs.every(({ found }) => found !== null);
+  const kernel = isDockerReady ? await askDockersKernel() : namespaces.kernel;
+  const findings = [
+    { name: 'node', found: process.versions.node, otherwise: '' },
+    docker,
+    namespaces.finding,
+    ...programs,
+    ...(kernel === undefined ? [] : findingsOf(kernel)),
+    findFaketime(),
+    findDisks(),
+    { name: 'kernel', found: release(), otherwise: '' },
+  ];
+  const usable = findings.every(({ found, name }) => found !== null || dispensable.includes(name));
+  const runtimes: RuntimeName[] = ['sim', 'process'];
+  if (usable) runtimes.push('docker');
+  if (namespaces.kernel !== undefined) runtimes.push('namespace');
+  const faults = await findFaults(runtimes, registry);
+  const general = [...findings, ...findOfOptions()];
+  const bySystem = new Map(containerSystems(registry).map((system) => [system.name, findPrograms(system)]));
+  const all = [...general, ...[...bySystem.values()].flat()];
+  if (json) printJson({ docker: usable, namespace: namespaces.kernel !== undefined, findings: all, faults });
+  else process.stdout.write(describeMachine({ general, bySystem, faults, runtimes }, lineWidth()));
+  return usable ? exitCodes.valid : exitCodes.invalid;
+}
+
+/** Without these, some faults are missing, or the runtime namespace, but containers are not. */
+const dispensable: readonly string[] = ['namespaces', 'kernel: redirect', 'kernel: netem', 'libfaketime', 'disks'];
+
+const containerSystems = (registry: Registry): readonly ContainerSystem[] =>
+  [...registry.targets.values()].filter(isContainerSystem);
+
+/** The programs of this machine that are put into the image of a system. */
+function findPrograms(system: ContainerSystem): readonly Finding[] {
+  const { image } = firstPlan(system);
+  if (image === undefined || !('programs' in image)) return [];
+  return image.programs.map((program) => ({
+    name: `${system.name}: ${program.name}`,
+    found: findProgram(program.name) ?? null,
+    otherwise: `no target ${system.name}, unless Docker has an image of it. To have it here: ${toHave(program)}`,
+  }));
+}
+
+/** Programs that one option needs, each in the Debian package of its name. */
+const findOfOptions = (): readonly Finding[] =>
+  Object.entries({ openssl: '--tls', haproxy: '--balance haproxy but by an image' }).map(([name, option]) => ({
+    name,
+    found: findProgram(name) ?? null,
+    otherwise: `no ${option}: apt-get install ${name}`,
+  }));
+
+function findFaketime(): Finding {
+  const otherwise = `no wrong clocks for third-party systems: apt-get install ${faketimePackage}`;
+  return { name: 'libfaketime', found: findLibfaketime() ?? null, otherwise };
+}
+
+function findDisks(): Finding {
+  const name = 'disks';
+  const lack = lackOfDisks();
+  if (lack === undefined) return { name, found: 'there', otherwise: '' };
+  return { name, found: null, otherwise: `no disks that fail for third-party systems: they need ${lack}` };
+}
+
+async function findDocker(): Promise<Finding> {
+  const otherwise = 'no --runtime docker: install docker.io, and start dockerd';
+  try {
+    return { name: 'docker', found: (await connectEngine()).version, otherwise };
+  } catch {
+    return { name: 'docker', found: null, otherwise };
+  }
+}
+
+/** With what their kernel can do, where they can be had. */
+async function findNamespaces(): Promise<{ readonly finding: Finding; readonly kernel?: Kernel }> {
+  const name = 'namespaces';
+  const lack = lackOfNamespaces();
+  const without = (reason: string) => ({
+    finding: { name, found: null, otherwise: `no --runtime namespace: ${reason}; ${insteadOfNamespaces}` },
+  });
+  if (lack !== undefined) return without(`it needs ${lack}`);
+  try {
+    const kernel = await askOwnKernel();
+    return { finding: { name, found: isRoot() ? 'there' : 'there, also without root', otherwise: '' }, kernel };
+  } catch (error) {
+    return without((error as Error).message);
+  }
+}
+
+const versionFlags: Readonly<Record<string, string>> = {
+  bash: '--version',
+  tail: '--version',
+  ldd: '--version',
+};
+
+async function findNeeded([name, debianPackage]: readonly [string, string]): Promise<Finding> {
+  const otherwise = `no --runtime docker: apt-get install ${debianPackage}`;
+  const path = findProgram(name);
+  if (path === undefined) return { name, found: null, otherwise };
+  const { stdout } = await promisify(execFile)(path, [versionFlags[name] ?? '-V']);
+  return { name, found: (stdout.split('\n')[0] as string).trim(), otherwise };
+}
+
+const lacks: Readonly<Record<keyof Kernel, string>> = {
+  nftables: 'no partitions in containers and namespaces',
+  numgen: 'no loss in containers and namespaces',
+  tbf: 'no rates in containers and namespaces',
+  redirect: 'no delays between nodes of third-party systems',
+  netem: "not needed: ftest's own nodes delay what they send, and proxies do it for third-party systems",
+};
+
+async function askDockersKernel(): Promise<Kernel> {
+  const engine = await connectEngine();
+  return askKernel(engine, await ensurePodImage(engine.docker));
+}
+
+const findingsOf = (kernel: Kernel): readonly Finding[] =>
+  Object.entries(lacks).map(([name, otherwise]) => {
+    const words = kernel[name as keyof Kernel];
+    return { name: `kernel: ${name}`, found: words === undefined ? 'there' : null, otherwise };
+  });
+
+/** A column for each runtime, and one for each third-party system, where it usually runs of those. */
+async function findFaults(names: readonly RuntimeName[], registry: Registry): Promise<readonly NemesisRow[]> {
+  const hosts: (readonly [name: string, runtime: Runtime, system?: AnySystem])[] = [];
+  const opened = new Map<RuntimeName, Runtime>();
+  for (const name of names) {
+    const runtime = (await registry.runtimes.get(name)?.()) as Runtime;
+    opened.set(name, runtime);
+    hosts.push([name, runtime]);
+  }
+  for (const system of containerSystems(registry)) {
+    const runtime = runtimesFor(system)
+      .map((name) => opened.get(name))
+      .find((each) => each !== undefined);
+    if (runtime !== undefined) hosts.push([system.name, runtime, system]);
+  }
+  const moments = hosts.map(([host, runtime, system]) => {
+    const none = system === undefined ? null : 'it names no moments';
+    return [host, runtime.refusesMoments ?? none] as const;
+  });
+  return [
+    ...[...nemeses.values()].map(({ name, faults }) => ({
+      nemesis: name,
+      refusals: Object.fromEntries(hosts.map(([host, runtime, system]) => [host, refusal(runtime, faults, system)])),
+    })),
+    { nemesis: 'any, at a moment', refusals: Object.fromEntries(moments) },
+  ];
+}
+
+const refusal = (runtime: Runtime, faults: readonly FaultName[], system?: AnySystem): string | null =>
+  faults.map((fault) => runtime.refuses(fault, system)).find((reason) => reason !== undefined) ?? null;

@@ -1,0 +1,68 @@
+/** The questions of `ftest init` on a terminal: three at most, each with an answer that Enter takes. */
+import { createInterface } from 'node:readline/promises';
+import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
+import { commandOptions } from '../../../library/options/command-options.ts';
+import type { Options } from '../../../library/options/table.ts';
+import { type Kind, kinds, type OwnSystem } from './init-files.ts';
+
+/** What flags have said already. */
+export type Given = Omit<Options<'init'>, 'yes'>;
+
+export interface Streams {
+  readonly input: NodeJS.ReadableStream;
+  readonly output: NodeJS.WritableStream;
+}
+
+/** Reads the text of an answer; throws a BadInput, after which the question comes again. */
+type Reader<Answer> = (text: string) => Answer;
+
+const numberOf = (kind: Kind): string => String(kinds.indexOf(kind) + 1);
+
+const kindOf: Reader<Kind> = (text) => {
+  const kind = kinds.find((each) => text === each || text === numberOf(each));
+  if (kind === undefined) throw new BadInput(`expected 1 or 2, got ${JSON.stringify(text)}`);
+  return kind;
+};
+
+const portOf: Reader<number> = (text) => commandOptions.port.type.parse(text, '--port');
+
+/** Asks for what is not given. Throws a BadInput where the input ends, or Ctrl-C is pressed, before all is answered. */
+export async function askFor(
+  given: Given,
+  usual: { readonly kind: Kind; readonly command: string; readonly port: number },
+  { input, output }: Streams,
+): Promise<OwnSystem> {
+  const lines = createInterface({ input, output });
+  const closing = new AbortController();
+  lines.once('close', () => closing.abort());
+
+  async function ask<Answer>(question: string, usually: string, read: Reader<Answer>): Promise<Answer> {
+    for (;;) {
+      const text = (await lines.question(`${question} [${usually}] `, { signal: closing.signal })).trim();
+      try {
+        return read(text || usually);
+      } catch (error) {
+        if (!(error instanceof BadInput)) throw error;
+        output.write(`${error.message}\n`);
+      }
+    }
+  }
+
+  const whatYouHave = `What do you have?
+  1  service: programs with an HTTP or TCP API
+  2  state-machine: a protocol, for the simulator
+1 or 2?`;
+  try {
+    const kind = given.kind ?? (await ask(whatYouHave, numberOf(usual.kind), kindOf));
+    if (kind === 'state-machine') return { kind };
+    const command = given.command ?? (await ask('What starts a node?', usual.command, (text) => text));
+    const port = given.port ?? (await ask('On which port do clients reach it?', String(usual.port), portOf));
+    return { kind, command, port };
+  } catch (error) {
+    if (!closing.signal.aborted) throw error;
+    output.write('\n');
+    throw new BadInput('nothing was written, as the questions were not answered: --yes takes the usual answers');
+  } finally {
+    lines.close();
+  }
+}

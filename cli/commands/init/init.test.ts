@@ -1,0 +1,107 @@
+/** What `ftest init` writes is a test as it stands: the command that it prints runs it. */
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { parse } from 'yaml';
+import { isThorough } from '../../../dev/testing/cases.ts';
+import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { ftest, temporaryFolder } from '../../testing/ftest.ts';
+import { ftestHere } from '../../testing/here.ts';
+import { askFor } from './init-questions.ts';
+
+const root = temporaryFolder();
+const job = '.github/workflows/ftest.yml';
+
+function folderWith(name: string, files: Readonly<Record<string, string>> = {}): string {
+  const folder = join(root, name);
+  mkdirSync(folder);
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text);
+  return folder;
+}
+
+/** The words after `npx ftest` of the command that init prints last. */
+const printedCommand = (stdout: string): string[] => /\bnpx ftest (.+)\n$/.exec(stdout)![1]!.split(' ');
+
+test('a state machine: the printed command finds it valid', async () => {
+  const cwd = folderWith('state-machine');
+  const { code, stdout, stderr } = await ftestHere(['init'], { cwd });
+  expect(code, stderr).toBe(0);
+  expect(stdout).toContain('Assumed, as nothing else was given:\n  --kind state-machine\n');
+  const run = await ftestHere([...printedCommand(stdout), '--seed', '1'], { cwd });
+  expect([run.code, run.stdout], run.stderr).toEqual([0, expect.stringMatching(/^valid[\s\S]*my-protocol/)]);
+});
+
+test.runIf(isThorough)('a service: the printed command finds it valid', async () => {
+  const cwd = folderWith('service');
+  const server = fileURLToPath(new URL('../../testing/http-register.js', import.meta.url));
+  const command = `${shellWord(process.execPath)} ${shellWord(server)}`;
+  const { code, stdout, stderr } = await ftestHere(['init', '--command', command, '--port', '7001'], { cwd });
+  expect(code, stderr).toBe(0);
+  expect(stdout).not.toContain('Assumed');
+  const run = await ftest([...printedCommand(stdout), '--time-limit', '4'], { cwd });
+  // On a busy machine a fault may come too late, which makes it unknown.
+  expect([0, 2], run.stderr).toContain(run.code);
+  expect(run.stdout).toMatch(/my-service[\s\S]*✓ linearizable[\s\S]*✓ recovery/);
+});
+
+test.each(['ftest.config.ts', 'ftest.config.mjs', 'faults.test.ts'])('%s stays as it is', async (name) => {
+  const cwd = folderWith(`with-${name}`, { [name]: 'mine' });
+  const { code, stderr } = await ftestHere(['init'], { cwd });
+  expect([code, stderr]).toEqual([254, expect.stringContaining(`${name} is there already`)]);
+  expect(readdirSync(cwd)).toEqual([name]);
+  expect(readFileSync(join(cwd, name), 'utf8')).toBe('mine');
+});
+
+test('a folder that cannot be made is named, and nothing is written', async () => {
+  const cwd = folderWith('no-folder', { '.github': '' });
+  const { code, stderr } = await ftestHere(['init'], { cwd });
+  expect([code, stderr]).toEqual([254, expect.stringContaining(`${job} cannot be written (ENOTDIR)`)]);
+  expect(readdirSync(cwd)).toEqual(['.github']);
+});
+
+test('the job installs what package.json names, with a lock file or without', async () => {
+  const packages = { 'package.json': '{ "devDependencies": { "ftest": "*", "vitest": "*" } }' };
+  const steps: string[] = [];
+  for (const [name, files] of Object.entries({ open: {}, locked: { 'package-lock.json': '{}' } })) {
+    const cwd = folderWith(name, { ...packages, ...files });
+    const { stdout } = await ftestHere(['init'], { cwd });
+    expect(stdout).not.toContain('needs');
+    steps.push(parse(readFileSync(join(cwd, job), 'utf8')).jobs.ftest.steps[1].run);
+  }
+  expect(steps).toEqual(['npm install', 'npm ci']);
+});
+
+test('flags of a service and of a state machine do not mix', async () => {
+  const { code, stderr } = await ftestHere(['init', '--kind', 'state-machine', '--port', '80'], { cwd: root });
+  expect([code, stderr]).toEqual([254, expect.stringContaining('--port is for a service')]);
+});
+
+/** Types the lines, each when a question waits for it; then the input ends. */
+async function answered(given: Parameters<typeof askFor>[0], ...lines: readonly string[]) {
+  const [input, output] = [new PassThrough(), new PassThrough({ encoding: 'utf8' })];
+  const left = [...lines];
+  let said = '';
+  output.on('data', (text: string) => {
+    said += text;
+    if (!text.endsWith('] ')) return;
+    const line = left.shift();
+    if (line === undefined) input.end();
+    else input.write(`${line}\n`);
+  });
+  const usual = { kind: 'state-machine', command: './a', port: 8080 } as const;
+  return { system: await askFor(given, usual, { input, output }), said };
+}
+
+test('on a terminal three questions are enough, and one that cannot be used comes again', async () => {
+  const { system, said } = await answered({}, '1', 'node a.js', 'http', '');
+  expect(system).toEqual({ kind: 'service', command: 'node a.js', port: 8080 });
+  expect(said).toContain('--port expects a port: a whole number from 1 to 65535, got "http"');
+  expect((await answered({}, '')).system).toEqual({ kind: 'state-machine' });
+  expect((await answered({ kind: 'service', port: 1 }, './b')).system).toMatchObject({ command: './b', port: 1 });
+});
+
+test('questions that nobody answers write nothing', async () => {
+  await expect(answered({}, '1')).rejects.toThrow('nothing was written');
+});

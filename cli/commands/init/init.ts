@@ -1,0 +1,110 @@
+/** `ftest init`: from nothing to a test of the caller's own system, in the current folder. */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
+import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
+import { usualNames } from '../../../library/config/config.ts';
+import type { Options } from '../../../library/options/table.ts';
+import { makeFolder } from '../../../library/runs/writable.ts';
+import { type ExitCode, exitCodes } from '../../exit.ts';
+import { indented, lineWidth, table } from '../../terminal/layout.ts';
+import { contentOf, type FileName, fileNames, type OwnSystem, targetNames } from './init-files.ts';
+import { askFor, type Given } from './init-questions.ts';
+
+/** A state machine runs as it is written; a service has to be there. */
+const usual = { kind: 'state-machine', command: './my-service --port=$PORT --data=$DATA', port: 8080 } as const;
+
+const purposes: Readonly<Record<FileName, string>> = {
+  'ftest.config.ts': 'the system: comments that begin with "Yours" say what to change',
+  'faults.test.ts': 'a test for vitest',
+  '.github/workflows/ftest.yml': 'a job for GitHub',
+};
+
+/** Writes all files, or none where one is there already. */
+export async function initCommand({ yes, ...flags }: Options<'init'>): Promise<ExitCode> {
+  const given = withKind(flags);
+  refuseToReplace();
+  const asks = !yes && process.stdin.isTTY && process.stderr.isTTY;
+  const system = asks ? await askFor(given, usual, { input: process.stdin, output: process.stderr }) : withUsual(given);
+  const isLocked = ['package-lock.json', 'npm-shrinkwrap.json'].some((name) => existsSync(name));
+  for (const name of fileNames) write(name, contentOf(name, system, isLocked));
+  const parts = [written(), ...(asks ? [] : assumed(given, system)), ...missing(), next(system)];
+  process.stdout.write(`${parts.join('\n\n')}\n`);
+  return exitCodes.valid;
+}
+
+/** A command and a port are those of a service. */
+function withKind(given: Given): Given {
+  const flag = given.command !== undefined ? '--command' : given.port !== undefined ? '--port' : undefined;
+  if (flag === undefined) return given;
+  if (given.kind === 'state-machine') {
+    throw new BadInput(`${flag} is for a service: a state machine has none, so leave it out, or give --kind service`);
+  }
+  return { ...given, kind: 'service' };
+}
+
+function withUsual({ kind = usual.kind, command = usual.command, port = usual.port }: Given): OwnSystem {
+  return kind === 'service' ? { kind, command, port } : { kind };
+}
+
+/** Any configuration that is there would be hidden by the new one, or hide it. */
+function refuseToReplace(): void {
+  const there = [...new Set([...usualNames, ...fileNames])].filter((name) => existsSync(name));
+  if (there.length === 0) return;
+  throw new BadInput(
+    `${there.join(', ')} ${there.length === 1 ? 'is' : 'are'} there already, and init replaces no file: move what is there, or run init in another folder`,
+  );
+}
+
+function write(name: FileName, content: string): void {
+  try {
+    makeFolder(dirname(name));
+    // Replaces nothing that has come in between, nor where a link leads.
+    writeFileSync(name, content, { flag: 'wx' });
+  } catch (error) {
+    const code = (error as NodeJS.ErrnoException).code ?? String(error);
+    throw new BadInput(`${name} cannot be written (${code}): run init in a folder that you can write to`);
+  }
+}
+
+function written(): string {
+  const rows = fileNames.toReversed().map((name) => [name, purposes[name]]);
+  return `Written:\n${indented(table(rows, lineWidth() - 2))}`;
+}
+
+/** What nobody has said. */
+function assumed(given: Given, system: OwnSystem): readonly string[] {
+  const flags = Object.entries(system).filter(([name]) => given[name as keyof Given] === undefined);
+  if (flags.length === 0) return [];
+  const words = flags.map(([name, value]) => `  --${name} ${typeof value === 'string' ? shellWord(value) : value}`);
+  return [`Assumed, as nothing else was given:\n${words.join('\n')}`];
+}
+
+/** What the job and the test need, and package.json does not name. */
+function missing(): readonly string[] {
+  const named = packagesHere();
+  return [
+    ...(named.includes('ftest')
+      ? []
+      : ['The job needs ftest in package.json: the README of ftest says under Install how it gets there.']),
+    ...(named.includes('vitest') ? [] : ['faults.test.ts needs vitest:\n  npm install --save-dev vitest']),
+  ];
+}
+
+function packagesHere(): readonly string[] {
+  try {
+    const { dependencies, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
+    return Object.keys({ ...dependencies, ...devDependencies });
+  } catch {
+    return [];
+  }
+}
+
+/** The command to run now. */
+function next(system: OwnSystem): string {
+  const run = asTyped(`ftest ${targetNames[system.kind]} --nemesis partition,kill`);
+  if (system.kind === 'state-machine') return `Next:\n  ${run}`;
+  const first = system.command === usual.command ? 'Next, once ftest.config.ts says how a node is started' : 'Next';
+  return `${first}:\n  ${run} --time-limit 10`;
+}

@@ -1,0 +1,125 @@
+/** Builds the Commander program from the tables of commands and options. */
+import { type Argument, Command, type CommandUnknownOpts, Help, Option } from '@commander-js/extra-typings';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { commandNames } from '../../library/command-names.ts';
+import { type CommandName, optionGroups } from '../../library/options/definition.ts';
+import { type GivenOptions, helpOf, optionsOf } from '../../library/options/table.ts';
+import { indented, lineWidth, table, wrap } from '../terminal/layout.ts';
+import { type CommandDefinition, commandTable } from './command-table.ts';
+import { refuseOptionsAsValues } from './refusal.ts';
+
+/** Receives the command that was called, its arguments, and the options that were given, by their library fields. */
+export type Dispatch = (name: CommandName, args: readonly string[], options: GivenOptions<never>) => Promise<void>;
+
+/** Whether a command line tests a program: it has `--bin` before any `--`. */
+export function isOfProgram(words: readonly string[]): boolean {
+  const end = words.indexOf('--');
+  return words.slice(0, end < 0 ? words.length : end).some((word) => word === '--bin' || word.startsWith('--bin='));
+}
+
+const ownOptions = new Set(['-h', '--help', '-V', '--version']);
+
+/** Puts in the `test` that the short form leaves out: `ftest raft`, and also `ftest --nodes 3 raft`. */
+export function expandShortForm(args: readonly string[]): readonly string[] {
+  const first = args[0];
+  if (first === undefined || commandNames.includes(first) || ownOptions.has(first)) return args;
+  return ['test', ...args];
+}
+
+/** What help says first: how a run is started, and the other commands. */
+function usageText(command: CommandUnknownOpts, width: number): string {
+  const others = command.commands.filter((each) => each.name() !== 'test');
+  const rows = others.map((each) => [
+    [each.name(), ...each.registeredArguments.map(argumentText)].join(' '),
+    each.summary(),
+  ]);
+  return [
+    `${asTyped('ftest')} <target> [options]\n       ${asTyped('ftest')} --bin <program> [options] [-- <arguments>]\n       ${asTyped('ftest')} <command> [options]`,
+    wrap(command.description(), width).join('\n'),
+    `Commands:\n${indented(table([['<target>', 'run a test of this target'], ...rows], width - 2))}`,
+  ].join('\n\n');
+}
+
+const argumentText = (argument: Argument): string => {
+  const name = `${argument.name()}${argument.variadic ? '...' : ''}`;
+  return argument.required ? `<${name}>` : `[${name}]`;
+};
+
+/** A command, and what it is an example of; each on its own line, so that a line is pasted whole. */
+const examplesText = (examples: readonly (readonly [command: string, what: string])[]): string =>
+  ['Examples:', ...examples.map(([command, what]) => `  # ${what}\n  ${command.replace(/\bftest\b.*/, asTyped)}`)].join(
+    '\n',
+  );
+
+const exitCodesText = `Exit codes:
+  0 valid   1 invalid   2 unknown   254 bad arguments or input   255 ftest itself failed`;
+
+const footerOf = ({ examples, exitCodesNote }: CommandDefinition): string =>
+  examples === undefined
+    ? ''
+    : `\n${examplesText(examples)}\n\n${[exitCodesText, exitCodesNote ?? []].flat().join('\n')}`;
+
+function createCommand(name: CommandName, dispatch: Dispatch): CommandUnknownOpts {
+  const definition = commandTable[name];
+  const { summary, description, usage, examples, takesExtraArguments = false } = definition;
+  const command: CommandUnknownOpts = new Command(name === 'bin' ? 'test' : name)
+    .summary(summary)
+    .description(description)
+    .allowExcessArguments(takesExtraArguments);
+  if (usage !== undefined) command.usage(usage);
+  if (examples !== undefined) command.addHelpText('after', () => footerOf(definition));
+  for (const [notation, help] of definition.arguments ?? []) command.argument(notation, help);
+  const rows = optionsOf(name).toSorted((a, b) => optionGroups.indexOf(a.group) - optionGroups.indexOf(b.group));
+  const fields = rows.map((row) => {
+    const help = helpOf(row, name);
+    const option = new Option(row.flags, help).hideHelp(help === undefined);
+    if (option.required) option.argParser((text, previous) => row.type.parse(text, `--${row.name}`, previous));
+    if (examples !== undefined) option.helpGroup(`${row.group}:`);
+    command.addOption(option);
+    return [row.field, option.attributeName()] as const;
+  });
+  refuseOptionsAsValues(command);
+  return command.action(() => {
+    const given = fields.filter(([, attribute]) => command.getOptionValueSource(attribute) === 'cli');
+    const options = Object.fromEntries(given.map(([field, attribute]) => [field, command.getOptionValue(attribute)]));
+    return dispatch(name, command.args, options);
+  });
+}
+
+const optionsOfRuns = ({ commands }: CommandUnknownOpts): readonly Option[] =>
+  commands.find((command) => command.name() === 'test')?.options.filter(({ hidden }) => !hidden) ?? [];
+
+/**
+ * @param called the command that was called, if it is known. Only that one is built, which saves time.
+ * @param ofProgram whether `test` takes `--bin` and its options.
+ */
+export function createProgram(
+  version: string,
+  dispatch: Dispatch,
+  called?: string,
+  ofProgram = false,
+): CommandUnknownOpts {
+  const plain = new Help();
+  const program = new Command(asTyped('ftest'))
+    .description('Fault-injection tests for distributed systems: run a target, break things, judge the history.')
+    .version(version, '-V, --version', 'print the version')
+    .helpOption('-h, --help', 'print this help')
+    .addHelpText('after', () => footerOf(commandTable.test))
+    .configureHelp({
+      helpWidth: lineWidth(),
+      commandUsage: (command) =>
+        command.parent === null ? usageText(command, lineWidth()) : plain.commandUsage(command),
+      commandDescription: (command) => (command.parent === null ? '' : plain.commandDescription(command)),
+      // One page shows it all: the options of a run stand under the program's own usage.
+      visibleCommands: () => [],
+      visibleOptions: (command) => [
+        ...(command.parent === null ? optionsOfRuns(command) : []),
+        ...plain.visibleOptions(command),
+      ],
+    });
+  const all = (Object.keys(commandTable) as CommandName[]).filter((name) => name !== 'bin');
+  for (const name of all.some((each) => each === called) ? [called as CommandName] : all) {
+    program.addCommand(createCommand(name === 'test' && ofProgram ? 'bin' : name, dispatch));
+  }
+  return program;
+}

@@ -1,0 +1,74 @@
+/** What is wrong with the words of a command line, in one sentence: the near match, or the cause. */
+import type { CommandUnknownOpts as Command, CommanderError, Option } from '@commander-js/extra-typings';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { nearMatches, orList } from '../../harness/diagnostics/did-you-mean.ts';
+
+/**
+ * @param name the command that was called.
+ * @param program has all commands: an option may belong to another one.
+ */
+export function refusalOf({ code, message }: CommanderError, name: string, program: Command): string {
+  const command = program.commands.find((each) => each.name() === name) ?? program;
+  const [quoted = ''] = /'.*'/s.exec(message) ?? [];
+  switch (code) {
+    case 'commander.unknownOption':
+      return unknownOption(quoted.slice(1, -1).replace(/=.*/s, ''), command, program);
+    case 'commander.optionMissingArgument':
+      return missingValue(command.options.find(({ flags }) => quoted === `'${flags}'`) as Option);
+    case 'commander.missingArgument': {
+      const [argument] = command.registeredArguments;
+      return `${called(command)} needs ${article(argument?.name() ?? '')}: ${argument?.description}`;
+    }
+    case 'commander.excessArguments': {
+      const [expected] = command.registeredArguments;
+      const most = expected === undefined ? 'no argument' : `one ${expected.name()}`;
+      return `${called(command)} takes ${most}, got ${/got (\d+)/.exec(message)?.[1]}`;
+    }
+    default:
+      return message.trim().replace(/^error: /, '');
+  }
+}
+
+/** The name of a command in a sentence; nobody types `test`. */
+const called = (command: Command): string => (command.name() === 'test' ? 'a run' : command.name());
+
+function unknownOption(flag: string, command: Command, program: Command): string {
+  const has = ({ options }: Command): boolean => options.some(({ long, short }) => flag === long || flag === short);
+  if (has(program)) return `${flag} stands alone: ${asTyped(`ftest ${flag}`)}`;
+  const owners = program.commands.filter(has);
+  if (owners.length > 0) return `${flag} is an option of ${orList(owners.map(called))}, not of ${called(command)}`;
+  const known = [...command.options, ...program.options].flatMap(({ long }) => long ?? []);
+  const beginning =
+    flag.length === 2 ? known.filter((long) => long.startsWith(`-${flag}`) && !long.startsWith('--no-')) : [];
+  const near = beginning.length > 0 ? beginning : nearMatches(flag.replace(/^-*/, '--'), known);
+  const remedy =
+    near.length > 0 ? `did you mean ${orList(near)}?` : `${asTyped(`ftest ${command.name()} --help`)} shows all`;
+  return `unknown option ${flag}: ${remedy}`;
+}
+
+const values: Readonly<Record<string, string>> = {
+  file: 'a file',
+  folder: 'a folder',
+  name: 'a name',
+  names: 'names',
+  n: 'a number',
+  s: 'a number of seconds',
+  ops: 'a number',
+};
+
+const missingValue = ({ flags, long }: Option): string =>
+  `${long} needs ${values[/<(.*)>/.exec(flags)?.[1] ?? ''] ?? 'a value'}`;
+
+const article = (name: string): string => `${/^[aeiou]/.test(name) ? 'an' : 'a'} ${name}`;
+
+/** An option that needs a value never takes the next option for it: `--html --quiet`. */
+export function refuseOptionsAsValues(command: Command): void {
+  for (const option of command.options.filter(({ required }) => required)) {
+    const read = option.parseArg;
+    option.argParser((text: string, previous: unknown) => {
+      if (/^--?[a-z]/i.test(text)) throw new BadInput(`${missingValue(option)}, and ${text} is an option`);
+      return read === undefined ? text : read(text, previous);
+    });
+  }
+}

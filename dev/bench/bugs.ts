@@ -1,0 +1,84 @@
+/**
+ * `npm run bugs [-- BUG|TARGET …] [--write]`: how soon each named bug is found: all, those of a target, those of a name
+ * in every target, or, where both are given, those of the name in the target. With `--write` the findings go to
+ * testdata/bugs.json and docs/targets.md. Exit codes: 0, or 1 when a bug was not found, 254 for a bug that does not exist.
+ */
+import { availableParallelism } from 'node:os';
+import { exitCodes } from '../../cli/exit.ts';
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { type Results, reproduceCommand } from '../../harness/results.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { type RunPool, startRunPool } from '../../library/runs/run-pool.ts';
+import type { NodeSystem } from '../../protocol/system.ts';
+import { targets } from '../../targets/index.ts';
+import { combinations, convict, type Finding } from './findings.ts';
+import { measured, writeMeasured } from './measured.ts';
+import { medianText, searchAgain } from './median-runs.ts';
+
+const systems = [...targets.values()];
+
+interface Suspect {
+  readonly system: NodeSystem;
+  readonly bug: string;
+}
+
+const suspects: readonly Suspect[] = systems.flatMap((system) =>
+  system.bugs.map(({ name }) => ({ system, bug: name })),
+);
+
+async function search({ system, bug }: Suspect, pool: RunPool): Promise<Finding> {
+  let runs = 0;
+  let errors = 0;
+  const run = async (spec: TestSpec): Promise<Results | undefined> => {
+    runs++;
+    try {
+      return await pool.run(spec);
+    } catch (error) {
+      if (errors++ === 0) console.error(`${bug}: ${error}\n  ${reproduceCommand(spec)}`);
+      return undefined;
+    }
+  };
+  const finding = await convict(combinations(system, bug), run);
+  const { spec, invariant, violation } = finding;
+  const shown = [invariant, violation].map((each) => (each === null ? 'none' : `${each.name} (${each.seed})`));
+  console.log(`${bug}: ${shown.join(', ')}; ${runs} runs, ${errors} without a verdict\n  ${reproduceCommand(spec)}`);
+  const searches = await searchAgain(finding.spec, run);
+  console.log(`${bug}: median ${medianText(searches)}`);
+  return { ...finding, ...searches };
+}
+
+/** Keeps what was found before of the other bugs, in the order of the bugs. */
+function write(found: readonly Finding[]): void {
+  const findings = suspects.flatMap(({ system, bug }) => {
+    const isOf = ({ spec }: Finding): boolean => spec.target === system.name && spec.bug === bug;
+    const finding = found.find(isOf) ?? measured().findings.find(isOf);
+    return finding === undefined ? [] : [finding];
+  });
+  writeMeasured({ findings });
+}
+
+async function main(args: readonly string[]): Promise<number> {
+  const names = args.filter((arg) => arg !== '--write');
+  const known = [...targets.keys(), ...suspects.map(({ bug }) => bug)];
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) {
+    console.error(unknownName('bug', unknown, known));
+    return exitCodes.badInput;
+  }
+  const bugs = names.filter((name) => !targets.has(name));
+  const asked = suspects.filter(
+    ({ system, bug }) =>
+      (bugs.length === 0 || bugs.includes(bug)) && (bugs.length === names.length || names.includes(system.name)),
+  );
+  const pool = startRunPool(availableParallelism());
+  let found: readonly Finding[];
+  try {
+    found = await Promise.all(asked.map((suspect) => search(suspect, pool)));
+  } finally {
+    await pool.close();
+  }
+  if (args.includes('--write')) write(found);
+  return found.every(({ invariant, violation }) => invariant ?? violation) ? exitCodes.valid : exitCodes.invalid;
+}
+
+process.exitCode = await main(process.argv.slice(2));

@@ -1,0 +1,222 @@
+/**
+ * `npm run campaign -- TARGET`: a correct target under faults, over many seeds. Each seed draws the size of the
+ * cluster, how often faults change, and the load. Every run must be valid, and the campaign must have come by every
+ * mark that its target names. Exit codes: 0, or 1 when a run was invalid, 2 when one was unknown or a mark was never
+ * seen, 254 for bad arguments, 255 when a run ended in an error.
+ */
+import { availableParallelism } from 'node:os';
+import { parseArgs } from 'node:util';
+import { exitCodes } from '../../cli/exit.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { beginsFault, type FaultName } from '../../harness/fault.ts';
+import { type Random, randomStream } from '../../harness/random.ts';
+import { type Results, reproduceCommand } from '../../harness/results.ts';
+import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import { isStatedLimit } from '../../harness/systems/promises.ts';
+import { duration, integer, names } from '../../library/options/value-types.ts';
+import { createRegistry } from '../../library/registry.ts';
+import { startRunPool } from '../../library/runs/run-pool.ts';
+import type { NodeSystem } from '../../protocol/system.ts';
+import { simRuntime } from '../../runtime/sim/runtime.ts';
+import { targets } from '../../targets/index.ts';
+import { absentMarks, type CampaignFigures, campaignTables } from './campaign-page.ts';
+import { measured, writeMeasured } from './measured.ts';
+import { Tally } from './tally.ts';
+
+const progressMs = 10_000;
+
+interface Campaign {
+  readonly system: NodeSystem;
+  readonly runs: number;
+  /** Of the first run; the others follow. */
+  readonly seed: number;
+  /** Or `promised` alone: each seed draws up to three under whose faults all promises of the target hold. */
+  readonly nemesis: readonly string[];
+  /** Each seed draws one of them. */
+  readonly nodes: readonly number[];
+  readonly opTimeoutsMs: readonly number[];
+  /** The name of one; or `all`: each seed draws one that the target offers. */
+  readonly workload: string;
+  readonly timeLimitMs: number;
+  readonly write: boolean;
+}
+
+function readArguments(args: readonly string[]): Campaign {
+  const { values, positionals } = parseArgs({
+    args: [...args],
+    allowPositionals: true,
+    options: {
+      runs: { type: 'string', default: '1000' },
+      seed: { type: 'string', default: '1' },
+      nemesis: { type: 'string', default: 'partition,kill,pause,clock' },
+      nodes: { type: 'string', default: usualNodes },
+      'op-timeout': { type: 'string', default: usualOpTimeout },
+      workload: { type: 'string' },
+      'time-limit': { type: 'string', default: '60' },
+      write: { type: 'boolean', default: false },
+    },
+  });
+  const system = targets.get(positionals[0] ?? '');
+  if (system === undefined || positionals.length > 1) {
+    throw new BadInput(`expected one target (${[...targets.keys()].join(', ')}), got "${positionals.join(' ')}"`);
+  }
+  const workload = values.workload ?? system.defaultWorkload;
+  if (workload !== 'all' && !offeredBy(system).includes(workload)) {
+    throw new BadInput(unknownName('workload', workload, ['all', ...offeredBy(system)]));
+  }
+  return {
+    system,
+    workload,
+    runs: integer('runs', 1, 1e9).parse(values.runs, '--runs'),
+    seed: integer('a seed', 0, 2 ** 31).parse(values.seed, '--seed'),
+    nemesis: names.parse(values.nemesis, '--nemesis'),
+    nodes: values.nodes.split(',').map((text) => integer('nodes', 1, 99).parse(text, '--nodes')),
+    opTimeoutsMs: values['op-timeout'].split(',').map((text) => duration(3600).parse(text, '--op-timeout')),
+    timeLimitMs: duration(86_400).parse(values['time-limit'], '--time-limit'),
+    write: values.write,
+  };
+}
+
+const usualNodes = '3,5,7';
+const usualOpTimeout = '5';
+
+/** The nemeses of the simulator under whose faults all holds that the target promises. */
+function promisedNemeses({ promises }: NodeSystem): readonly string[] {
+  const refuses = simRuntime().refuses;
+  const holds = (fault: FaultName): boolean =>
+    refuses(fault) === undefined &&
+    (!beginsFault(fault) || promises.every(({ property }) => !isStatedLimit(promises, property, [fault])));
+  // An upgrade must be told what to.
+  return [...createRegistry().nemeses.values()]
+    .filter(({ name, faults }) => name !== 'upgrade' && faults.every(holds))
+    .map(({ name }) => name);
+}
+
+function drawNemeses(random: Random, promised: readonly string[]): readonly string[] {
+  const drawn = random.shuffle(promised).slice(0, random.between(1, 3));
+  return promised.filter((name) => drawn.includes(name));
+}
+
+const offeredBy = ({ services }: NodeSystem): readonly string[] =>
+  [...createRegistry().workloads.values()].filter(({ service }) => services.includes(service)).map(({ name }) => name);
+
+/**
+ * What a seed draws: the size of the cluster, faults every 0.5 to 10 s, 20 to 200 ops a second; few values at times; of
+ * all workloads one; how long clients wait; of promised nemeses up to three.
+ */
+function drawSpec(campaign: Campaign, seed: number): TestSpec {
+  const { system, workload, timeLimitMs } = campaign;
+  const random = randomStream(seed, 'campaign');
+  const nodes = random.pick(campaign.nodes);
+  const nemesisIntervalMs = random.between(500, 10_000);
+  const rate = random.between(20, 200);
+  const options: TestSpec['options'] = random.chance(1, 4) ? { values: 'small' } : {};
+  const drawn = workload === 'all' ? random.pick(offeredBy(system)) : workload;
+  const usual = defaultSpec(system.name, drawn, seed, nodes);
+  const opTimeoutMs = random.pick(campaign.opTimeoutsMs);
+  const isPromised = campaign.nemesis[0] === 'promised';
+  const nemesis = isPromised ? drawNemeses(random, promisedNemeses(system)) : campaign.nemesis;
+  return { ...usual, nemesis, nemesisIntervalMs, opTimeoutMs, rate, timeLimitMs, options };
+}
+
+function reasons({ checkers }: Results): string {
+  return Object.entries(checkers)
+    .filter(([, verdict]) => verdict.valid !== true)
+    .map(([name, { valid, reason }]) => `${name} is ${valid === false ? 'false' : 'unknown'}: ${reason}`)
+    .join('; ');
+}
+
+async function runAll(campaign: Campaign): Promise<Tally> {
+  const tally = new Tally();
+  const size = Math.min(availableParallelism(), campaign.runs);
+  const pool = startRunPool(size);
+  const report = (spec: TestSpec, what: string): void => console.log(`${what}\n  ${reproduceCommand(spec)}`);
+  let next = campaign.seed;
+  const work = async (): Promise<void> => {
+    while (next < campaign.seed + campaign.runs) {
+      const spec = drawSpec(campaign, next++);
+      try {
+        const results = await pool.run(spec);
+        tally.add(results);
+        if (results.valid !== true) report(spec, reasons(results));
+      } catch (error) {
+        if (error instanceof Error && error.name === 'SpecError') throw new BadInput(error.message);
+        tally.addError();
+        report(spec, `ended in an error: ${error instanceof Error ? error.message : error}`);
+      }
+    }
+  };
+  const progress = setInterval(() => {
+    const { runs, invalid, unknown, errors } = tally;
+    console.error(`${runs} of ${campaign.runs} runs, ${invalid} invalid, ${unknown} unknown, ${errors} errors`);
+  }, progressMs);
+  try {
+    await Promise.all(Array.from({ length: size }, work));
+  } finally {
+    clearInterval(progress);
+    await pool.close();
+  }
+  return tally;
+}
+
+/** The command that does the campaign again, with every option. */
+function commandOf({ system, runs, seed, nemesis, workload, timeLimitMs, nodes, opTimeoutsMs }: Campaign): string {
+  const what = workload === system.defaultWorkload ? '' : ` --workload ${workload}`;
+  const time = timeLimitMs === 60_000 ? '' : ` --time-limit ${timeLimitMs / 1000}`;
+  const opTimeouts = opTimeoutsMs.map((ms) => ms / 1000).join(',');
+  const others = [
+    nodes.join(',') === usualNodes ? '' : ` --nodes ${nodes.join(',')}`,
+    opTimeouts === usualOpTimeout ? '' : ` --op-timeout ${opTimeouts}`,
+  ].join('');
+  return `npm run campaign -- ${system.name} --runs ${runs} --seed ${seed} --nemesis ${nemesis.join(',')}${what}${time}${others}`;
+}
+
+/** Replaces the figures of the target's last campaign. */
+function write(campaign: Campaign, tally: Tally): void {
+  const target = campaign.system.name;
+  const figures: CampaignFigures = {
+    target,
+    command: commandOf(campaign),
+    date: new Date().toISOString().slice(0, 10),
+    runs: tally.runs,
+    invalid: tally.invalid,
+    unknown: tally.unknown,
+    simulatedHours: Number((tally.simulatedMs / 3_600_000).toFixed(1)),
+    ops: tally.ops.invoke,
+    recoveryMsMax: tally.recoveryMs?.max ?? 0,
+  };
+  const names = [...targets.keys()];
+  const others = measured().campaigns.filter((each) => each.target !== target);
+  const campaigns = [...others, figures].sort((a, b) => names.indexOf(a.target) - names.indexOf(b.target));
+  writeMeasured({ campaigns });
+}
+
+function exitCode(tally: Tally, absent: readonly string[]): number {
+  if (tally.invalid > 0) return exitCodes.invalid;
+  if (tally.errors > 0) return exitCodes.harnessFailed;
+  return tally.unknown > 0 || absent.length > 0 ? exitCodes.unknown : exitCodes.valid;
+}
+
+async function main(): Promise<number> {
+  const campaign = readArguments(process.argv.slice(2));
+  const tally = await runAll(campaign);
+  console.log(campaignTables(campaign.system, tally));
+  const absent = absentMarks(campaign.system, tally);
+  for (const name of absent) console.log(`never seen: ${name} (0)`);
+  if (campaign.write) write(campaign, tally);
+  return exitCode(tally, absent);
+}
+
+/** parseArgs refuses what it does not know with a TypeError that carries a code of its own. */
+const isBadInput = (error: unknown): error is Error =>
+  error instanceof BadInput ||
+  (error instanceof Error && 'code' in error && String(error.code).startsWith('ERR_PARSE_ARGS'));
+
+try {
+  process.exitCode = await main();
+} catch (error) {
+  if (!isBadInput(error)) throw error;
+  console.error(error.message);
+  process.exitCode = exitCodes.badInput;
+}

@@ -1,0 +1,58 @@
+/** Holds docs/targets.md to the targets, and runs a sample of what it says of their mistakes again. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, test } from 'vitest';
+import { unrecorded } from '../../harness/memory-journal.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { createRegistry } from '../../library/registry.ts';
+import { perform } from '../../library/runs/perform.ts';
+import { targets } from '../../targets/index.ts';
+import { sampled } from '../testing/cases.ts';
+import { brokenInvariant, type Conviction, visibleViolation } from './findings.ts';
+import { generatedPage, generatedPages, measured } from './measured.ts';
+import { medianText } from './median-runs.ts';
+
+const { findings } = measured();
+const registry = createRegistry();
+
+const run = async (spec: TestSpec) =>
+  (await perform(spec, registry, { ...unrecorded, digest: () => ({ lines: 0, sha256: '' }) })).results;
+
+/** One column of each bug, in turn, where both have something. */
+const sample = sampled(findings, 4).map(({ spec, invariant, violation }, i) => {
+  const column = violation === null || (invariant !== null && i % 2 === 0) ? 'invariant' : 'violation';
+  const conviction = (column === 'invariant' ? invariant : violation) as Conviction;
+  return { bug: spec.bug, column, conviction, spec: { ...spec, seed: conviction.seed } };
+});
+
+test.each(generatedPages)('%s says what the code says: `npm run docs` makes it anew', (page) => {
+  expect(readFileSync(new URL(`../../${page}`, import.meta.url), 'utf8')).toBe(generatedPage(page));
+});
+
+describe('docs/targets.md', () => {
+  test('every bug of every target has been found', () => {
+    const named = [...targets.values()].flatMap(({ name, bugs }) => bugs.map((bug) => `${name} ${bug.name}`));
+    expect(findings.map(({ spec }) => `${spec.target} ${spec.bug}`)).toEqual(named);
+    for (const { spec, invariant, violation } of findings) expect(invariant ?? violation, `${spec.bug}`).not.toBeNull();
+  });
+
+  test('a median may be one of a search that has not ended', () => {
+    expect(medianText({ runs: [1, 9, 3, 2, 8], openRuns: 0 })).toBe('3');
+    expect(medianText({ runs: [], openRuns: 40 })).toBe('> 40');
+    expect(medianText({ runs: [10], openRuns: 30 })).toBe('> 30');
+    expect(medianText({ runs: [10, 2], openRuns: 28 })).toBe('10');
+  });
+});
+
+describe('the seed that docs/targets.md names', () => {
+  test.each(sample)('convicts $bug again, by its $column', async ({ column, conviction, spec }) => {
+    const results = await run(spec);
+    const seen = column === 'invariant' ? brokenInvariant(results) : visibleViolation(results);
+    expect(seen).toBe(conviction.name);
+    expect(results.expected).toBe('bug');
+  });
+
+  test.each(sample)('finds nothing without $bug', async ({ spec }) => {
+    const { valid, checkers } = await run({ ...spec, bug: null });
+    expect(valid, JSON.stringify(checkers)).toBe(true);
+  });
+});

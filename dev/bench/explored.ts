@@ -1,0 +1,98 @@
+/**
+ * `npm run explored -- [TARGET …] [--bug NAME] [--as-is] [--limit SECONDS] [--shrink SECONDS] [--write]`: how soon the
+ * search of `ftest explore` finds each named bug, without being told anything of it, and how small the finding gets, in CPU
+ * time of one thread; with `--as-is` what it finds in the targets as they are. `--patches [NAME …]` measures the mistakes of
+ * testdata/mistakes/ instead. `--write` puts the figures into docs/targets.md. Exit codes: 0, or 1 where a mistake was not
+ * found, or not again by its schedule, or something in a target as it is; 254 for a target or patch that does not exist.
+ */
+import { execFileSync } from 'node:child_process';
+import { parseArgs } from 'node:util';
+import { exitCodes } from '../../cli/exit.ts';
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { targets } from '../../targets/index.ts';
+import { type Limits, measureExploring } from './explored-case.ts';
+import type { Explored, ExploredFigures, Sighting } from './explored-table.ts';
+import { measured, writeMeasured } from './measured.ts';
+import { measurePatched, type Patch, readPatches } from './patches.ts';
+
+interface Case {
+  readonly target: string;
+  /** The name of a bug or of a patch; null for the target as it is. */
+  readonly bug: string | null;
+  measure(limits: Limits): Explored | Promise<Explored>;
+}
+
+const namedCases = (target: string, isAsIs: boolean): readonly Case[] =>
+  (isAsIs ? [null] : (targets.get(target)?.bugs ?? []).map(({ name }) => name)).map((bug) => ({
+    target,
+    bug,
+    measure: (limits) => measureExploring(target, bug, limits),
+  }));
+
+const patchedCase = (patch: Patch): Case => ({
+  target: patch.target,
+  bug: patch.name,
+  measure: (limits) => measurePatched(patch, limits),
+});
+
+const shown = (sighting: Sighting | null): string =>
+  sighting === null ? 'nothing' : `${sighting.checker} after ${sighting.cpuS} s`;
+
+async function main(): Promise<number> {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: {
+      'as-is': { type: 'boolean', default: false },
+      patches: { type: 'boolean', default: false },
+      limit: { type: 'string', default: '120' },
+      shrink: { type: 'string', default: '30' },
+      bug: { type: 'string' },
+      write: { type: 'boolean', default: false },
+    },
+  });
+  if (values.patches && (values['as-is'] || values.bug !== undefined)) {
+    console.error('--patches takes names of patches, and neither --as-is nor --bug');
+    return exitCodes.badInput;
+  }
+  const patches = values.patches ? readPatches() : undefined;
+  const known = [...(patches ?? targets).keys()];
+  const names = positionals.length === 0 ? known : positionals;
+  const unknown = names.find((name) => !known.includes(name));
+  if (unknown !== undefined) {
+    console.error(unknownName(values.patches ? 'patch' : 'target', unknown, known));
+    return exitCodes.badInput;
+  }
+  const cases =
+    patches === undefined
+      ? names.flatMap((name) => namedCases(name, values['as-is'])).filter(({ bug }) => bug === (values.bug ?? bug))
+      : names.map((name) => patchedCase(patches.get(name) as Patch));
+  const limits = { searchS: Number(values.limit), shrinkS: Number(values.shrink) };
+  let isAsExpected = true;
+  const figures: ExploredFigures[] = [];
+  for (const { target, bug, measure } of cases) {
+    const { first, visible, shrunk } = await measure(limits);
+    console.log(`${target} ${bug ?? 'as it is'}: ${shown(first)}; clients: ${shown(visible)}`);
+    const sighting = visible ?? first;
+    if (sighting !== null) console.log(`  ${sighting.command}`);
+    if ((sighting === null) === (bug !== null)) isAsExpected = false;
+    if (shrunk !== null) console.log(`  shrunk: ${JSON.stringify(shrunk)}`);
+    if (shrunk?.isSeenAgain === false) isAsExpected = false;
+    if (bug !== null) figures.push({ target, bug, first, visible, shrunk });
+  }
+  if (values.write) write(values.patches ? 'patched' : 'explored', figures, limits.searchS);
+  return isAsExpected ? exitCodes.valid : exitCodes.invalid;
+}
+
+/** Keeps the figures of other mistakes. */
+function write(part: 'explored' | 'patched', figures: readonly ExploredFigures[], limitS: number): void {
+  const commit = execFileSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).trim();
+  const date = new Date().toISOString().slice(0, 10);
+  const others = measured()[part].filter(
+    ({ target, bug }) => !figures.some((each) => each.target === target && each.bug === bug),
+  );
+  const names = [...targets.keys()];
+  const all = [...others, ...figures.map((each) => ({ ...each, date, commit, limitS }))];
+  writeMeasured({ [part]: all.sort((a, b) => names.indexOf(a.target) - names.indexOf(b.target)) });
+}
+
+process.exitCode = await main();

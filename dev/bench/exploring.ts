@@ -1,0 +1,38 @@
+/**
+ * What the runs of `ftest explore` cost with each reference system, in CPU time of one thread. Long runs are the main job's,
+ * under kills, which all targets stand. Short ones have three nodes and 200 steps, in a dozen of which a client may ask.
+ */
+
+import type { JobReport } from '../../exploring/job.ts';
+import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import { answer } from '../../library/explore/explore-questions.ts';
+import { createRegistry } from '../../library/registry.ts';
+import { targets } from '../../targets/index.ts';
+import { cpuSeconds } from './cpu-time.ts';
+
+const registry = createRegistry();
+const warmUps = 4;
+const rounds = 7;
+
+/** The median over the rounds. */
+async function msPerRun(spec: TestSpec, runs: number): Promise<number> {
+  const times: number[] = [];
+  for (let round = 0; round < warmUps + rounds; round++) {
+    const began = cpuSeconds();
+    const job = { spec: { ...spec, seed: round * runs }, runs, before: 0 };
+    const report = (await answer({ job }, registry)) as JobReport;
+    if (round >= warmUps) times.push((1000 * (cpuSeconds() - began)) / report.runs);
+  }
+  return times.sort((a, b) => a - b)[rounds >> 1] as number;
+}
+
+/** Each target wants a process of its own: code that has met several is slower. */
+export async function benchExploring([name = 'raft', chosen]: readonly string[]): Promise<void> {
+  const system = targets.get(name);
+  if (system === undefined) throw new Error(`expected one of ${[...targets.keys()].join(', ')}, got "${name}"`);
+  const workload = chosen ?? system.defaultWorkload;
+  const longMs = await msPerRun({ ...defaultSpec(name, workload, 0), nemesis: ['kill'] }, 3);
+  const short = { nemesis: ['any-order'], timeLimitMs: 200, nemesisIntervalMs: 50, rate: 60 };
+  const shortMs = await msPerRun({ ...defaultSpec(name, workload, 0, 3), ...short }, 500);
+  console.log(`${name}, ${workload}: a long run ${longMs.toFixed(0)} ms, a short one ${shortMs.toFixed(2)} ms`);
+}

@@ -1,0 +1,206 @@
+/**
+ * `npm run long -- soak|safe|findings [TARGET …] [--minutes N] [--workers N]`: what takes hours, by the commands that users type. Each
+ * target's row of docs/targets.md is written as soon as it is known.
+ *
+ * - `soak`: `ftest explore` for 20 minutes of CPU time with each reference system, so that a busy machine tests no less.
+ *   Where its searches so far were shorter in all, and valid, a further one makes up for the rest.
+ * - `safe`: each real system, with the settings that its documentation calls safe, three times for a minute
+ *   under partitions, kills, and pauses.
+ * - `findings`: each command in the table of what ftest finds in real systems, until it shows a violation: five runs at most.
+ *
+ * Exit codes: 0, or 1 where a command failed, as for a system that is not installed, or where a violation is no stated
+ * limit and not one that the docs tell of, or where a finding does not show.
+ */
+import { spawnSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, statSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { parseArgs } from 'node:util';
+import { execa } from 'execa';
+import type { Validity, Verdict } from '../../checkers/checker.ts';
+import { exitCodes } from '../../cli/exit.ts';
+import type { Results } from '../../harness/results.ts';
+import { askedSeeds } from '../../library/runs/asked-seeds.ts';
+import { targets } from '../../targets/index.ts';
+import { interruptedAfter, takenOf, tellingWhatItTook } from './cpu-time.ts';
+import type { SafeRun } from './long-run-tables.ts';
+import { measured, writeMeasured } from './measured.ts';
+
+/** What is safe, where that is not the target's default. */
+const safeOptions: Readonly<Record<string, string>> = {
+  etcd: '',
+  consul: '',
+  redis: '--workload set --target-option appendfsync=always,min-replicas-to-write=1,wait=1',
+  zookeeper: '',
+  postgres: '--concurrency 20',
+  patroni: '',
+  galera: '--target-option wsrep_sync_wait=7,innodb_snapshot_isolation=ON',
+  mysql: '',
+  rabbitmq: '',
+  nats: '',
+  mongodb: '',
+  kafka: '',
+  cassandra: '',
+  hdfs: '',
+  spark: '',
+  antietcd: '',
+};
+
+/** Their promises excuse old reads under these faults, and a loss may look like one. That of an element does not. */
+const alsoWithSets = ['zookeeper', 'patroni'];
+
+/** By system, the checkers by which it is invalid with safe settings too: docs/targets.md says why. */
+const knownToFail: Readonly<Record<string, readonly string[]>> = {
+  patroni: ['nodes', 'recovery'],
+  galera: ['nodes', 'recovery'],
+  nats: ['recovery', 'set'],
+  antietcd: ['nodes', 'recovery', 'linearizable'],
+};
+
+const findingRunsMax = 5;
+
+const program = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
+
+interface Ended {
+  readonly exitCode: number;
+  readonly json: string;
+  readonly cpuS: number;
+}
+
+async function ftest(args: readonly string[], flagsOfNode: readonly string[] = []): Promise<Ended> {
+  const line = [...flagsOfNode, ...tellingWhatItTook, program, ...args, '--json', '--quiet'];
+  const { exitCode = exitCodes.harnessFailed, stdout, stderr } = await execa(process.execPath, line, { reject: false });
+  if (exitCode > exitCodes.unknown) console.error(stderr);
+  return { exitCode, json: stdout, cpuS: exitCode > exitCodes.unknown ? 0 : takenOf(stderr).cpuS };
+}
+
+const commit = spawnSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).stdout.trim();
+const stamp = `${new Date().toISOString().slice(0, 10)}, ${commit}`;
+
+const inOrder = <Row extends { target: string }>(rows: readonly Row[], order: readonly string[]): Row[] =>
+  rows.toSorted((a, b) => order.indexOf(a.target) - order.indexOf(b.target));
+
+async function soak(target: string, minutes: number, workers: number): Promise<boolean> {
+  const earlier = measured().soaks.filter((row) => row.target === target);
+  const lackingS = 60 * minutes - earlier.reduce((sum, { cpuS }) => sum + cpuS, 0);
+  const goesOn = lackingS > 0 && earlier.every(({ valid }) => valid === true);
+  const seed = askedSeeds({}).first;
+  const args = ['explore', target, '--for=24h', `--workers=${workers}`, `--seed=${seed}`];
+  const { exitCode, json, cpuS } = await ftest(args, interruptedAfter(goesOn ? lackingS : 60 * minutes));
+  if (exitCode > exitCodes.unknown) return false;
+  const { progress, doubts, findings, unreached, interrupted } = JSON.parse(json);
+  // Without a finding it ends by itself only where a run does not.
+  const valid: Validity = findings.length === 0 && ((interrupted && progress.validWhole > 0) || 'unknown');
+  const { rounds, shortRuns, longRuns, unknown, limits, simulatedMs } = progress;
+  const runs = { shortRuns, longRuns, unknown, limits, simulatedMs };
+  const row = { target, valid, seed, rounds, cpuS: Math.round(cpuS), ...runs, measured: stamp };
+  console.log(JSON.stringify({ ...row, unreached, doubts, findings }));
+  const kept = measured().soaks.filter((each) => goesOn || each.target !== target);
+  writeMeasured({ soaks: inOrder([...kept, row], [...targets.keys()]) });
+  return valid === true;
+}
+
+async function safe(target: string): Promise<boolean> {
+  const options = safeOptions[target] ?? '';
+  const isRight = await safeWith(target, options);
+  if (!alsoWithSets.includes(target)) return isRight;
+  return (await safeWith(target, `--workload set ${options}`.trim())) && isRight;
+}
+
+async function safeWith(target: string, options: string): Promise<boolean> {
+  // One server has no link to cut.
+  const faults = target === 'postgres' ? 'kill,pause' : 'partition,kill,pause';
+  const runs: SafeRun[] = [];
+  let isRight = true;
+  for (const seed of [1, 2, 3]) {
+    mkdirSync('store', { recursive: true });
+    const store = mkdtempSync(join('store', `safe-${target}-${seed}-`));
+    const firstOp = timeFirstLine(join(store, 'latest/history.jsonl'));
+    const args = [`--nemesis=${faults}`, `--seed=${seed}`, `--store=${store}`, ...options.split(' ').filter(Boolean)];
+    const { exitCode, json } = await ftest([target, ...args]);
+    const startS = firstOp();
+    if (exitCode > exitCodes.unknown) return false;
+    const results: Results = JSON.parse(json);
+    const isNew = ([name, { valid }]: [string, Verdict]): boolean =>
+      valid === false && !knownToFail[target]?.includes(name);
+    if (results.expected !== 'limit' && Object.entries(results.checkers).some(isNew)) isRight = false;
+    runs.push(safeRunOf(results, startS));
+    console.log(target, seed, JSON.stringify(runs.at(-1)), results.store);
+  }
+  const kept = measured().safe.filter((row) => row.target !== target || row.options !== options);
+  writeMeasured({ safe: inOrder([...kept, { target, options, runs, measured: stamp }], Object.keys(safeOptions)) });
+  return isRight;
+}
+
+/** A seed that the command has is for the first run. */
+async function findings(target: string): Promise<boolean> {
+  const page = readFileSync(new URL('../../../docs/targets.md', import.meta.url), 'utf8');
+  let isRight = true;
+  for (const [, line = ''] of page.matchAll(new RegExp(`^\\| \\[${target}\\].*\`npx ftest (.+?)\``, 'gm'))) {
+    let shown: Results | undefined;
+    let runs = 0;
+    while (shown === undefined && runs++ < findingRunsMax) {
+      const { exitCode, json } = await ftest((runs === 1 ? line : line.replace(/ --seed \d+/, '')).split(' '));
+      if (exitCode > exitCodes.unknown) return false;
+      if (exitCode === exitCodes.invalid) shown = JSON.parse(json);
+    }
+    const told = shown && `in run ${runs}, expected ${shown.expected}: ${shown.headline?.line}\n  ${shown.store}`;
+    console.log(`${line}\n  ${told ?? 'not seen'}`);
+    isRight &&= shown !== undefined && (shown.expected === 'limit' || target === 'antietcd');
+  }
+  return isRight;
+}
+
+/** Watches a file. The function ends that, and gives the seconds for which the file was empty. */
+function timeFirstLine(path: string): () => number {
+  const began = performance.now();
+  let emptyMs = 0;
+  const timer = setInterval(() => {
+    if (!existsSync(path) || statSync(path).size === 0) emptyMs = performance.now() - began;
+  }, 200);
+  return () => {
+    clearInterval(timer);
+    return Math.ceil(emptyMs / 1000);
+  };
+}
+
+function safeRunOf({ valid, expected, checkers }: Results, startS: number): SafeRun {
+  const by = Object.keys(checkers).filter((name) => checkers[name]?.valid === valid);
+  const kind = valid === 'unknown' ? valid : expected === 'limit' ? 'stated limit' : 'invalid';
+  const recoveryMs = checkers.recovery?.recoveredAfterMs as number | undefined;
+  const phases = (checkers.availability?.phases ?? []) as readonly { readonly after: string; readonly ok: number }[];
+  const healed = phases.findIndex(({ after }) => after === 'heal' || after === 'recovery');
+  return {
+    verdict: valid === true ? 'valid' : `${kind} (${by.join(', ')})`,
+    ok: phases.slice(0, healed < 0 ? undefined : healed).reduce((sum, { ok }) => sum + ok, 0),
+    startS,
+    recoveryS: recoveryMs === undefined ? null : Math.round(recoveryMs / 100) / 10,
+  };
+}
+
+async function main(): Promise<number> {
+  const { values, positionals } = parseArgs({
+    allowPositionals: true,
+    options: { minutes: { type: 'string', default: '20' }, workers: { type: 'string' } },
+  });
+  const [part = '', ...chosen] = positionals;
+  const workers = Number(values.workers ?? availableParallelism());
+  const carryOut = new Map([
+    ['soak', (name: string) => soak(name, Number(values.minutes), workers)],
+    ['safe', safe],
+    ['findings', findings],
+  ]).get(part);
+  const all = part === 'soak' ? [...targets.keys()].filter((name) => name !== 'echo') : Object.keys(safeOptions);
+  if (carryOut === undefined || !chosen.every((name) => all.includes(name))) {
+    console.error(
+      `expected soak, safe, or findings, and perhaps some of their targets, got "${positionals.join(' ')}"`,
+    );
+    return exitCodes.badInput;
+  }
+  let isRight = true;
+  for (const name of chosen.length === 0 ? all : chosen) isRight = (await carryOut(name)) && isRight;
+  return isRight ? exitCodes.valid : exitCodes.invalid;
+}
+
+process.exitCode = await main();

@@ -1,0 +1,44 @@
+/** Holds the patches of testdata/mistakes/ to the sources. Nothing is built or explored here. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { targets } from '../../targets/index.ts';
+import { measured, root } from './measured.ts';
+import { applyPatch, readPatches } from './patches.ts';
+
+const patches = readPatches();
+
+/** Each hunk's file, and the lines that it expects there. */
+function hunksOf(patch: string): readonly { readonly file: string; readonly lines: string }[] {
+  const [, ...parts] = patch.split(/^--- a\//m);
+  return parts.flatMap((part) => {
+    const [head = '', ...hunks] = part.split(/^@@.*\n/m);
+    const file = head.slice(0, head.indexOf('\n'));
+    return hunks.map((hunk) => ({ file, lines: hunk.replace(/^\+.*\n/gm, '').replace(/^[ -]/gm, '') }));
+  });
+}
+
+describe.each([...patches.values()])('$name', (patch) => {
+  test('applies; else put the same mistake into the code as it is now', () => {
+    expect(() => applyPatch(patch, root, '--check')).not.toThrow();
+  });
+
+  // Of several places git takes the nearest, which would be another mistake.
+  test('fits in one place only', () => {
+    const hunks = hunksOf(readFileSync(patch.path, 'utf8'));
+    expect(hunks).not.toEqual([]);
+    for (const { file, lines } of hunks) {
+      const places = readFileSync(join(root, file), 'utf8').split(`\n${lines}`).length - 1;
+      expect(places, `${file}:\n${lines}`).toBe(1);
+    }
+  });
+
+  test('is of a target that has no bug of this name', () => {
+    expect([...targets.keys()]).toContain(patch.target);
+    expect(targets.get(patch.target)?.bugs.map(({ name }) => name)).not.toContain(patch.name);
+  });
+});
+
+test('docs/targets.md has no row of a patch that is gone', () => {
+  expect(measured().patched.filter(({ bug }) => !patches.has(bug))).toEqual([]);
+});

@@ -1,0 +1,75 @@
+/**
+ * Mistakes that have no name in ftest, so that no search can know of them: each is a patch in testdata/mistakes/. Its first
+ * line says what is wrong, its second `Target: NAME`. A hunk has just the context that makes its place the only one.
+ */
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { basename, join } from 'node:path';
+import type { Limits } from './explored-case.ts';
+import type { Explored } from './explored-table.ts';
+import { root } from './measured.ts';
+
+export interface Patch {
+  readonly name: string;
+  readonly target: string;
+  readonly path: string;
+}
+
+const folder = join(root, 'dev/bench/testdata/mistakes');
+
+/** By name, in the order of names. */
+export function readPatches(): ReadonlyMap<string, Patch> {
+  const files = readdirSync(folder).filter((file) => file.endsWith('.patch'));
+  return new Map(
+    files.sort().map((file) => {
+      const path = join(folder, file);
+      const [, target] = /^.+\nTarget: (\S+)\n/.exec(readFileSync(path, 'utf8')) ?? [];
+      if (target === undefined) throw new Error(`${file} must begin with a sentence and a line "Target: NAME"`);
+      const name = basename(file, '.patch');
+      return [name, { name, target, path }];
+    }),
+  );
+}
+
+/** Gives stdout; throws unless the exit code is 0. */
+const run = (cwd: string, program: string, ...args: readonly string[]): string =>
+  execFileSync(program, args, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
+
+/** Throws where the patch does not fit the sources in `cwd`. */
+export function applyPatch({ path }: Patch, cwd: string, ...flags: readonly string[]): void {
+  // Were `cwd` within another repository, git would skip every file, and succeed.
+  run(cwd, 'git', '--git-dir=none', 'apply', '--unidiff-zero', ...flags, path);
+}
+
+/** Explores the patch's target in a copy of the sources as they are, committed or not, which is gone afterwards. */
+export function measurePatched(patch: Patch, limits: Limits): Explored {
+  const copy = mkdtempSync(join(tmpdir(), 'ftest-patched-'));
+  // Ctrl-C ends the program that runs in the copy; this one must live to remove it.
+  const outlive = (): void => {};
+  let isInterrupted = false;
+  process.on('SIGINT', outlive);
+  try {
+    copySources(copy);
+    applyPatch(patch, copy);
+    run(copy, process.execPath, 'dev/packaging/build.js', '--programs');
+    const program = ['dist/bench/patched-case.js', patch.target, JSON.stringify(limits)];
+    return JSON.parse(run(copy, process.execPath, ...process.execArgv, ...program));
+  } catch (error) {
+    isInterrupted = (error as { signal?: string }).signal === 'SIGINT';
+    throw error;
+  } finally {
+    rmSync(copy, { recursive: true, force: true });
+    process.off('SIGINT', outlive);
+    if (isInterrupted) process.kill(process.pid, 'SIGINT');
+  }
+}
+
+function copySources(copy: string): void {
+  const unneeded = ['--exclude-standard', '--', ':!node_modules', ':!*/testdata/*'];
+  const files = run(root, 'git', 'ls-files', '-z', '--cached', '--others', ...unneeded).split('\0');
+  for (const file of files) {
+    if (file !== '' && existsSync(join(root, file))) cpSync(join(root, file), join(copy, file));
+  }
+  symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
+}

@@ -1,0 +1,168 @@
+/**
+ * `npm run nightly`: what a commit has no time for, in some ten hours on two cores. Writes date, time, and results
+ * into docs/HACKING.md. `npm run nightly -- containers` does that part alone. Exit code: 0, or 1 where a part has found
+ * something.
+ */
+import { spawnSync } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+
+const root = join(import.meta.dirname, '../..');
+const page = join(root, 'docs/HACKING.md');
+
+/** Runs a program; what it prints is shown, unless its stdout is wanted. */
+function run(program, args, { environment = {}, wanted = false } = {}) {
+  const { status, stdout } = spawnSync(program, args, {
+    cwd: root,
+    env: { ...process.env, ...environment },
+    stdio: ['ignore', wanted ? 'pipe' : 'inherit', 'inherit'],
+    encoding: 'utf8',
+    maxBuffer: 1 << 28,
+  });
+  return { status, stdout };
+}
+
+const ftest = (...args) => {
+  const { status, stdout } = run(process.execPath, ['dist/cli/main.js', ...args, '--json'], { wanted: true });
+  return { status, found: stdout === '' ? {} : JSON.parse(stdout) };
+};
+
+/** As `13 valid, 1 unknown: raft queue`; those that are valid are not named. */
+function told(outcomes) {
+  const names = new Map();
+  for (const [outcome, name] of outcomes) names.set(outcome, [...(names.get(outcome) ?? []), name]);
+  return [...names]
+    .map(([outcome, those]) => `${those.length} ${outcome}${outcome === 'valid' ? '' : `: ${those.join(', ')}`}`)
+    .join('; ');
+}
+
+const simulatedTargets = () =>
+  ftest('list', 'targets')
+    .found.targets.filter(({ runtimes }) => runtimes.includes('sim'))
+    .map(({ name }) => name);
+
+const outcomeOf = (exitCode) => ['valid', 'invalid', 'unknown'][exitCode] ?? 'failed';
+
+/** It writes a table of its own. */
+function long(part, section) {
+  const { status } = run(process.execPath, ['dist/dev/bench/long-runs.js', part]);
+  return {
+    isRight: status === 0,
+    result: `[${status === 0 ? 'as expected' : 'not as expected'}](targets.md#${section})`,
+  };
+}
+
+const parts = {
+  cases: {
+    what: '`npm run fuzz` with 10,000 fresh cases for each property',
+    run() {
+      const { status } = run('npm', ['run', '--silent', 'fuzz'], { environment: { FTEST_NUM_RUNS: '10000' } });
+      return { isRight: status === 0, result: status === 0 ? 'all hold' : 'a test failed' };
+    },
+  },
+  campaigns: {
+    what: '`npm run campaign` with 500 runs of each target, all workloads',
+    run() {
+      const seed = String(Math.floor(Date.now() / 1000));
+      const outcomes = simulatedTargets().map((name) => {
+        const args = ['dist/dev/bench/campaign.js', name, '--runs', '500', '--workload', 'all', '--seed', seed];
+        const { status } = run(process.execPath, args);
+        return [outcomeOf(status), name];
+      });
+      return { isRight: outcomes.every(([outcome]) => outcome === 'valid'), result: told(outcomes) };
+    },
+  },
+  alarms: {
+    what: '`npm run campaign` with 2,000 runs of each target, all faults that it stands, 3 to 7 nodes, op timeouts of 1, 5, and 10 s',
+    run() {
+      const seed = String(Math.floor(Date.now() / 1000));
+      const drawn = ['--nemesis', 'promised', '--nodes', '3,4,5,6,7', '--op-timeout', '1,5,10', '--time-limit', '30'];
+      const outcomes = simulatedTargets().map((name) => {
+        const args = [
+          'dist/dev/bench/campaign.js',
+          name,
+          '--runs',
+          '2000',
+          '--workload',
+          'all',
+          '--seed',
+          seed,
+          ...drawn,
+        ];
+        const { status } = run(process.execPath, args);
+        return [outcomeOf(status), name];
+      });
+      return {
+        isRight: outcomes.every(([outcome]) => outcome !== 'invalid' && outcome !== 'failed'),
+        result: told(outcomes),
+      };
+    },
+  },
+  exploring: {
+    what: '`ftest explore` for 20 minutes of CPU time with each reference system',
+    run: () => long('soak', 'long-searches'),
+  },
+  safe: {
+    what: 'each real system with safe settings, three times for a minute',
+    run: () => long('safe', 'safe-settings'),
+  },
+  findings: {
+    what: 'each finding in real systems that the docs tell of, in five runs at most',
+    run: () => long('findings', 'real-systems'),
+  },
+  systems: {
+    what: 'the thorough tests of the real systems that are installed, one at a time',
+    run() {
+      const args = ['run', '--silent', 'test:systems', '--', '--no-file-parallelism', 'targets/real'];
+      const { status } = run('npm', args, { environment: { FTEST_NUM_RUNS: '300' } });
+      return { isRight: status === 0, result: status === 0 ? 'all hold' : 'a test failed' };
+    },
+  },
+  containers: {
+    what: 'each reference system with each of its workloads in Docker, all faults, 20 s',
+    run() {
+      const stores = mkdtempSync(join(tmpdir(), 'ftest-nightly-'));
+      const { workloads } = ftest('list', 'workloads').found;
+      const own = simulatedTargets();
+      const pairs = workloads.flatMap(({ name, targets }) =>
+        targets.filter((target) => own.includes(target)).map((target) => [target, name]),
+      );
+      const outcomes = pairs.map(([target, workload]) => {
+        const options = ['--runtime', 'docker', '--nemesis', 'all', '--nemesis-interval', '2', '--time-limit', '20'];
+        const { found } = ftest(target, '--workload', workload, ...options, '--store', stores);
+        const outcome = found.valid === true ? 'valid' : found.valid === false ? 'invalid' : (found.valid ?? 'failed');
+        const isLimit = outcome === 'invalid' && found.expected === 'limit';
+        return [isLimit ? 'with a stated limit' : outcome, `${target} ${workload}`];
+      });
+      rmSync(stores, { recursive: true, force: true });
+      const isRight = outcomes.every(([outcome]) => outcome === 'valid' || outcome === 'with a stated limit');
+      return { isRight, result: told(outcomes) };
+    },
+  },
+};
+
+const chosen = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(parts);
+const unknown = chosen.filter((name) => parts[name] === undefined);
+if (unknown.length > 0) {
+  process.stderr.write(`unknown part ${unknown.join(', ')}: choose among ${Object.keys(parts).join(', ')}\n`);
+  process.exit(254);
+}
+
+for (const name of chosen) {
+  const { what, run: carryOut } = parts[name];
+  process.stdout.write(`\n== ${name}: ${what}\n`);
+  const began = performance.now();
+  const { isRight, result } = carryOut();
+  const minutes = Math.ceil((performance.now() - began) / 60_000);
+  if (!isRight) process.exitCode = 1;
+  const commit = run('git', ['rev-parse', '--short', 'HEAD'], { wanted: true }).stdout.trim();
+  const date = new Date().toISOString().slice(0, 10);
+  const row = `| \`${name}\` | ${what} | ${date}, ${commit} | ${minutes} min | ${result} |`;
+  const text = readFileSync(page, 'utf8');
+  writeFileSync(
+    page,
+    text.replace(new RegExp(`^\\| \`${name}\` +\\|.*$`, 'm'), () => row),
+  );
+  process.stdout.write(`${row}\n`);
+}

@@ -1,0 +1,35 @@
+/** Hooks by which Node imports TypeScript. What esbuild has made of a text is kept for the other processes. */
+import { createHash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { transform, version } from 'esbuild';
+
+const cache = fileURLToPath(new URL('../../node_modules/.cache/ftest-tests', import.meta.url));
+mkdirSync(cache, { recursive: true });
+
+export async function load(url, context, nextLoad) {
+  const [, loader] = /^file:.*\.(tsx?)(?:\?.*)?$/.exec(url) ?? [];
+  if (loader === undefined) return nextLoad(url, context);
+  const sourcefile = fileURLToPath(url);
+  const text = readFileSync(sourcefile, 'utf8');
+  const options = {
+    loader,
+    sourcefile,
+    target: 'node20.20',
+    jsx: 'automatic',
+    sourcemap: 'inline',
+    sourcesContent: false,
+  };
+  const kept = join(
+    cache,
+    createHash('sha1')
+      .update(JSON.stringify([version, options, text]))
+      .digest('hex'),
+  );
+  if (!existsSync(kept)) {
+    writeFileSync(`${kept}.${process.pid}`, (await transform(text, options)).code);
+    renameSync(`${kept}.${process.pid}`, kept);
+  }
+  return { format: 'module', source: readFileSync(kept), shortCircuit: true };
+}

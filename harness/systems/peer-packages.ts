@@ -1,0 +1,58 @@
+/** Loads ftest's optional peer dependencies. */
+import { existsSync, readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import manifest from '../../package.json' with { type: 'json' };
+import { SpecError } from '../spec.ts';
+import { isOlder } from './version-numbers.ts';
+
+type Peer = keyof typeof manifest.peerDependencies;
+
+/**
+ * Throws a SpecError if the installed package is below ftest's peer range. Package managers may only warn about that,
+ * and an old client can cause a wrong verdict: pg before 8.3 ignores the isolation level.
+ *
+ * @param from the module whose import would find the package.
+ */
+export function checkPeerVersion(name: Peer, from: string = import.meta.url): void {
+  const path = manifestOf(name, from);
+  if (path === undefined) return;
+  const { version } = JSON.parse(readFileSync(path, 'utf8')) as { readonly version: string };
+  const lowest = manifest.peerDependencies[name].replace(/^\D+/, '');
+  if (isOlder(version, lowest)) {
+    throw new SpecError(
+      `${name} ${version} is installed, but ftest needs ${lowest} or later: npm install ${name}@latest`,
+    );
+  }
+}
+
+function manifestOf(name: Peer, from: string): string | undefined {
+  const { resolve } = createRequire(from);
+  try {
+    return resolve(`${name}/package.json`);
+  } catch {
+    // Not every package exports its package.json.
+    return resolve
+      .paths(name)
+      ?.map((folder) => join(folder, name, 'package.json'))
+      .find((path) => existsSync(path));
+  }
+}
+
+const checked = new Set<Peer>();
+
+/**
+ * Imports a peer dependency. Rejects with a SpecError if it is missing or too old.
+ *
+ * @param whose who needs it, as the plural subject of a sentence.
+ */
+export async function optionalPackage<Module>(name: Peer, whose: string, load: () => Promise<Module>): Promise<Module> {
+  if (!checked.has(name)) checkPeerVersion(name);
+  checked.add(name);
+  try {
+    return await load();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
+    throw new SpecError(`${whose} need a package that does not come with ftest: npm install ${name}`);
+  }
+}

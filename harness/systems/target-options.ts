@@ -1,0 +1,65 @@
+/** What `--target-option` sets: choices of any system, and thresholds of a NodeSystem. */
+import type { TargetOption, Threshold } from '../../protocol/system.ts';
+import { unknownName } from '../diagnostics/did-you-mean.ts';
+import { SpecError } from '../spec.ts';
+import { type AnySystem, isThirdParty } from './container-system.ts';
+
+/** Of each system, whatever it is: its options, as they are checked here. */
+type Option = TargetOption | Threshold;
+
+const optionsOf = (system: AnySystem): readonly Option[] =>
+  isThirdParty(system) ? system.options : [...(system.options ?? []), ...(system.thresholds ?? [])];
+
+/**
+ * The options by name, each with its value: of a container system all of them, the others with their defaults; of a
+ * NodeSystem those that `text` sets. Throws a SpecError for a name or a value that the system does not have.
+ *
+ * @param text `name=value`, separated by commas; undefined where nothing is set.
+ */
+export function readTargetOptions(system: AnySystem, text: string | undefined): Readonly<Record<string, string>> {
+  const known = optionsOf(system);
+  const usual = isThirdParty(system) ? system.options.map(({ name, values }) => [name, values[0] as string]) : [];
+  const values: Record<string, string> = Object.fromEntries(usual);
+  for (const pair of text?.split(',') ?? []) {
+    const [name = '', value = ''] = pair.split(/=(.*)/s);
+    const option = known.find((each) => each.name === name);
+    if (option === undefined) throw new SpecError(unknownOption(system.name, pair, name, known));
+    checkValue(option, value);
+    values[name] = value;
+  }
+  return values;
+}
+
+/** What an option has that is not set; undefined where there is none of that name. */
+export function usualValue(system: AnySystem, name: string): string | undefined {
+  const option = optionsOf(system).find((each) => each.name === name);
+  return option === undefined || 'values' in option ? option?.values[0] : String(option.usual);
+}
+
+function unknownOption(system: string, pair: string, name: string, known: readonly Option[]): string {
+  if (known.length === 0) return `${system} has no options: leave --target-option ${pair} out`;
+  return unknownName(
+    `option of ${system}`,
+    name,
+    known.map((option) => option.name),
+  );
+}
+
+function checkValue(option: Option, value: string): void {
+  if ('values' in option) {
+    if (!option.values.includes(value))
+      throw new SpecError(unknownName(`value of ${option.name}`, value, option.values));
+    return;
+  }
+  const { name, min, max, summary } = option;
+  if (/^\d{1,15}$/.test(value) && Number(value) >= min && Number(value) <= max) return;
+  throw new SpecError(`${name} must be a whole number from ${min} to ${max}, not "${value}": ${summary}`);
+}
+
+/** As a person sets it: `reads=linearizable|serializable`, the default first; `snapshot-every=200 (1 to 100000)`. */
+export const describeOptions = (system: AnySystem): readonly string[] =>
+  optionsOf(system).map((option) =>
+    'values' in option
+      ? `${option.name}=${option.values.join('|')}`
+      : `${option.name}=${option.usual} (${option.min} to ${option.max})`,
+  );

@@ -1,0 +1,95 @@
+/** Holds a cluster that runs already to its contract, so that a mistake in it is reported before anything is touched. */
+import type { ServiceName } from '../../protocol/service.ts';
+import { unknownName } from '../diagnostics/did-you-mean.ts';
+import { SpecError } from '../spec.ts';
+import type { Endpoint } from './container-system.ts';
+import { clusterFaultNames, type ExternalCluster } from './external-cluster.ts';
+import { partsOf } from './reach.ts';
+import { checkClients, checkFields, checkName, isPort, shown, thirdPartyFields } from './validate-target.ts';
+
+type Usual = 'summary' | 'sources' | 'services' | 'bugs' | 'invariants' | 'promises' | 'options' | 'disposable';
+
+/** A cluster as its author writes it down. It offers the services that it has clients for, and promises nothing. */
+export type ClusterDefinition = Omit<ExternalCluster, Usual | 'nodes'> &
+  Partial<Pick<ExternalCluster, Usual>> & {
+    /**
+     * Where clients reach each node: `host:port`, or a host with several ports. Its main port is the one in `address`,
+     * or otherwise the lowest. The first node is n1, the next n2, …
+     */
+    readonly nodes: readonly (
+      | string
+      | (Pick<Endpoint, 'host' | 'ports' | 'inside'> & Partial<Pick<Endpoint, 'address'>>)
+    )[];
+  };
+
+const known: Readonly<Record<keyof ExternalCluster, true>> = {
+  ...thirdPartyFields,
+  nodes: true,
+  faults: true,
+  disposable: true,
+  removeData: true,
+};
+
+const controls = ['inject', 'undo', 'isThere'] as const;
+
+/** Fills in what is usual, and checks the rest: throws a SpecError, one sentence, for what could not be carried out. */
+export function completeCluster(definition: ClusterDefinition): ExternalCluster {
+  const { name, clients, nodes, faults, removeData } = definition;
+  checkName(name);
+  const wrong = (what: string): SpecError => new SpecError(`the target ${name} ${what}`);
+  checkFields(definition, known);
+  if (!Array.isArray(nodes) || nodes.length === 0 || nodes.length > 99) {
+    throw wrong("must have 1 to 99 nodes, each a 'host:port'");
+  }
+  if (typeof removeData !== 'function') {
+    throw wrong('must have removeData: a function that removes what the clients of a run have written');
+  }
+  if (typeof faults !== 'object' || faults === null) {
+    throw wrong('must have faults: for each how to inject, undo, and see it; {} for none');
+  }
+  for (const [fault, control] of Object.entries(faults)) {
+    if (!clusterFaultNames.some((each) => each === fault)) {
+      throw new SpecError(`the target ${name} has an ${unknownName('fault', fault, clusterFaultNames)}`);
+    }
+    const missing = controls.find((part) => typeof control?.[part] !== 'function');
+    if (missing !== undefined) throw wrong(`must have a function ${missing} for the fault ${fault}`);
+  }
+  const cluster: ExternalCluster = {
+    summary: '',
+    sources: [],
+    services: Object.keys(clients) as ServiceName[],
+    bugs: [],
+    invariants: [],
+    promises: [],
+    options: [],
+    disposable: false,
+    ...definition,
+    nodes: nodes.map((node, index) => endpointOf(name, node, index)),
+  };
+  if (typeof cluster.disposable !== 'boolean') throw wrong(`must have true or false for disposable`);
+  checkClients(cluster);
+  const addresses = cluster.nodes.map(({ address }) => address);
+  const twice = addresses.find((address, index) => addresses.indexOf(address) !== index);
+  if (twice !== undefined) throw wrong(`has the node ${twice} twice`);
+  return cluster;
+}
+
+function endpointOf(name: string, node: ClusterDefinition['nodes'][number], index: number): Endpoint {
+  const wrong = (): SpecError =>
+    new SpecError(
+      `the target ${name} must have nodes such as '10.0.0.1:2379', or { host, ports: { 2379: 2379 } }, not ${shown(node)}`,
+    );
+  const id = `n${index + 1}`;
+  if (typeof node === 'string') {
+    const parts = partsOf(node);
+    if (parts === undefined || !isPort(parts.port)) throw wrong();
+    const { host, port } = parts;
+    return { node: id, host, ports: { [port]: port }, address: node };
+  }
+  const ports = Object.values(node?.ports ?? {});
+  if (typeof node?.host !== 'string' || node.host === '' || ports.length === 0 || !ports.every(isPort)) throw wrong();
+  const { host, inside } = node;
+  if (!['string', 'undefined'].includes(typeof inside)) throw wrong();
+  const { address = `${host.includes(':') ? `[${host}]` : host}:${ports[0]}` } = node as Partial<Endpoint>;
+  return { node: id, host, ports: node.ports, address, ...(inside === undefined ? {} : { inside }) };
+}

@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+import { createRegistry } from '../../library/registry.ts';
+import { resolveTest } from '../resolved-test.ts';
+import { defaultSpec } from '../spec.ts';
+import { bugOf, withVersion } from './versions.ts';
+
+const testOf = (target, changes = {}) =>
+  resolveTest({ ...defaultSpec(target, 'register', 1), ...changes }, createRegistry());
+
+test('a version is the system as the test has it, but for what it names', () => {
+  const raft = testOf('raft', { options: { 'target-option': 'snapshot-every=10,sessions=50' } });
+  const upgraded = withVersion(raft, 'bug=stale-read,snapshot-every=20');
+  expect(upgraded.spec).toMatchObject({
+    bug: 'stale-read',
+    options: { 'target-option': 'sessions=50,snapshot-every=20' },
+  });
+  expect(upgraded.config).toMatchObject({ reads: 'leader-state', snapshotThreshold: 20, sessionsMax: 50 });
+  expect(withVersion(raft, 'bug=none').config).toEqual(raft.config);
+  const etcd = testOf('etcd', { runtime: 'docker' });
+  expect(withVersion(etcd, 'reads=serializable').targetOptions).toMatchObject({ reads: 'serializable' });
+  expect(withVersion(etcd, 'image=etcd:3.6').spec.options.image).toBe('etcd:3.6');
+});
+
+test('the version before has the same names, so that nodes can go back', () => {
+  const versionsOf = (target, changes) => testOf(target, changes).versions;
+  const to = (version) => ({ options: { 'upgrade-to': version } });
+  expect(versionsOf('raft', {})).toBeUndefined();
+  expect(versionsOf('raft', { bug: 'stale-read' })).toEqual(['bug=stale-read', 'bug=none']);
+  const changed = 'bug=stale-read,snapshot-every=10';
+  expect(versionsOf('raft', to(changed))).toEqual(['bug=none,snapshot-every=200', changed]);
+  const inDocker = { runtime: 'docker', ...to('reads=serializable,image=etcd:3.6') };
+  expect(versionsOf('etcd', inDocker)).toEqual(['reads=linearizable,image=usual', 'reads=serializable,image=etcd:3.6']);
+  const program = { program: { bin: './old', args: ['-v'] }, runtime: 'process', ...to('bin=./new') };
+  expect(versionsOf('old', program)).toEqual(['bin=./old', 'bin=./new']);
+});
+
+test('what any version does not promise is a limit of the mixed cluster', () => {
+  const changes = { runtime: 'docker', nemesis: ['upgrade'], options: { 'upgrade-to': 'reads=serializable' } };
+  const { promises, laterPromises } = testOf('etcd', changes);
+  const underOf = (all) => all.find(({ property }) => property === 'linearizable').under;
+  expect([promises, ...laterPromises].map(underOf)).toEqual(['all', 'all', 'never']);
+});
+
+test.each([
+  ['bug=stale-raed', {}, 'unknown bug of raft "stale-raed": did you mean stale-read?'],
+  ['stale-read', {}, 'upgrade-to expects choices such as bug=NAME'],
+  ['snapshot-evry=1', {}, 'did you mean snapshot-every?'],
+  ['image=raft:2', {}, 'image=raft:2 is about containers'],
+  ['bug=x', { program: { bin: './old', args: [] }, runtime: 'process' }, 'as by bin=./new-version'],
+])('%s is refused', (version, changes, message) => {
+  expect(() => testOf('raft', { ...changes, options: { 'upgrade-to': version } })).toThrow(message);
+});
+
+test('a schedule whose nodes are upgraded to what there is not is refused', () => {
+  const schedule = { file: 'faults.yaml', faults: ['at 1 s upgrade n1 to bug=stale-raed'], options: [] };
+  expect(() => testOf('raft', { schedule })).toThrow('did you mean stale-read?');
+});
+
+test('a mistake is switched on also where only some nodes have it', () => {
+  const schedule = { file: 'faults.yaml', faults: ['at 1 s upgrade n1 to bug=stale-read'], options: [] };
+  const spec = defaultSpec('raft', 'register', 1);
+  expect(bugOf(spec)).toBeNull();
+  expect(bugOf({ ...spec, schedule })).toBe('stale-read');
+  expect(bugOf({ ...spec, options: { 'upgrade-to': 'snapshot-every=1,bug=no-truncate' } })).toBe('no-truncate');
+  expect(bugOf({ ...spec, bug: 'stale-read', options: { 'upgrade-to': 'bug=none' } })).toBe('stale-read');
+});

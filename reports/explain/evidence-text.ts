@@ -1,0 +1,34 @@
+/** Why a verdict is what it is, in a few lines of text. */
+import type { Verdict } from '../../checkers/checker.ts';
+import type { LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
+import type { Finding } from '../../checkers/properties/findings.ts';
+import { displayText, displayValue } from '../../history/display.ts';
+import { describeAnomaly } from './anomaly-words.ts';
+import { worstAnomaly } from './verdict.ts';
+
+const findingsMax = 6;
+
+/** The reason, and the story of the worst that the checker found. */
+export function evidenceOf(verdict: Verdict): string {
+  const reason = verdict.reason === undefined ? [] : [verdict.reason];
+  return [...reason, ...storyOf(verdict)].map(displayText).join('\n');
+}
+
+function storyOf(verdict: Verdict): readonly string[] {
+  const worst = worstAnomaly(verdict);
+  if (worst !== undefined) {
+    const { anomaly, evidence } = worst;
+    const meaning = describeAnomaly(anomaly);
+    return [meaning === undefined ? anomaly : `${anomaly}: ${meaning}`, ...numbered(evidence.story)];
+  }
+  const { failures = [], findings } = verdict as Partial<LinearizableVerdict> & Verdict;
+  const [failure] = failures;
+  if (failure !== undefined) {
+    const of = failure.key === null ? 'Why it cannot be' : `Why key ${displayValue(failure.key, 40)} cannot be`;
+    return [`${of}:`, ...numbered(failure.story)];
+  }
+  if (!Array.isArray(findings)) return [];
+  return numbered((findings as readonly Finding[]).slice(0, findingsMax).map(({ sentence }) => sentence));
+}
+
+const numbered = (sentences: readonly string[]): string[] => sentences.map((one, i) => `  ${i + 1}. ${one}`);

@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { totalQueue } from '../../checkers/properties/total-queue.ts';
+import { historyOf } from '../../checkers/testing/history-of.ts';
+import { summarizeVerdict } from './verdict.ts';
+
+const summaryWith = (end) =>
+  summarizeVerdict(
+    totalQueue().check(
+      historyOf(`
+        0 invoke enqueue 1
+        0 ok enqueue 1
+        1 invoke dequeue null
+        1 ${end}
+        0 invoke dequeue null
+        0 ok dequeue null
+      `),
+    ),
+  );
+
+test('a valid queue says how many elements nobody has seen again', () => {
+  expect(summaryWith('info dequeue null')).toMatch(/1 acknowledged element never came out, which 1 dequeue without/);
+  expect(summaryWith('ok dequeue 1')).not.toContain('never came out');
+});

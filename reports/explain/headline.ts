@@ -1,0 +1,433 @@
+/**
+ * The first line on a violation: what went wrong in words that everybody knows, on which node, and under which fault;
+ * then what shows it, and what to look at. Terminal, report, JUnit, GitHub, and JSON have it from here.
+ */
+import type { Verdict } from '../../checkers/checker.ts';
+import type { Clash, KeyFailure } from '../../checkers/linearizable/evidence.ts';
+import type { Finding } from '../../checkers/properties/findings.ts';
+import type { Evidence } from '../../checkers/transactional/evidence.ts';
+import { inverses } from '../../harness/fault.ts';
+import type { NodeChange } from '../../harness/ports.ts';
+import type { Headline, Results } from '../../harness/results.ts';
+import { haproxyId } from '../../harness/systems/haproxy.ts';
+import { cut, displayList, displayMs, displayText, displayTime, displayValue } from '../../history/display.ts';
+import { isArray, type Value, valuesEqual } from '../../history/value.ts';
+import { describeAnomaly, partsOf } from './anomaly-words.ts';
+import {
+  type Breach,
+  breachOf,
+  breachOfAnomaly,
+  failedWriteSeen,
+  lostUpdate,
+  lostWrite,
+  missingAfterRestart,
+  notLinearizable,
+  phantomRead,
+  rankOfAnomaly,
+  staleRead,
+  tooOld,
+} from './breach-words.ts';
+import { instantNs } from './events-between.ts';
+import { describeAround } from './fault-clause.ts';
+import { readFaults } from './fault-windows.ts';
+import { nodesIn } from './finding-story.ts';
+import { justBefore, type Stretch } from './just-before.ts';
+import { missedWrite } from './missed-write.ts';
+import { firstWhere, invocationOf, type Lines, readSpans, type Span } from './spans.ts';
+import { casesOf, isTransactional, violationsOf } from './verdict.ts';
+
+/** What a verdict has of a run; of a history from elsewhere only `checkers`. */
+export type Judged = Pick<Results, 'checkers'> & Partial<Pick<Results, 'brokenInvariants' | 'nodeChanges'>>;
+
+/** A violation before its node and its faults are named. */
+interface Candidate {
+  readonly breach: Breach;
+  readonly checker: string;
+  readonly code?: string;
+  readonly evidence: string;
+  /** Lines that show it, ascending. */
+  readonly lines: readonly number[];
+  /** Where the lines do not tell. */
+  readonly nodes?: readonly string[];
+  /** When it happened, where the lines do not tell; null where it has no moment. */
+  readonly timeNs?: number | null;
+  /** That later lines are needed too, if only for what they do not have. */
+  readonly needsRest?: boolean;
+}
+
+const evidenceMax = 400;
+
+/** Undefined where nothing was violated. Linear in the history. */
+export function headlineOf(judged: Judged, lines: Lines): Headline | undefined {
+  const found = plainest(judged, lines);
+  if (found === undefined) return undefined;
+  const { breach, checker, code, evidence } = found;
+  const nodes = found.nodes ?? nodesOf(found, lines);
+  // A broken invariant concerns several: its evidence names them.
+  const isNamed = checker !== 'invariants' && nodes.length > 0 && nodes.length <= nodesMax;
+  const on = isNamed
+    ? ` ${nodes.every((node) => node === haproxyId) ? 'behind' : 'on'} ${displayText(displayList(nodes))}`
+    : '';
+  // The names of Adya and Elle, for those who know them.
+  const named = code !== undefined && /^G/.test(code) ? ` (${code})` : '';
+  const [from, to] = [breach.isOld === true ? 0 : found.lines[0], found.lines.at(-1)];
+  const { windows } = readFaults(lines, nodesIn(lines));
+  const around = from === undefined || to === undefined ? '' : describeAround(windows, from, to);
+  const stretch = stretchOf(found, lines);
+  const before = stretch && justBefore(nodes, stretch, judged.nodeChanges ?? [], windows);
+  return {
+    line: `${breach.name}${named}${on}${around}`,
+    evidence: cut(displayText(evidence), evidenceMax),
+    ...(before === undefined ? {} : { before }),
+    advice: breach.advice,
+    checker,
+    ...(code === undefined ? {} : { code }),
+    nodes,
+  };
+}
+
+/** The lines that show what the headline says, and when it is complete: undefined where that takes the whole run. */
+export function whatShows(
+  judged: Judged,
+  lines: Lines,
+): { readonly lines: readonly number[]; readonly endNs: number | undefined } | undefined {
+  const found = plainest(judged, lines);
+  if (found === undefined) return undefined;
+  if (found.timeNs !== undefined) return { lines: [], endNs: found.timeNs ?? undefined };
+  const shown = new Set(found.lines);
+  const ops = readSpans(lines).filter(({ index, completion = index }) => shown.has(index) || shown.has(completion));
+  // Of a write that nobody saw, only the write is named.
+  const isOpen = found.needsRest === true || ops.length <= (found.breach.at === 'first' ? 1 : 0);
+  const endNs = Math.max(...ops.map((op) => op.endNs ?? op.startNs));
+  return { lines: found.lines, endNs: isOpen ? undefined : endNs };
+}
+
+/** Undefined of a history without times. */
+function stretchOf({ timeNs, lines: shown }: Candidate, lines: Lines): Stretch | undefined {
+  if (timeNs !== undefined) return timeNs === null ? undefined : { fromNs: timeNs, toNs: timeNs };
+  const known = shown.filter((line) => line >= 0 && line < lines.length);
+  const [fromNs, toNs] = [known[0], known.at(-1)].map((line) => (line === undefined ? 0 : lines.op(line).time));
+  return fromNs === undefined || !toNs ? undefined : { fromNs, toNs };
+}
+
+/** What stands under the line: a sentence or two each. */
+export const sentencesOf = ({ evidence, before, advice }: Headline): readonly string[] =>
+  before === undefined ? [evidence, advice] : [evidence, before, advice];
+
+/** Results that begin with what went wrong. Said anew of a run that an earlier version stored. */
+export function withHeadline(results: Results, lines: Lines): Results {
+  const headline = results.valid === false ? headlineOf(results, lines) : undefined;
+  return headline === undefined ? results : { ...results, headline };
+}
+
+/** More say nothing. */
+const nodesMax = 3;
+
+/** What clients saw and everybody knows by name; then what has no such name; then what only the nodes knew. */
+function plainest(judged: Judged, lines: Lines): Candidate | undefined {
+  const bad = Object.entries(judged.checkers).filter(([, { valid }]) => valid === false);
+  return (
+    first(bad, ([checker, verdict]) => (asideFromService.has(checker) ? undefined : ofFindings(checker, verdict))) ??
+    first(bad, ([checker, verdict]) => ofTransactions(checker, verdict, judged, lines)) ??
+    ofObjects(judged, lines) ??
+    first(bad, ([checker, verdict]) => ofStaleness(checker, verdict, judged, lines)) ??
+    ofInvariants(judged, lines) ??
+    first(causesFirst(bad), ([checker, verdict]) => ofFindings(checker, verdict) ?? ofReason(checker, verdict, lines))
+  );
+}
+
+/** A node that failed is why others were not served. */
+const causesFirst = (bad: readonly (readonly [string, Verdict])[]): typeof bad => [
+  ...bad.filter(([checker]) => checker === 'nodes'),
+  ...bad.filter(([checker]) => checker !== 'nodes'),
+];
+
+/** What they find matters less than a wrong answer. */
+const asideFromService: ReadonlySet<string> = new Set([
+  'availability',
+  'echo',
+  'recovery',
+  'faults',
+  'stats',
+  'nodes',
+  'thresholds',
+]);
+
+function first<Item, Found>(items: readonly Item[], find: (item: Item) => Found | undefined): Found | undefined {
+  for (const item of items) {
+    const found = find(item);
+    if (found !== undefined) return found;
+  }
+  return undefined;
+}
+
+/** Findings of a checker with one purpose, or of one of its keys: the first that its reason names, as others may be allowed. */
+function ofFindings(checker: string, verdict: Verdict): Candidate | undefined {
+  if (verdict.valid !== false) return undefined;
+  const { findings, results, reason = '' } = verdict;
+  const wrong = [...reason.matchAll(/([\w-]+) \(\d+\)/g)].map(([, kind]) => kind);
+  const told = Array.isArray(findings) ? (findings as readonly Finding[]) : [];
+  const found = first(wrong, (kind) => told.find((one) => one.kind === kind));
+  if (found !== undefined) {
+    const { kind, sentence, lines } = found;
+    return { breach: breachOf(checker, kind), checker, code: kind, evidence: sentence, lines };
+  }
+  if (!Array.isArray(results)) return undefined;
+  return first(results as readonly { readonly key: unknown; readonly verdict?: Verdict }[], ({ key, verdict: own }) => {
+    const one = own === undefined ? undefined : ofFindings(checker, own);
+    return one && { ...one, evidence: `Key ${displayValue(key as never, 40)}: ${one.evidence}` };
+  });
+}
+
+/** The plainest anomaly that the models asked for do not have. */
+function ofTransactions(checker: string, verdict: Verdict, judged: Judged, lines: Lines): Candidate | undefined {
+  if (verdict.valid !== false || !isTransactional(verdict)) return undefined;
+  const orders = verdict.anomalies.map((anomaly) => partsOf(anomaly).order);
+  const isKept = orders.includes(2) ? 'realtime' : orders.includes(1) ? 'process' : undefined;
+  const candidates = verdict.anomalies.flatMap((anomaly) => {
+    const [shown] = casesOf(verdict, anomaly);
+    const missed = shown === undefined || isKept === undefined ? undefined : missedWrite(shown, isKept, lines);
+    return shown === undefined ? [] : [{ anomaly, shown, missed }];
+  });
+  // Where a write is missed that was over before, the other anomalies follow from that, but for the plainest.
+  const rankOf = ({ anomaly, missed }: (typeof candidates)[number]): number => {
+    const { base, order } = partsOf(anomaly);
+    const rank = rankOfAnomaly(base) + 100 * order;
+    return missed === undefined ? rank : Math.min(rank, missed.isLost ? 0.5 : 1.5);
+  };
+  const [plain] = candidates.sort((a, b) => rankOf(a) - rankOf(b));
+  if (plain === undefined) return undefined;
+  const { anomaly, shown, missed } = plain;
+  if (missed !== undefined && rankOf(plain) > 0) {
+    const { isLost, isUnseen, evidence, writer, reader } = missed;
+    const nodes = [isLost ? writer.node : reader.node].filter((node) => node !== undefined);
+    const shownBy = [writer.completion ?? writer.index, reader.completion ?? reader.index];
+    const isGone = isUnseen && isRestartBetween(writer, reader, judged, lines);
+    const breach = isLost ? lostWrite : isGone ? missingAfterRestart : staleRead;
+    return { breach, checker, code: anomaly, evidence, lines: shownBy, nodes };
+  }
+  const { base } = partsOf(anomaly);
+  const key = shown.key === undefined ? '' : `Key ${displayValue(shown.key as never, 40)}: `;
+  const evidence = `${key}${describeAnomaly(anomaly)?.replace(/^[^:.]+: (\w)/, (_, letter) => letter.toUpperCase()) ?? shown.story.at(-1) ?? anomaly}`;
+  const breach = breachOfAnomaly(base, shown.steps);
+  // The order of versions may be known from any later read.
+  return { breach, checker, code: anomaly, evidence, lines: endsOf(shown, lines), needsRest: true };
+}
+
+/** The lines on which the transactions began and ended. */
+function endsOf({ ops }: Evidence, lines: Lines): readonly number[] {
+  const wanted = new Set(ops);
+  return readSpans(lines, ({ index }) => wanted.has(index))
+    .flatMap(({ index, completion }) => (completion === undefined ? [index] : [index, completion]))
+    .sort((a, b) => a - b);
+}
+
+/** An object that is not linearizable: by what an op saw of a register, or only that no order explains it. */
+function ofObjects(judged: Judged, lines: Lines): Candidate | undefined {
+  const { checkers, nodeChanges = [] } = judged;
+  const [first] = violationsOf({ checkers });
+  if (first === undefined || first.failure.story.length === 0) return undefined;
+  const { checker, failure } = first;
+  const { clash, completion, key, story } = failure;
+  const of = key === null ? '' : `Key ${displayValue(key, 40)}: `;
+  const begun = clash?.by ?? clash?.op ?? invocationOf(lines, completion) ?? completion;
+  const common = { checker, lines: [begun, completion].sort((a, b) => a - b) };
+  const evidence = `${of}${story.at(-1)}`;
+  const node = completion < 0 ? undefined : (lines.op(completion).node ?? lines.op(clash?.op ?? completion).node);
+  const nodes = node === undefined ? [] : [node];
+  if (clash === undefined) return { ...common, breach: notLinearizable, evidence, nodes };
+  if (clash.kind === 'never-written') return { ...common, breach: phantomRead, evidence, nodes };
+  if (clash.kind === 'failed-write') return { ...common, breach: failedWriteSeen, evidence, nodes };
+  const breach = kindOfOverwritten(clash, failure, judged, lines);
+  const leaders = breach === staleRead ? leadersAt(nodeChanges, lines.op(completion).time) : [];
+  const split = leaders.length > 1 ? ` ${displayList(leaders)} all took themselves for the leader then.` : '';
+  return { ...common, breach, evidence: `${evidence}${split.replace(/^( \S+ and \S+) all/, '$1 both')}`, nodes };
+}
+
+/**
+ * An old value was seen. Whether the newer one was lost, or only not yet known there, is told by what came of the object
+ * afterwards: it is lost where ops went on to build on the old value, or the last reads still show it.
+ */
+function kindOfOverwritten({ op, by }: Clash, { key }: KeyFailure, judged: Judged, lines: Lines): Breach {
+  const spans = readSpans(lines, (line) => valuesEqual(line.key ?? null, key));
+  const replacing = spans.find(({ index }) => index === by);
+  const impossible = spans.find(({ index }) => index === op);
+  if (replacing?.completion === undefined || impossible === undefined) return staleRead;
+  const [seen, newer] = [seenBy(impossible), leftBy(replacing)];
+  const builtOn = ({ f, input, type }: Span): boolean =>
+    type === 'ok' && f === 'cas' && isArray(input) && valuesEqual(input[0]!, seen);
+  if (builtOn(impossible)) return builtOn(replacing) ? lostUpdate : lostWrite;
+  // Once the old value is written again, it may be built on.
+  const again = spans.find(
+    ({ index, f, input, type }) =>
+      index > by! &&
+      type !== 'fail' &&
+      f !== 'read' &&
+      valuesEqual(f === 'cas' && isArray(input) ? input[1]! : input, seen),
+  );
+  const end = again?.index ?? Number.POSITIVE_INFINITY;
+  const later = spans.filter(({ index, type }) => index > replacing.completion! && index < end && type === 'ok');
+  if (later.some(builtOn)) return lostWrite;
+  const reads = later.filter(({ input }) => input === null);
+  const isKnown = reads.some(({ output }) => valuesEqual(output, newer));
+  // After the faults, once all nodes have caught up, one read tells.
+  const least = op > finalReadsIn(lines) ? 1 : 2;
+  const isOldToTheEnd = reads.length >= least && reads.slice(-least).every(({ output }) => valuesEqual(output, seen));
+  if (!isKnown && isOldToTheEnd) return lostWrite;
+  const isBack = reads.some(({ index, output }) => index > op && valuesEqual(output, newer));
+  return !isBack && isRestartBetween(replacing, impossible, judged, lines) ? missingAfterRestart : staleRead;
+}
+
+/**
+ * Whether a node that had to know of a write has started anew before the op that misses it ended: one that was asked, or
+ * one that led. Not where two lead, of which one knows nothing of the other's writes anyway.
+ */
+function isRestartBetween(write: Span, missing: Span, { nodeChanges = [] }: Judged, lines: Lines): boolean {
+  const [fromNs, toNs] = [write.endNs ?? write.startNs, missing.endNs ?? missing.startNs];
+  const leaders = leadersAt(nodeChanges, toNs);
+  if (leaders.length > 1) return false;
+  const knowing = new Set([write.node, missing.node, ...leadersAt(nodeChanges, fromNs), ...leaders]);
+  const { windows } = readFaults(lines, []);
+  const killed = windows.filter(({ f, healed, to, from }) => {
+    const isBetween = from > write.index && to < (missing.completion ?? missing.index);
+    return healed && isBetween && inverses.start?.some((name) => name === f);
+  });
+  // The heal of a small run starts nodes in the instant of its last answer, but after it.
+  const past = nodeChanges.filter(({ time }) => time >= write.startNs && time + instantNs <= toNs);
+  const died = new Set<string>();
+  const restarted = past.filter(({ node, role }) => (role === 'down' ? !died.add(node) : died.has(node)));
+  return [...killed.flatMap(({ nodes }) => nodes), ...restarted.map(({ node }) => node)].some((node) =>
+    knowing.has(node),
+  );
+}
+
+/** A read that is older than reads may be. The checker names the read alone; the write is the last before it began. */
+function ofStaleness(checker: string, verdict: Verdict, judged: Judged, lines: Lines): Candidate | undefined {
+  const { completion, staleMsMax } = verdict;
+  if (typeof completion !== 'number' || typeof staleMsMax !== 'number' || completion >= lines.length) return undefined;
+  const { key = null } = lines.op(completion);
+  const spans = readSpans(lines, (op) => valuesEqual(op.key ?? null, key));
+  const read = spans.find((span) => span.completion === completion);
+  if (read === undefined) return undefined;
+  const common = { checker, nodes: read.node === undefined ? [] : [read.node] };
+  const source = spans.find(({ f, input }) => f === 'write' && valuesEqual(input, read.output));
+  const write = spans.find(
+    ({ f, type, index, endNs = Number.POSITIVE_INFINITY }) =>
+      f === 'write' &&
+      type === 'ok' &&
+      (source === undefined ? read.output === null : index > (source.completion ?? lines.length)) &&
+      endNs < read.startNs - staleMsMax * 1e6,
+  );
+  if (write?.endNs === undefined) {
+    const { evidence } = ofReason(checker, verdict, lines);
+    return { ...common, breach: tooOld, evidence, lines: [read.index, completion] };
+  }
+  const of = key === null ? '' : `Key ${displayValue(key, 40)}: `;
+  const [old, newer] = [read.output, write.input].map((value) => displayValue(value, 60));
+  const age = displayMs((read.startNs - write.endNs) / 1e6);
+  const evidence = `${of}Process ${read.process} read ${old} at ${displayTime(read.endNs ?? read.startNs)}, but the write of ${newer} had returned ${age} before it asked, and reads may be ${displayMs(staleMsMax)} old.`;
+  const isBack = spans.some(
+    ({ index, f, output }) => index > read.index && f === 'read' && valuesEqual(output, write.input),
+  );
+  const breach = !isBack && isRestartBetween(write, read, judged, lines) ? missingAfterRestart : tooOld;
+  return { ...common, breach, evidence, lines: [write.index, completion] };
+}
+
+const seenBy = ({ f, input, output }: Span): Value => (f === 'cas' && isArray(input) ? input[0]! : output);
+
+/** What an op left, or, of a read, found. */
+const leftBy = ({ f, input, output }: Span): Value =>
+  f === 'cas' && isArray(input) ? input[1]! : input === null ? output : input;
+
+/** The line from which on clients read what is left; beyond the end where there is none. */
+function finalReadsIn(lines: Lines): number {
+  for (let index = lines.length - 1; index >= 0; index--) {
+    const { process, f, value } = lines.op(index);
+    if (process === 'nemesis' && f === 'phase' && value === 'final-reads') return index;
+  }
+  return lines.length;
+}
+
+/** Nodes that took themselves for the leader at a time. */
+function leadersAt(changes: readonly NodeChange[], timeNs: number): readonly string[] {
+  const last = new Map<string, boolean>();
+  for (const { time, node, primary } of changes) if (time <= timeNs) last.set(node, primary);
+  return [...last].flatMap(([node, primary]) => (primary ? [node] : []));
+}
+
+/** What no client saw, but the simulator, which sees all. */
+function ofInvariants({ checkers, brokenInvariants = [] }: Judged, lines: Lines): Candidate | undefined {
+  const [broken] = brokenInvariants;
+  if (broken === undefined) return undefined;
+  const { name, breach, node, time, reason, rule } = broken;
+  const failed = Object.keys(checkers).filter(
+    (checker) => checker !== 'invariants' && checkers[checker]?.valid === false,
+  );
+  const unseen =
+    failed.length === 0
+      ? 'No client noticed in this run, but one could in another.'
+      : `It may be why ${displayList(failed)} failed too.`;
+  const at = lineAt(lines, time);
+  return {
+    breach: {
+      name: breach ?? `Broken invariant ${name}`,
+      advice: rule === undefined ? unseen : `Check what keeps this rule: ${rule} ${unseen}`,
+      at: 'none',
+    },
+    checker: 'invariants',
+    code: name,
+    evidence: `${reason.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/\.$/, '')}.`,
+    lines: [0, at],
+    timeNs: time,
+    nodes: [node],
+  };
+}
+
+/** The last line until then. */
+const lineAt = (lines: Lines, timeNs: number): number =>
+  Math.max(0, firstWhere(lines.length, (line) => lines.op(line).time > timeNs) - 1);
+
+/** By checker, what is wrong if it says so. */
+const failures: Readonly<Record<string, string>> = {
+  nodes: 'Node that failed by itself',
+  stats: 'Requests that were never served',
+  'final-reads': 'Nobody was served in the end',
+};
+
+/** Of what has neither findings nor counterexamples: its reason. */
+function ofReason(checker: string, { reason = '' }: Verdict, lines: Lines): Candidate {
+  const evidence = `${reason.charAt(0).toUpperCase()}${reason.slice(1).replace(/\.$/, '')}.`;
+  if (checker === 'thresholds') {
+    const advice = 'The charts of the report show when ops failed, or took long.';
+    return { breach: { name: 'Missed threshold', advice, at: 'none' }, checker, evidence, lines: [], nodes: [] };
+  }
+  const [, late, all] = /^(\d+) of (\d+) clients /.exec(reason) ?? [];
+  const name =
+    checker !== 'recovery'
+      ? (failures[checker] ?? `Not ${checker}`)
+      : late === undefined
+        ? 'Nodes that did not come together again'
+        : late === all
+          ? reason.includes('had no op succeed')
+            ? 'Nobody was served after the faults'
+            : 'Some kinds of op no longer served after the faults'
+          : 'Not everybody was served after the faults';
+  return {
+    breach: { name, advice: 'Check the logs of the nodes, which are in the folder of the run.', at: 'none' },
+    checker,
+    evidence,
+    lines: checker === 'recovery' ? [] : [0, lines.length - 1],
+    timeNs: null,
+    nodes: [],
+  };
+}
+
+/** The nodes that the evidence points at, each once. */
+function nodesOf({ breach, evidence, lines: shown }: Candidate, lines: Lines): readonly string[] {
+  const nodes = shown.flatMap((line) => (line < lines.length ? (lines.op(line).node ?? []) : []));
+  // Those that the sentence names.
+  if (breach.at === 'none')
+    return [...new Set([...evidence.matchAll(/\bnode (\S+) had\b/gi)].map(([, node]) => node!))];
+  if (breach.at === 'all') return [...new Set(nodes)];
+  return nodes.slice(...(breach.at === 'first' ? [0, 1] : [-1]));
+}

@@ -1,0 +1,103 @@
+/** What had just happened to the nodes that a violation names, and which fault had just ended. */
+import { inverses } from '../../harness/fault.ts';
+import type { NodeChange } from '../../harness/ports.ts';
+import { displayMs, displayText } from '../../history/display.ts';
+import { instantNs } from './events-between.ts';
+import type { FaultWindow } from './fault-windows.ts';
+
+/** What lies further back than this before the first sign of a violation explains little. */
+const recentNs = 2e9;
+const clausesMax = 4;
+
+/** From the first op that shows a violation to the moment at which it is complete. */
+export interface Stretch {
+  readonly fromNs: number;
+  readonly toNs: number;
+}
+
+interface Happening {
+  readonly timeNs: number;
+  /** Moves it in the order of the clauses. */
+  readonly lagNs?: number;
+  /** @param age is how long before the violation it was; undefined where it was in the same instant */
+  clause(age: string | undefined): string;
+}
+
+/**
+ * `n2 had restarted 3 ms before; the partition had healed 8 ms before.`, counted back from the end of the stretch;
+ * undefined where nothing happened. Of other nodes than the named ones only those that lead are told of.
+ */
+export function justBefore(
+  nodes: readonly string[],
+  { fromNs, toNs }: Stretch,
+  changes: readonly NodeChange[],
+  windows: readonly FaultWindow[],
+): string | undefined {
+  const past = changes.filter(({ time }) => time <= toNs);
+  const ownOf = (node: string): readonly NodeChange[] => past.filter((change) => change.node === node);
+  const all = [...new Set(past.map(({ node }) => node))];
+  // Whoever leads serves the named nodes.
+  const told = all.filter((node) => nodes.includes(node) || ownOf(node).at(-1)?.primary === true);
+  const ofNodes = all.flatMap((node) => {
+    const own = ownOf(node);
+    return [
+      ...(told.includes(node) ? lastOutage(own) : []),
+      ...(nodes.includes(node) ? lostLead(own) : []),
+      ...lead(own),
+    ];
+  });
+  const clauses = [...lastEnd(windows, toNs, told), ...ofNodes]
+    .filter(({ timeNs }) => timeNs >= fromNs - recentNs)
+    .sort((a, b) => a.timeNs + (a.lagNs ?? 0) - (b.timeNs + (b.lagNs ?? 0)))
+    .slice(-clausesMax)
+    .map(({ timeNs, clause }) => clause(toNs - timeNs < instantNs ? undefined : displayMs((toNs - timeNs) / 1e6)));
+  return clauses.length === 0 ? undefined : displayText(`${clauses.join('; ').replace(/^the /, 'The ')}.`);
+}
+
+const isOut = ({ role }: NodeChange): boolean => role === 'down' || role === 'paused';
+
+const ago = (age: string | undefined): string => (age === undefined ? 'in that instant' : `${age} before`);
+
+const done = ({ node, time }: NodeChange, what: string): Happening => ({
+  timeNs: time,
+  clause: (age) => `${node} had ${what} ${ago(age)}`,
+});
+
+function lastOutage(own: readonly NodeChange[]): readonly Happening[] {
+  const place = own.findLastIndex(isOut);
+  const [out, back] = [own[place], own[place + 1]];
+  if (out === undefined) return [];
+  if (back === undefined) return [done(out, out.role === 'down' ? 'died' : 'been paused')];
+  return [done(back, out.role === 'down' ? 'restarted' : 'been resumed')];
+}
+
+function lostLead(own: readonly NodeChange[]): readonly Happening[] {
+  const place = own.findLastIndex(({ primary }) => primary);
+  const next = own[place + 1];
+  return place < 0 || next === undefined || isOut(next) ? [] : [done(next, 'lost the lead')];
+}
+
+/** A pause does not end it. Whoever is primary from its start has taken no lead. */
+function lead(own: readonly NodeChange[]): readonly Happening[] {
+  const awake = own.filter(({ role }) => role !== 'paused');
+  const place = awake.findLastIndex(({ primary }) => !primary);
+  const since = awake[place + 1];
+  if (place < 0 || since === undefined || awake[place]?.role === 'down') return [];
+  const clause = (age?: string): string =>
+    `${since.node} had ${age === undefined ? 'taken the lead in that instant' : `led for ${age}`}`;
+  return [{ timeNs: since.time, clause }];
+}
+
+const isOutage = (f: string): boolean => f === 'pause' || inverses.start?.some((name) => name === f) === true;
+
+/** Not that of a kill or a pause which is told of its node. */
+function lastEnd(windows: readonly FaultWindow[], toNs: number, told: readonly string[]): readonly Happening[] {
+  const [last] = windows
+    .filter(({ f, healed, endNs }) => healed && endNs <= toNs && f !== 'any-order' && f !== 'upgrade')
+    .filter(({ f, nodes }) => !(isOutage(f) && nodes.some((node) => told.includes(node))))
+    .sort((a, b) => b.endNs - a.endNs);
+  if (last === undefined) return [];
+  const what = last.f === 'partition' ? 'the partition had healed' : `the fault "${last.label}" had ended`;
+  // Before what nodes made of it in the same instant.
+  return [{ timeNs: last.endNs, lagNs: -instantNs, clause: (age) => `${what} ${ago(age)}` }];
+}

@@ -1,0 +1,91 @@
+/** A transaction that does not see what another wrote that was over before it began: two transactions, and one key. */
+import type { Evidence, StepEvidence } from '../../checkers/transactional/evidence.ts';
+import { displayMs } from '../../history/display.ts';
+import { fromJson, isArray, nameOf, type Value, valuesEqual } from '../../history/value.ts';
+import { type Lines, readSpans, type Span } from './spans.ts';
+import { displayJson, isRead } from './transaction-text.ts';
+
+export interface MissedWrite {
+  readonly writer: Span;
+  readonly reader: Span;
+  /** Whether it was not there later either, although newer writes were. */
+  readonly isLost: boolean;
+  /** Whether no read had it from the one that missed it on. */
+  readonly isUnseen: boolean;
+  readonly evidence: string;
+}
+
+/**
+ * By the steps of a cycle in which a transaction missed a write: one that was lost, if there is any. `isKept`: which order
+ * the models asked for keep, that of each process or also real time.
+ */
+export function missedWrite(
+  { steps = [] }: Evidence,
+  isKept: 'process' | 'realtime',
+  lines: Lines,
+): MissedWrite | undefined {
+  const missed = steps.slice(0, stepsMax).flatMap((step) => ofStep(step, isKept, lines) ?? []);
+  return missed.find(({ isLost }) => isLost) ?? missed[0];
+}
+
+/** Each reads the history once. */
+const stepsMax = 6;
+
+function ofStep(missed: StepEvidence, isKept: 'process' | 'realtime', lines: Lines): MissedWrite | undefined {
+  if (missed.kind !== 'rw' || missed.key === undefined) return undefined;
+  const key = fromJson(missed.key);
+  const spans = readSpans(lines, ({ value }) => touches(value, key));
+  const reader = spans.find(({ index }) => index === missed.from);
+  const writer = spans.find(({ index }) => index === missed.to);
+  if (reader === undefined || writer?.completion === undefined || writer.type !== 'ok') return undefined;
+  if (writer.completion > reader.index || (isKept === 'process' && writer.process !== reader.process)) return undefined;
+  const lists = readsOf(reader, key);
+  const seen = lists[0];
+  if (seen === undefined) return undefined;
+  const has = (read: Value, value: Value): boolean =>
+    isArray(read) ? read.some((one) => valuesEqual(one, value)) : valuesEqual(read, value);
+  // Of several writes to a register only the last is to be seen.
+  const writes = writesOf(writer, key);
+  const written = (isArray(seen) ? writes : writes.slice(-1)).find((value) => !has(seen, value));
+  if (written === undefined) return undefined;
+  const isList =
+    lists.some(isArray) || microOps(writer.input).some((one) => isOn(key, one) && nameOf(one[0]!) === 'append');
+  const later = spans.filter(({ index, type }) => type === 'ok' && index > writer.completion!);
+  const newer = later.flatMap((span) => writesOf(span, key));
+  const reads = later.flatMap((span) => readsOf(span, key));
+  const isNeverSeen = !reads.some((read) => has(read, written));
+  const isUnseen = !later.some(
+    (span) => span.index > reader.index && readsOf(span, key).some((read) => has(read, written)),
+  );
+  // Of a register a newer value says nothing of those before it: there the last reads must show what was there before.
+  const firstReads = later.flatMap((span) => readsOf(span, key).slice(0, 1));
+  const isLost =
+    isNeverSeen &&
+    (isList
+      ? reads.some((read) => newer.some((value) => has(read, value)))
+      : firstReads.length > 1 && firstReads.slice(-2).every((read) => valuesEqual(read, seen)));
+  const gapNs = reader.startNs - (writer.endNs ?? Number.NaN);
+  const ago = Number.isFinite(gapNs) ? `${displayMs(gapNs / 1e6)} before` : 'before';
+  const did = isList ? 'appended' : 'written';
+  const who = writer.process === reader.process ? 'it had itself' : `process ${writer.process} had`;
+  return {
+    writer,
+    reader,
+    isLost,
+    isUnseen,
+    evidence: `Process ${reader.process} read key ${displayJson(missed.key)} without the ${displayJson(written as never)} that ${who} ${did} ${ago}${isLost ? ', and no later read had it' : ''}.`,
+  };
+}
+
+const microOps = (value: Value): readonly (readonly Value[])[] =>
+  isArray(value) ? value.filter((one): one is readonly Value[] => isArray(one) && one.length >= 2) : [];
+
+const isOn = (key: Value, microOp: readonly Value[]): boolean => valuesEqual(microOp[1]!, key);
+
+const touches = (value: Value, key: Value): boolean => microOps(value).some((microOp) => isOn(key, microOp));
+
+const readsOf = ({ output }: Span, key: Value): Value[] =>
+  microOps(output).flatMap((microOp) => (isOn(key, microOp) && isRead(microOp) ? [microOp[2] ?? null] : []));
+
+const writesOf = ({ input }: Span, key: Value): Value[] =>
+  microOps(input).flatMap((microOp) => (isOn(key, microOp) && !isRead(microOp) ? [microOp[2] ?? null] : []));

@@ -1,0 +1,120 @@
+import { expect, test } from 'vitest';
+import { checkLinearizable } from '../../checkers/linearizable/linearizable.ts';
+import { register } from '../../checkers/models/register.ts';
+import { readTimedStep } from '../../harness/schedule/step-words.ts';
+import { History } from '../../history/history.ts';
+import type { Op } from '../../history/op.ts';
+import type { Value } from '../../history/value.ts';
+import type { Judged } from './headline.ts';
+import { storyOf } from './run-story.ts';
+
+type Line = Omit<Op, 'index'>;
+
+const nodeIds = ['n1', 'n2', 'n3'];
+
+/** It takes a millisecond. */
+const op = (ms: number, f: string, key: number, input: Value, output = input, end: Partial<Line> = {}): Line[] => [
+  { time: ms * 1e6, process: 0, node: 'n1', type: 'invoke', f, key, value: input },
+  { time: (ms + 1) * 1e6, process: 0, node: 'n1', type: 'ok', f, key, value: output, ...end },
+];
+
+const nemesis = (ns: number, f: string, value: Value): Line[] =>
+  [0, 1].map((later) => ({ time: ns + later, process: 'nemesis', type: 'info', f, value }));
+
+const fault = (ms: number, f: string, nodes?: string[]): Line[] => nemesis(ms * 1e6, f, { f, nodes } as never);
+
+const change = (ms: number, role: string) => ({
+  time: ms * 1e6,
+  node: 'n1',
+  role,
+  term: 0,
+  primary: role === 'keeper',
+});
+
+function told(lines: readonly Line[][], judged: Partial<Judged> = {}, steps: readonly string[] = []) {
+  const ops = lines.flat().sort((a, b) => a.time - b.time);
+  const history = History.from(ops.map((line, index) => ({ index, ...line })));
+  const results = { checkers: { linearizable: checkLinearizable(history, { model: register() }) }, ...judged };
+  return storyOf({ history, results, nodeIds, steps: steps.map((text) => readTimedStep(text, nodeIds)) });
+}
+
+test('keys are called keys, causes come first, and the story ends with the contradiction', () => {
+  const lines = [op(1, 'write', 3, 7), fault(5, 'kill', ['n1']), fault(8, 'start', ['n1']), op(9, 'read', 3, null)];
+  const nodeChanges = [change(0, 'keeper'), change(5, 'down'), change(8, 'keeper')];
+  expect(told([...lines, op(20, 'read', 4, null), fault(30, 'kill', ['n2'])], { nodeChanges })).toEqual([
+    '0.000 s  n1 is keeper from the start.',
+    '0.001 s  Process 0 asks n1: write 7 on key 3. It gets ok.',
+    '0.005 s  Fault: kill n1.',
+    '0.008 s  n1 starts again.',
+    '0.008 s  n1 is keeper now.',
+    '0.009 s  Process 0 asks n1: read of key 3. It gets nil.',
+  ]);
+});
+
+test('the heal at the end is told where something follows from it', () => {
+  const heal = [...nemesis(8e6, 'phase', 'heal'), ...nemesis(8e6 + 2, 'start', { f: 'start', nodes: ['n1'] } as never)];
+  const lines = [fault(5, 'kill', ['n1']), heal];
+  const nodeChanges = [change(5, 'down'), change(8, 'keeper')];
+  expect(told(lines, { nodeChanges })).toEqual(['0.005 s  Fault: kill n1.']);
+  expect(told([...lines, op(9, 'read', 3, null)], { nodeChanges }).slice(1, 3)).toEqual([
+    '0.008 s  n1 starts again.',
+    '0.008 s  n1 is keeper now.',
+  ]);
+});
+
+test('under any order timers, deaths, and starts are told, and a node that dies does not answer', () => {
+  const lines = [fault(0, 'any-order'), op(4, 'write', 3, 7, 7, { type: 'info', error: 'connection-reset' })];
+  const steps = ['at 0.001 s fire n1 tick', 'at 0.002 s fire n1 tick', 'at 0.005 s crash n1 keeping 0'];
+  const brokenInvariants = [{ name: 'kept', node: 'n1', time: 8e6, reason: 'n1 has forgotten' }];
+  const nodeChanges = [change(5, 'down'), change(8, 'idle'), change(9, 'keeper')];
+  expect(told(lines, { nodeChanges, brokenInvariants }, steps).slice(1)).toEqual([
+    '0.001 s  The timer "tick" of n1 fires 2 times.',
+    '0.004 s  Process 0 asks n1: write 7 on key 3.',
+    '0.005 s  n1 dies, and keeps nothing that it had not synced.',
+    '0.005 s  Process 0, which asked n1 at 0.004 s, does not learn whether it happened (connection-reset).',
+    '0.008 s  n1 starts again.',
+    '0.008 s  The invariant kept breaks: n1 has forgotten.',
+  ]);
+});
+
+test('of a transaction each key is named, and what was read there', () => {
+  const [append, read] = [['append', 1, 6], (value: Value): Value => ['r', 2, value]] as const;
+  const lines = op(1, 'txn', 0, [append, read(null)], [append, read([5])]).map(({ key: _, ...line }) => line);
+  const history = History.from(lines.map((line, index) => ({ index, ...line })));
+  expect(storyOf({ history, results: { checkers: {} }, nodeIds })).toEqual([
+    '0.001 s  Process 0 asks n1: txn (append 6 on key 1, read of key 2). It gets [5] for key 2.',
+  ]);
+});
+
+test('of a long run faults and the ops that contradict each other are told, and the rest is counted', () => {
+  const others = Array.from({ length: 200 }, (_, i) => op(10 + 2 * i, 'read', 3 + (i % 2), null, i % 2 ? null : 7));
+  const story = told([op(1, 'write', 3, 7), fault(5, 'pause', ['n2']), ...others, op(500, 'read', 3, null)]);
+  expect(story).toEqual(
+    expect.arrayContaining(['0.005 s  Fault: pause n2.', expect.stringMatching(/… {2}\d+ more events/)]),
+  );
+  expect(story.length).toBeLessThan(45);
+  expect(story.slice(-2)).toEqual([
+    '0.500 s  Process 0 asks n1: read of key 3. It gets nil.',
+    'Not told: 100 events of timers, messages, roles, or other keys.',
+  ]);
+});
+
+test('a node that dies only when it is to start is told to die first', () => {
+  const lines = [op(1, 'write', 3, 7), fault(5, 'kill', ['n1']), fault(8, 'start', ['n1']), op(9, 'read', 3, null)];
+  const nodeChanges = [change(0, 'keeper'), change(8, 'down'), change(8, 'keeper')];
+  expect(told(lines, { nodeChanges }).slice(2, 6)).toEqual([
+    '0.005 s  Fault: kill n1.',
+    '0.008 s  n1 dies.',
+    '0.008 s  n1 starts again.',
+    '0.008 s  n1 is keeper now.',
+  ]);
+});
+
+test('a run that ends in an error during the heal is told up to the start that caused it', () => {
+  const lines = [...fault(5, 'kill', ['n1']), ...nemesis(6e6, 'phase', 'heal'), fault(7, 'start', nodeIds)[0]];
+  const history = History.from(lines.map((line, index) => ({ index, ...line })));
+  expect(storyOf({ history, results: { checkers: {} }, nodeIds, isCutShort: true })).toEqual([
+    '0.005 s  Fault: kill n1.',
+    '0.007 s  Nodes that are down start again.',
+  ]);
+});

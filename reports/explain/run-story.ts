@@ -1,0 +1,292 @@
+/**
+ * A run, told event by event: who leads, what breaks, what clients ask and are answered. Causes stand before their effects,
+ * and the story ends where the contradiction is complete. Of a long run what matters least is left out.
+ */
+import { beginsFault, type Fault } from '../../harness/fault.ts';
+import type { NodeChange } from '../../harness/ports.ts';
+import { writeFault } from '../../harness/schedule/fault-words.ts';
+import type { Step, TimedStep } from '../../harness/schedule/step-words.ts';
+import { cut, displayList, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
+import type { Op } from '../../history/op.ts';
+import { isArray, nameOf, type Value, valuesEqual } from '../../history/value.ts';
+import { instantNs } from './events-between.ts';
+import { type Judged, whatShows } from './headline.ts';
+import { type Lines, readSpans, type Span } from './spans.ts';
+import { isRead } from './transaction-text.ts';
+
+export interface ToldRun {
+  readonly history: Lines;
+  readonly results: Judged;
+  readonly nodeIds: readonly string[];
+  /** Those of its schedule. */
+  readonly steps?: readonly TimedStep[];
+  /** It ends in an error, which even the heal may have caused. */
+  readonly isCutShort?: boolean;
+}
+
+/** What has more events is no story. */
+const eventsMax = 40;
+/** Of more, so many are told from before the end. */
+const earlierMax = 12;
+const valueMax = 120;
+
+/** What goes first where there is too much. */
+const weights = { aside: 0, op: 1, cluster: 2, evidence: 3 } as const;
+
+interface Event {
+  /** Nanoseconds. What has no line in the history stands between lines by a fraction. */
+  readonly time: number;
+  readonly sentence: string;
+  readonly weight: number;
+  /** Of a question and of its answer. */
+  readonly span?: Span;
+}
+
+/** A line for each event, with its time. Empty only where nothing happens. Linear in the ops, and quadratic in the faults. */
+export function storyOf({ history, results, nodeIds, steps = [], isCutShort = false }: ToldRun): readonly string[] {
+  const { nodeChanges = [], brokenInvariants = [] } = results;
+  const { lines: shown = [], endNs = Number.POSITIVE_INFINITY } = whatShows(results, history) ?? {};
+  const faults = faultsOf(history);
+  const spans = readSpans(history);
+  const after = causesIn(faults, spans);
+  // The heal may begin in the instant of the last step, but after it.
+  const heal = healOf(history);
+  const isAtStep = (time: number): boolean => steps.some(({ at }) => isSameInstant(at, time));
+  const afterOthers = causesIn(
+    faults.filter(({ time }) => time < heal || !isAtStep(time)),
+    spans,
+  );
+  const events: readonly Event[] = [
+    ...faults.map((op) => ({ time: op.time, sentence: tellFault(op, nodeIds), weight: weights.cluster })),
+    ...(isCutShort ? faultUnderWay(history, nodeIds) : []),
+    ...steps.flatMap(({ at, step }) => ofStep(step).map((told) => ({ time: afterOthers(at) + 0.25, ...told }))),
+    ...ofNodes(nodeChanges, faults, steps, after),
+    ...brokenInvariants.slice(0, 1).map(({ time, node, name, reason }) => ({
+      time: afterOthers(time, node) + 0.75,
+      sentence: `The invariant ${name} breaks: ${reason.replace(/\.$/, '')}.`,
+      weight: weights.evidence,
+    })),
+    ...conversationsOf(spans, new Set(shown)),
+  ].sort((a, b) => a.time - b.time);
+  // An invariant breaks in an instant of which more lines may follow.
+  const end = Math.max(endNs, ...events.filter(isBreachAt(endNs)).map(({ time }) => time));
+  const told = events.filter(({ time }) => time <= end);
+  // The heal with which each run ends explains nothing where nothing follows.
+  const last = told.findLastIndex(
+    ({ time, span, weight }) => time < heal || isCutShort || span !== undefined || weight === weights.evidence,
+  );
+  return shortened(joined(told.slice(0, last + 1)));
+}
+
+const isSameInstant = (time: number, line: number): boolean => line >= time && line - time < instantNs;
+
+const isBreachAt =
+  (endNs: number) =>
+  ({ time, span, weight }: Event): boolean =>
+    span === undefined && weight === weights.evidence && isSameInstant(endNs, time);
+
+/**
+ * Lines of one instant differ by nanoseconds, and what nodes do has the time of the instant itself. Gives the time of the
+ * last fault in the instant, or of the last question to the node.
+ */
+function causesIn(faults: readonly Op[], spans: readonly Span[]): (time: number, node?: string) => number {
+  const byInstant = new Map<number, { readonly time: number; readonly asked?: string | undefined }[]>();
+  for (const cause of [...faults, ...spans.map(({ startNs, node = '' }) => ({ time: startNs, asked: node }))]) {
+    const instant = Math.floor(cause.time / instantNs);
+    byInstant.set(instant, [...(byInstant.get(instant) ?? []), cause]);
+  }
+  return (time, node) => {
+    const near = [0, 1].flatMap((next) => byInstant.get(Math.floor(time / instantNs) + next) ?? []);
+    const causes = near.filter((each) => isSameInstant(time, each.time) && [undefined, node].includes(each.asked));
+    return Math.max(time - 1, ...causes.map((each) => each.time));
+  };
+}
+
+const nemesisOps = (history: Lines): readonly Op[] =>
+  [...(history.nemesisLines?.() ?? Array(history.length).keys())]
+    .map((line) => history.op(line))
+    .filter(({ process }) => process === 'nemesis');
+
+const healOf = (history: Lines): number =>
+  nemesisOps(history).find(({ f, value }) => f === 'phase' && value === 'heal')?.time ?? Number.POSITIVE_INFINITY;
+
+const nodesOf = ({ value }: Op): readonly string[] | undefined =>
+  (value as { readonly nodes?: readonly string[] } | null)?.nodes;
+
+/** Those that hit something. Of the two lines of each the second says whom. */
+const faultsOf = (history: Lines): readonly Op[] =>
+  nemesisOps(history).filter(
+    (op, i) =>
+      i % 2 === 1 && op.f !== 'phase' && op.f !== 'settle' && op.error === undefined && nodesOf(op)?.length !== 0,
+  );
+
+/** Of the one in which the run ended nothing says whom it hit. */
+function faultUnderWay(history: Lines, nodeIds: readonly string[]): readonly Event[] {
+  const ops = nemesisOps(history);
+  const op = ops.at(-1);
+  if (op === undefined || ops.length % 2 === 0 || op.f === 'settle') return [];
+  const sentence = op.f === 'start' ? 'Nodes that are down start again.' : tellFault(op, nodeIds);
+  return [{ time: op.time, sentence, weight: weights.cluster }];
+}
+
+function tellFault(op: Op, nodeIds: readonly string[]): string {
+  const { f, value } = op;
+  if (f === 'any-order') return 'From now on messages, timers, and syncs come in any order: late, twice, or never.';
+  if (f === 'in-order') return 'From now on all comes in its usual order again.';
+  if (f === 'heal') return 'The partition heals.';
+  const nodes = nodesOf(op) ?? [];
+  if (f === 'start') return `${displayList(nodes)} ${nodes.length === 1 ? 'starts' : 'start'} again.`;
+  return `${beginsFault(f) ? 'Fault' : 'End of a fault'}: ${writeFault(value as unknown as Fault, nodeIds)}.`;
+}
+
+/** Deliveries and syncs are too many to be told; deaths and starts are told of the node. */
+function ofStep(step: Step): readonly Pick<Event, 'sentence' | 'weight'>[] {
+  const { cluster, aside } = weights;
+  if ('by' in step) return [{ sentence: `An operator asks ${step.by} to ${step.does} ${step.node}.`, weight: cluster }];
+  if (step.does === 'bump') return [{ sentence: `The clock of ${step.node} jumps by ${step.ms} ms.`, weight: cluster }];
+  if (step.does === 'fire') return [{ sentence: `The timer "${step.timer}" of ${step.node} fires.`, weight: aside }];
+  if (!('message' in step) || step.does === 'deliver') return [];
+  const { type, from, to } = step.message;
+  const fate = step.does === 'delay' ? `is delayed by ${step.ms} ms` : step.does === 'lose' ? 'is lost' : 'is doubled';
+  return [{ sentence: `The message ${type} from ${from} to ${to} ${fate}.`, weight: aside }];
+}
+
+function ofNodes(
+  changes: readonly NodeChange[],
+  faults: readonly Op[],
+  steps: readonly TimedStep[],
+  after: (time: number, node?: string) => number,
+): readonly Event[] {
+  const [kills, starts] = ['kill', 'start'].map((name) => faults.filter(({ f }) => f === name)) as [Op[], Op[]];
+  const isToldAs = (told: readonly Op[], { time, node }: NodeChange): boolean =>
+    told.some((op) => isSameInstant(time, op.time) && nodesOf(op)?.includes(node));
+  const last = new Map<string, NodeChange>();
+  const events: Event[] = [];
+  // A pause changes nothing of what a node takes itself for.
+  for (const change of changes.filter(({ role }) => role !== 'paused')) {
+    const { time, node, role, term, primary } = change;
+    const before = last.get(node);
+    last.set(node, change);
+    const tell = (sentence: string, asked?: string, weight: number = weights.cluster): void =>
+      void events.push({ time: after(time, asked) + 0.5, sentence, weight });
+    if (role === 'down') {
+      if (isToldAs(kills, change)) continue;
+      // One that was killed and had no step to die in dies when it is to start.
+      const start = starts.find((op) => isToldAs([op], change));
+      const isLast = (): boolean => changes.findLast((other) => other.node === node && other.time === time) === change;
+      if (start === undefined || isLast()) tell(tellDeath(change, steps));
+      else events.push({ time: start.time - 0.5, sentence: tellDeath(change, steps), weight: weights.cluster });
+      continue;
+    }
+    if (before?.role === 'down' && !isToldAs(starts, change)) tell(`${node} starts again.`);
+    if (primary && before === undefined && time === 0) tell(`${node} is ${role} from the start.`);
+    else if (primary && !before?.primary) tell(`${node} is ${role} now${term > 0 ? `, in term ${term}` : ''}.`, node);
+    else if (!primary && before?.primary) tell(`${node} is no longer ${before.role}.`, undefined, weights.aside);
+  }
+  return events;
+}
+
+function tellDeath({ time, node }: NodeChange, steps: readonly TimedStep[]): string {
+  const step = steps.find(({ at, step }) => at === time && step.does === 'crash' && step.node === node)?.step;
+  if (step?.does !== 'crash') return `${node} dies.`;
+  if (step.kept === 0) return `${node} dies, and keeps nothing that it had not synced.`;
+  return `${node} dies, and keeps at most ${plural(step.kept, 'write')} that it had not synced.`;
+}
+
+function conversationsOf(spans: readonly Span[], shown: ReadonlySet<number>): readonly Event[] {
+  const isShown = ({ index, completion = index }: Span): boolean => shown.has(index) || shown.has(completion);
+  const keys = spans.filter(isShown).map(({ key = null }) => key);
+  return spans.flatMap((span) => {
+    const { process, node = 'a node', key = null, startNs, endNs } = span;
+    const isOnKey = keys.length === 0 || keys.some((each) => valuesEqual(each, key));
+    // An op that may happen at any later time is much like a fault.
+    const weight = isShown(span)
+      ? weights.evidence
+      : !isOnKey
+        ? weights.aside
+        : span.type === 'info'
+          ? weights.cluster
+          : weights.op;
+    const question = { time: startNs, sentence: `Process ${process} asks ${node}: ${asked(span)}.`, weight, span };
+    if (endNs === undefined) return [question];
+    const sentence = `Process ${process}, which asked ${node} at ${displayTime(startNs)}, ${got(span)}.`;
+    return [question, { time: endNs, sentence, weight, span }];
+  });
+}
+
+const microOpsIn = ({ f }: Span, value: Value): readonly (readonly Value[])[] | undefined =>
+  f === 'txn' && isArray(value) && value.every((each) => isArray(each) && each.length === 3)
+    ? (value as readonly (readonly Value[])[])
+    : undefined;
+
+/** `read of key 3`, `write 7 on key 3`. */
+function opText(f: string, key: Value | undefined, value: Value): string {
+  const what = value === null ? f : `${f} ${displayValue(value, valueMax)}`;
+  return key === undefined ? what : `${what} ${value === null ? 'of' : 'on'} key ${displayValue(key, 40)}`;
+}
+
+function asked(span: Span): string {
+  const texts = microOpsIn(span, span.input)?.map((microOp) => {
+    const [f = null, key, value = null] = microOp;
+    return isRead(microOp) ? opText('read', key, null) : opText(nameOf(f) ?? displayValue(f), key, value);
+  });
+  return texts === undefined ? opText(span.f, span.key, span.input) : `txn (${cut(texts.join(', '), 2 * valueMax)})`;
+}
+
+/** An `info` is no answer of the node, or none that tells. */
+function got(span: Span): string {
+  const { type, input, output, error } = span;
+  const why = error === undefined ? '' : ` (${typeof error === 'string' ? cut(error, 60) : displayValue(error, 60)})`;
+  if (type === 'info') return `does not learn whether it happened${why}`;
+  if (type !== 'ok') return `${type === 'refused' ? 'is refused' : 'fails'}${why}`;
+  const reads = microOpsIn(span, output)
+    ?.filter(isRead)
+    .map(([, key = null, value = null]) => `${displayValue(value, valueMax)} for key ${displayValue(key, 40)}`);
+  if (reads !== undefined)
+    return `gets ${reads.length === 0 ? 'ok' : cut([...new Set(reads)].join(', '), 2 * valueMax)}`;
+  return `gets ${input !== null && valuesEqual(input, output) ? 'ok' : displayValue(output, valueMax)}`;
+}
+
+/** A question and its answer with nothing between them are one event, and so is what happens several times in a row. */
+function joined(events: readonly Event[]): readonly Event[] {
+  const all: Event[] = [];
+  for (let i = 0; i < events.length; ) {
+    const event = events[i] as Event;
+    const { span, sentence } = event;
+    let end = i + 1;
+    while (end < events.length && (span ? events[end]?.span === span : events[end]?.sentence === sentence)) end++;
+    const more = span === undefined ? ` ${end - i} times.` : ` It ${got(span)}.`;
+    all.push(end === i + 1 ? event : { ...event, sentence: `${span ? sentence : sentence.slice(0, -1)}${more}` });
+    i = end;
+  }
+  return all;
+}
+
+/** Of too many events details and ops on other keys go first, and then all but the end and what weighs most before it. */
+function shortened(all: readonly Event[]): readonly string[] {
+  const events = all.length <= eventsMax ? all : all.filter(({ weight }) => weight > weights.aside);
+  const end = events.length <= eventsMax ? 0 : events.length - (eventsMax - earlierMax);
+  const earlier = events.slice(0, end).toSorted((a, b) => a.weight - b.weight);
+  const heaviest = [...earlier.slice(-earlierMax), ...events.slice(end)];
+  // No answer without its question.
+  const kept = new Set(heaviest.map((event) => event.span ?? event));
+  const timeOf = ({ time }: Event): string => displayTime(Math.max(0, Math.ceil(time)));
+  const width = Math.max(0, ...heaviest.map((event) => timeOf(event).length));
+  const lines: string[] = [];
+  let left = 0;
+  const tellLeft = (): void => {
+    if (left > 0) lines.push(`${'…'.padStart(width)}  ${plural(left, 'more event')}`);
+    left = 0;
+  };
+  for (const event of events) {
+    if (kept.has(event.span ?? event)) {
+      tellLeft();
+      lines.push(`${timeOf(event).padStart(width)}  ${displayText(event.sentence)}`);
+    } else left++;
+  }
+  tellLeft();
+  const aside = all.length - events.length;
+  return aside === 0
+    ? lines
+    : [...lines, `Not told: ${plural(aside, 'event')} of timers, messages, roles, or other keys.`];
+}

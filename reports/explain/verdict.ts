@@ -1,0 +1,287 @@
+/** What a run came to, in words: the terminal, the HTML report, and JUnit say the same. */
+
+import type { Validity, Verdict } from '../../checkers/checker.ts';
+import type { KeyFailure, LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
+import type { AvailabilityVerdict } from '../../checkers/properties/availability.ts';
+import type { Outage } from '../../checkers/properties/outages.ts';
+import type { SetFullVerdict } from '../../checkers/properties/set-full.ts';
+import type { Evidence, TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
+import type { Results } from '../../harness/results.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { displayCount, displayList, displayMs, displayText, displayValue, plural } from '../../history/display.ts';
+import { worstFirst } from './anomaly-words.ts';
+import { describeExcused } from './excused.ts';
+import { scalarText, wordsOf } from './field-text.ts';
+
+export const verdictWord = (valid: Validity): 'valid' | 'INVALID' | 'unknown' =>
+  valid === true ? 'valid' : valid === false ? 'INVALID' : 'unknown';
+
+export const verdictSign = (valid: Validity): '✓' | '✗' | '?' => (valid === true ? '✓' : valid === false ? '✗' : '?');
+
+/** n1, n2, … */
+const carriesFailures = (verdict: Verdict): verdict is LinearizableVerdict =>
+  Array.isArray(verdict.failures) && verdict.failures.every((failure) => Array.isArray(failure?.story));
+
+/** One counterexample, and the checker that found it. */
+export interface Violation {
+  readonly checker: string;
+  readonly failure: KeyFailure;
+}
+
+/** All counterexamples, in the order of the checkers. */
+export function violationsOf(results: Pick<Results, 'checkers'>): Violation[] {
+  return Object.entries(results.checkers).flatMap(([checker, verdict]) =>
+    carriesFailures(verdict) ? verdict.failures.map((failure) => ({ checker, failure })) : [],
+  );
+}
+
+export function isTransactional(verdict: Verdict): verdict is TransactionalVerdict {
+  const { models, anomalies, otherAnomalies, not, alsoNot, undecided, evidence } =
+    verdict as Partial<TransactionalVerdict>;
+  const lists = [models, anomalies, otherAnomalies, not, alsoNot, undecided];
+  return lists.every(Array.isArray) && typeof evidence === 'object' && evidence !== null;
+}
+
+/** Cases of an anomaly, those that the checker tells of. */
+export const casesOf = ({ evidence }: TransactionalVerdict, anomaly: string): readonly Evidence[] =>
+  Object.hasOwn(evidence, anomaly) ? evidence[anomaly]! : [];
+
+/**
+ * The worst anomaly that the models asked for do not have, with the first case of it; undefined where there is none.
+ */
+export function worstAnomaly(
+  verdict: Verdict,
+): { readonly verdict: TransactionalVerdict; readonly anomaly: string; readonly evidence: Evidence } | undefined {
+  if (verdict.valid !== false || !isTransactional(verdict)) return undefined;
+  const anomaly = worstFirst(verdict.anomalies).find((name) => casesOf(verdict, name).length > 0);
+  return anomaly === undefined ? undefined : { verdict, anomaly, evidence: casesOf(verdict, anomaly)[0]! };
+}
+
+function summarizeTransactional({ valid, reason, models, anomalies, transactions }: TransactionalVerdict): string {
+  if (valid === 'unknown' && reason !== undefined) return reason;
+  if (valid === false) return `not ${displayList(models)}: ${displayList(worstFirst(anomalies))}`;
+  return `${plural(transactions, 'transaction')}, no anomaly that ${displayList(models)} rules out`;
+}
+
+function counts(verdict: Verdict): string {
+  return Object.entries(verdict)
+    .filter((entry): entry is [string, number | string] => ['number', 'string'].includes(typeof entry[1]))
+    .filter(([name]) => name !== 'reason' && name !== 'valid')
+    .slice(0, 4)
+    .map(([name, value]) =>
+      `${wordsOf(name)} ${typeof value === 'number' ? scalarText(name, value) : displayValue(value, 40)}`.replace(
+        / after 0 ms$/,
+        ' at once',
+      ),
+    )
+    .join(', ');
+}
+
+/** Of a verdict on availability, how long nothing was served at most. */
+function outage({ longestOutage }: Verdict): string {
+  const ns = (longestOutage as Outage | undefined)?.durationNs;
+  return ns === undefined ? '' : `longest outage ${displayMs(ns / 1e6)}`;
+}
+
+/** Of one on a run, what the faults left of the cluster, and whether that served. */
+function availabilityOf(verdict: Partial<AvailabilityVerdict> & Verdict): string {
+  const { quorumLostNs = 0, quorumsLost = 0, partialCutOutageNs, owed = 0, denied = 0 } = verdict;
+  const times = quorumsLost === 1 ? 'once' : `${displayCount(quorumsLost)} times`;
+  return [
+    outage(verdict),
+    quorumsLost === 0 ? '' : `no majority connected for ${displayMs(quorumLostNs / 1e6)} (${times})`,
+    partialCutOutageNs === undefined ? '' : `longest outage under partial cuts ${displayMs(partialCutOutageNs / 1e6)}`,
+    owed === 0
+      ? ''
+      : denied === 0
+        ? `connected majorities served all of ${plural(owed, 'op')}`
+        : `connected majorities left ${displayCount(denied)} of ${plural(owed, 'op')} unserved`,
+  ]
+    .filter(Boolean)
+    .join(', ');
+}
+
+/** What a checker looked at, in few words; empty where it says no more than its verdict. */
+function countsOf(verdict: Verdict): string {
+  if (isTransactional(verdict)) return plural(verdict.transactions, 'transaction');
+  if (carriesFailures(verdict)) {
+    const objects = verdict.failures[0]?.key ?? verdict.undecided[0]?.key ?? null;
+    return `${plural(verdict.keys, objects === null && verdict.keys === 1 ? 'object' : 'key')}, ${plural(verdict.ops, 'op')}`;
+  }
+  if (typeof verdict.quorumsLost === 'number') return availabilityOf(verdict);
+  return [counts(verdict), outage(verdict), describeExcused(verdict)].filter(Boolean).join(', ');
+}
+
+/** One line on a checker's verdict: its reason, or what it counted. */
+export function summarizeVerdict(verdict: Verdict): string {
+  if (isTransactional(verdict)) return summarizeTransactional(verdict);
+  return verdict.reason ?? countsOf(verdict);
+}
+
+/** The same where the reason stands at length below, in the story of a counterexample. */
+function summarizeWithStory(verdict: Verdict): string {
+  if (!carriesFailures(verdict) || verdict.failures.length === 0) return summarizeVerdict(verdict);
+  const { failures, keys, failureCount: count = failures.length } = verdict;
+  const named = failures.map(({ key }) => displayValue(key, 20));
+  if (failures[0]?.key === null) return 'what clients saw is not linearizable';
+  const which =
+    count > keysMax ? `${named.slice(0, keysMax).join(', ')}, and ${count - keysMax} more` : displayList(named);
+  return `${count} of ${plural(keys, 'key')} ${count === 1 ? 'is' : 'are'} not linearizable: ${which}`;
+}
+
+const keysMax = 8;
+
+/**
+ * What stands beside a checker's name under the headline of `describeVerdict`: of a verdict that the headline explains,
+ * only what was counted; of the others, their line.
+ */
+export function findingsBeside(name: string, verdict: Verdict, results: Results): string {
+  if (name === 'stats') return succeeded(verdict);
+  if (results.headline !== undefined && verdict.valid === false) {
+    // Of the check that the headline is from, the sentence stands there.
+    const summary = summarizeWithStory(verdict);
+    return name === results.headline.checker ? summary.replace(/( \(\d+\)| was broken): .*$/s, '$1') : summary;
+  }
+  return results.valid !== true && verdict.valid === results.valid ? countsOf(verdict) : summarizeVerdict(verdict);
+}
+
+/** Of statistics, which kinds of op succeeded: how many stands above. */
+function succeeded({ byF }: Verdict): string {
+  const kinds = Object.entries((byF ?? {}) as Record<string, { readonly ok: number }>);
+  const names = kinds.flatMap(([f, { ok }]) => (ok > 0 ? [displayValue(f, 40).replaceAll('"', '')] : []));
+  return names.length === 0 ? '' : `${displayList(names)} succeeded`;
+}
+
+/** `6,076: 5,137 ok, 845 refused, 91 fail, 3 info`: refused are those that found another state than they ask for. */
+export function describeCounts({ invoke, ok, fail, info, refused = 0 }: Results['stats']): string {
+  const parts = [`${displayCount(ok)} ok`, `${displayCount(fail - refused)} fail`, `${displayCount(info)} info`];
+  if (refused > 0) parts.splice(1, 0, `${displayCount(refused)} refused`);
+  return `${displayCount(invoke)}: ${parts.join(', ')}`;
+}
+
+/** `6 partitions and 2 kills`, or `no fault`. */
+export function describeFaults(faults: Results['faults']): string {
+  const happened = Object.entries(faults).filter(([, count]) => count > 0);
+  return happened.length === 0 ? 'no fault' : displayList(happened.map(([f, count]) => plural(count, f)));
+}
+
+/** What the run really tested, and which of the target's marks it never came by. */
+export function describeTested({ tested, checkers }: Results): string {
+  if (tested === undefined) return '';
+  const { leadersLost = 0, crashesBeforeSync, conflicts = 0, marksReached, marksNotReached } = tested;
+  const { quorumsLost = 0 } = (checkers.availability ?? {}) as Partial<AvailabilityVerdict>;
+  const counts = [
+    [leadersLost, 'leader lost', 'leaders lost'],
+    [quorumsLost, 'majority lost', 'majorities lost'],
+    [crashesBeforeSync, 'crash between write and sync', 'crashes between write and sync'],
+    [conflicts, 'conflict', 'conflicts'],
+  ] as const;
+  const met = counts.flatMap(([count, one, several]) =>
+    count === 0 ? [] : `${displayCount(count)} ${count === 1 ? one : several}`,
+  );
+  const marks = marksReached + marksNotReached.length;
+  const left = marksNotReached.length > marksMax ? '' : ` (not ${displayList(marksNotReached)})`;
+  if (marks > 0) met.push(`${marksReached} of ${marks} marks reached${marksNotReached.length === 0 ? '' : left}`);
+  return met.join(', ');
+}
+
+/** Marks that are named; of more only the number is told. */
+const marksMax = 4;
+
+/** What the nodes did for it. */
+export function describeCost({ tested }: Results): string {
+  const { elections, messagesPerOp, bytesPerOp } = tested ?? {};
+  return [
+    elections === undefined ? '' : plural(elections, 'election'),
+    messagesPerOp === undefined
+      ? ''
+      : `${messagesPerOp} ${messagesPerOp === 1 ? 'message' : 'messages'} and ${displayCount(bytesPerOp ?? 0)} bytes an op`,
+  ]
+    .filter(Boolean)
+    .join(', ');
+}
+
+/** Of elements that must reach all nodes, how long that took: by this, too, designs are compared. */
+export function describeSpread({ checkers }: Results): string {
+  const { stableLatencyNs: latencies } = (checkers['set-full'] ?? {}) as Partial<SetFullVerdict>;
+  if (checkers['final-reads'] === undefined || latencies === undefined) return '';
+  return `everywhere after ${displayMs(latencies.p50 / 1e6)} (median), ${displayMs(latencies.max / 1e6)} (slowest)`;
+}
+
+/** Types that are named in a line. */
+const typesMax = 5;
+
+/** What nodes sent each other, by type. */
+export function describeMessages({ messages }: Results): string {
+  if (messages === undefined || messages.count === 0) return '';
+  const types = Object.entries(messages.byType);
+  const named = types.slice(0, typesMax).map(([type, count]) => `${displayCount(count)} ${displayText(type)}`);
+  const more = types.length > typesMax ? [`${types.length - typesMax} more types`] : [];
+  return `${displayCount(messages.count)} between nodes: ${[...named, ...more].join(', ')}`;
+}
+
+const places = {
+  sim: 'in the simulator',
+  process: 'as real processes',
+  docker: 'in containers',
+  namespace: 'as processes with a network each',
+  external: 'in a cluster that ran already',
+} as const;
+
+/** What was tested, in a sentence without its full stop. */
+export function describeRun(results: Results, spec: TestSpec): string {
+  const where = places[results.runtime];
+  const bug = results.bug === null ? '' : `, with the bug ${results.bug},`;
+  const load =
+    spec.schedule?.ops === undefined
+      ? `for ${displayMs(spec.timeLimitMs)} at ${spec.rate} ops/s`
+      : `for the ${plural(spec.schedule.ops.length, 'op')} of its schedule`;
+  return (
+    `${results.target}${bug} ran on ${plural(nodeIdsOf(spec).length, 'node')} ${where} and served the ${results.workload} workload ` +
+    `${load}, with ${describeFaults(results.faults)}`
+  );
+}
+
+/** Why the verdict is what it is, in a sentence without its full stop. */
+export function describeVerdict(results: Results): string {
+  const all = Object.entries(results.checkers);
+  if (results.headline !== undefined) return results.headline.line;
+  if (results.valid === true) return `${plural(all.length, 'check')} passed: ${displayList(all.map(([name]) => name))}`;
+  const telling = all.filter(([, verdict]) => verdict.valid === results.valid);
+  const why = telling
+    .map(([name, verdict]) => {
+      const summary = summarizeWithStory(verdict).replace(/\.$/, '');
+      // A sentence says by itself what it is about.
+      return summary.includes(name) || /^[A-Z]/.test(summary) ? summary : `${name}: ${summary}`;
+    })
+    .join('; ');
+  if (results.interrupted) return why === '' ? 'the run was interrupted' : `the run was interrupted; ${why}`;
+  return why === '' ? 'no checker gave a reason' : why;
+}
+
+/** Why a violation is no surprise; undefined when it is one. */
+export function describeExpected(results: Results): string | undefined {
+  if (results.valid === true) {
+    if (results.bug === null) return undefined;
+    return `The bug ${results.bug} is switched on, and did not show: docs/targets.md names the faults it takes, and --runs tries many seeds.`;
+  }
+  if (results.expected === 'bug') return `Expected: the bug ${results.bug ?? ''} is switched on.`;
+  if (results.expected !== 'limit') return undefined;
+  const { target, limits = [] } = results;
+  const broken = Object.entries(results.checkers).filter(
+    ([name, { valid }]) => valid === false && name !== 'invariants',
+  );
+  const checks = broken.length === 0 ? 'this check' : `the check ${displayList(broken.map(([name]) => name))}`;
+  const limit = `Expected, as a stated limit: ${target} may fail ${checks}`;
+  if (limits.length > 0) return `${limit}, for ${displayList(limits)}.`;
+  return `${limit} under the faults that happened (${describeFaults(results.faults)}).`;
+}
+
+/** Describes the software of a third-party system, as `etcd 3.4.23 from /usr/bin/etcd`. Empty if it is unknown. */
+export function describeServers({ target, servers = [] }: Results): string {
+  const parts = servers.map(({ version, source, nodes }) => {
+    const where = servers.length === 1 ? '' : ` on ${nodes.join(', ')}`;
+    return `${version ?? 'of unknown version'}${source === null ? '' : ` from ${source}`}${where}`;
+  });
+  return parts.length === 0 ? '' : displayText(`${target} ${parts.join('; ')}`);
+}

@@ -1,0 +1,468 @@
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { gunzipSync } from 'node:zlib';
+import type { Browser, Page } from 'playwright-core';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { checkLinearizable } from '../../checkers/linearizable/linearizable.ts';
+import { casRegister } from '../../checkers/models/register.ts';
+import { availability } from '../../checkers/properties/availability.ts';
+import { perf } from '../../checkers/properties/perf.ts';
+import { setFull } from '../../checkers/properties/set-full.ts';
+import { checkListAppend } from '../../checkers/transactional/list-append.ts';
+import { historyOfText } from '../../checkers/transactional/testing/transactions-of-text.ts';
+import { launchBrowser, whyNoBrowser } from '../../dev/testing/browser.ts';
+import { isThorough, sampled } from '../../dev/testing/cases.ts';
+import { History } from '../../history/history.ts';
+import { readHistory } from '../../history/read.ts';
+import { renderJunit } from '../ci/junit.ts';
+import { decodePage } from '../client/decode.ts';
+import { encodePart, findOps } from '../server/history-parts.ts';
+import { runsPage, testPage } from '../server/runs-pages.ts';
+import { readRun } from '../store/recorded-run.ts';
+import type { StoredRunSummary } from '../store/stored-runs.ts';
+import { longHistory } from '../testing/long-history.ts';
+import { linesOf, type Sample, sampleRun } from '../testing/sample.ts';
+import { historyReport } from './history-report.ts';
+import { type ReportInput, renderHtml } from './html.ts';
+import { readNodeLogs } from './node-logs.ts';
+import { asServed, renderServedPage } from './page.ts';
+
+const bundler: { bundleClient(): Promise<{ script: string; style: string }> } = await import(
+  '../client/build.js' as string
+);
+
+describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
+  let folder: string;
+  let browser: Browser;
+  let assets: { script: string; style: string };
+
+  beforeAll(async () => {
+    folder = mkdtempSync(join(tmpdir(), 'ftest-report-'));
+    assets = await bundler.bundleClient();
+    browser = await launchBrowser();
+  });
+  afterAll(async () => {
+    await browser?.close();
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  /** Opens the report of a run. */
+  const open = async ({ results, spec, history, logs }: Sample & Pick<ReportInput, 'logs'>) =>
+    openPage(await renderHtml({ results, spec, history, ...(logs === undefined ? {} : { logs }) }, assets));
+
+  /** `complaints` are errors and refusals of the page. */
+  async function openPage(html: string): Promise<{ page: Page; complaints: string[] }> {
+    const file = join(folder, `${Math.random()}.html`);
+    writeFileSync(file, html);
+    const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, colorScheme: 'light' });
+    const complaints: string[] = [];
+    page.on('console', (message) => {
+      if (message.type() === 'error' || message.type() === 'warning') complaints.push(message.text());
+    });
+    page.on('pageerror', (error) => complaints.push(String(error)));
+    page.on('dialog', (dialog) => {
+      complaints.push(`dialog: ${dialog.message()}`);
+      dialog.dismiss().catch(() => {});
+    });
+    await page.goto(pathToFileURL(file).href);
+    await page.waitForSelector('html[data-ready]');
+    return { page, complaints };
+  }
+
+  /** How many different colours a canvas shows: more than two when something is drawn on it. */
+  const colours = (page: Page, selector: string): Promise<number> =>
+    page.evaluate(`{
+      const canvas = document.querySelector(${JSON.stringify(selector)});
+      const { data } = canvas.getContext('2d').getImageData(0, 0, canvas.width, canvas.height);
+      new Set(new Uint32Array(data.buffer)).size;
+    }`);
+
+  const verdicts = [
+    ['invalid', false],
+    ['valid', true],
+    ['unknown', 'unknown'],
+  ] as const;
+  test.each(sampled(verdicts, 1))(
+    'a report that is %s opens without complaint and is accessible',
+    async (word, valid) => {
+      const { page, complaints } = await open(sampleRun({ valid }));
+      const verdict = page.locator('h1');
+      expect(await verdict.isVisible()).toBe(true);
+      expect((await verdict.textContent())?.toLowerCase()).toContain(word);
+      for (const canvas of ['#overview .uplot canvas', '#overview > canvas', '#ops > canvas']) {
+        expect(await colours(page, canvas), canvas).toBeGreaterThan(10);
+      }
+      await expectAccessible(page);
+      expect(complaints).toEqual([]);
+      await page.close();
+    },
+  );
+
+  test('messages are drawn as arrows, which say what they are', async () => {
+    const messages = {
+      places: ['clients', 'n1', 'n2'],
+      types: ['<b>ask</b>', 'answer'],
+      from: [1, 2, 1],
+      to: [2, 1, 2],
+      type: [0, 1, 0],
+      sentUs: [1_000_000, 1_010_000, 1_020_000],
+      tookUs: [10_000, -1, 10_000],
+      sentMeanwhile: [0, 0, 0],
+      op: [-1, -1, -1],
+      process: [-1, -1, -1],
+      total: 3,
+    };
+    const { page, complaints } = await openPage(await renderHtml({ ...sampleRun({}), messages }, assets));
+    await page.getByRole('button', { name: 'Messages' }).click();
+    // Points at everything.
+    const texts = await page.evaluate<string>(`{
+      const canvas = document.querySelector('#ops > canvas');
+      const { left, top, width, height } = canvas.getBoundingClientRect();
+      const told = new Set();
+      for (let y = 4; y < height; y += 6) {
+        for (let x = 100; x < width; x += 12) {
+          canvas.dispatchEvent(new PointerEvent('pointermove', { clientX: left + x, clientY: top + y }));
+          const tip = document.querySelector('#tip');
+          if (!tip.hidden) told.add(tip.textContent);
+          if (!tip.hidden && tip.textContent.startsWith('<b>ask')) window.asked = { x, y };
+        }
+      }
+      [...told].join('\\n');
+    }`);
+    expect(texts).toContain('<b>ask</b>n1 to n2sent at');
+    expect(texts).toContain('never arrived');
+    const said = page.locator('#ops-said');
+    await page.locator('#ops > canvas').click({ position: await page.evaluate('window.asked') });
+    expect(await said.textContent()).toContain('0 came before it, 2 after it, and 0 are concurrent');
+    // The next that n1 sent: the answer never came, so it could not know of that.
+    await page.keyboard.press('ArrowRight');
+    expect(await said.textContent()).toContain('1 came before it, 0 after it, and 1 are concurrent');
+    await page.keyboard.press('Escape');
+    expect(await said.textContent()).toBe('');
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  async function expectAccessible(page: Page): Promise<void> {
+    await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
+    const { violations } = await page.evaluate<{ violations: unknown[] }>('axe.run()');
+    expect(violations).toEqual([]);
+    if (!isThorough) return;
+    // In the dark only the colours are others.
+    await page.emulateMedia({ colorScheme: 'dark' });
+    const dark = await page.evaluate<{ violations: unknown[] }>(`axe.run({ runOnly: ['color-contrast'] })`);
+    expect(dark.violations).toEqual([]);
+  }
+
+  const checked = (history: ReturnType<typeof longHistory>, linearization = false) => ({
+    name: 'history.jsonl',
+    history,
+    verdict: checkLinearizable(history, { model: casRegister(), linearization }),
+    model: 'linearizable',
+    workload: 'cas-register',
+    checkMs: 12,
+  });
+
+  test('a report on a history that is invalid', async () => {
+    const { page, complaints } = await openPage(await historyReport([checked(longHistory({ stale: true }))], assets));
+    await page.locator('.drawing').scrollIntoViewIfNeeded();
+    await page.waitForSelector('.frame svg .op.impossible');
+    expect(await page.locator('.frame .op.told').count()).toBeGreaterThan(1);
+    expect(await page.locator('.frame .band').count()).toBe(2);
+    // The faults overlap, and their names stand side by side.
+    const [first, second] = await page.locator('.frame text.fault[visibility=visible]').all();
+    const { x, width } = (await first!.boundingBox())!;
+    expect((await second!.boundingBox())!.x).toBeGreaterThanOrEqual(x + width);
+    expect(await page.locator('.frame .dead').count()).toBe(1);
+    await expectAccessible(page);
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test('a report on a history that is valid draws the order', async () => {
+    const { page, complaints } = await openPage(await historyReport([checked(longHistory({}), true)], assets));
+    await page.waitForSelector('.frame svg .op');
+    expect(await page.locator('.frame .op').count()).toBe(1000);
+    expect(await page.locator('.frame .point').count()).toBe(1000);
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  /** Three cycles, reads that disagree, and long values. */
+  function anomalous() {
+    const history = historyOfText(`
+      0 invoke ax1 ry az1 az2
+      1 invoke ay1 rx
+      0 ok ax1 ry= az1 az2
+      1 ok ay1 rx=
+      2 invoke rx rz
+      2 ok rx= rz=${Array.from({ length: 60 }, (_, i) => i + 1).join(',')}
+      3 invoke rz
+      3 ok rz=1,3`);
+    const verdict = { ...checkListAppend(history), ops: 4 };
+    return { name: 'a.edn', history, verdict, model: 'strict-serializable', workload: 'list-append', checkMs: 12 };
+  }
+
+  test('a report on transactions that are not isolated', async () => {
+    const { page, complaints } = await openPage(await historyReport([anomalous()], assets));
+    await page.evaluate('document.querySelectorAll("details").forEach((one) => { one.open = true; })');
+    expect(await page.locator('svg.graph .node').count()).toBeGreaterThan(3);
+    expect(await page.locator('.differs').count()).toBeGreaterThan(1);
+    // Every text of a graph within its box or on its label, every graph within its frame, and no page wider than the
+    // window.
+    const outside =
+      await page.evaluate(`[...document.querySelectorAll('.graph .node, .graph .edge')].flatMap((part) => {
+      const box = part.querySelector('rect')?.getBoundingClientRect();
+      if (box === undefined) return [];
+      const whole = part.ownerSVGElement.getBoundingClientRect();
+      return [...part.querySelectorAll('text')].filter((text) => {
+        const { left, right, top, bottom } = text.getBoundingClientRect();
+        const fits = left >= box.left && right <= box.right && top >= box.top - 2 && bottom <= box.bottom + 2;
+        return !fits || left < whole.left || right > whole.right || top < whole.top || bottom > whole.bottom;
+      }).map((text) => text.textContent);
+    })`);
+    expect(outside).toEqual([]);
+    expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
+    const strokes = await page.evaluate<string[]>(
+      `[...document.querySelectorAll('.graph .edge path')].map((path) => getComputedStyle(path).strokeDasharray + getComputedStyle(path).stroke)`,
+    );
+    expect(new Set(strokes).size).toBeGreaterThan(1);
+    await expectAccessible(page);
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test('a run with what classic checkers found', async () => {
+    const sample = sampleRun({ ops: 2000 });
+    const run = History.from(sample.history.ops);
+    const adds = [
+      ...[1, 2, 3].flatMap((value) => ['invoke', 'ok'].map((type) => ({ process: 0, type, f: 'add', value }))),
+      { process: 1, type: 'invoke', f: 'read', value: null },
+      { process: 1, type: 'ok', f: 'read', value: [1, 9] },
+    ].map((op, index) => ({ ...op, index, time: index * 1e6 }) as never);
+    const checkers = {
+      'set-full': setFull().check(History.from(adds)),
+      perf: perf().check(run),
+      availability: availability().check(run),
+    };
+    const { page, complaints } = await open({ ...sample, results: { ...sample.results, valid: false, checkers } });
+    expect(await page.locator('svg.chart polyline').count()).toBeGreaterThan(6);
+    expect(await page.locator('svg.bar').count()).toBeGreaterThan(6);
+    expect(await page.evaluate('document.documentElement.scrollWidth <= innerWidth')).toBe(true);
+    await expectAccessible(page);
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test('an op says its state before and after, to the mouse and to the keyboard', async () => {
+    const { page } = await openPage(await historyReport([checked(longHistory({ stale: true }))], assets));
+    await page.locator('.drawing').scrollIntoViewIfNeeded();
+    await page.waitForSelector('.frame svg .op.impossible');
+    await page.locator('.frame .op.impossible').hover();
+    expect(await page.locator('#tip').textContent()).toContain('No order explains it.');
+    await page.getByRole('button', { name: 'Step on' }).click();
+    expect(await page.locator('.drawing .said').textContent()).toMatch(/Number \d+ in this order, (from|which finds) /);
+    await page.locator('.frame').focus();
+    await page.keyboard.press('ArrowRight');
+    const first = await page.locator('.drawing .said').textContent();
+    expect(first).toMatch(/process \d+/);
+    await page.keyboard.press('ArrowUp');
+    expect(await page.locator('.drawing .said').textContent()).not.toBe(first);
+    expect(await page.locator('.frame .op.focused').count()).toBe(1);
+    await page.close();
+  });
+
+  test('the orders are shown one after the other', async () => {
+    const { page } = await open(sampleRun({ valid: false }));
+    await page.locator('.drawing').scrollIntoViewIfNeeded();
+    await page.waitForSelector('.frame svg .point');
+    expect(await page.locator('.frame .point').count()).toBe(4);
+    await page.getByRole('button', { name: 'Next order' }).click();
+    expect(await page.locator('.frame .point').count()).toBe(1);
+    expect(await page.locator('.chosen').textContent()).toBe('Order 2 of 2: 3 ops, and no further');
+    await page.getByRole('button', { name: 'Next order' }).click();
+    expect(await page.locator('.frame .point').count()).toBe(4);
+    await page.close();
+  });
+
+  test('hostile values stay text', async () => {
+    const hostile = '</script><img src=x onerror="alert(1)">';
+    const { page, complaints } = await open(sampleRun({ valid: false, hostile }));
+    expect(await page.locator('img').count()).toBe(0);
+    await page.locator('.figure .op').first().hover();
+    expect(await page.locator('#tip').textContent()).toContain('process');
+    expect(await page.locator('#tip img').count()).toBe(0);
+    expect(await page.locator('article').first().textContent()).toContain('<img src=x');
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test('pointing at a configuration shows which ops were pending', async () => {
+    const { page } = await open(sampleRun({ valid: false }));
+    await page.locator('.configurations li').first().hover();
+    expect(await page.locator('.figure .op.pending').count()).toBeGreaterThan(0);
+    await page.close();
+  });
+
+  test('the timeline is driven by the keyboard', async () => {
+    const lines = ['starts', 'leads', 'follows'].map((text, i) => ({ timeNs: (i + 1) * 1e10, node: `n${i}`, text }));
+    const sample = sampleRun();
+    const { page } = await open({ ...sample, logs: { near: () => ({ lines, isAll: true }) } });
+    await page.locator('#log-search').fill('n1 lea');
+    expect(await page.locator('#log-found').textContent()).toBe('1 line');
+    await page.locator('.moment:visible').click();
+    expect(await page.locator('#ops-time').textContent()).toBe('Shown: 19.75 s to 20.25 s of 61.8 s');
+    await page.locator('#ops').focus();
+    await page.keyboard.press('ArrowRight');
+    const first = await page.locator('#ops-said').textContent();
+    expect(first).toMatch(/process \d+/);
+    await page.keyboard.press('ArrowRight');
+    expect(await page.locator('#ops-said').textContent()).not.toBe(first);
+    // The charts zoom with it.
+    const whole = await page.locator('#overview-time').textContent();
+    await page.keyboard.press('+');
+    const zoomed = await page.locator('#ops-time').textContent();
+    expect(zoomed).toMatch(/^Shown: \d/);
+    expect(zoomed).not.toBe(whole);
+    expect(await page.locator('#overview-time').textContent()).toBe(zoomed);
+    // An op is found by its words, and stands out until another is chosen.
+    const write = `write ${sample.history.ops.find(({ f }) => f === 'write')!.value}`;
+    await page.locator('#op-search').fill(write);
+    await page.locator('#op-hits .moment').first().click();
+    expect(await page.locator('#ops-said').textContent()).toContain(`${write} · `);
+    await page.close();
+  });
+
+  test('the line that reproduces the run can be copied', async () => {
+    const { page } = await open(sampleRun());
+    await page.locator('#copy').click();
+    await expect.poll(() => page.locator('#copy').textContent()).not.toBe('Copy');
+    expect(await page.evaluate('getSelection().toString()')).toContain('ftest raft');
+    await page.close();
+  });
+
+  test('everything but the charts can be read without script', async () => {
+    const sample = sampleRun({ valid: false });
+    const page = await (await browser.newContext({ javaScriptEnabled: false })).newPage();
+    await page.setContent(await renderHtml(sample, assets));
+    expect(await page.locator('.story').textContent()).toContain('no order of these ops explains it');
+    expect(await page.locator('.figure').count()).toBe(1);
+    await page.close();
+  });
+
+  test.runIf(isThorough)(
+    'of more than 100,000 ops those around faults are drawn, and a server has the others',
+    async () => {
+      const sample = sampleRun({ ops: 200_000 });
+      const history = History.from(sample.history.ops);
+      const line = { timeNs: 0, node: 'n1', text: 'starts' };
+      const logs = { near: (timeNs: number) => ({ lines: [{ ...line, timeNs }], isAll: false }) };
+      const html = await renderHtml({ ...sample, history, logs }, assets);
+      const { page, complaints } = await openPage(html);
+      const held = /holds ([\d,]+) of 200,000 ops/.exec((await page.locator('footer').textContent())!)![1]!;
+      expect(Number(held.replaceAll(',', ''))).toBeLessThan(100_000);
+      expect(await colours(page, '#overview .uplot canvas')).toBeGreaterThan(10);
+      expect(complaints).toEqual([]);
+
+      const asked: string[] = [];
+      await page.route('http://store/**', async (route) => {
+        const { pathname, searchParams } = new URL(route.request().url());
+        const ms = (name: string): number => Number(searchParams.get(name)) * 1e6;
+        asked.push(pathname);
+        if (pathname === '/index.html') await route.fulfill({ contentType: 'text/html', body: asServed(html) });
+        else if (pathname === '/found') {
+          await route.fulfill({ json: await findOps(history, searchParams.get('words')!) });
+        } else if (pathname === '/logs') await route.fulfill({ json: logs.near(ms('at')) });
+        else await route.fulfill({ body: Buffer.from(encodePart(history, ms('from'), ms('to'), 10)) });
+      });
+      await page.goto('http://store/index.html');
+      await page.waitForSelector('html[data-ready]', { state: 'attached' });
+      // One in the middle that the page does not hold.
+      const inside = unheld(history, html);
+      await page.locator('#op-search').fill(`line ${inside + 1}`);
+      await page.locator('#op-hits .moment').click();
+      await expect.poll(() => page.locator('#ops-rest').textContent()).toMatch(/^, all \d+ ops$/);
+      await page.locator('#ops').focus();
+      await page.keyboard.press('ArrowRight');
+      expect(await page.locator('#ops-said').textContent()).toMatch(/ · .*, line \d+/);
+      const secondsOfLog = async () => Number.parseFloat((await page.locator('#log-lines tbody').textContent())!);
+      await expect.poll(secondsOfLog).toBeCloseTo(history.time(inside) / 1e9, -1);
+      await page.keyboard.press('0');
+      await expect.poll(() => page.locator('#ops-rest').textContent()).toBe(', with 200,000 ops: zoom in to see each');
+      expect(complaints).toEqual([]);
+      await page.close();
+    },
+  );
+
+  /** The invocation nearest to the middle that the page does not hold. */
+  function unheld(history: History, html: string): number {
+    const base64 = /id="data">([^<]*)</.exec(html)![1]!;
+    const held = new Set(decodePage(gunzipSync(Buffer.from(base64, 'base64'))).columns.index);
+    return history.clientInvocations().find((line) => line > history.length / 2 && !held.has(line))!;
+  }
+
+  test('pages over all runs can be used by everybody', async () => {
+    const common = { series: 'raft-register-kill', startedAt: '2026-12-24T10:00:00.000Z', target: 'raft' };
+    const run = { ...common, workload: 'register', nemesis: 'kill', runtime: 'sim', seed: 7, bug: null, wallMs: 9 };
+    const runs = (['true', 'false', 'unknown', 'running'] as const).map(
+      (state): StoredRunSummary => ({
+        ...run,
+        state,
+        name: `${run.series}/${state}`,
+        why: '',
+        invoke: 9,
+        ok: 8,
+        p99Ns: 1e6,
+      }),
+    );
+    const filter = { words: '', state: '', target: '', workload: '', page: 1 };
+    const page = await browser.newPage({ viewport: { width: 390, height: 800 } });
+    for (const body of [runsPage(runs, filter), testPage(run.series, runs)]) {
+      await page.emulateMedia({ colorScheme: 'light' });
+      await page.setContent(renderServedPage({ title: 'Runs', body }, assets.style).html);
+      await expectAccessible(page);
+      // What is too wide scrolls by itself.
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+    }
+    await page.close();
+  });
+
+  test('a run that an earlier version stored opens', async () => {
+    const stored = fileURLToPath(new URL('../../cli/testdata/runs-of-format-1/invalid', import.meta.url));
+    const { results, spec, historyPath } = readRun(stored);
+    const history = await readHistory(historyPath);
+    const html = await renderHtml({ results: results!, spec, history, logs: readNodeLogs(stored) }, assets);
+    const { page, complaints } = await openPage(html);
+    expect(await page.locator('#ops-tools button').first().textContent()).toMatch(/^Counterexample/);
+    expect(await colours(page, '#ops > canvas')).toBeGreaterThan(10);
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test('a run in which nothing happened opens', async () => {
+    const sample = sampleRun({ valid: 'unknown' });
+    const stats = { invoke: 0, ok: 0, fail: 0, info: 0 };
+    const { page, complaints } = await open({
+      ...sample,
+      results: { ...sample.results, stats, faults: {}, nodeChanges: [], marks: {} },
+      history: linesOf([]),
+    });
+    await page.locator('#ops').focus();
+    await page.keyboard.press('ArrowRight');
+    expect(complaints).toEqual([]);
+    await page.close();
+  });
+
+  test('a browser agrees that junit.xml is well-formed', async () => {
+    const page = await browser.newPage();
+    const xml = renderJunit([sampleRun({ valid: false, hostile: ']]>&<a b="\u0000\ud800">' })]);
+    const root = await page.evaluate(
+      `new DOMParser().parseFromString(${JSON.stringify(xml)}, 'application/xml').documentElement.nodeName`,
+    );
+    expect(root).toBe('testsuites');
+    await page.close();
+  });
+});

@@ -1,0 +1,539 @@
+/**
+ * index.html: one file that needs nothing else. Everything that matters is in the markup and can be read without
+ * script; charts, the timeline, and what is around a counterexample are drawn by the page's own code (client/) from
+ * what is packed into the page.
+ */
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { Misdeed } from '../../harness/ports.ts';
+import type { Results } from '../../harness/results.ts';
+import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { displayCount, displayList, displayMs, displayText, displayTime, plural } from '../../history/display.ts';
+import type { Op } from '../../history/op.ts';
+import { worstFirst } from '../explain/anomaly-words.ts';
+import { eventsBetween } from '../explain/events-between.ts';
+import { type FaultWindow, readFaults } from '../explain/fault-windows.ts';
+import { sentencesOf } from '../explain/headline.ts';
+import { firstWhere, invocationOf, type Lines, readSpans, type Span } from '../explain/spans.ts';
+import { type Measurements, measure } from '../explain/throughput.ts';
+import {
+  casesOf,
+  describeCost,
+  describeExpected,
+  describeFaults,
+  describeRun,
+  describeServers,
+  describeTested,
+  describeVerdict,
+  findingsBeside,
+  isTransactional,
+  type Violation,
+  verdictSign,
+  violationsOf,
+} from '../explain/verdict.ts';
+import { type Counterexample, drawingHint, drawingId, renderCounterexample, titleOf } from './counterexample.ts';
+import { hasDetails, renderDetails } from './details.ts';
+import { drawAll, encodeDrawings, fitting, subjectOf } from './drawing.ts';
+import { type Markup, markup, type Part } from './markup.ts';
+import { type NodeLogs, renderNodeLogs } from './node-logs.ts';
+import { packOps } from './packed-ops.ts';
+import { builtAssets, classOf, type PageAssets, renderPage, section, table, wordOf } from './page.ts';
+import { columnNames, encodePage, neverUs, opTypes, type PageHead, type PageProblem } from './page-data.ts';
+import { Room, renderTransactional } from './transactional.ts';
+
+export interface ReportInput {
+  readonly results: Results;
+  readonly spec: TestSpec;
+  readonly history: Lines;
+  /** What nodes sent, where the runtime saw it. */
+  readonly messages?: RecordedMessages | undefined;
+  readonly logs?: NodeLogs;
+}
+
+/** Of a longer history the page holds single ops only around violations and faults. */
+export const opsShownMax = 100_000;
+/** Lines around the beginnings and ends of all faults together. */
+const faultLinesMax = 60_000;
+/** How many lines before a counterexample's end are always included. */
+const problemLinesMax = 20_000;
+/** On both sides of each op of an anomaly. */
+const linesAround = 500;
+const prefixShown = 24;
+/** Anomalies that are marked in the charts, at most. */
+const anomaliesMax = 8;
+
+/** A violation with the ops that explain it. */
+interface Told extends Violation {
+  readonly contradiction: number | undefined;
+  readonly minimal: readonly Span[];
+  readonly around: readonly Span[];
+}
+
+function tell(history: Lines, violations: readonly Violation[]): Told[] {
+  const wanted = violations.map(({ failure }) => {
+    const contradiction = invocationOf(history, failure.completion);
+    const minimal = new Set(failure.conflict ?? failure.minimal);
+    const pending = failure.configurations.flatMap((configuration) => configuration.pending);
+    const around = new Set([...minimal, ...failure.prefix.slice(-prefixShown), ...pending]);
+    if (contradiction !== undefined) around.add(contradiction);
+    return { contradiction, minimal, around };
+  });
+  const all = new Set(wanted.flatMap(({ around }) => [...around]));
+  const spans = all.size === 0 ? [] : readSpans(history, ({ index }) => all.has(index));
+  return violations.map((violation, i) => {
+    const { contradiction, minimal, around } = wanted[i] as (typeof wanted)[number];
+    const pick = (set: ReadonlySet<number>): Span[] => spans.filter(({ index }) => set.has(index));
+    return { ...violation, contradiction, minimal: pick(minimal), around: pick(around) };
+  });
+}
+
+function problemOf(told: Told, label: string): PageProblem {
+  const spans = told.minimal.length > 0 ? told.minimal : told.around;
+  const startMs = Math.min(...spans.map(({ startNs }) => startNs)) / 1e6;
+  const ends = spans.map(({ startNs, endNs }) => (endNs ?? startNs) / 1e6);
+  const last = told.around.find(({ completion }) => completion === told.failure.completion);
+  const endMs = Math.max(...ends, (last?.endNs ?? 0) / 1e6);
+  return {
+    label,
+    startMs,
+    endMs,
+    atMs: last?.endNs === undefined ? endMs : last.endNs / 1e6,
+    ops: spans.map(({ index }) => index),
+    contradiction: told.contradiction ?? -1,
+    // Where a read had seen the newer value, that says nothing of who wrote it.
+    replacedBy: spans.find(({ index, input }) => index === told.failure.clash?.by && input !== null)?.index ?? -1,
+  };
+}
+
+/** The worst anomalies of transactions, the first case of each. */
+function anomaliesIn(history: Lines, { checkers }: Results): PageProblem[] {
+  const cases = Object.values(checkers).flatMap((verdict) => {
+    if (verdict.valid !== false || !isTransactional(verdict)) return [];
+    return worstFirst(verdict.anomalies).flatMap((anomaly) => {
+      const [first] = casesOf(verdict, anomaly);
+      return first === undefined ? [] : [{ anomaly, ops: first.ops }];
+    });
+  });
+  const shown = cases.slice(0, anomaliesMax);
+  const wanted = new Set(shown.flatMap(({ ops }) => ops));
+  const spans = new Map(
+    (wanted.size === 0 ? [] : readSpans(history, ({ index }) => wanted.has(index))).map((span) => [span.index, span]),
+  );
+  return shown.flatMap(({ anomaly, ops }) => {
+    const all = ops.flatMap((line) => spans.get(line) ?? []);
+    if (all.length === 0) return [];
+    const endMs = Math.max(...all.map(({ startNs, endNs }) => (endNs ?? startNs) / 1e6));
+    const startMs = Math.min(...all.map(({ startNs }) => startNs / 1e6));
+    const lines = all.map(({ index }) => index);
+    return [{ label: anomaly, startMs, endMs, atMs: endMs, ops: lines, contradiction: -1, replacedBy: -1 }];
+  });
+}
+
+/** How much is shown around what a node did, in milliseconds. */
+const aroundNodeMs = 50;
+
+/** The first that a node did that it must not, whether or not clients noticed. */
+function wrongdoing({ brokenInvariants, checkers }: Results): PageProblem[] {
+  const { misdeeds = [] } = (checkers.nodes ?? {}) as { readonly misdeeds?: readonly Misdeed[] };
+  const all = [
+    ...brokenInvariants.map(({ name, breach, time }) => ({ label: breach ?? name, atMs: time / 1e6 })),
+    ...misdeeds.map(({ node, time }) => ({ label: `Mistake of ${node}`, atMs: time / 1e6 })),
+  ];
+  // Others follow from the first, within a few milliseconds.
+  return all.slice(0, 1).map(({ label, atMs }) => ({
+    label: displayText(label),
+    startMs: Math.max(0, atMs - aroundNodeMs),
+    endMs: atMs + aroundNodeMs,
+    atMs,
+    ops: [],
+    contradiction: -1,
+    replacedBy: -1,
+  }));
+}
+
+/** All that the page leads to, what matters most first. */
+const problemsIn = (history: Lines, results: Results, told: readonly Told[]): PageProblem[] => [
+  ...told.map((one, i) => problemOf(one, told.length === 1 ? 'Counterexample' : `Counterexample ${i + 1}`)),
+  ...anomaliesIn(history, results),
+  ...wrongdoing(results),
+];
+
+/** When what matters most happened, in milliseconds: the first that went wrong, or else the first fault. */
+export function momentOfInterest({ results, spec, history }: ReportInput): number {
+  const told = tell(history, violationsOf(results).slice(0, 1));
+  return momentOf(problemsIn(history, results, told), readFaults(history, nodeIdsOf(spec)).windows);
+}
+
+const momentOf = ([problem]: readonly PageProblem[], [fault]: readonly FaultWindow[]): number =>
+  problem?.atMs ?? (fault?.startNs ?? 0) / 1e6;
+
+/** The first line at or after a time. */
+const lineAt = (history: Lines, ms: number): number =>
+  firstWhere(history.length, (line) => history.op(line).time >= ms * 1e6);
+
+/** Of a history with more ops the page holds by themselves only those around violations and faults. */
+function sampling(
+  history: Lines,
+  opsTotal: number,
+  told: readonly Told[],
+  problems: readonly PageProblem[],
+  faults: readonly FaultWindow[],
+): (invocation: Op, ordinal: number) => boolean {
+  if (opsTotal <= opsShownMax) return () => true;
+  const isWanted = new Uint8Array(history.length);
+  const wanted = (from: number, to: number): void => void isWanted.fill(1, Math.max(0, from), Math.max(0, to));
+  for (const { around, failure } of told) {
+    const first = Math.min(failure.completion, ...around.map(({ index }) => index));
+    wanted(Math.max(first, failure.completion - problemLinesMax), failure.completion + 200);
+  }
+  for (const { startMs, endMs } of problems.slice(0, told.length)) {
+    // As much of what is around it as the timeline shows.
+    const aroundMs = (endMs - startMs) / 2 + 5;
+    const [from, to] = [lineAt(history, startMs - aroundMs), lineAt(history, endMs + aroundMs)];
+    if (to - from < problemLinesMax) wanted(from, to);
+  }
+  for (const { ops, startMs, endMs } of problems.slice(told.length)) {
+    for (const line of ops) wanted(line - linesAround, line + linesAround);
+    if (ops.length === 0) wanted(lineAt(history, startMs) - linesAround, lineAt(history, endMs) + linesAround);
+  }
+  const moments = faults.flatMap(({ from, to }) => [from, to]);
+  const linesEach = Math.floor(Math.min(faultLinesMax, history.length / 20) / Math.max(1, moments.length));
+  for (const line of moments) wanted(line - linesEach / 4, line + linesEach);
+  return ({ index }) => isWanted[index] === 1;
+}
+
+/** Everything that is read from the history before the page is written. */
+interface Read {
+  readonly measured: Measurements;
+  readonly told: readonly Told[];
+  readonly problems: readonly PageProblem[];
+  readonly faults: ReturnType<typeof readFaults>;
+}
+
+function pack(input: ReportInput, { measured, told, problems, faults }: Read): { bytes: Uint8Array; shown: number } {
+  const { results, spec, history } = input;
+  const spans = readSpans(history, sampling(history, results.stats.invoke, told, problems, faults.windows));
+  const { texts, columns } = packOps(spans);
+  const between = ({ startNs, endNs }: { startNs: number; endNs: number }) => ({
+    startMs: startNs / 1e6,
+    endMs: endNs / 1e6,
+  });
+  const head: PageHead = {
+    durationMs: Math.max(1, measured.durationNs / 1e6),
+    concurrency: spec.concurrency,
+    nodes: nodeIdsOf(spec),
+    texts,
+    throughput: measured.throughput,
+    faults: faults.windows.map((fault) => ({
+      f: fault.f,
+      label: fault.label,
+      detail: fault.detail,
+      healed: fault.healed,
+      ...between(fault),
+    })),
+    phases: faults.phases.map((phase) => ({ name: phase.name, ...between(phase) })),
+    nodeChanges: results.nodeChanges.map(({ time, node, role, term, primary }) => ({
+      timeMs: time / 1e6,
+      node,
+      role,
+      term,
+      primary,
+    })),
+    problems,
+    ...(input.messages === undefined ? {} : { messages: input.messages }),
+    opsTotal: results.stats.invoke,
+    opTypes,
+    neverUs,
+    columns: columnNames,
+  };
+  return { bytes: encodePage(head, columns), shown: spans.length };
+}
+
+function heading({ results, spec }: ReportInput): Markup {
+  const { stats } = results;
+  const { refused = 0 } = stats;
+  const expected = describeExpected(results);
+  const figures: [string, string][] = [
+    [displayCount(stats.invoke), 'ops'],
+    [stats.invoke === 0 ? '–' : `${((100 * stats.ok) / stats.invoke).toFixed(1)} %`, 'ok'],
+    [displayCount(refused), 'refused'],
+    [displayCount(stats.fail - refused), 'fail'],
+    [displayCount(stats.info), 'info'],
+    [displayCount(Object.values(results.faults).reduce((sum, count) => sum + count, 0)), 'faults'],
+    [displayMs(results.simulatedMs), results.runtime === 'sim' ? 'simulated' : 'run time'],
+    [displayMs(results.wallMs), 'wall time'],
+  ];
+  return markup`<header class="${classOf[`${results.valid}`]}"><p class="identity">${results.target}<span>${results.workload}</span><span>${describeNemeses(
+    spec,
+  )}</span><span>seed ${results.seed}</span>${results.bug === null ? null : markup`<span>bug ${results.bug}</span>`}</p><h1><span class="sign" aria-hidden="true">${verdictSign(results.valid)}</span>${wordOf[`${results.valid}`]}</h1><p class="why">${describeVerdict(results)}.</p>${results.headline === undefined ? null : markup`<p class="shown">${sentencesOf(results.headline).join(' ')}</p>`}${(results.warnings ?? []).map((warning) => markup`<p class="warning">Warning: ${warning}</p>`)}<p class="what">${describeRun(results, spec)}.${results.servers === undefined ? null : ` Server: ${describeServers(results)}.`}</p>${
+    expected === undefined ? null : markup`<p class="expected">${expected}</p>`
+  }<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>${playground(results, spec)}<dl class="figures">${figures.map(
+    ([number, name]) => markup`<div><dt>${name}</dt><dd>${number}</dd></div>`,
+  )}</dl></header>`;
+}
+
+/** A page of its own, which is made when somebody asks for it. `ftest serve` has it behind the link. */
+function playground({ store }: Results, { runtime, config }: TestSpec): Part {
+  if (store === null || runtime !== 'sim') return null;
+  const link = config === undefined ? markup`<a href="playground.html" hidden>the playground</a>` : null;
+  return markup`<p class="playground">Go through it step by step, or change it: ${link}<code>${asTyped(`ftest playground ${shellWord(store)}`)}</code></p>`;
+}
+
+const failedFirst = (checkers: Results['checkers']): readonly (readonly [string, Results['checkers'][string]])[] => {
+  const all = Object.entries(checkers);
+  return [...all.filter(([, { valid }]) => valid === false), ...all.filter(([, { valid }]) => valid !== false)];
+};
+
+function checkers(results: Results): Markup {
+  const rows = failedFirst(results.checkers).map(([name, verdict]) => [
+    name,
+    markup`<span class="verdict ${classOf[`${verdict.valid}`]}"><span aria-hidden="true">${verdictSign(verdict.valid)}</span> ${wordOf[`${verdict.valid}`].toLowerCase()}</span>`,
+    findingsBeside(name, verdict, results) || heldOf(name, results),
+  ]);
+  return section('checkers', 'Checkers', table('Checkers', ['Checker', 'Verdict', 'Findings'], rows));
+}
+
+/** What two checkers went by that count nothing. */
+function heldOf(name: string, { faults, checkers }: Results): string {
+  if (name === 'faults') return `${describeFaults(faults)} happened`;
+  const watched = checkers[name]?.watched;
+  return Array.isArray(watched) && watched.length > 0 ? `${displayText(displayList(watched.map(String)))} held` : '';
+}
+
+const asSentence = (text: string): string => (text === '' ? '' : `${text.charAt(0).toUpperCase()}${text.slice(1)}.`);
+
+/** What a pass rests on, and what it says nothing of. */
+function coverage({ results, spec }: ReportInput): Part {
+  const { tested, faults, marks, warnings = [], checkers } = results;
+  if (tested === undefined) return null;
+  const happened = Object.entries(faults).filter(([, count]) => count > 0);
+  const reached = Object.keys(marks).filter((name) => (marks[name] ?? 0) > 0 && !tested.marksNotReached.includes(name));
+  const unknown = Object.entries(checkers).filter(([, { valid }]) => valid === 'unknown');
+  const done = [
+    `${displayCount(results.stats.ok)} ops that were ok, by ${plural(spec.concurrency, 'client')} on ${plural(nodeIdsOf(spec).length, 'node')}`,
+    ...happened.map(([f, count]) => plural(count, f)),
+    ...reached.map((name) => name.replaceAll('-', ' ')),
+  ];
+  const left = [
+    ...warnings,
+    ...unknown.map(([name]) => `${name}: undecided`),
+    ...(happened.length === 0 ? ['any fault'] : []),
+    ...tested.marksNotReached.map((name) => name.replaceAll('-', ' ')),
+  ];
+  const list = (items: readonly string[]): Markup =>
+    markup`<ul>${items.map((item) => markup`<li>${displayText(item)}</li>`)}</ul>`;
+  const cost = describeCost(results);
+  return markup`<details class="coverage"><summary>What was tested, and what was not</summary><p>${asSentence(describeTested(results))}${cost === '' ? null : markup` It took ${cost}.`}</p><h3>Happened in this run</h3>${list(done)}<h3>Did not happen, so that the verdict says nothing of it</h3>${
+    left.length === 0 ? markup`<p>Nothing that the target names.</p>` : list(left)
+  }</details>`;
+}
+
+function violations(examples: readonly Counterexample[], history: Lines): Part {
+  const [first, ...rest] = examples.map((example) => renderCounterexample(example, history));
+  if (first === undefined) return null;
+  return section(
+    'violations',
+    rest.length === 0 ? 'The counterexample' : `${examples.length} counterexamples`,
+    drawingHint,
+    first,
+    rest.length === 0
+      ? null
+      : markup`<details><summary>${plural(rest.length, 'more counterexample')}</summary>${rest}</details>`,
+  );
+}
+
+/**
+ * What the checkers of transactions found, and what others tell beside their verdicts, a section each: those of bad
+ * verdicts apart.
+ */
+async function findings({ checkers }: Results, history: Lines): Promise<{ bad: Markup[]; others: Markup[] }> {
+  const room = new Room();
+  const [bad, others]: [Markup[], Markup[]] = [[], []];
+  for (const [number, [name, verdict]] of Object.entries(checkers).entries()) {
+    const id = `findings-${number + 1}`;
+    const sections = verdict.valid === true ? others : bad;
+    if (isTransactional(verdict)) {
+      sections.push(section(id, `Transactions: ${name}`, await renderTransactional(id, verdict, history, room)));
+    } else if (!shownElsewhere.has(name) && hasDetails(verdict)) {
+      sections.push(section(id, `Details: ${name}`, room.fit(renderDetails(id, verdict, history)) ?? noRoom));
+    }
+  }
+  return { bad, others };
+}
+
+/** Checkers whose findings have sections of their own, or stand beside their names. */
+const shownElsewhere: ReadonlySet<string> = new Set(['stats', 'faults', 'invariants']);
+
+const noRoom = markup`<p class="hint">There is no room for them here; results.json has them.</p>`;
+
+function invariants({ brokenInvariants }: Results): Part {
+  if (brokenInvariants.length === 0) return null;
+  const rows = brokenInvariants.map(({ name, time, node, reason }) => [
+    name,
+    markup`<span class="whole">${displayTime(time)}</span>`,
+    node,
+    reason,
+  ]);
+  return section(
+    'invariants',
+    'Broken invariants',
+    table('Broken invariants', ['Invariant', 'First at', 'Node', 'What is wrong'], rows),
+  );
+}
+
+const overTime = (): Markup =>
+  section(
+    'over-time',
+    'Over time',
+    markup`<p class="hint" id="over-time-hint">Drag across a chart to zoom in, double-click to see the whole run. The timeline of ops below zooms with it. With the keyboard: + and − zoom, ← and → move, 0 shows all.</p><noscript><p>The charts are drawn by the page's script, which this browser does not run.</p></noscript><p class="hint" id="overview-time"></p><div id="overview" class="canvas-block" tabindex="0" role="group" aria-labelledby="over-time" aria-describedby="over-time-hint"></div>`,
+  );
+
+const timeline = (sampled: boolean, messages: RecordedMessages | undefined): Markup =>
+  section(
+    'timeline',
+    'Timeline of ops',
+    markup`<p class="hint" id="timeline-hint">Drag to move, scroll with Ctrl or pinch to zoom, click at an op or a message. With the keyboard: + and − zoom, the arrows go from op to op, 0 shows all.</p>${
+      sampled
+        ? markup`<p class="hint">Of so many ops this page holds those around violations and faults. <span class="unserved">Opened by <code>ftest serve</code>, it shows all of them wherever you zoom in.</span><span class="served">Zoom in anywhere to see the others: they are read from the run's folder.</span></p>`
+        : null
+    }<details><summary>How to read it</summary><p class="hint">One row per client, which goes on as another process after an op that ended in info, as nobody knows whether that happened.</p>${
+      messages === undefined
+        ? null
+        : markup`<p class="hint">Each arrow is a message, from when it was sent to when it arrived; those that never did end in a cross. Of an op or a message that you choose, what it could know of has the colour <span class="swatch before"></span>and what could know of it <span class="swatch after"></span>; all that is concurrent turns faint, until Esc.${
+            messages.sentUs.length < messages.total
+              ? ` Here are ${displayCount(messages.sentUs.length)} of ${displayCount(messages.total)} messages, around the moment that matters most.`
+              : ''
+          }</p>`
+    }</details><div id="ops-tools" class="tools"></div><p class="search"><label>Find an op <input class="field" type="search" id="op-search" placeholder="write 3"></label><span id="op-count" role="status"></span></p><ol id="op-hits" hidden></ol><p class="hint"><span id="ops-time"></span><span id="ops-rest" role="status"></span></p><div id="ops" class="canvas-block" tabindex="0" role="group" aria-labelledby="timeline" aria-describedby="timeline-hint"></div><p id="ops-said" class="said" aria-live="polite"></p>`,
+  );
+
+function faultList({ faults: { windows } }: Read): Markup {
+  if (windows.length === 0) return section('faults', 'Faults', markup`<p>No fault happened.</p>`);
+  const shown = windows.slice(0, 500);
+  const hasDetail = shown.some(({ detail }) => detail !== '');
+  const rows = shown.map(({ f, label, detail, startNs, endNs, healed }) => [
+    markup`<span class="swatch fault-${f}"></span>${label}`,
+    // To the microsecond: a node that is started again at once was down for no time.
+    ...[
+      displayTime(startNs),
+      healed ? displayTime(endNs) : 'not undone',
+      displayMs(Math.round((endNs - startNs) / 1e3) / 1e3),
+    ].map((time) => markup`<span class="whole">${time}</span>`),
+    ...(hasDetail ? [detail] : []),
+  ]);
+  const list = table('Faults', ['Fault', 'From', 'To', 'For', ...(hasDetail ? ['Detail'] : [])], rows);
+  const more =
+    windows.length > shown.length
+      ? markup`<p class="hint">The first ${shown.length} of ${displayCount(windows.length)}.</p>`
+      : null;
+  return section(
+    'faults',
+    'Faults',
+    shown.length > 12
+      ? markup`<details><summary>${plural(windows.length, 'fault')}</summary>${list}${more}</details>`
+      : list,
+  );
+}
+
+function statistics({ measured }: Read): Markup {
+  const rows = measured.latencies.map(({ f, invoke, ok, refused, fail, info, p50, p95, p99, highest }) => [
+    markup`<code>${f}</code>`,
+    ...[invoke, ok, refused, fail, info].map(displayCount),
+    p50,
+    p95,
+    p99,
+    highest,
+  ]);
+  const head = ['Op', 'Invoked', 'Ok', 'Refused', 'Fail', 'Info', 'Median', '95 %', '99 %', 'Slowest'];
+  return section(
+    'statistics',
+    'Statistics',
+    table('Statistics', head, rows, 1),
+    markup`<p class="hint">Latencies are those of ops that were ok.</p>`,
+  );
+}
+
+/** By type, and for each op, which is what designs are compared by. */
+function messageTypes({ messages }: Results): Part {
+  if (messages === undefined || messages.count === 0) return null;
+  const rows = [['all', messages.count] as const, ...Object.entries(messages.byType)].map(([type, count]) => [
+    markup`<code>${type}</code>`,
+    displayCount(count),
+    (count / Math.max(1, messages.ops)).toFixed(2),
+  ]);
+  return section(
+    'messages',
+    'Messages',
+    table('Messages', ['Type', 'Messages', 'Per op'], rows, 1),
+    markup`<p class="hint">Those between nodes, and between nodes and services; none of clients.</p>`,
+  );
+}
+
+function marks({ marks }: Results): Part {
+  const rows = Object.entries(marks).map(([name, count]) => [name.replaceAll('-', ' '), displayCount(count)]);
+  return rows.length === 0
+    ? null
+    : section('marks', 'What happened inside', table('Marks', ['Mark', 'Times'], rows, 1));
+}
+
+function footing({ results }: ReportInput, shown: number): Markup {
+  const sampled = shown < results.stats.invoke;
+  return markup`<footer><p>history.jsonl: ${plural(results.history.lines, 'line')}, SHA-256 <code>${results.history.sha256}</code></p>${
+    results.store === null ? null : markup`<p>${results.store}</p>`
+  }${
+    sampled
+      ? markup`<p>This page holds ${displayCount(shown)} of ${plural(results.stats.invoke, 'op')}: those around violations and faults. Counts, throughput, and quantiles of latency are of all ops.</p>`
+      : null
+  }</footer>`;
+}
+
+/** The page. `assets` are the built ones unless given. Linear in the history. */
+export async function renderHtml(input: ReportInput, assets: PageAssets = builtAssets()): Promise<string> {
+  const { results, history } = input;
+  const told = tell(history, violationsOf(results));
+  const read: Read = {
+    measured: measure(history),
+    told,
+    problems: problemsIn(history, results, told),
+    faults: readFaults(history, nodeIdsOf(input.spec)),
+  };
+  const { bytes, shown } = pack(input, read);
+  const subjects = read.told.map(({ failure }, i) => subjectOf(drawingId(`${i + 1}`), history, failure));
+  const drawn = fitting(drawAll(history, subjects, read.faults.windows));
+  const examples = read.told.map(({ checker, failure, minimal }, i): Counterexample => {
+    const name = `${i + 1}`;
+    const between = eventsBetween(failure, read.faults.windows, results.nodeChanges, history);
+    return { name, title: titleOf(checker, failure), failure, told: minimal, between, drawn: drawn[i] };
+  });
+  const found = await findings(results, history);
+  const logs = input.logs?.near(momentOf(read.problems, read.faults.windows) * 1e6);
+  return renderPage(
+    {
+      title: `${wordOf[`${results.valid}`]}: ${results.target} ${results.workload}, seed ${results.seed}`,
+      body: [
+        heading(input),
+        violations(examples, history),
+        checkers(results),
+        coverage(input),
+        found.bad,
+        invariants(results),
+        overTime(),
+        timeline(shown < results.stats.invoke, input.messages),
+        logs === undefined ? null : renderNodeLogs(logs),
+        faultList(read),
+        statistics(read),
+        messageTypes(results),
+        found.others,
+        marks(results),
+        footing(input, shown),
+      ],
+      data: new Map([
+        ['data', bytes],
+        ['drawings', encodeDrawings(drawn)],
+      ]),
+      isPart: shown < results.stats.invoke || logs?.isAll === false,
+    },
+    assets,
+  );
+}

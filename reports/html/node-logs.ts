@@ -1,0 +1,153 @@
+/** What nodes logged, in one list by time: the lines nearest to a moment. */
+import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { cut, displayText, displayTime, plural } from '../../history/display.ts';
+import { markup, type Part } from './markup.ts';
+import { section, table } from './page.ts';
+
+export interface LogLine {
+  readonly timeNs: number;
+  readonly node: string;
+  readonly text: string;
+}
+
+/** Lines by time. */
+export interface Near {
+  readonly lines: readonly LogLine[];
+  /** False where there are more. */
+  readonly isAll: boolean;
+}
+
+export interface NodeLogs {
+  /** The lines nearest to a moment in which all these words stand. */
+  near(momentNs: number, words?: string): Near;
+}
+
+const linesMax = 600;
+const textMax = 400;
+/** Of a log that is longer than two of these so much is read on both sides of the moment. */
+const windowBytes = 512 * 1024;
+const chunkBytes = 64 * 1024;
+
+/** The logs in a run's folder. Of long ones only what is near to the moment is read, unless words are looked for. */
+export function readNodeLogs(folder: string): NodeLogs {
+  const path = join(folder, 'nodes');
+  return {
+    near(momentNs, words = '') {
+      const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);
+      const found = logsIn(path).map((file) => nearIn(file, momentNs, wanted));
+      return nearest(
+        found.flatMap(({ lines }) => lines).sort((a, b) => a.timeNs - b.timeNs),
+        momentNs,
+        found.every(({ isAll }) => isAll),
+      );
+    },
+  };
+}
+
+function logsIn(path: string): string[] {
+  try {
+    return readdirSync(path)
+      .filter((name) => name.endsWith('.log'))
+      .map((name) => join(path, name));
+  } catch {
+    return [];
+  }
+}
+
+function nearIn(path: string, momentNs: number, words: readonly string[]): Near {
+  const file = openSync(path, 'r');
+  try {
+    const { size } = fstatSync(file);
+    const middle = words.length > 0 || size <= 2 * windowBytes ? undefined : offsetOf(file, size, momentNs);
+    const [from, to] = middle === undefined ? [0, size] : [middle - windowBytes, middle + windowBytes];
+    let near: Near = { lines: [], isAll: from <= 0 && to >= size };
+    let fresh: LogLine[] = [];
+    const node = basename(path, '.log');
+    for (const line of linesBetween(file, node, Math.max(0, from), Math.min(size, to))) {
+      if (!words.every((word) => `${node} ${line.text}`.toLowerCase().includes(word))) continue;
+      if (fresh.push(line) < linesMax) continue;
+      near = nearest([...near.lines, ...fresh], momentNs, near.isAll);
+      fresh = [];
+    }
+    return nearest([...near.lines, ...fresh], momentNs, near.isAll);
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Where the first line is that is no earlier, give or take a chunk. */
+function offsetOf(file: number, size: number, timeNs: number): number {
+  let [low, high] = [0, size];
+  while (high - low > chunkBytes) {
+    const middle = Math.floor((low + high) / 2);
+    const [first] = linesBetween(file, '', middle, Math.min(size, middle + chunkBytes));
+    if (first !== undefined && first.timeNs < timeNs) low = middle;
+    else high = middle;
+  }
+  return low;
+}
+
+/** Each begins with seconds; those after it that are indented go on with it. What begins before `from` is left out. */
+function* linesBetween(file: number, node: string, from: number, to: number): Generator<LogLine> {
+  const bytes = Buffer.alloc(chunkBytes);
+  let rest = Buffer.alloc(0);
+  let last: LogLine | undefined;
+  for (let at = from; at < to; ) {
+    const read = readSync(file, bytes, 0, Math.min(chunkBytes, to - at), at);
+    if (read === 0) break;
+    at += read;
+    const text = Buffer.concat([rest, bytes.subarray(0, read)]);
+    const end = at < to ? text.lastIndexOf(0x0a) + 1 : text.length;
+    rest = Buffer.from(text.subarray(end));
+    for (const line of text.toString('utf8', 0, end).split('\n')) {
+      const [, seconds, said = ''] = /^(\d+\.\d+) (.*)$/.exec(line) ?? [];
+      if (seconds !== undefined) {
+        if (last !== undefined) yield last;
+        last = { timeNs: Number(seconds) * 1e9, node, text: said };
+      } else if (last !== undefined && line !== '' && last.text.length < textMax) {
+        last = { ...last, text: `${last.text} ${line.trim()}` };
+      }
+    }
+  }
+  if (last !== undefined) yield last;
+}
+
+/** Of lines by time those nearest to the moment. */
+function nearest(lines: readonly LogLine[], momentNs: number, isAll: boolean): Near {
+  let [from, to] = [0, lines.length];
+  while (to - from > linesMax) {
+    if (momentNs - lines[from]!.timeNs > lines[to - 1]!.timeNs - momentNs) from++;
+    else to--;
+  }
+  return { lines: lines.slice(from, to), isAll: isAll && to - from === lines.length };
+}
+
+/** The same lines without what would harm who reads them. */
+export const shownLines = ({ lines, isAll }: Near): Near => ({
+  lines: lines.map(({ timeNs, node, text }) => ({
+    timeNs,
+    node: displayText(node),
+    text: cut(displayText(text), textMax),
+  })),
+  isAll,
+});
+
+export function renderNodeLogs(near: Near): Part {
+  const { lines, isAll } = shownLines(near);
+  if (lines.length === 0) return null;
+  const rows = lines.map(({ timeNs, node, text }) => [
+    markup`<button type="button" class="moment" data-ms="${timeNs / 1e6}">${displayTime(timeNs)}</button>`,
+    node,
+    text,
+  ]);
+  return section(
+    'node-logs',
+    'Node logs',
+    markup`<p class="search"><label>Search <input class="field" type="search" id="log-search"></label><span id="log-found" role="status">${plural(lines.length, 'line')}</span></p><p class="hint">A time leads to that moment in the charts and the timeline of ops; lines of the time shown there are marked.${
+      isAll
+        ? null
+        : markup` <span class="unserved">These are the lines nearest to what matters most; <code>ftest serve</code> shows all.</span><span class="served">These are the lines nearest to the time shown, or of a search those that have its words.</span>`
+    }</p><div id="log-lines">${table('Node logs', ['Time', 'Node', 'Line'], rows)}</div>`,
+  );
+}

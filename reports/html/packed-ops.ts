@@ -1,0 +1,51 @@
+/** Ops as columns of whole numbers, and the texts that these point into. */
+import { displayValue } from '../../history/display.ts';
+import type { Span } from '../explain/spans.ts';
+import { describeTransaction } from '../explain/transaction-text.ts';
+import { makeColumns, neverUs, opTypes, type PageColumns } from './page-data.ts';
+
+/** Interned texts; the empty one is 0. */
+class Texts {
+  readonly all: string[] = [''];
+  readonly #places = new Map<string, number>([['', 0]]);
+  place(text: string): number {
+    let place = this.#places.get(text);
+    if (place === undefined) {
+      place = this.all.length;
+      this.all.push(text);
+      this.#places.set(text, place);
+    }
+    return place;
+  }
+}
+
+/** `spans`: in the order of their invocations. */
+export function packOps(spans: readonly Span[]): { readonly texts: readonly string[]; readonly columns: PageColumns } {
+  const texts = new Texts();
+  const columns = makeColumns(spans.length);
+  let lastUs = 0;
+  spans.forEach((span, row) => {
+    const startUs = Math.max(lastUs, Math.floor(span.startNs / 1000));
+    columns.index[row] = span.index;
+    // Stored modulo 2^32.
+    columns.startDeltaUs[row] = startUs - lastUs;
+    columns.startDeltaHigh[row] = Math.floor((startUs - lastUs) / 2 ** 32);
+    columns.durationUs[row] =
+      span.endNs === undefined
+        ? neverUs
+        : Math.min(neverUs - 1, Math.max(0, Math.round((span.endNs - span.startNs) / 1000)));
+    columns.process[row] = span.process;
+    columns.key[row] = span.key === undefined ? 0 : texts.place(displayValue(span.key, 80));
+    if (span.f === 'txn') columns.input[row] = texts.place(describeTransaction(span));
+    else {
+      columns.input[row] = span.input === null ? 0 : texts.place(displayValue(span.input));
+      columns.output[row] = span.type !== 'ok' || span.output === null ? 0 : texts.place(displayValue(span.output));
+    }
+    columns.error[row] = span.error === undefined ? 0 : texts.place(displayValue(span.error));
+    columns.f[row] = texts.place(span.f);
+    columns.node[row] = texts.place(span.node ?? '');
+    columns.type[row] = opTypes.indexOf(span.type);
+    lastUs = startUs;
+  });
+  return { texts: texts.all, columns };
+}

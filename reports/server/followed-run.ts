@@ -1,0 +1,61 @@
+/** How far runs are that go on in other processes, read from their histories as these grow. */
+import { type FileHandle, open } from 'node:fs/promises';
+import { join } from 'node:path';
+import type { TestSpec } from '../../harness/spec.ts';
+import type { Op } from '../../history/op.ts';
+import { type ProgressSnapshot, ProgressTracker } from '../terminal/progress.ts';
+
+const chunkBytes = 1024 * 1024;
+
+/** One run: each call reads what was added since the last. */
+export class FollowedRun {
+  readonly #path: string;
+  readonly #tracker: ProgressTracker;
+  #read = 0;
+  #rest: Buffer = Buffer.alloc(0);
+  #last: Promise<unknown> = Promise.resolve();
+
+  /** @param folder the run's. */
+  constructor(folder: string, spec: TestSpec) {
+    this.#path = join(folder, 'history.jsonl');
+    this.#tracker = new ProgressTracker(spec);
+  }
+
+  /** Calls at the same time wait for one another. */
+  snapshot(): Promise<ProgressSnapshot> {
+    const next = this.#last.then(() => this.#advance());
+    this.#last = next.catch(() => {});
+    return next;
+  }
+
+  async #advance(): Promise<ProgressSnapshot> {
+    const file = await open(this.#path).catch(() => undefined);
+    try {
+      if (file !== undefined) await this.#readOn(file);
+    } finally {
+      await file?.close();
+    }
+    return this.#tracker.snapshot();
+  }
+
+  async #readOn(file: FileHandle): Promise<void> {
+    const chunk = Buffer.alloc(chunkBytes);
+    for (;;) {
+      const { bytesRead } = await file.read(chunk, 0, chunkBytes, this.#read);
+      if (bytesRead === 0) return;
+      this.#read += bytesRead;
+      const bytes = Buffer.concat([this.#rest, chunk.subarray(0, bytesRead)]);
+      const end = bytes.lastIndexOf(0x0a) + 1;
+      this.#rest = bytes.subarray(end);
+      for (const line of bytes.toString('utf8', 0, end).split('\n')) if (line !== '') this.#onLine(line);
+    }
+  }
+
+  #onLine(line: string): void {
+    try {
+      this.#tracker.onOp(JSON.parse(line) as Op);
+    } catch {
+      // A line that is none of ftest's says nothing of how far the run is.
+    }
+  }
+}

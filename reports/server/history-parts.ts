@@ -1,0 +1,89 @@
+/** What a page that does not hold all ops asks for: those of a stretch of time, and those that are looked for. */
+import { setImmediate } from 'node:timers/promises';
+import { displayValue } from '../../history/display.ts';
+import type { History } from '../../history/history.ts';
+import { describeOutcome, describeSpan, firstWhere, type Span, spanAt } from '../explain/spans.ts';
+import { packOps } from '../html/packed-ops.ts';
+import { columnNames, encodePage, type FoundOps, type PartHead } from '../html/page-data.ts';
+
+/** More cannot be told apart in any window. */
+const drawnMax = 20_000;
+/** Invocations before a stretch that are looked at for ops still under way when it begins, at most. */
+const earlierMax = 200_000;
+const foundMax = 50;
+const lookedAtOnce = 10_000;
+
+/** All ops of a stretch of time, as `decodePage` reads them; none where these are too many. */
+export function encodePart(history: History, fromNs: number, toNs: number, concurrency: number): Uint8Array {
+  const invocations = history.clientInvocations();
+  const first = firstFrom(history, invocations, fromNs);
+  const end = firstFrom(history, invocations, toNs);
+  const rows = end - first > drawnMax ? [] : [...underWay(history, invocations, first, fromNs, concurrency)];
+  if (end - first <= drawnMax) for (let at = first; at < end; at++) rows.push(invocations[at]!);
+  const { texts, columns } = packOps(rows.map((line) => spanAt(history, line)));
+  const head: PartHead = { texts, columns: columnNames, opsTotal: Math.max(end - first, rows.length) };
+  return encodePage(head, columns);
+}
+
+/** The place of the first invocation at or after a time. */
+const firstFrom = ({ times }: History, invocations: Int32Array, ns: number): number =>
+  firstWhere(invocations.length, (place) => times[invocations[place]!]! >= ns);
+
+/** The last op of each client before a stretch, where it ends within the stretch or later. */
+function underWay(
+  history: History,
+  invocations: Int32Array,
+  first: number,
+  fromNs: number,
+  concurrency: number,
+): readonly number[] {
+  const clients = new Set<number>();
+  const lines: number[] = [];
+  for (let at = first - 1; at >= 0 && first - at < earlierMax && clients.size < concurrency; at--) {
+    const line = invocations[at]!;
+    const client = history.processes[line]! % concurrency;
+    if (clients.has(client)) continue;
+    clients.add(client);
+    const completion = history.completionOf(line);
+    if (completion < 0 || history.times[completion]! >= fromNs) lines.push(line);
+  }
+  return lines.reverse();
+}
+
+/**
+ * The first ops in whose words all of these stand: `write 3`, `key 17 timeout`, `line 100234`. Others get their turn
+ * while it looks, and it ends when nobody wants to know any more.
+ */
+export async function findOps(history: History, words: string, isWanted = (): boolean => true): Promise<FoundOps> {
+  const patterns = patternsOf(words);
+  const ops: FoundOps['ops'][number][] = [];
+  if (patterns.length === 0) return { ops, isAll: true };
+  for (const [at, line] of history.clientInvocations().entries()) {
+    if (at % lookedAtOnce === lookedAtOnce - 1) {
+      await setImmediate();
+      if (!isWanted()) break;
+    }
+    const span = spanAt(history, line);
+    const text = wordsOf(span);
+    if (!patterns.every((pattern) => pattern.test(text))) continue;
+    if (ops.length === foundMax) return { ops, isAll: false };
+    ops.push({ line, startMs: span.startNs / 1e6, text });
+  }
+  return { ops, isAll: true };
+}
+
+/** A number belongs to the word before it, and is meant as a whole: `write 3` is not found in `write 13, key 3`. */
+const patternsOf = (words: string): RegExp[] =>
+  (words.match(/\S+(?:\s+\d+\b)*/g) ?? []).map((part) => {
+    const literal = part.split(/\s+/).map((word) => word.replace(/[^\w]/g, '\\$&'));
+    return new RegExp(`(?<!\\w)${literal.join('\\W+')}${/\d$/.test(part) ? '(?!\\w)' : ''}`, 'i');
+  });
+
+const wordsOf = (span: Span): string =>
+  [
+    describeSpan(span),
+    ...(span.key === undefined ? [] : [`key ${displayValue(span.key, 80)}`]),
+    `process ${span.process}${span.node === undefined ? '' : ` on ${span.node}`}`,
+    describeOutcome(span),
+    `line ${span.index + 1}`,
+  ].join(', ');

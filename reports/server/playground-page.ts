@@ -1,0 +1,50 @@
+/** The playground as a file: the simulator, the test to begin with, and what is on the page before its code runs. */
+import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
+import { markup } from '../html/markup.ts';
+import { builtAssets, renderPage, section } from '../html/page.ts';
+
+/** Why a run cannot be played again in a page, in a sentence; undefined where it can. */
+export const notPlayable = ({ runtime }: TestSpec): string | undefined =>
+  runtime === 'sim'
+    ? undefined
+    : `it ran in the runtime ${runtime}, where real time decides: the playground has runs of the simulator`;
+
+const stops = [
+  ['fault', 'Fault'],
+  ['op', 'Op'],
+  ['step', 'Step'],
+] as const;
+
+interface Played {
+  readonly spec: TestSpec;
+  /** Of the history that is stored, where there is one. */
+  readonly sha256?: string | undefined;
+  /** The script of own-code.ts, where the test has parts of the user's own. */
+  readonly ownCode?: string;
+}
+
+export function renderPlayground({ spec, sha256, ownCode = '' }: Played): string {
+  const assets = builtAssets('playground');
+  const { target, workload, seed, bug } = spec;
+  const identity = [workload, describeNemeses(spec), `seed ${seed}`, ...(bug === null ? [] : [`bug ${bug}`])];
+  return renderPage(
+    {
+      title: `Playground: ${target} ${workload}, seed ${seed}`,
+      body: [
+        markup`<header id="verdict" class="unknown"><p class="identity">${target}${identity.map((part) => markup`<span>${part}</span>`)}</p><h1 id="verdict-line">Playground</h1><p class="shown" id="verdict-why">Does the run again, step by step.</p></header>`,
+        markup`<noscript><p class="warning">The simulator runs in this page: it needs JavaScript.</p></noscript>`,
+        markup`<div class="transport" role="group" aria-label="Go through the run"><div class="tools">${stops.map(([stop, name]) => markup`<button type="button" data-stop="${stop}" data-back aria-label="Back to the last ${stop}">◀ ${name}</button>`)}<button type="button" id="play">Play</button>${stops.toReversed().map(([stop, name]) => markup`<button type="button" data-stop="${stop}" aria-label="On to the next ${stop}">${name} ▶</button>`)}<button type="button" id="breach">To the violation</button><output id="now"></output></div><input type="range" id="time" min="0" max="1" step="any" value="0" aria-label="Time"><p id="said" role="status"></p></div>`,
+        markup`<div class="stage"><div>${section('cluster', 'Cluster', markup`<div id="picture"></div>`)}${section('messages-title', 'Messages under way', markup`<div id="messages"></div>`)}</div><div>${section('moments-title', 'Moments that matter', markup`<div id="moments" class="moments"></div>`)}${section('around-title', 'Step by step', markup`<div id="around"></div>`)}</div></div>`,
+        markup`<p class="warning" id="refusal"></p>`,
+        section('nodes-title', 'Nodes', markup`<div id="nodes" class="nodes"></div><div id="faults"></div>`),
+        markup`<div class="stage">${section('ops-title', 'Clients', markup`<div id="ops"></div>`)}${section(
+          'changes-title',
+          'Your changes',
+          markup`<div id="changes"></div><p><button type="button" id="save">Save schedule</button></p><p class="hint">The schedule does exactly this run again: <code id="command"></code><br>History: <span id="digest"></span></p>`,
+        )}</div>`,
+      ],
+      data: new Map([['spec', new TextEncoder().encode(JSON.stringify({ spec, sha256 }))]]),
+    },
+    { ...assets, script: ownCode + assets.script },
+  );
+}

@@ -1,0 +1,247 @@
+/** Pages over the runs of a store: a list to search, a test over time, and two runs side by side. No script runs on them. */
+import type { Results } from '../../harness/results.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { cut, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
+import { describeCounts, describeFaults, describeVerdict, findingsBeside, verdictSign } from '../explain/verdict.ts';
+import { type Markup, markup, type Part } from '../html/markup.ts';
+import { classOf, section, table } from '../html/page.ts';
+import type { State, StoredRunSummary } from '../store/stored-runs.ts';
+import type { ProgressSnapshot } from '../terminal/progress.ts';
+import { renderTrend } from './trend-chart.ts';
+
+/** What a list is narrowed to; empty text narrows nothing. */
+export interface Filter {
+  /** Words that all stand somewhere in a run's line. */
+  readonly words: string;
+  readonly state: string;
+  readonly target: string;
+  readonly workload: string;
+  /** From 1. */
+  readonly page: number;
+}
+
+const runsOnPage = 100;
+const whyMax = 160;
+
+const stateWords: Readonly<Record<State, string>> = {
+  true: 'valid',
+  false: 'invalid',
+  unknown: 'unknown',
+  running: 'running',
+  ended: 'no verdict',
+};
+
+const signOf = (state: State): string =>
+  state === 'running' ? '…' : state === 'ended' ? '–' : verdictSign(state === 'unknown' ? state : state === 'true');
+
+const stateMark = (state: State): Markup =>
+  markup`<span class="verdict ${state === 'true' || state === 'false' ? classOf[state] : 'unknown'}"><span aria-hidden="true">${signOf(state)}</span> ${stateWords[state]}</span>`;
+
+/** Each part of a path by itself: names may hold anything. */
+const pathTo = (name: string): string => name.split('/').map(encodeURIComponent).join('/');
+
+export const runUrl = ({ name, state }: Pick<StoredRunSummary, 'name' | 'state'>): string =>
+  state === 'running' || state === 'ended' ? `/progress/${pathTo(name)}` : `/runs/${pathTo(name)}/index.html`;
+
+const whenOf = ({ startedAt }: StoredRunSummary): string => displayText(startedAt.slice(0, 19).replace('T', ' '));
+
+export function matching(runs: readonly StoredRunSummary[], filter: Filter): readonly StoredRunSummary[] {
+  const words = filter.words.toLowerCase().split(/\s+/).filter(Boolean);
+  return runs.filter((run) => {
+    if (filter.state !== '' && run.state !== filter.state) return false;
+    if (filter.target !== '' && run.target !== filter.target) return false;
+    if (filter.workload !== '' && run.workload !== filter.workload) return false;
+    const { target, workload, nemesis, bug, seed, why, runtime } = run;
+    const text = [target, workload, nemesis, bug, `seed ${seed}`, why, runtime, whenOf(run)].join(' ').toLowerCase();
+    return words.every((word) => text.includes(word));
+  });
+}
+
+/** All runs, the newest first. */
+export function runsPage(runs: readonly StoredRunSummary[], filter: Filter): Markup {
+  const found = matching(runs, filter);
+  const pages = Math.max(1, Math.ceil(found.length / runsOnPage));
+  const page = Math.min(Math.max(1, filter.page), pages);
+  const shown = found.slice((page - 1) * runsOnPage, page * runsOnPage);
+  const count = (state: State): number => found.filter((run) => run.state === state).length;
+  return markup`<header><h1>Runs</h1><p class="why">${plural(found.length, 'run')}: ${count('true')} valid, ${count('false')} invalid, ${count('unknown')} unknown${
+    count('running') > 0 ? `, ${count('running')} running` : ''
+  }</p></header>${searchForm(runs, filter)}${
+    runs.length === 0
+      ? markup`<p>There is no run in this store yet.</p>`
+      : markup`<form action="/compare" method="get">${runTable(shown)}<p><button class="field" type="submit">Compare the two marked runs</button></p></form>`
+  }${pages > 1 ? pageLinks(filter, page, pages) : null}`;
+}
+
+function searchForm(runs: readonly StoredRunSummary[], { words, state, target, workload }: Filter): Markup {
+  const choice = (
+    name: string,
+    title: string,
+    chosen: string,
+    values: readonly (readonly [string, string])[],
+  ): Markup =>
+    markup`<label>${title} <select class="field" name="${name}"><option value="">all</option>${values.map(
+      ([value, text]) =>
+        markup`<option value="${value}"${value === chosen ? markup` selected` : null}>${displayText(text)}</option>`,
+    )}</select></label>`;
+  const valuesOf = (field: 'target' | 'workload') =>
+    [...new Set(runs.map((run) => run[field]))].sort().map((value) => [value, value] as const);
+  return markup`<form class="search" action="/" method="get" role="search"><label>Search <input class="field" type="search" name="words" value="${words}"></label>${choice('state', 'Verdict', state, Object.entries(stateWords))}${choice('target', 'Target', target, valuesOf('target'))}${choice('workload', 'Workload', workload, valuesOf('workload'))}<button class="field" type="submit">Show</button></form>`;
+}
+
+function runTable(runs: readonly StoredRunSummary[]): Markup {
+  const rows = runs.map((run) => [
+    markup`<a href="${runUrl(run)}">${whenOf(run)}</a>`,
+    stateMark(run.state),
+    markup`<a href="/tests/${pathTo(run.series)}">${displayText(`${run.target}, ${run.workload}`)}</a>`,
+    displayText(run.bug === null ? run.nemesis : `${run.nemesis}, bug ${run.bug}`),
+    cut(displayText(run.why), whyMax),
+    markup`<input type="checkbox" name="run" value="${run.name}" aria-label="compare the run of ${whenOf(run)}">`,
+    markup`<a href="/runs/${pathTo(run.name)}/" aria-label="files of the run with seed ${run.seed}">${run.seed}</a>`,
+    displayCount(run.ok),
+    run.p99Ns === undefined ? '' : displayMs(run.p99Ns / 1e6),
+  ]);
+  return table(
+    'Runs',
+    ['Started (UTC)', 'Verdict', 'Test', 'Nemesis', 'What went wrong', 'Compare', 'Seed', 'Ops ok', 'p99'],
+    rows,
+    6,
+  );
+}
+
+function pageLinks({ words, state, target, workload }: Filter, page: number, pages: number): Markup {
+  const to = (number: number, text: string): Markup =>
+    markup`<a href="/?${new URLSearchParams({ words, state, target, workload, page: `${number}` }).toString()}">${text}</a>`;
+  return markup`<nav aria-label="Pages"><p>${page > 1 ? to(page - 1, 'newer') : null} Page ${page} of ${pages} ${page < pages ? to(page + 1, 'older') : null}</p></nav>`;
+}
+
+const back = markup`<p><a href="/">All runs</a></p>`;
+
+/** All runs of one test, the newest first, and how they changed. */
+export function testPage(series: string, runs: readonly StoredRunSummary[]): Markup {
+  const ended = runs.filter(({ state }) => state !== 'running' && state !== 'ended').toReversed();
+  const chart = (
+    title: string,
+    unit: (value: number) => string,
+    measure: (run: StoredRunSummary) => number | undefined,
+  ) =>
+    renderTrend(
+      title,
+      ended.flatMap((run) => {
+        const value = measure(run);
+        if (value === undefined) return [];
+        const name = `${whenOf(run)}, seed ${run.seed}, ${stateWords[run.state]}: ${unit(value)}`;
+        return [
+          {
+            value,
+            name,
+            url: runUrl(run),
+            kind: run.state === 'true' ? 'valid' : run.state === 'false' ? 'invalid' : 'unknown',
+          },
+        ];
+      }),
+      unit,
+    );
+  const valid = ended.filter(({ state }) => state === 'true').length;
+  return markup`${back}<header><h1>${displayText(series)}</h1><p class="why">${plural(ended.length, 'run')}, ${valid} of them valid</p></header>${section(
+    'over-runs',
+    'From run to run',
+    markup`<p class="hint">Each point is a run, the newest on the right: ✓ valid, ✗ invalid, ? unknown.</p>`,
+    chart('Ops that were ok', displayCount, ({ ok }) => ok),
+    chart(
+      'Share of ops that were ok',
+      (share) => `${share.toFixed(1)} %`,
+      ({ ok, invoke }) => (invoke === 0 ? undefined : (100 * ok) / invoke),
+    ),
+    chart(
+      'Latency, 99 %',
+      (ns) => displayMs(ns / 1e6),
+      ({ p99Ns }) => p99Ns,
+    ),
+  )}${section('runs', 'Runs', runTable(runs.slice(0, runsOnPage)))}`;
+}
+
+export interface ComparedRun {
+  readonly summary: StoredRunSummary;
+  readonly results: Results;
+  readonly spec: TestSpec;
+}
+
+/** Two runs side by side: a row for each fact, those that differ marked. */
+export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
+  const both = [one, other] as const;
+  const row = (name: string, tell: (run: ComparedRun) => Part): readonly Part[] => {
+    const [left, right] = both.map(tell) as [Part, Part];
+    const differs = markup`${left}`.text !== markup`${right}`.text;
+    return [name, left, right, differs ? 'differs' : ''];
+  };
+  const facts = [
+    row('Verdict', ({ summary }) => stateMark(summary.state)),
+    row('What went wrong', ({ results }) =>
+      results.valid === true ? '' : cut(displayText(describeVerdict(results)), 2 * whyMax),
+    ),
+    row('Seed', ({ results }) => results.seed),
+    row('Nemesis', ({ summary }) => displayText(summary.nemesis)),
+    row('Bug', ({ results }) => results.bug ?? ''),
+    row('Runtime', ({ results }) => results.runtime),
+    row('Nodes', ({ spec }) => nodeIdsOf(spec).length),
+    row('Clients', ({ spec }) => spec.concurrency),
+    row('Time limit', ({ spec }) => displayMs(spec.timeLimitMs)),
+    row('Ops', ({ results }) => describeCounts(results.stats)),
+    row('Faults', ({ results }) => describeFaults(results.faults)),
+    row('Latency, median', ({ summary }) => (summary.p50Ns === undefined ? '' : displayMs(summary.p50Ns / 1e6))),
+    row('Latency, 99 %', ({ summary }) => (summary.p99Ns === undefined ? '' : displayMs(summary.p99Ns / 1e6))),
+    row('Wall time', ({ results }) => displayMs(results.wallMs)),
+  ];
+  const names = [...new Set(both.flatMap(({ results }) => Object.keys(results.checkers)))];
+  const checks = names.map((name) =>
+    row(displayText(name), ({ results }) => {
+      const verdict = results.checkers[name];
+      if (verdict === undefined) return 'not checked';
+      return `${verdictSign(verdict.valid)} ${cut(displayText(findingsBeside(name, verdict, results)), 2 * whyMax)}`;
+    }),
+  );
+  const head = [
+    'Fact',
+    ...both.map(
+      ({ summary }) =>
+        markup`<a href="${runUrl(summary)}">${displayText(`${summary.target}, ${summary.workload}, ${whenOf(summary)}`)}</a>`,
+    ),
+    'Difference',
+  ];
+  return markup`${back}<header><h1>Two runs</h1></header>${section('facts', 'The runs', table('The runs', head, facts))}${section('checks', 'Checks', table('Checks', head, checks))}`;
+}
+
+/** A run as it goes, or one whose harness died. */
+export function progressPage(run: StoredRunSummary, spec: TestSpec, snapshot: ProgressSnapshot): Markup {
+  const { simulatedMs, counts, activeFaults, phase, throughputPerSecond } = snapshot;
+  const { ok, refused, fail, info, pending } = counts;
+  const facts: readonly (readonly [string, string])[] = [
+    ['Time', `${displayMs(simulatedMs)} of ${displayMs(spec.timeLimitMs)}`],
+    ['Phase', phase ?? 'start'],
+    ['Faults now', activeFaults.length === 0 ? 'none' : activeFaults.join(', ')],
+    [
+      'Ops',
+      `${displayCount(ok)} ok, ${displayCount(refused)} refused, ${displayCount(fail)} fail, ${displayCount(info)} info, ${displayCount(pending)} pending`,
+    ],
+  ];
+  const rates = throughputPerSecond.map((value, second) => ({
+    value,
+    name: `second ${second + 1}: ${value} ok`,
+    kind: 'plain' as const,
+  }));
+  return markup`${back}<header class="unknown"><p class="identity">${displayText(run.target)}<span>${displayText(run.workload)}</span><span>${displayText(run.nemesis)}</span><span>seed ${run.seed}</span></p><h1>${run.state === 'running' ? 'Running' : 'Ended without a verdict'}</h1>${
+    run.state === 'running'
+      ? markup`<p class="hint">This page follows the run, and shows its report when it has ended.</p>`
+      : null
+  }</header><dl class="facts">${facts.map(([name, text]) => markup`<div><dt>${name}</dt><dd>${displayText(text)}</dd></div>`)}</dl>${section('rate', 'Second by second', renderTrend('Ops that were ok', rates, displayCount))}`;
+}
+
+/** The files of a run. */
+export const filesPage = (run: StoredRunSummary, files: readonly string[]): Markup =>
+  markup`${back}<header><h1>Files</h1><p class="why">${displayText(run.name)}</p></header><ul>${files.map(
+    (file) => markup`<li><a href="/runs/${pathTo(run.name)}/${pathTo(file)}">${displayText(file)}</a></li>`,
+  )}</ul>`;
+
+/** Why there is nothing to show. */
+export const messagePage = (text: string): Markup => markup`${back}<h1>Nothing to show</h1><p>${displayText(text)}</p>`;

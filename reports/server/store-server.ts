@@ -1,0 +1,258 @@
+/**
+ * Shows a store to browsers on this machine: pages over all runs, and the files of each run. Only reads. Answers nobody
+ * who calls it by another name, as a page from elsewhere would whose name was made to lead here (DNS rebinding), and gives
+ * no file outside the store.
+ */
+import { createReadStream } from 'node:fs';
+import { readdir, readFile, realpath, stat } from 'node:fs/promises';
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import { join, sep } from 'node:path';
+import { pipeline } from 'node:stream/promises';
+import { displayText } from '../../history/display.ts';
+import { readHistory } from '../../history/read.ts';
+import { withHeadline } from '../explain/headline.ts';
+import { renderHtml } from '../html/html.ts';
+import type { Markup } from '../html/markup.ts';
+import { readNodeLogs } from '../html/node-logs.ts';
+import { asServed, builtAssets, renderServedPage } from '../html/page.ts';
+import { readRun } from '../store/recorded-run.ts';
+import { type StoredRunSummary, StoredRuns } from '../store/stored-runs.ts';
+import { FollowedRun } from './followed-run.ts';
+import { notPlayable, renderPlayground } from './playground-page.ts';
+import { comparePage, filesPage, messagePage, progressPage, runsPage, testPage } from './runs-pages.ts';
+import { RestOfRuns } from './serve-rest.ts';
+
+const htmlType = 'text/html; charset=utf-8';
+const jsonType = 'application/json; charset=utf-8';
+
+/** What a run's folder has for readers, by the endings of names; other files are not given. */
+const types: readonly (readonly [ending: string, type: string])[] = [
+  ['.html', htmlType],
+  ['.json', jsonType],
+  ['.jsonl', 'text/plain; charset=utf-8'],
+  ['.jsonl.gz', 'application/gzip'],
+  ['.xml', 'text/xml; charset=utf-8'],
+  ['.yaml', 'text/plain; charset=utf-8'],
+  ['.log', 'text/plain; charset=utf-8'],
+];
+
+const typeOf = (name: string): string | undefined => types.find(([ending]) => name.endsWith(ending))?.[1];
+
+const common = {
+  'X-Content-Type-Options': 'nosniff',
+  'Referrer-Policy': 'no-referrer',
+  'Cross-Origin-Resource-Policy': 'same-origin',
+  'Cross-Origin-Opener-Policy': 'same-origin',
+  'Cache-Control': 'no-store',
+} as const;
+
+/** What the page of a run itself does not say of who may show it. */
+const notInFrames = "frame-ancestors 'none'";
+
+/** An answer other than 200, with what to do. */
+class Refusal extends Error {
+  readonly status: number;
+
+  constructor(status: number, message: string) {
+    super(message);
+    this.status = status;
+  }
+}
+
+const nothingThere = (what: string): Refusal => new Refusal(404, `There is no ${what} in this store.`);
+
+/** To be listened on 127.0.0.1 only. */
+export function createStoreServer(store: string): Server {
+  const pages = new StorePages(store);
+  const server = createServer((request, response) => {
+    pages.answer(request, response).catch((error: unknown) => {
+      if (response.headersSent) {
+        response.destroy();
+        return;
+      }
+      const status = error instanceof Refusal ? error.status : 500;
+      const text = error instanceof Error ? error.message : String(error);
+      pages.send(
+        response,
+        status,
+        'Nothing to show',
+        messagePage(status === 500 ? `This could not be shown: ${text}` : text),
+      );
+    });
+  });
+  return server;
+}
+
+class StorePages {
+  readonly #store: string;
+  readonly #runs: StoredRuns;
+  readonly #followed = new Map<string, FollowedRun>();
+  readonly #rest = new RestOfRuns();
+  readonly #style = builtAssets().style;
+
+  constructor(store: string) {
+    this.#store = store;
+    this.#runs = new StoredRuns(store);
+  }
+
+  send(response: ServerResponse, status: number, title: string, body: Markup, isLive = false): void {
+    const { html, policy } = renderServedPage({ title: displayText(title), body, isLive }, this.#style);
+    response.writeHead(status, {
+      ...common,
+      'Content-Type': htmlType,
+      'Content-Security-Policy': policy,
+    });
+    response.end(html);
+  }
+
+  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+    const { port } = request.socket.address() as { port: number };
+    const host = request.headers.host?.toLowerCase();
+    if (host !== `127.0.0.1:${port}` && host !== `localhost:${port}`) {
+      throw new Refusal(403, `This server answers to http://127.0.0.1:${port}/ only.`);
+    }
+    if (request.method !== 'GET' && request.method !== 'HEAD') throw new Refusal(405, 'This server only shows.');
+    const { pathname, searchParams } = new URL(request.url ?? '/', 'http://store');
+    const [kind = '', ...parts] = decoded(pathname);
+    if (pathname === '/favicon.ico') {
+      response.writeHead(204, common).end();
+      return;
+    }
+    const name = parts.slice(0, 2).join('/');
+    if (kind === '' && parts.length === 0) {
+      const asked = (field: string): string => searchParams.get(field) ?? '';
+      const filter = {
+        words: asked('words'),
+        state: asked('state'),
+        target: asked('target'),
+        workload: asked('workload'),
+        page: Number(asked('page')) || 1,
+      };
+      this.send(response, 200, 'Runs', runsPage(await this.#runs.list(), filter));
+    } else if (kind === 'tests' && parts.length === 1) {
+      const runs = (await this.#runs.list()).filter(({ series }) => series === parts[0]);
+      if (runs.length === 0) throw nothingThere('such test');
+      this.send(response, 200, parts[0]!, testPage(parts[0]!, runs));
+    } else if (kind === 'compare' && parts.length === 0) await this.#compare(searchParams.getAll('run'), response);
+    else if (kind === 'progress' && parts.length === 2) await this.#progress(name, response);
+    else if (kind === 'runs' && parts.length >= 2) await this.#file(name, parts.slice(2), searchParams, response);
+    else throw nothingThere('such page');
+  }
+
+  async #compare(names: readonly string[], response: ServerResponse): Promise<void> {
+    if (names.length !== 2) throw new Refusal(400, `Mark two runs to compare, not ${names.length}.`);
+    const both = await Promise.all(
+      names.map(async (name) => {
+        const { summary, folder } = await this.#find(name);
+        const { results, spec } = readRun(folder);
+        if (results === undefined) throw new Refusal(400, 'A run without a verdict cannot be compared yet.');
+        return { summary, results, spec };
+      }),
+    );
+    this.send(response, 200, 'Two runs', comparePage(both[0]!, both[1]!));
+  }
+
+  async #progress(name: string, response: ServerResponse): Promise<void> {
+    const { summary, folder } = await this.#find(name);
+    if (summary.state !== 'running' && summary.state !== 'ended') {
+      this.#followed.delete(name);
+      response.writeHead(302, {
+        ...common,
+        Location: `/runs/${name.split('/').map(encodeURIComponent).join('/')}/index.html`,
+      });
+      response.end();
+      return;
+    }
+    const { spec } = readRun(folder);
+    const followed = this.#followed.get(name) ?? new FollowedRun(folder, spec);
+    this.#followed.set(name, followed);
+    const body = progressPage(summary, spec, await followed.snapshot());
+    this.send(response, 200, summary.target, body, summary.state === 'running');
+  }
+
+  /** A file of a run; its report is rendered where the run has none. */
+  async #file(
+    name: string,
+    inside: readonly string[],
+    asked: URLSearchParams,
+    response: ServerResponse,
+  ): Promise<void> {
+    const { summary, folder } = await this.#find(name);
+    const wanted = inside.filter((part) => part !== '');
+    if (wanted.length === 0) {
+      const files = (await readdir(folder, { recursive: true })).filter((file) => typeOf(file) !== undefined).sort();
+      this.send(response, 200, 'Files', filesPage(summary, files));
+      return;
+    }
+    const file = wanted.join('/');
+    const rest = await this.#rest.answer(folder, file, asked, () => !response.destroyed);
+    if (rest !== undefined) {
+      response.writeHead(200, {
+        ...common,
+        'Content-Type': typeof rest === 'string' ? jsonType : 'application/octet-stream',
+      });
+      response.end(rest);
+      return;
+    }
+    if (file === 'playground.html') {
+      this.#sendPage(response, playgroundOf(folder));
+      return;
+    }
+    const path = await this.#within(folder, ...wanted);
+    if (file === 'index.html') {
+      this.#sendPage(response, asServed(path === undefined ? await reportOf(folder) : await readFile(path, 'utf8')));
+      return;
+    }
+    const type = typeOf(file);
+    if (path === undefined || type === undefined || !(await stat(path)).isFile()) throw nothingThere('such file');
+    response.writeHead(200, { ...common, 'Content-Type': type, 'Content-Security-Policy': notInFrames });
+    // Whoever asked may go away before the end: then the file is closed too.
+    await pipeline(createReadStream(path), response).catch(() => response.destroy());
+  }
+
+  /** One that says itself what it may load. */
+  #sendPage(response: ServerResponse, html: string): void {
+    response.writeHead(200, { ...common, 'Content-Type': htmlType, 'Content-Security-Policy': notInFrames });
+    response.end(html);
+  }
+
+  async #find(name: string): Promise<{ readonly summary: StoredRunSummary; readonly folder: string }> {
+    const parts = name.split('/');
+    const folder = parts.length === 2 ? await this.#within(this.#store, ...parts) : undefined;
+    const summary = folder === undefined ? undefined : await this.#runs.get(name);
+    if (folder === undefined || summary === undefined) throw nothingThere('such run');
+    return { summary, folder };
+  }
+
+  /** The real path, links followed; undefined where there is nothing, or it lies outside the folder or the store. */
+  async #within(folder: string, ...parts: readonly string[]): Promise<string | undefined> {
+    if (parts.some((part) => part === '' || part === '.' || part === '..' || /[/\\\0]/.test(part))) return undefined;
+    const path = await realpath(join(folder, ...parts)).catch(() => undefined);
+    const [root, store] = [await realpath(folder), await realpath(this.#store)];
+    return path?.startsWith(root + sep) && path.startsWith(store + sep) ? path : undefined;
+  }
+}
+
+async function reportOf(folder: string): Promise<string> {
+  const { results, spec, historyPath, messages } = readRun(folder);
+  if (results === undefined) throw nothingThere('report of a run without a verdict');
+  const history = await readHistory(historyPath);
+  return renderHtml({ results: withHeadline(results, history), spec, history, messages, logs: readNodeLogs(folder) });
+}
+
+function playgroundOf(folder: string): string {
+  const { spec, results } = readRun(folder);
+  const ofOwn = 'it has parts of your own, whose code only ftest playground puts into a page';
+  const reason = spec.config === undefined ? notPlayable(spec) : ofOwn;
+  if (reason !== undefined) throw new Refusal(400, `This run cannot be played with: ${reason}.`);
+  return renderPlayground({ spec, sha256: results?.history.sha256 });
+}
+
+/** The parts of a path, each decoded by itself, so that no slash comes in by an escape. */
+function decoded(pathname: string): string[] {
+  try {
+    return pathname.slice(1).split('/').map(decodeURIComponent);
+  } catch {
+    throw nothingThere('such page');
+  }
+}

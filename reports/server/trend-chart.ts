@@ -1,0 +1,33 @@
+/** Values one after the other as a picture that needs no script, each a link where it stands for something. */
+import { type Markup, markup } from '../html/markup.ts';
+
+export interface TrendPoint {
+  readonly value: number;
+  readonly name: string;
+  readonly url?: string;
+  readonly kind: 'valid' | 'invalid' | 'unknown' | 'plain';
+}
+
+const [width, height, left, top] = [1080, 150, 100, 14];
+const signs = { valid: '✓', invalid: '✗', unknown: '?', plain: '' } as const;
+/** Of more points the last are shown. */
+const pointsMax = 300;
+
+export function renderTrend(title: string, all: readonly TrendPoint[], unit: (value: number) => string): Markup {
+  const points = all.slice(-pointsMax);
+  if (points.length === 0) return markup`<h3>${title}</h3><p class="hint">Nothing to show yet.</p>`;
+  const highest = Math.max(...points.map(({ value }) => value), Number.MIN_VALUE);
+  const x = (place: number): number => round(left + ((place + 0.5) * (width - left)) / points.length);
+  const y = (value: number): number => round(top + (1 - value / highest) * (height - top - 6));
+  const line = points.map(({ value }, place) => `${x(place)},${y(value)}`).join(' ');
+  const marks = points.map(({ value, name, url, kind }, place) => {
+    const mark =
+      kind === 'plain'
+        ? markup`<circle class="trend-run" cx="${x(place)}" cy="${y(value)}" r="2"><title>${name}</title></circle>`
+        : markup`<g><title>${name}</title><circle class="trend-${kind}" cx="${x(place)}" cy="${y(value)}" r="8"/><text class="trend-sign" x="${x(place)}" y="${y(value) + 4}">${signs[kind]}</text></g>`;
+    return url === undefined ? mark : markup`<a href="${url}" aria-label="${name}">${mark}</a>`;
+  });
+  return markup`<h3>${title}</h3><div class="scroll" tabindex="0" role="group" aria-label="${title}"><svg class="trend" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="group" aria-label="${title}"><text class="trend-label" x="12" y="${top + 4}">${unit(highest)}</text><text class="trend-label" x="12" y="${height - 4}">0</text><line class="trend-line" x1="${left}" x2="${width}" y1="${height - 6}" y2="${height - 6}"/><polyline class="trend-line" points="${line}"/>${marks}</svg></div>`;
+}
+
+const round = (value: number): number => Math.round(value * 10) / 10;

@@ -1,0 +1,51 @@
+/** The live view of `ftest explore` on a terminal. To be imported only when it is shown, as live.tsx. */
+import { Box, Text } from 'ink';
+import { displayText } from '../../history/display.ts';
+import { label, progressBar, redrawn } from './live.tsx';
+import {
+  describeFaultKinds,
+  describePace,
+  describeRuns,
+  describeTraits,
+  type SearchDisplay,
+  type SearchSnapshot,
+} from './search-progress.ts';
+
+function SearchView({ snapshot, columns }: { readonly snapshot: SearchSnapshot; readonly columns: number }) {
+  const { done, elapsedMs, unreached, findings } = snapshot;
+  const rows = {
+    done: describeRuns(snapshot),
+    pace: describePace(snapshot),
+    faults: describeFaultKinds(snapshot) || 'none',
+    reached: `${describeTraits(snapshot)}${unreached.length === 0 ? '' : `; not yet ${unreached.join(', ')}`}`,
+    ...(findings.length === 0 ? { found: 'nothing so far' } : {}),
+  };
+  return (
+    <Box flexDirection="column">
+      <Box>
+        {label('time')}
+        <Text color="cyan">{progressBar(done, Math.max(4, Math.min(60, columns - 20)))}</Text>
+        <Text> {Math.round(elapsedMs / 1000)} s</Text>
+      </Box>
+      {Object.entries(rows).map(([name, text]) => (
+        <Box key={name}>
+          {label(name)}
+          <Text>{displayText(text)}</Text>
+        </Box>
+      ))}
+      {findings.map((finding) => (
+        <Box key={finding}>
+          {label('found')}
+          <Text color="red" wrap="truncate-end">
+            {displayText(finding)}
+          </Text>
+        </Box>
+      ))}
+    </Box>
+  );
+}
+
+export const startLiveSearch = (stream: NodeJS.WriteStream): SearchDisplay =>
+  redrawn(stream, 'starting …', (snapshot: SearchSnapshot, columns) => (
+    <SearchView snapshot={snapshot} columns={columns} />
+  ));

@@ -1,0 +1,173 @@
+/** The live view of a run on a terminal. To be imported only when it is shown: ink takes 280 ms to load. */
+import { Box, render, Text } from 'ink';
+import type { ReactNode } from 'react';
+import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
+import { displayCount, displayText } from '../../history/display.ts';
+import type { NodeState, Progress, ProgressSnapshot } from './progress.ts';
+
+const sparks = '▁▂▃▄▅▆▇█';
+const redrawEveryMs = 50;
+
+/** What a run does after the faults, in ten letters. */
+const phaseWords: Readonly<Record<string, string>> = {
+  recovery: 'recovers',
+  'final-reads': 'last reads',
+  heal: 'heals',
+};
+
+/** The last `width` values, each as one of eight bars, the highest of them full. */
+export function sparkline(values: readonly number[], width: number): string {
+  const shown = values.slice(-Math.max(0, width));
+  const highest = Math.max(1, ...shown);
+  return shown.map((value) => sparks[Math.min(7, Math.floor((value / highest) * 7.999))]).join('');
+}
+
+/** `done` is a share, 0 to 1. */
+export function progressBar(done: number, width: number): string {
+  const full = Math.round(Math.min(1, Math.max(0, done)) * width);
+  return '━'.repeat(full) + '─'.repeat(width - full);
+}
+
+const seconds = (ms: number): string => (ms / 1000).toFixed(1);
+
+export const label = (text: string) => (
+  <Box width={10} flexShrink={0}>
+    <Text dimColor>{text}</Text>
+  </Box>
+);
+
+function Outcomes({ counts }: { readonly counts: ProgressSnapshot['counts'] }) {
+  return (
+    <Text>
+      <Text color="green">{displayCount(counts.ok)} ok</Text>
+      {'  '}
+      {counts.refused === 0 ? null : (
+        <Text>
+          {displayCount(counts.refused)} refused{'  '}
+        </Text>
+      )}
+      <Text color="magenta">{displayCount(counts.fail)} fail</Text>
+      {'  '}
+      <Text color="yellow">{displayCount(counts.info)} info</Text>
+      {'  '}
+      <Text dimColor>{displayCount(counts.pending)} pending</Text>
+    </Text>
+  );
+}
+
+function Nodes({ nodes }: { readonly nodes: readonly NodeState[] }) {
+  return (
+    <Box flexWrap="wrap" columnGap={3}>
+      {nodes.map(({ node, role, term, primary }) => (
+        <Text key={node} bold={primary} dimColor={role === 'down' || role === 'paused'}>
+          {primary ? '★ ' : ''}
+          {node} {role}
+          {term > 0 ? ` ${term}` : ''}
+        </Text>
+      ))}
+    </Box>
+  );
+}
+
+export function LiveView({
+  snapshot,
+  spec,
+  columns,
+}: {
+  readonly snapshot: ProgressSnapshot;
+  readonly spec: TestSpec;
+  readonly columns: number;
+}) {
+  const { simulatedMs, counts, activeFaults, phase, throughputPerSecond, nodes, cuts, toCome, violation } = snapshot;
+  const width = Math.max(4, Math.min(60, columns - 32));
+  const rate = throughputPerSecond.at(-1) ?? 0;
+  return (
+    <Box flexDirection="column">
+      <Text bold>
+        {spec.target} · {spec.workload} · {displayText(describeNemeses(spec))} · seed {spec.seed}
+      </Text>
+      <Box>
+        {label('time')}
+        <Text color="cyan">{progressBar(simulatedMs / spec.timeLimitMs, width)}</Text>
+        <Text>
+          {' '}
+          {seconds(simulatedMs)} / {seconds(spec.timeLimitMs)} s
+        </Text>
+      </Box>
+      <Box>
+        {label('ops')}
+        <Outcomes counts={counts} />
+      </Box>
+      <Box>
+        {label('ok/s')}
+        <Text color="green">{sparkline(throughputPerSecond, width)}</Text>
+        <Text> {displayCount(rate)}</Text>
+      </Box>
+      <Box>
+        {label(phaseWords[phase ?? ''] ?? 'faults')}
+        <Text color={activeFaults.length === 0 ? 'green' : 'red'}>
+          {activeFaults.length === 0 ? 'none now' : activeFaults.join(', ')}
+        </Text>
+      </Box>
+      {nodes === undefined ? null : (
+        <Box>
+          {label('nodes')}
+          <Nodes nodes={nodes} />
+        </Box>
+      )}
+      {cuts.length === 0 ? null : (
+        <Box>
+          {label('cut')}
+          <Text>{cuts.map(displayText).join('; ')}</Text>
+        </Box>
+      )}
+      {toCome.length === 0 ? null : (
+        <Box>
+          {label('to come')}
+          <Text dimColor>{toCome.slice(0, 3).map(displayText).join('; ')}</Text>
+        </Box>
+      )}
+      {violation === undefined ? null : (
+        <Box>
+          {label('INVALID')}
+          <Text color="red" bold>
+            {displayText(violation)}
+          </Text>
+        </Box>
+      )}
+    </Box>
+  );
+}
+
+export const startLive = (stream: NodeJS.WriteStream, spec: TestSpec): Progress =>
+  redrawn(stream, `starting ${spec.target} …`, (snapshot: ProgressSnapshot, columns) => (
+    <LiveView snapshot={snapshot} spec={spec} columns={columns} />
+  ));
+
+/** Draws on the stream until stopped, then leaves it as it was. */
+export function redrawn<Snapshot>(
+  stream: NodeJS.WriteStream,
+  first: string,
+  view: (snapshot: Snapshot, columns: number) => ReactNode,
+): { update(snapshot: Snapshot): void; stop(): void } {
+  let drawnMs = Number.NEGATIVE_INFINITY;
+  const instance = render(<Text dimColor>{first}</Text>, {
+    stdout: stream,
+    // Ctrl-C belongs to the command line: it heals and stores before it ends.
+    exitOnCtrlC: false,
+    patchConsole: false,
+  });
+  return {
+    update(snapshot) {
+      const now = performance.now();
+      if (now - drawnMs < redrawEveryMs) return;
+      drawnMs = now;
+      instance.rerender(view(snapshot, stream.columns ?? 80));
+    },
+    stop() {
+      // Unmounting draws the last frame once more: let that be an empty one.
+      instance.rerender(null);
+      instance.unmount();
+    },
+  };
+}

@@ -1,0 +1,74 @@
+/** How far `ftest explore` is: live on a terminal, a line now and then elsewhere. */
+import { displayCount, displayText, plural } from '../../history/display.ts';
+
+export interface SearchCounts {
+  /** That are complete. */
+  readonly rounds: number;
+  readonly shortRuns: number;
+  readonly longRuns: number;
+  readonly simulatedMs: number;
+  readonly traits: number;
+  readonly faults: Readonly<Record<string, number>>;
+}
+
+export interface SearchSnapshot extends SearchCounts {
+  readonly elapsedMs: number;
+  /** The share of its time, or of its rounds, that is over: 0 to 1. */
+  readonly done: number;
+  /** Marks of the target that no run has set. */
+  readonly unreached: readonly string[];
+  /** A line for each. */
+  readonly findings: readonly string[];
+}
+
+export interface SearchDisplay {
+  update(snapshot: SearchSnapshot): void;
+  stop(): void;
+}
+
+const lineEveryMs = 5000;
+
+const hours = (ms: number): string => `${(ms / 3_600_000).toFixed(1)} simulated hours`;
+
+export const describeRuns = ({ rounds, shortRuns, longRuns, simulatedMs }: SearchCounts): string =>
+  `${plural(rounds, 'round')}, ${plural(shortRuns, 'short run')} and ${plural(longRuns, 'long one')}, ${hours(simulatedMs)}`;
+
+export const describeTraits = ({ traits }: SearchCounts): string => `${traits} different states and events`;
+
+/** The most frequent first. */
+export const describeFaultKinds = ({ faults }: SearchCounts): string =>
+  Object.entries(faults)
+    .sort(([, a], [, b]) => b - a)
+    .map(([f, count]) => `${f} ${count}`)
+    .join(', ');
+
+export function describePace({ shortRuns, longRuns, simulatedMs, elapsedMs }: SearchSnapshot): string {
+  const minutes = Math.max(1, elapsedMs) / 60_000;
+  return `${displayCount(Math.round((shortRuns + longRuns) / minutes))} runs and ${hours(simulatedMs / minutes)} a minute`;
+}
+
+export const describeSearch = (counts: SearchCounts): string =>
+  `${describeRuns(counts)}, ${describeTraits(counts)}; ${describeFaultKinds(counts) || 'no faults'}`;
+
+export function plainSearchDisplay(write: (text: string) => void): SearchDisplay {
+  let saidMs = 0;
+  const told = new Set<string>();
+  return {
+    update(snapshot) {
+      if (snapshot.elapsedMs - saidMs < lineEveryMs) return;
+      saidMs = snapshot.elapsedMs;
+      write(`${Math.round(saidMs / 1000)} s: ${describeRuns(snapshot)}; ${describePace(snapshot)}\n`);
+      for (const finding of snapshot.findings) {
+        if (!told.has(finding)) write(`violation: ${displayText(finding)}\n`);
+        told.add(finding);
+      }
+    },
+    stop() {},
+  };
+}
+
+export async function startSearchDisplay(stream: NodeJS.WriteStream, interactive: boolean): Promise<SearchDisplay> {
+  if (!interactive) return plainSearchDisplay((text) => stream.write(text));
+  const { startLiveSearch } = await import('./live-search.tsx');
+  return startLiveSearch(stream);
+}

@@ -1,0 +1,77 @@
+/** Text for people at a terminal: paragraphs and fields, wrapped, in colours where there are any. */
+import { styleText } from 'node:util';
+import type { Validity } from '../../checkers/checker.ts';
+import { displayText } from '../../history/display.ts';
+
+export interface Terminal {
+  readonly colours: boolean;
+  /** Characters on a line. */
+  readonly columns: number;
+}
+
+/** What a stream can show: colours on a terminal only, and not where NO_COLOR is set (no-color.org). */
+export function terminalOf(
+  stream: { readonly isTTY?: boolean; readonly columns?: number },
+  environment: Readonly<Record<string, string | undefined>>,
+): Terminal {
+  const refused = environment.NO_COLOR !== undefined && environment.NO_COLOR !== '';
+  return { colours: stream.isTTY === true && !refused, columns: stream.columns ?? 100 };
+}
+
+export type Style = Parameters<typeof styleText>[0];
+
+export const styleOf = (valid: Validity): Style => (valid === true ? 'green' : valid === false ? 'red' : 'yellow');
+
+/** Words on lines of at most `columns` characters, those after the first indented; a longer word is left whole. */
+export function wrap(text: string, columns: number, first: string, rest: string): string[] {
+  const lines: string[] = [];
+  let line = first;
+  let empty = true;
+  for (const word of displayText(text).split(' ')) {
+    if (!empty && line.length + 1 + word.length > columns) {
+      lines.push(line);
+      line = rest;
+      empty = true;
+    }
+    line += empty ? word : ` ${word}`;
+    empty = false;
+  }
+  lines.push(line);
+  return lines;
+}
+
+export class SummaryWriter {
+  readonly #lines: string[] = [];
+  readonly #terminal: Terminal;
+
+  constructor(terminal: Terminal) {
+    this.#terminal = terminal;
+  }
+
+  styled(style: Style, text: string): string {
+    return this.#terminal.colours ? styleText(style, text, { validateStream: false }) : text;
+  }
+
+  line(text = ''): void {
+    this.#lines.push(text);
+  }
+
+  /** A paragraph, wrapped, then styled line by line. */
+  paragraph(text: string, first = '', rest = first, style?: Style): void {
+    for (const line of wrap(text, this.#terminal.columns, first, rest)) {
+      this.line(style === undefined ? line : this.styled(style, line));
+    }
+  }
+
+  /** `label     text`, wrapped under the text. */
+  field(label: string, text: string): void {
+    const indent = ' '.repeat(12);
+    const lines = wrap(text, this.#terminal.columns, indent, indent);
+    this.line(`  ${this.styled('dim', label.padEnd(10))}${(lines[0] as string).slice(12)}`);
+    for (const line of lines.slice(1)) this.line(line);
+  }
+
+  toString(): string {
+    return `${this.#lines.join('\n')}\n`;
+  }
+}

@@ -1,0 +1,233 @@
+/** The summary that a person reads when a run ends: the verdict first, the line that reproduces it last. */
+import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
+import type { Finding } from '../../checkers/properties/findings.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import type { Results } from '../../harness/results.ts';
+import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { cut, displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
+import { describeAnomaly } from '../explain/anomaly-words.ts';
+import { eventsBetween } from '../explain/events-between.ts';
+import { readFaults } from '../explain/fault-windows.ts';
+import { nodesIn, tellStory } from '../explain/finding-story.ts';
+import { sentencesOf } from '../explain/headline.ts';
+import { describeOutcome, describeSpan, describeWhen, type Lines, readSpans, type Span } from '../explain/spans.ts';
+import {
+  describeCost,
+  describeCounts,
+  describeExpected,
+  describeFaults,
+  describeMessages,
+  describeServers,
+  describeSpread,
+  describeTested,
+  describeVerdict,
+  findingsBeside,
+  verdictSign,
+  verdictWord,
+  violationsOf,
+  worstAnomaly,
+} from '../explain/verdict.ts';
+import { type Style, SummaryWriter, styleOf, type Terminal, wrap } from './summary-writer.ts';
+
+export interface Summary {
+  readonly results: Results;
+  readonly spec: TestSpec;
+  /** For the table of ops of a counterexample. */
+  readonly history: Lines;
+}
+
+function writeOps(writer: SummaryWriter, spans: readonly Span[], contradiction: number, columns: number): void {
+  const rows = spans.map((span) => [
+    `${span.process}`,
+    displayText(span.node ?? ''),
+    displayTime(span.startNs),
+    span.endNs === undefined ? '…' : displayTime(span.endNs),
+    displayText(describeSpan(span)),
+    describeOutcome(span),
+  ]);
+  const header = ['process', 'node', 'from', 'to', 'op', 'outcome'];
+  const widths = header.map((title, column) =>
+    Math.max(title.length, ...rows.map((row) => (row[column] ?? '').length)),
+  );
+  const format = (row: readonly string[], mark: string): string =>
+    `  ${mark} ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd().slice(0, columns);
+  writer.line(writer.styled('dim', format(header, ' ')));
+  rows.forEach((row, i) => {
+    const impossible = spans[i]?.completion === contradiction;
+    const text = format(row, impossible ? '✗' : ' ');
+    writer.line(impossible ? writer.styled('red', text) : text);
+  });
+}
+
+function writeFailure(
+  writer: SummaryWriter,
+  failure: KeyFailure,
+  between: readonly string[],
+  spans: ReadonlyMap<number, Span>,
+  columns: number,
+): void {
+  const title = failure.key === null ? 'Why it cannot be' : `Why key ${displayValue(failure.key, 40)} cannot be`;
+  writer.line();
+  writer.line(`  ${writer.styled('bold', title)}`);
+  failure.story.forEach((sentence, i) => {
+    const number = `  ${String(i + 1).padStart(2)}. `;
+    writer.paragraph(sentence, number, ' '.repeat(number.length));
+  });
+  if (between.length > 0) {
+    writer.line();
+    writer.line(`  ${writer.styled('bold', 'Meanwhile')}`);
+    for (const event of between) writer.paragraph(event, '    ', '      ');
+  }
+  const minimal = (failure.conflict ?? failure.minimal).flatMap((index) => spans.get(index) ?? []);
+  if (minimal.length === 0) return;
+  writer.line();
+  writeOps(writer, minimal, failure.completion, columns);
+}
+
+function writeViolations(writer: SummaryWriter, { results, history }: Summary, columns: number): void {
+  const violations = violationsOf(results);
+  const first = violations[0];
+  if (first === undefined) return;
+  const minimal = new Set(first.failure.conflict ?? first.failure.minimal);
+  const spans = new Map(readSpans(history, ({ index }) => minimal.has(index)).map((span) => [span.index, span]));
+  const { windows } = readFaults(history, nodesIn(history));
+  const between = eventsBetween(first.failure, windows, results.nodeChanges, history);
+  writeFailure(writer, first.failure, between, spans, columns);
+  if (violations.length > 1) {
+    writer.line();
+    writer.line(`  ${plural(violations.length - 1, 'more counterexample')} in the report.`);
+  }
+}
+
+/** Sentences of a story, and models, on a terminal; the report has more. */
+const sentencesMax = 6;
+const sentenceMax = 500;
+const opsMax = 6;
+const opMax = 200;
+const modelsMax = 8;
+
+function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): void {
+  const [first] = Object.values(results.checkers).flatMap((verdict) => worstAnomaly(verdict) ?? []);
+  if (first === undefined) return;
+  const { verdict, anomaly } = first;
+  const meaning = describeAnomaly(anomaly);
+  writer.line();
+  writer.line(`  ${writer.styled('bold', displayText(anomaly))}`);
+  if (meaning !== undefined) writer.paragraph(meaning, '  ');
+  const { story, ops } = first.evidence;
+  const told = new Set(ops.slice(0, opsMax));
+  const spans = new Map(readSpans(history, ({ index }) => told.has(index)).map((span) => [span.index, span]));
+  [...told].forEach((line, i) => {
+    const span = spans.get(line);
+    if (span === undefined) return;
+    const on = span.node === undefined ? '' : ` on ${span.node}`;
+    const who = `process ${span.process}${on}, ${describeWhen(span, history)}: `;
+    writer.paragraph(
+      `${displayText(who)}${cut(displayText(describeSpan(span)), opMax)}`,
+      `   T${i + 1}: `,
+      ' '.repeat(7),
+    );
+  });
+  story.slice(0, sentencesMax).forEach((sentence, i) => {
+    const number = `  ${String(i + 1).padStart(2)}. `;
+    writer.paragraph(cut(sentence, sentenceMax), number, ' '.repeat(number.length));
+  });
+  if (story.length > sentencesMax)
+    writer.line(`      ${plural(story.length - sentencesMax, 'more sentence')} in the report.`);
+  const others = verdict.anomalies.length - 1;
+  writer.line();
+  writer.field('ruled out', modelList(verdict.not));
+  if (verdict.alsoNot.length > 0) writer.field('with it', modelList(verdict.alsoNot));
+  if (others > 0) writer.line(`  ${plural(others, 'more kind')} of anomaly in the report.`);
+}
+
+function modelList(models: readonly string[]): string {
+  const left = models.length - modelsMax;
+  return left > 0 ? `${models.slice(0, modelsMax).join(', ')}, and ${left} more` : models.join(', ');
+}
+
+/** How the first finding that has a story came about. */
+function writeStory(writer: SummaryWriter, { results, history }: Summary): void {
+  const findings = Object.values(results.checkers)
+    .filter(({ valid }) => valid === false)
+    .flatMap(({ findings }) => (Array.isArray(findings) ? (findings as readonly Finding[]) : []));
+  const finding = findings.find((each) => each.story !== undefined);
+  const story = finding === undefined ? [] : tellStory(finding, history);
+  if (finding === undefined || story.length === 0) return;
+  writer.line();
+  writer.line(`  ${writer.styled('bold', `How it came about: ${displayText(finding.kind)}`)}`);
+  story.forEach((sentence, i) => {
+    const number = `  ${String(i + 1).padStart(2)}. `;
+    writer.paragraph(cut(displayText(sentence), sentenceMax), number, ' '.repeat(number.length));
+  });
+}
+
+/** The summary, lines ending with a newline. Linear in the history when there is a violation, else small. */
+export function renderSummary(summary: Summary, terminal: Terminal): string {
+  const { results, spec } = summary;
+  const writer = new SummaryWriter(terminal);
+  const style = styleOf(results.valid);
+  writer.line(
+    writer.styled([style, 'bold'].flat() as Style, `${verdictWord(results.valid)} ${verdictSign(results.valid)}`),
+  );
+  const { headline } = results;
+  writer.paragraph(`${describeVerdict(results)}.`, '  ', '  ', headline === undefined ? undefined : 'bold');
+  if (headline !== undefined) {
+    for (const sentence of sentencesOf(headline)) writer.paragraph(sentence, '  ');
+  }
+  for (const warning of results.warnings ?? []) writer.paragraph(`Warning: ${warning}`, '  ', '  ', 'yellow');
+  const expected = describeExpected(results);
+  if (expected !== undefined) writer.paragraph(expected, '  ', '  ', 'yellow');
+  writer.line();
+  const bug = results.bug === null ? '' : `, bug ${results.bug}`;
+  writer.field(
+    'test',
+    `${results.target}, ${results.workload}, ${spec.nemesis.length > 0 ? 'nemesis ' : ''}${displayText(describeNemeses(spec))}${bug}, ${plural(nodeIdsOf(spec).length, 'node')}, ${plural(spec.concurrency, 'client')}, seed ${results.seed}`,
+  );
+  if (results.servers !== undefined) writer.field('server', describeServers(results));
+  writer.field(
+    'time',
+    results.runtime === 'sim'
+      ? `${displayMs(results.simulatedMs)} simulated in ${displayMs(results.wallMs)}`
+      : `${displayMs(results.wallMs)}, ${results.runtime} runtime`,
+  );
+  writer.field('ops', describeCounts(results.stats));
+  writer.field('faults', describeFaults(results.faults));
+  for (const [label, text] of [
+    ['tested', describeTested(results)],
+    ['cost', describeCost(results)],
+    ['messages', describeMessages(results)],
+    ['elements', describeSpread(results)],
+  ] as const) {
+    if (text !== '') writer.field(label, text);
+  }
+  const broken = results.brokenInvariants[0];
+  if (broken !== undefined) {
+    writer.field(
+      'invariant',
+      `${broken.name} broken on ${broken.node} at ${displayTime(broken.time)}: ${broken.reason}`,
+    );
+  }
+  writer.line();
+  const width = Math.max(0, ...Object.keys(results.checkers).map((name) => name.length));
+  for (const [name, verdict] of Object.entries(results.checkers)) {
+    const sign = writer.styled(styleOf(verdict.valid), verdictSign(verdict.valid));
+    const text = wrap(
+      findingsBeside(name, verdict, results),
+      terminal.columns,
+      ' '.repeat(width + 6),
+      ' '.repeat(width + 6),
+    );
+    writer.line(`  ${sign} ${name.padEnd(width)}  ${(text[0] as string).trimStart()}`.trimEnd());
+    for (const line of text.slice(1)) writer.line(line);
+  }
+  writeViolations(writer, summary, terminal.columns);
+  writeAnomaly(writer, summary);
+  writeStory(writer, summary);
+  writer.line();
+  if (results.report !== null) writer.field('report', results.report);
+  else if (results.store !== null) writer.field('store', results.store);
+  // Never wrapped: it is there to be copied.
+  writer.line(`  ${writer.styled('dim', 'reproduce'.padEnd(10))}${asTyped(results.reproduce)}`);
+  return writer.toString();
+}
