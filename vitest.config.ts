@@ -13,7 +13,7 @@ const systems = [...testsOf('targets/real', 'examples'), 'cli/commands/worker.te
 
 /** They wait for commands, nodes, containers, and browsers. The other tests of commands only compute. */
 const processes = [
-  ...testsOf('runtime/!(sim|host|provided)'),
+  ...testsOf('runtime/!(sim|stepped|host|maelstrom-services)'),
   'runtime/*.test.ts',
   'reports/html/browser.test.ts',
   'cli/commands/playground.test.ts',

@@ -1,5 +1,5 @@
 /** The program that third-party nodes have their disks in, where those are to fail. */
-import { serveDisks } from '../runtime/disk/serve-disks.ts';
+import { serveDisks } from '../runtime/fuse-disk/serve-disks.ts';
 
 const [folder, labels] = process.argv.slice(2) as [string, string];
 await serveDisks(folder, JSON.parse(labels));

@@ -6,9 +6,9 @@ import { isThirdParty } from '../harness/systems/container-system.ts';
 import { readTargetOptions } from '../harness/systems/target-options.ts';
 import type { ServiceName } from '../protocol/service.ts';
 import { configured, type NodeSystem } from '../protocol/system.ts';
+import { hostNode } from '../runtime/host/stdio.ts';
 import { hostNodeOnTcp } from '../runtime/pods/tcp.ts';
-import { parseNodeArguments } from '../runtime/process/command-line.ts';
-import { hostNode } from '../runtime/process/stdio.ts';
+import { parseNodeArguments } from '../runtime/real-time/command-line.ts';
 import { targets } from '../targets/index.ts';
 import { exitCodes } from './exit.ts';
 

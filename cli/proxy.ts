@@ -1,4 +1,4 @@
 /** The program in a container that delays what a third-party node sends and receives. */
-import { runDelayProxy } from '../runtime/pods/delay-proxy.ts';
+import { runDelayProxy } from '../runtime/third-party/delay-proxy.ts';
 
 runDelayProxy();

@@ -16,7 +16,7 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
   nemesis: ['history', 'protocol', 'checkers', 'harness'],
   workloads: ['history', 'protocol', 'checkers', 'harness'],
   runtime: ['history', 'protocol', 'checkers', 'harness'],
-  exploring: ['history', 'protocol', 'checkers', 'harness'],
+  exploring: ['history', 'protocol', 'checkers', 'harness', 'runtime'],
   'targets/real': ['history', 'protocol', 'checkers', 'harness'],
   reports: ['history', 'protocol', 'checkers', 'harness'],
   judging: ['history', 'protocol', 'checkers', 'harness'],
@@ -105,6 +105,7 @@ const deterministicRooms = [
   'workloads',
   'exploring',
   'runtime/sim',
+  'runtime/stepped',
 ];
 
 /** A room within one of those, whose systems run in real time only. */

@@ -10,7 +10,7 @@ import type { Results } from '../harness/results.ts';
 import { interpret } from '../harness/run.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { type History, HistoryBuilder } from '../history/history.ts';
-import { executeUntil } from './any-order.ts';
+import { executeUntil } from '../runtime/stepped/any-order.ts';
 
 type Sight = Pick<Results, 'valid' | 'marks' | 'nodeChanges' | 'faults'>;
 

@@ -85,7 +85,7 @@ export const createRegistry = ({ keep = false, own = {}, ofProgram = false }: Re
       async () => {
         const [{ simRuntime }, { withAnyOrder }] = await Promise.all([
           import('../runtime/sim/runtime.ts'),
-          import('../exploring/any-order.ts'),
+          import('../runtime/stepped/any-order.ts'),
         ]);
         return withAnyOrder(simRuntime());
       },

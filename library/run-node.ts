@@ -3,7 +3,7 @@ import type { Description } from '../protocol/node.ts';
 import type { ServiceName } from '../protocol/service.ts';
 import { services } from '../protocol/services/index.ts';
 import { configured, type NodeSystem } from '../protocol/system.ts';
-import { hostNode, serviceVariable } from '../runtime/process/stdio.ts';
+import { hostNode, serviceVariable } from '../runtime/host/stdio.ts';
 
 export interface RunNodeOptions {
   /** What clients will ask. Default: what ftest says, which knows the workload; else the first service of the system. */

@@ -1,9 +1,10 @@
 /** Everything that runs in a page: the simulator, what comes with ftest, and what is the user's own. */
-import { withAnyOrder } from '../exploring/any-order.ts';
+
 import type { Registry } from '../harness/resolved-test.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../protocol/services/index.ts';
 import { simRuntime } from '../runtime/sim/runtime.ts';
+import { withAnyOrder } from '../runtime/stepped/any-order.ts';
 import { targets } from '../targets/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { ownParts } from './own-parts.ts';

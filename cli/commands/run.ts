@@ -67,7 +67,7 @@ async function start({ spec, runs }: StartEvent, { quiet, forMs, shard }: RunOpt
   if (spec.runtime === 'namespace') {
     const code = await (await import('../../runtime/namespace/as-own-root.ts')).runAsOwnRoot();
     if (code !== undefined) throw new Delegated(code as ExitCode);
-    (await import('../../runtime/namespace/root.ts')).actAsCaller();
+    (await import('../../runtime/os/root.ts')).actAsCaller();
   }
   if (quiet) return;
   const { target, workload, nemesis, runtime, seed } = spec;

@@ -18,10 +18,10 @@ import { runTest } from '../../harness/run.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
 import { createRegistry } from '../../library/registry.ts';
 import { createRun } from '../../reports/store/store.ts';
-import { machineNs, Observer } from '../../runtime/observer.ts';
+import { initClientId, parseMessage } from '../../runtime/host/wire.ts';
 import { greet } from '../../runtime/pods/line-socket.ts';
-import { Clients } from '../../runtime/process/clients.ts';
-import { initClientId, parseMessage } from '../../runtime/process/wire.ts';
+import { Clients } from '../../runtime/real-time/clients.ts';
+import { machineNs, Observer } from '../../runtime/real-time/observer.ts';
 import { cpuSecondsOf, type Load, LoadMeter, ownCpuSeconds } from './harness-load.ts';
 
 export interface AtOnceCase {

@@ -6,7 +6,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import type { CountingJournal, Journal } from '../../harness/ports.ts';
 import type { History } from '../../history/history.ts';
 import type { Op, Process } from '../../history/op.ts';
-import { machineNs } from '../../runtime/observer.ts';
+import { machineNs } from '../../runtime/real-time/observer.ts';
 
 export interface Load {
   /** Ops that ended, and how many of them were not ok. */

@@ -1,9 +1,9 @@
 /** A container's stdin, stdout, and stderr, from before it starts: nothing that it says is missed. */
 import { PassThrough } from 'node:stream';
 import type Docker from 'dockerode';
-import { keptLabel, type Labels } from '../pods/labels.ts';
-import type { Attached } from '../pods/shell.ts';
-import { LineSplitter } from '../process/wire.ts';
+import { LineSplitter } from '../host/wire.ts';
+import { keptLabel, type Labels } from '../os/labels.ts';
+import type { Attached } from '../os/shell.ts';
 import { ask } from './engine.ts';
 
 /**

@@ -13,7 +13,7 @@ import type { Runtime } from '../../harness/ports.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { findLibfaketime } from '../installed.ts';
-import { runLabel } from '../pods/labels.ts';
+import { runLabel } from '../os/labels.ts';
 import { type Bundle, bundle } from '../testing/bundle.ts';
 import { runsOf, whyNoDocker } from '../testing/docker.ts';
 import { type RealRun, runUntil, type Seen } from '../testing/run-until.ts';

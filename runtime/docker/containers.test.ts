@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { expect, test, vi } from 'vitest';
-import { newRunLabels } from '../pods/labels.ts';
+import { newRunLabels } from '../os/labels.ts';
 import { Containers } from './containers.ts';
 
 test('the network has no IPv6, also where the daemon gives it to all', async () => {

@@ -1,18 +1,18 @@
 /** The containers of one run: its network, a pod for each node, and what runs in their networks. */
 import type Docker from 'dockerode';
 import type { ContainerPlan, ImageSource } from '../../harness/systems/container-system.ts';
-import type { Disks } from '../disk/disks.ts';
+import type { Disks } from '../fuse-disk/disks.ts';
 import { unlessAborted } from '../interruption.ts';
+import { type Labels, runLabel } from '../os/labels.ts';
+import type { Attach } from '../os/shell.ts';
 import type { Box } from '../pods/box.ts';
-import { proxyGroupId } from '../pods/delay-proxies.ts';
-import { type Labels, runLabel } from '../pods/labels.ts';
 import { dataFolder } from '../pods/own-node.ts';
-import { filesBesideVolumes } from '../pods/planned-files.ts';
 import type { PodMaker, PodNeeds } from '../pods/pod.ts';
-import { boxOfPlan } from '../pods/several-programs.ts';
-import type { Attach } from '../pods/shell.ts';
-import type { SystemBox, SystemClock } from '../pods/system-node.ts';
-import type { SystemMaker } from '../pods/system-nodes.ts';
+import { proxyGroupId } from '../third-party/delay-proxies.ts';
+import { filesBesideVolumes } from '../third-party/planned-files.ts';
+import { boxOfPlan } from '../third-party/several-programs.ts';
+import type { SystemBox, SystemClock } from '../third-party/system-node.ts';
+import type { SystemMaker } from '../third-party/system-nodes.ts';
 import { attach, hostDefaults, stdinOf } from './attached.ts';
 import { ContainerBox } from './box.ts';
 import { ask, DockerFailed } from './engine.ts';

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { FileDamage } from '../../harness/fault.ts';
-import { newRunLabels } from '../pods/labels.ts';
+import { newRunLabels } from '../os/labels.ts';
 import { whyNoDocker } from '../testing/docker.ts';
 import { hostDefaults } from './attached.ts';
 import { damageFileOf } from './damage.ts';

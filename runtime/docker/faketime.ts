@@ -8,6 +8,7 @@ import { PassThrough } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
 import { faketimeLibrary, faketimePackage, findLibfaketime, findProgram } from '../installed.ts';
+import type { Labels } from '../os/labels.ts';
 import {
   type ClockedProgram,
   clockEnvironment,
@@ -16,8 +17,7 @@ import {
   rightSetting,
   settingFile,
   settingText,
-} from '../pods/fake-clock.ts';
-import type { Labels } from '../pods/labels.ts';
+} from '../third-party/fake-clock.ts';
 import { attach, hostDefaults, stdinOf } from './attached.ts';
 import { ask, DockerFailed } from './engine.ts';
 import { podProgramFolder } from './images.ts';

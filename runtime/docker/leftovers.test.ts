@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { expect, test } from 'vitest';
-import { newRunLabels, runLabel } from '../pods/labels.ts';
+import { newRunLabels, runLabel } from '../os/labels.ts';
 import { ofRun, orphaned, removalOrder, remove } from './leftovers.ts';
 
 test('images are removed before those that they were made of', () => {

@@ -1,7 +1,7 @@
 /** Removes what runs have left: containers first, then the volumes and networks that they held. */
 import type Docker from 'dockerode';
 import { settleAll } from '../interruption.ts';
-import { isOrphan, keptLabel, type Labels, runLabel } from '../pods/labels.ts';
+import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
 import { ask, askOfGone } from './engine.ts';
 import { imageRepositories } from './images.ts';
 

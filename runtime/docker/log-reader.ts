@@ -4,7 +4,7 @@
  */
 import { relative } from 'node:path/posix';
 import type Docker from 'dockerode';
-import type { Labels } from '../pods/labels.ts';
+import type { Labels } from '../os/labels.ts';
 import { attach, hostDefaults, stdinOf } from './attached.ts';
 import type { Volume } from './box.ts';
 import { ask } from './engine.ts';

@@ -3,9 +3,9 @@
  * node's own container joins its network.
  */
 import type Docker from 'dockerode';
-import type { Labels } from '../pods/labels.ts';
+import type { Labels } from '../os/labels.ts';
+import { Shell } from '../os/shell.ts';
 import type { Pod, PodNeeds } from '../pods/pod.ts';
-import { Shell } from '../pods/shell.ts';
 import { attach, hostDefaults, stdinOf } from './attached.ts';
 import { ask, DockerFailed } from './engine.ts';
 import { podProgramFolder } from './images.ts';

@@ -1,6 +1,6 @@
 /** Runs one command in a container without a network. */
 import type Docker from 'dockerode';
-import { newRunLabels } from '../pods/labels.ts';
+import { newRunLabels } from '../os/labels.ts';
 import { attach, hostDefaults, stdinOf } from './attached.ts';
 import { ask, askOfGone } from './engine.ts';
 

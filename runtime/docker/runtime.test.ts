@@ -10,7 +10,7 @@ import type Docker from 'dockerode';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { isThorough } from '../../dev/testing/cases.ts';
 import { raft } from '../../targets/raft/system.ts';
-import { runLabel } from '../pods/labels.ts';
+import { runLabel } from '../os/labels.ts';
 import { type Bundle, bundle } from '../testing/bundle.ts';
 import { runsOf, whyNoDocker } from '../testing/docker.ts';
 import { tag } from '../testing/puppet.ts';

@@ -10,14 +10,14 @@ import { type ExternalCluster, prefixOf } from '../../harness/systems/external-c
 import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
+import { askSystem, wordsOf } from '../ask-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { settleAll } from '../interruption.ts';
-import type { Observer } from '../observer.ts';
-import { askSystem, wordsOf } from '../pods/ask-system.ts';
-import { type OwnSetting, SystemClients } from '../pods/system-clients.ts';
-import { nodeIn, primariesIn, stateIn } from '../real-nodes.ts';
-import { settle, settledOf } from '../settle.ts';
-import { takesConnections } from '../takes-connections.ts';
+import type { Observer } from '../real-time/observer.ts';
+import { nodeIn, primariesIn, stateIn } from '../real-time/real-nodes.ts';
+import { settle, settledOf } from '../real-time/settle.ts';
+import { type OwnSetting, SystemClients } from '../third-party/system-clients.ts';
+import { takesConnections } from '../third-party/takes-connections.ts';
 import { type ControlledFaults, FaultNotThere } from './faults.ts';
 import { isDown, isPaused } from './injected.ts';
 

@@ -6,9 +6,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Fault } from '../../harness/fault.ts';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultControl } from '../../harness/systems/external-cluster.ts';
+import { askSystem, wordsOf } from '../ask-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { settleAll } from '../interruption.ts';
-import { askSystem, wordsOf } from '../pods/ask-system.ts';
 import { changesFor, doneAt, type Injected, idOf } from './injected.ts';
 
 /** How long a function of the user's may take. */

@@ -1,8 +1,8 @@
 /** What killed runs have left in clusters that ran before them: undone by the next run there, and by `ftest clean`. */
 import { type ExternalCluster, prefixOf } from '../../harness/systems/external-cluster.ts';
+import { askSystem, wordsOf } from '../ask-system.ts';
 import { RuntimeFailed } from '../failure.ts';
-import { askSystem, wordsOf } from '../pods/ask-system.ts';
-import { isOrphan, ownerPid } from '../pods/labels.ts';
+import { isOrphan, ownerPid } from '../os/labels.ts';
 import { ControlledFaults } from './faults.ts';
 import { idOf } from './injected.ts';
 import { forget, type Left, listLeft, writeLeft } from './record.ts';

@@ -9,7 +9,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
-import type { Labels } from '../pods/labels.ts';
+import type { Labels } from '../os/labels.ts';
 import type { Injected } from './injected.ts';
 
 export interface Left {

@@ -12,13 +12,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
-import { exitCodeOf, followOutput } from '../namespace/program.ts';
+import { damageFileIn } from '../os/damage.ts';
+import { exitCodeOf, followOutput } from '../os/program.ts';
+import type { Reaper } from '../os/reaper.ts';
+import type { Attached } from '../os/shell.ts';
+import { Throttle } from '../os/throttle.ts';
 import type { Box, BoxState } from '../pods/box.ts';
-import { filesToWrite } from '../pods/planned-files.ts';
-import type { Attached } from '../pods/shell.ts';
-import { damageFileIn } from '../process/damage.ts';
-import type { Reaper } from '../process/reaper.ts';
-import { Throttle } from '../process/throttle.ts';
+import { filesToWrite } from '../third-party/planned-files.ts';
 import { type Family, type ListedProcess, processesOf } from './process-list.ts';
 
 /** A signal takes effect within milliseconds; a process that the kernel is busy with, not before. */

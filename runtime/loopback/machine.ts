@@ -10,12 +10,12 @@ import {
   portsOf,
 } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
+import type { Reaper } from '../os/reaper.ts';
 import type { Box } from '../pods/box.ts';
 import type { Pod, PodMaker, PodNeeds } from '../pods/pod.ts';
-import { boxOfPlan } from '../pods/several-programs.ts';
-import type { SystemBox } from '../pods/system-node.ts';
-import type { SystemMaker } from '../pods/system-nodes.ts';
-import type { Reaper } from '../process/reaper.ts';
+import { boxOfPlan } from '../third-party/several-programs.ts';
+import type { SystemBox } from '../third-party/system-node.ts';
+import type { SystemMaker } from '../third-party/system-nodes.ts';
 import { LoopbackBox } from './box.ts';
 import { portsOfOthers } from './connections.ts';
 import { freePorts } from './free-ports.ts';

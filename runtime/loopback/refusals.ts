@@ -3,7 +3,7 @@
 import type { FaultName } from '../../harness/fault.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import { firstPlan } from '../../harness/systems/validate-target.ts';
-import { diskFaults } from '../disk/disks.ts';
+import { diskFaults } from '../fuse-disk/disks.ts';
 import { refusalsOfOneProcess } from '../one-process.ts';
 import { refusalOfMembership } from '../operator.ts';
 import { impossibleFaults } from '../pods/impossible-faults.ts';

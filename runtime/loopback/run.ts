@@ -7,11 +7,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Execution, Session } from '../../harness/ports.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
-import { Observer } from '../observer.ts';
+import { Reaper } from '../os/reaper.ts';
 import { Cluster } from '../pods/cluster.ts';
 import { runOn } from '../pods/run.ts';
-import { SystemNodes } from '../pods/system-nodes.ts';
-import { Reaper } from '../process/reaper.ts';
+import { Observer } from '../real-time/observer.ts';
+import { SystemNodes } from '../third-party/system-nodes.ts';
 import { LoopbackMachine } from './machine.ts';
 
 export async function executeOnLoopback(session: Session, system: ContainerSystem): Promise<Execution> {

@@ -4,9 +4,9 @@
  * nodes from there, and nothing beyond them.
  */
 import { spawn } from 'node:child_process';
+import { exitCodeOf } from '../os/program.ts';
+import { isRoot } from '../os/root.ts';
 import { lackOfNamespaces } from './missing.ts';
-import { exitCodeOf } from './program.ts';
-import { isRoot } from './root.ts';
 
 const command = [
   ...['unshare', '--user', '--map-root-user', '--net', '--'],

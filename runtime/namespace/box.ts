@@ -4,15 +4,15 @@ import { join } from 'node:path';
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
+import { damageFileIn } from '../os/damage.ts';
+import { startProgram } from '../os/program.ts';
+import { type Command, runAsRoot } from '../os/root.ts';
+import type { Attached } from '../os/shell.ts';
 import type { Box, BoxState } from '../pods/box.ts';
-import { filesBesideVolumes, filesToWrite, type PlannedFile } from '../pods/planned-files.ts';
-import type { Attached } from '../pods/shell.ts';
-import { damageFileIn } from '../process/damage.ts';
+import { filesBesideVolumes, filesToWrite, type PlannedFile } from '../third-party/planned-files.ts';
 import { filesScript, type Volume } from './files.ts';
 import { giveTo, identityOf } from './identity.ts';
 import { ProcessLife } from './life.ts';
-import { startProgram } from './program.ts';
-import { type Command, runAsRoot } from './root.ts';
 import type { Space } from './space.ts';
 
 export interface ProcessOptions {

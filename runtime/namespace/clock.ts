@@ -3,6 +3,7 @@ import { mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../failure.ts';
 import { faketimeLibrary, faketimePackage, findLibfaketime } from '../installed.ts';
+import { runAsRoot } from '../os/root.ts';
 import {
   clockEnvironment,
   clockFolder,
@@ -10,11 +11,10 @@ import {
   rightSetting,
   settingFile,
   settingText,
-} from '../pods/fake-clock.ts';
-import type { SystemClock } from '../pods/system-node.ts';
+} from '../third-party/fake-clock.ts';
+import type { SystemClock } from '../third-party/system-node.ts';
 import type { ProcessBox } from './box.ts';
 import type { Volume } from './files.ts';
-import { runAsRoot } from './root.ts';
 import type { Space } from './space.ts';
 
 export class ProcessClock {

@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { RuntimeFailed } from '../failure.ts';
-import { type Command, callerBySudo, runAsRoot, soleUser } from './root.ts';
+import { type Command, callerBySudo, runAsRoot, soleUser } from '../os/root.ts';
 
 export interface Identity {
   readonly uid: number;

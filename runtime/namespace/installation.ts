@@ -4,8 +4,8 @@ import { SpecError } from '../../harness/spec.ts';
 import { type ContainerPlan, toHave } from '../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { findProgram, pathOf, whyTooOld } from '../installed.ts';
+import { startProgram } from '../os/program.ts';
 import { identityOf } from './identity.ts';
-import { startProgram } from './program.ts';
 
 /** The exit code of `env` for a program that it finds but may not execute. */
 const notExecutable = 126;

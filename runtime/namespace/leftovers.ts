@@ -7,8 +7,8 @@ import { readdir, readFile, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isOrphan, type Labels } from '../pods/labels.ts';
-import { isRoot, runAsRoot, soleUser } from './root.ts';
+import { isOrphan, type Labels } from '../os/labels.ts';
+import { isRoot, runAsRoot, soleUser } from '../os/root.ts';
 
 const folderPrefix = 'ftest-nodes-';
 

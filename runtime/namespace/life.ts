@@ -7,11 +7,12 @@
  * A signal to all processes of the namespace passes the first one and its sender by, and misses nothing that forks at
  * that moment.
  */
+
+import { askSystem } from '../ask-system.ts';
 import { RuntimeFailed } from '../failure.ts';
-import { askSystem } from '../pods/ask-system.ts';
-import { LineSplitter } from '../process/wire.ts';
-import { type Program, startProgram } from './program.ts';
-import type { Command } from './root.ts';
+import { LineSplitter } from '../host/wire.ts';
+import { type Program, startProgram } from '../os/program.ts';
+import type { Command } from '../os/root.ts';
 
 /** `$1` is the folder to be in; after it come the program and its arguments. */
 const script = `cd -- "$1" || exit

@@ -1,7 +1,7 @@
 /** What a machine needs for nodes in namespaces. */
 import { spawnSync } from 'node:child_process';
 import { findProgram } from '../installed.ts';
-import { inUserNamespace, isRoot } from './root.ts';
+import { inUserNamespace, isRoot } from '../os/root.ts';
 
 /** With the Debian package that each comes in. */
 export const neededPrograms: Readonly<Record<string, string>> = {

@@ -2,7 +2,7 @@
 import { getServers } from 'node:dns';
 import { isIPv4 } from 'node:net';
 import { RuntimeFailed } from '../failure.ts';
-import { runAsRoot } from './root.ts';
+import { runAsRoot } from '../os/root.ts';
 
 /** Private networks (RFC 1918), less the first quarter of the largest, where most that people use lie. */
 const privateBlocks = [

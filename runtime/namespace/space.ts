@@ -4,9 +4,9 @@
  * kernel ends it even if it is busy.
  */
 import { RuntimeFailed } from '../failure.ts';
-import { Shell } from '../pods/shell.ts';
-import { type Program, startProgram } from './program.ts';
-import type { Command } from './root.ts';
+import { type Program, startProgram } from '../os/program.ts';
+import type { Command } from '../os/root.ts';
+import { Shell } from '../os/shell.ts';
 
 const ownerCommand: Command = [
   ...['setpriv', '--pdeathsig', 'KILL', '--'],

@@ -4,7 +4,7 @@
  */
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
 import { RuntimeFailed } from '../failure.ts';
-import type { Attach } from './shell.ts';
+import type { Attach } from '../os/shell.ts';
 
 export interface BoxState {
   readonly running: boolean;

@@ -1,7 +1,7 @@
 /** A start that fails or is not wanted any more, by nodes that are made as they are told. */
 import { describe, expect, test } from 'vitest';
 import type { Test } from '../../harness/resolved-test.ts';
-import { Observer } from '../observer.ts';
+import { Observer } from '../real-time/observer.ts';
 import { Cluster, type Hosting } from './cluster.ts';
 import type { PodNode } from './node.ts';
 

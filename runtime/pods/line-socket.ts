@@ -1,7 +1,7 @@
 /** The harness's connection to a node: lines both ways, over a port of the node's pod. */
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LineSplitter, LineWriter } from '../process/wire.ts';
+import { LineSplitter, LineWriter } from '../host/wire.ts';
 
 const retryMs = 20;
 

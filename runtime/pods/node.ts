@@ -1,6 +1,6 @@
 /** A node across its lives: its program is started in the same box, in the network of its pod, again and again. */
 import type { DamagedFile, FileDamage, StrobeFault } from '../../harness/fault.ts';
-import { askSystem } from './ask-system.ts';
+import { askSystem } from '../ask-system.ts';
 import { type Box, expectState } from './box.ts';
 import type { Pod } from './pod.ts';
 

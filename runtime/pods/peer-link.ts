@@ -4,7 +4,7 @@
  * broken connection had not delivered, and what is for a peer that is down.
  */
 import { connect, type Socket } from 'node:net';
-import { LineWriter } from '../process/wire.ts';
+import { LineWriter } from '../host/wire.ts';
 
 /** How long messages are held back, in milliseconds: `timeMs`, and up to `jitterMs` more or less. */
 export interface Delay {

@@ -4,7 +4,7 @@
  * may change the network is not within its reach.
  */
 import type { Link } from '../../harness/fault.ts';
-import type { Shell } from './shell.ts';
+import type { Shell } from '../os/shell.ts';
 
 /**
  * `net.ipv4.tcp_retries2` of ftest's own nodes: the kernel gives a connection up 1.4 s after the first packet that is

@@ -2,8 +2,8 @@
 import type { Execution, Session } from '../../harness/ports.ts';
 import { driveRealTime } from '../../harness/real-time-driver.ts';
 import { unlessAborted } from '../interruption.ts';
-import { machineNs, type Observer } from '../observer.ts';
-import { StandstillWatch } from '../standstill.ts';
+import { StandstillWatch } from '../real-time/event-loop-stalls.ts';
+import { machineNs, type Observer } from '../real-time/observer.ts';
 import type { Cluster, Hosting } from './cluster.ts';
 
 /**

@@ -4,8 +4,8 @@
  */
 import { createServer, type Socket } from 'node:net';
 import type { Message } from '../../protocol/message.ts';
-import { HostedNode, type NodeProgram } from '../process/stdio.ts';
-import { harnessId, type InitBody, LineSplitter, LineWriter, parseMessage } from '../process/wire.ts';
+import { HostedNode, type NodeProgram } from '../host/stdio.ts';
+import { harnessId, type InitBody, LineSplitter, LineWriter, parseMessage } from '../host/wire.ts';
 import { type Delay, PeerLink } from './peer-link.ts';
 
 /** An `init` that says where the peers are. */

@@ -1,7 +1,7 @@
 /** Protocol violations by a user's program. A misdeed ends the run with an invalid verdict; a remark is only a warning. */
 import type { Misdeed } from '../../harness/ports.ts';
-import { machineNs } from '../observer.ts';
-import type { StrangeAnswer } from './clients.ts';
+import type { StrangeAnswer } from '../real-time/clients.ts';
+import { machineNs } from '../real-time/observer.ts';
 
 /** The most kinds of malformed message that are reported. */
 const flawsMax = 5;

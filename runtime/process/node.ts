@@ -6,12 +6,12 @@ import { type Body, errorCodes, isClientId, type Message } from '../../protocol/
 import { errorCode } from '../../protocol/services/errors.ts';
 import { NodeClock } from '../host/clock.ts';
 import type { DiskFault } from '../host/disk-faults.ts';
-import { damageFileIn } from './damage.ts';
-import { DiskOrders } from './disk-orders.ts';
-import { type Command, type Ended, messageLengthMax, NodeProcess } from './node-process.ts';
+import { DiskOrders } from '../host/disk-orders.ts';
+import { clockBody, type DescribeBody, harnessId, type InitBody, initClientId, parseMessage } from '../host/wire.ts';
+import { damageFileIn } from '../os/damage.ts';
+import { type Command, type Ended, messageLengthMax, NodeProcess } from '../os/node-process.ts';
+import { Throttle } from '../os/throttle.ts';
 import { parseProgramMessage, withId } from './program-messages.ts';
-import { Throttle } from './throttle.ts';
-import { clockBody, type DescribeBody, harnessId, type InitBody, initClientId, parseMessage } from './wire.ts';
 
 /** A node has this long to answer `init`, in milliseconds; a JVM on a busy machine needs several seconds. */
 const usualInitTimeoutMs = 30_000;

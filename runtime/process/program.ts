@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Random } from '../../harness/random.ts';
 import type { ProgramSpec, TestSpec } from '../../harness/spec.ts';
-import type { Command } from './node-process.ts';
+import type { Command } from '../os/node-process.ts';
 
 /**
  * Each node runs in a folder of its own, so that paths are made absolute: that of the program, and arguments that are

@@ -13,12 +13,12 @@ import { isProgram } from '../../harness/systems/program-system.ts';
 import { unlessAborted } from '../interruption.ts';
 import { loopbackRefusalOf } from '../loopback/refusals.ts';
 import { executeOnLoopback } from '../loopback/run.ts';
-import { whyNoMoments } from '../node-faults.ts';
-import { machineNs, Observer } from '../observer.ts';
 import { refusalOfMembership } from '../operator.ts';
+import { Reaper } from '../os/reaper.ts';
+import { nodeArguments, nodeCommand } from '../real-time/command-line.ts';
+import { whyNoMoments } from '../real-time/node-faults.ts';
+import { machineNs, Observer } from '../real-time/observer.ts';
 import { Cluster, type ClusterOptions, type NodeCommand, refusals, refusalsOfPrograms } from './cluster.ts';
-import { nodeArguments, nodeCommand } from './command-line.ts';
-import { Reaper } from './reaper.ts';
 
 /** @param command how to start a node of a test. */
 export function processRuntime(command: NodeCommand, options: Omit<ClusterOptions, 'command'> = {}): Promise<Runtime> {

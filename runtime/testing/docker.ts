@@ -1,6 +1,6 @@
 /** Whether this machine has a Docker that tests can use, and whose everything in it is: tests run side by side. */
 import { connectEngine } from '../docker/engine.ts';
-import { type Labels, ownerPid, runLabel } from '../pods/labels.ts';
+import { type Labels, ownerPid, runLabel } from '../os/labels.ts';
 
 /** Why there is none; undefined where there is one. */
 export const whyNoDocker: string | undefined = await connectEngine().then(

@@ -1,8 +1,8 @@
 /** Whose everything is that runs in namespaces of this machine have left: tests run side by side. */
 import { listRuns } from '../namespace/leftovers.ts';
 import { lackOfNamespaces } from '../namespace/missing.ts';
-import { isRoot } from '../namespace/root.ts';
-import { ownerPid } from '../pods/labels.ts';
+import { ownerPid } from '../os/labels.ts';
+import { isRoot } from '../os/root.ts';
 
 /** Names of the runs that have a folder, of processes that `isOwner` is true of. */
 export async function namespaceRunsOf(isOwner: (pid: number) => boolean): Promise<ReadonlySet<string>> {

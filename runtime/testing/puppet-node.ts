@@ -1,8 +1,8 @@
 /** The program of a puppet in a process or container; bundled before it is run, since Node 20 runs no TypeScript. */
 import { configured } from '../../protocol/system.ts';
+import { hostNode } from '../host/stdio.ts';
 import { hostNodeOnTcp } from '../pods/tcp.ts';
-import { parseNodeArguments } from '../process/command-line.ts';
-import { hostNode } from '../process/stdio.ts';
+import { parseNodeArguments } from '../real-time/command-line.ts';
 import { puppet } from './puppet.ts';
 
 const { directory, port, bug } = parseNodeArguments(process.argv.slice(2));

@@ -2,7 +2,7 @@
  * Runs workloads on Raft in the simulator: what a test needs to see that a workload works, and that it finds what is
  * wrong.
  */
-import { withAnyOrder } from '../../exploring/any-order.ts';
+
 import type { Journal } from '../../harness/ports.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import { type RunOutcome, runTest } from '../../harness/run.ts';
@@ -11,6 +11,7 @@ import { nemeses } from '../../nemesis/index.ts';
 import { services } from '../../protocol/services/index.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
 import { simRuntime } from '../../runtime/sim/runtime.ts';
+import { withAnyOrder } from '../../runtime/stepped/any-order.ts';
 import { raft } from '../../targets/raft/system.ts';
 import { workloads } from '../index.ts';
 

@@ -4,7 +4,7 @@ import { findConfig } from '../../../library/config/config.ts';
 import { describeLeft, undoLeft } from '../../../runtime/external/leftovers.ts';
 import { type Left, listLeft, pathOf } from '../../../runtime/external/record.ts';
 import { RuntimeFailed } from '../../../runtime/failure.ts';
-import { isOrphan } from '../../../runtime/pods/labels.ts';
+import { isOrphan } from '../../../runtime/os/labels.ts';
 
 interface CleanedClusters {
   /** Runs of which nothing is left. */

@@ -1,6 +1,7 @@
 /** A store with cache servers, each step of which is a test's decision. */
-import type { Options } from '../../../exploring/stepped-cluster.ts';
+
 import type { Json } from '../../../protocol/message.ts';
+import type { Options } from '../../../runtime/stepped/stepped-cluster.ts';
 import { TickingCluster } from '../../machines/testing/ticking-cluster.ts';
 import type { Cache, CacheDescription } from '../cache.ts';
 import type { CacheConfig } from '../config.ts';

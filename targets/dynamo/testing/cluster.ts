@@ -1,8 +1,9 @@
 /** A cluster of Dynamo, each step of which is a test's decision. All is about the key `x`, where nothing else is said. */
-import { type Options, SteppedCluster } from '../../../exploring/stepped-cluster.ts';
+
 import type { Random } from '../../../harness/random.ts';
 import type { Body, Json, Message } from '../../../protocol/message.ts';
 import type { Siblings } from '../../../protocol/services/siblings.ts';
+import { type Options, SteppedCluster } from '../../../runtime/stepped/stepped-cluster.ts';
 import { type Call, runSchedule } from '../../machines/testing/schedule.ts';
 import type { DynamoConfig } from '../config.ts';
 import type { Dynamo, DynamoDescription } from '../dynamo.ts';

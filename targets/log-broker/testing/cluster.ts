@@ -1,7 +1,8 @@
 /** A cluster of brokers, each step of which is a test's decision. */
-import type { Options } from '../../../exploring/stepped-cluster.ts';
+
 import type { Random } from '../../../harness/random.ts';
 import type { Body, Json, Message } from '../../../protocol/message.ts';
+import type { Options } from '../../../runtime/stepped/stepped-cluster.ts';
 import { type Call, runSchedule } from '../../machines/testing/schedule.ts';
 import { TickingCluster } from '../../machines/testing/ticking-cluster.ts';
 import type { BrokerConfig } from '../config.ts';

@@ -1,9 +1,9 @@
 /** A stepped cluster of a protocol with a leader, whose followers wait for the next message of it in two parts. */
 
-import { type Options, SteppedCluster } from '../../../exploring/stepped-cluster.ts';
 import type { Body } from '../../../protocol/message.ts';
 import type { Description } from '../../../protocol/node.ts';
 import type { NodeSystem } from '../../../protocol/system.ts';
+import { type Options, SteppedCluster } from '../../../runtime/stepped/stepped-cluster.ts';
 import { type Call, runSchedule, type Script } from './schedule.ts';
 import { contradictions, randomTransaction, readAll } from './transactions.ts';
 

@@ -1,9 +1,10 @@
 /** Clients of a random schedule: what they ask, and what they were answered. */
-import { type Fate, RandomSteps } from '../../../exploring/random-steps.ts';
-import type { SteppedCluster } from '../../../exploring/stepped-cluster.ts';
+
 import { type Random, randomStream } from '../../../harness/random.ts';
 import type { Body, Message } from '../../../protocol/message.ts';
 import type { Description } from '../../../protocol/node.ts';
+import { type Fate, RandomSteps } from '../../../runtime/stepped/random-steps.ts';
+import type { SteppedCluster } from '../../../runtime/stepped/stepped-cluster.ts';
 
 /** A request, as its client saw it. Times are positions in the schedule. */
 export interface Call {

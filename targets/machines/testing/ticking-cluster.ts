@@ -1,8 +1,8 @@
 /** A stepped cluster of a protocol whose nodes look at what is open with each tick of one timer. */
 
-import { SteppedCluster } from '../../../exploring/stepped-cluster.ts';
 import type { Body, Message } from '../../../protocol/message.ts';
 import type { Description } from '../../../protocol/node.ts';
+import { SteppedCluster } from '../../../runtime/stepped/stepped-cluster.ts';
 
 export class TickingCluster<State, Config, B extends Body, D extends Description> extends SteppedCluster<
   State,

@@ -14,9 +14,9 @@
  * A line of the answer is one effect of a step, a message when it leaves its node, or the state of a node.
  */
 
-import type { Options, SteppedCluster } from '../../../exploring/stepped-cluster.ts';
 import type { Body, Json } from '../../../protocol/message.ts';
 import type { Description, Effect } from '../../../protocol/node.ts';
+import type { Options, SteppedCluster } from '../../../runtime/stepped/stepped-cluster.ts';
 
 /** What transcripts of one protocol need to know of it. */
 export interface Dialect<State, Config, B extends Body, D extends Description> {

@@ -1,10 +1,10 @@
 /** A master with workers, each step of which is a test's decision. */
 import { checkExactlyOnceResult } from '../../../checkers/properties/exactly-once-result.ts';
-import type { Options } from '../../../exploring/stepped-cluster.ts';
 import type { Random } from '../../../harness/random.ts';
 import type { Value } from '../../../history/value.ts';
 import type { Body, Json } from '../../../protocol/message.ts';
 import { type JobState, jobs } from '../../../protocol/services/jobs.ts';
+import type { Options } from '../../../runtime/stepped/stepped-cluster.ts';
 import { type AskedOp, historyOf } from '../../machines/testing/call-history.ts';
 import { runSchedule } from '../../machines/testing/schedule.ts';
 import { TickingCluster } from '../../machines/testing/ticking-cluster.ts';

@@ -1,6 +1,7 @@
 /** A cluster of primary and backups, each step of which is a test's decision. */
-import type { Options } from '../../../exploring/stepped-cluster.ts';
+
 import type { Json } from '../../../protocol/message.ts';
+import type { Options } from '../../../runtime/stepped/stepped-cluster.ts';
 import { LeaderCluster } from '../../machines/testing/leader-cluster.ts';
 import type { PrimaryBackupConfig } from '../config.ts';
 import type { PrimaryBackupBody } from '../messages.ts';

@@ -1,5 +1,5 @@
 /** A cluster of Raft, each step of which is a test's decision. */
-import type { Options } from '../../../exploring/stepped-cluster.ts';
+import type { Options } from '../../../runtime/stepped/stepped-cluster.ts';
 import { LeaderCluster } from '../../machines/testing/leader-cluster.ts';
 import type { RaftConfig } from '../config.ts';
 import type { RaftBody } from '../messages.ts';

@@ -2,8 +2,9 @@
  * A cluster of the sharded store, each step of which is a test's decision. At first group 1 has the keys 0, 3, and 6,
  * group 2 has 1, 4, and 7, and group 3 has 2 and 5.
  */
-import { type Options, SteppedCluster } from '../../../exploring/stepped-cluster.ts';
+
 import type { Body, Json } from '../../../protocol/message.ts';
+import { type Options, SteppedCluster } from '../../../runtime/stepped/stepped-cluster.ts';
 import { runSchedule } from '../../machines/testing/schedule.ts';
 import { contradictions, randomTransaction, readAll } from '../../machines/testing/transactions.ts';
 import type { Raft } from '../../raft/raft.ts';

@@ -1,5 +1,5 @@
 /** How transcripts show the sharded store: of each group its shards, what it holds, and what it is in doubt about. */
-import type { Options } from '../../../exploring/stepped-cluster.ts';
+import type { Options } from '../../../runtime/stepped/stepped-cluster.ts';
 import { rewrite as rewriteIn } from '../../machines/testing/transcript.ts';
 import type { AppendEntries, Entry } from '../../raft/messages.ts';
 import type { Forward } from '../../replicated-log/log-clients.ts';

@@ -3,8 +3,8 @@
  * nothing else is said.
  */
 
-import { type Options, SteppedCluster } from '../../../exploring/stepped-cluster.ts';
 import type { Body, Json, Message } from '../../../protocol/message.ts';
+import { type Options, SteppedCluster } from '../../../runtime/stepped/stepped-cluster.ts';
 import { type Call, runSchedule } from '../../machines/testing/schedule.ts';
 import type { SingleDecreeConfig } from '../config.ts';
 import type { Instance } from '../instance.ts';

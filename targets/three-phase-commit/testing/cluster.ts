@@ -1,7 +1,7 @@
 /** A cluster of three-phase commit, each step of which is a test's decision. */
 
-import type { Options } from '../../../exploring/stepped-cluster.ts';
 import type { Body, Json } from '../../../protocol/message.ts';
+import type { Options } from '../../../runtime/stepped/stepped-cluster.ts';
 import { TickingCluster } from '../../machines/testing/ticking-cluster.ts';
 import type { ThreePhaseConfig } from '../config.ts';
 import type { ThreePhaseBody } from '../messages.ts';

@@ -3,9 +3,9 @@
  * n2 1 and 4, n3 2 and 5.
  */
 
-import type { Options } from '../../../exploring/stepped-cluster.ts';
 import type { Body, Json } from '../../../protocol/message.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
+import type { Options } from '../../../runtime/stepped/stepped-cluster.ts';
 import { runSchedule } from '../../machines/testing/schedule.ts';
 import { TickingCluster } from '../../machines/testing/ticking-cluster.ts';
 import { contradictions, randomTransaction, readAll } from '../../machines/testing/transactions.ts';

@@ -1,0 +1,82 @@
+/**
+ * The program that nodes have their disks in, apart from the harness, which must not wait for it. It ends with its stdin,
+ * and leaves no mount behind.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, openSync, read, rmdirSync, writeSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import type { Labels } from '../os/labels.ts';
+import type { DiskFault } from './faulty-disk.ts';
+import { FileSystem } from './file-system.ts';
+import { requestBytesMax } from './fuse-messages.ts';
+import { mountOf } from './leftovers.ts';
+import { fuseDevice } from './missing.ts';
+
+/** What the harness asks for, as a line of JSON; answered by the line `done`. */
+export type DiskOrder =
+  | { readonly do: 'add'; readonly node: string; readonly volumes: number }
+  | { readonly do: 'keep' | 'reread' | 'cut-power' | 'restart'; readonly node: string }
+  | { readonly do: 'inject'; readonly node: string; readonly fault: DiskFault };
+
+/** While one request is answered, the next is on its way. */
+const readers = 2;
+
+/** Says `done` when the disks can be had, below `folder`, which is made. */
+export async function serveDisks(folder: string, labels: Labels): Promise<void> {
+  const device = openSync(fuseDevice, 'r+');
+  mkdirSync(folder);
+  await run(['mount', ...mountOf(folder, labels)], device);
+  const system = new FileSystem((answer) => reply(device, answer));
+  for (let i = 0; i < readers; i++) receive(device, system, () => end(folder));
+  console.log('done');
+  for await (const line of createInterface({ input: process.stdin })) {
+    carryOut(system, JSON.parse(line) as DiskOrder);
+    console.log('done');
+  }
+  await run(['umount', '-i', '-l', folder]);
+  end(folder);
+}
+
+function carryOut(system: FileSystem, order: DiskOrder): void {
+  const { node } = order;
+  if (order.do === 'add') system.addDisk(node, order.volumes);
+  if (order.do === 'keep') system.diskOf(node).syncAll();
+  if (order.do === 'reread') system.diskOf(node).reread();
+  if (order.do === 'cut-power') system.cutPower(node);
+  if (order.do === 'restart') system.diskOf(node).restart();
+  if (order.do === 'inject') system.diskOf(node).inject(order.fault);
+}
+
+function reply(device: number, answer: Buffer): void {
+  try {
+    writeSync(device, answer);
+  } catch (error) {
+    // Whoever asked has been killed, or nothing is mounted any more.
+    if (!['ENOENT', 'ENODEV'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  }
+}
+
+function receive(device: number, system: FileSystem, unmounted: () => void): void {
+  const buffer = Buffer.alloc(requestBytesMax);
+  const next = (): void =>
+    read(device, buffer, 0, buffer.length, null, (error, length) => {
+      if (error?.code === 'ENODEV') return unmounted();
+      if (error === null) system.handle(buffer.subarray(0, length));
+      // A request that has been taken back, see fuse(4).
+      else if (!['ENOENT', 'EINTR', 'EAGAIN'].includes(error.code ?? '')) throw error;
+      next();
+    });
+  next();
+}
+
+function end(folder: string): never {
+  rmdirSync(folder);
+  process.exit();
+}
+
+async function run([program, ...args]: readonly string[], file?: number): Promise<void> {
+  const child = spawn(program as string, args, { stdio: ['ignore', 'inherit', 'inherit', file ?? 'ignore'] });
+  const [code] = await once(child, 'exit');
+  if (code !== 0) throw new Error(`${program} has failed`);
+}

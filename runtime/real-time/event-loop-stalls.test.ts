@@ -1,0 +1,34 @@
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
+import { StandstillWatch } from './event-loop-stalls.ts';
+
+let now = 0;
+beforeEach(() => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  vi.spyOn(performance, 'now').mockImplementation(() => now);
+});
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+
+/** The process looks again after this time. */
+function goOnAfter(ms: number): void {
+  now += ms;
+  vi.advanceTimersByTime(50);
+}
+
+test('tells how long code has blocked the process', () => {
+  const watch = new StandstillWatch();
+  for (const ms of [50, 60, 1050, 50, 450, 240, 50]) goOnAfter(ms);
+  expect(watch.end()).toEqual([
+    expect.stringMatching(
+      /^ftest stood still for 1\.4 s of this run, up to 1\.0 s at once: code of the target that blocks/,
+    ),
+  ]);
+});
+
+test('says nothing of pauses that every process has, nor of few in a long run', () => {
+  const watch = new StandstillWatch();
+  for (let i = 0; i < 400; i++) goOnAfter(i % 100 === 50 ? 260 : 60);
+  expect(watch.end()).toEqual([]);
+});

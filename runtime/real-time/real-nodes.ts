@@ -1,0 +1,31 @@
+/** The nodes of a cluster in real time, as a nemesis sees them: the same for processes and for containers. */
+import type { NodeState } from '../../harness/generators/generator.ts';
+import type { Description } from '../../protocol/node.ts';
+
+interface SeenNode {
+  readonly id: string;
+  readonly up: boolean;
+  readonly paused: boolean;
+  readonly description?: Pick<Description, 'primary' | 'term'> | undefined;
+}
+
+/** The node of that name; throws where the cluster has none. */
+export function nodeIn<Node>(nodes: ReadonlyMap<string, Node>, id: string): Node {
+  const node = nodes.get(id);
+  if (node === undefined)
+    throw new Error(`${id} is no node of this cluster, which has ${[...nodes.keys()].join(', ')}`);
+  return node;
+}
+
+export function stateIn(nodes: ReadonlyMap<string, SeenNode>, id: string): NodeState {
+  const node = nodeIn(nodes, id);
+  if (!node.up) return 'down';
+  return node.paused ? 'paused' : 'running';
+}
+
+/** Of several the one with the highest term comes first. */
+export const primariesIn = (nodes: ReadonlyMap<string, SeenNode>): readonly string[] =>
+  [...nodes.values()]
+    .filter((node) => node.description?.primary === true)
+    .sort((a, b) => (b.description?.term ?? 0) - (a.description?.term ?? 0))
+    .map((node) => node.id);

@@ -1,0 +1,51 @@
+/** The operator of a cluster in real time, which looks at it every so often. */
+import type { Test } from '../../harness/resolved-test.ts';
+import type { Message } from '../../protocol/message.ts';
+import { type MembershipFault, Operator } from '../operator.ts';
+
+const lookEveryMs = 50;
+
+/** A node as it describes itself. */
+interface DescribedNode {
+  readonly id: string;
+  readonly up: boolean;
+  readonly paused: boolean;
+  readonly description?:
+    | { readonly term: number; readonly primary: boolean; readonly members?: readonly string[] | undefined }
+    | undefined;
+}
+
+export class RealOperator<Node extends DescribedNode> {
+  readonly #test: Test;
+  readonly #nodes: () => Iterable<Node>;
+  readonly #tell: (node: Node, message: Message) => void;
+  #operator: Operator | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(test: Test, nodes: () => Iterable<Node>, tell: (node: Node, message: Message) => void) {
+    this.#test = test;
+    this.#nodes = nodes;
+    this.#tell = tell;
+  }
+
+  /** On duty from the first fault on. */
+  carryOut(fault: MembershipFault): void {
+    this.#operator ??= new Operator(this.#test);
+    this.#operator.carryOut(fault);
+    this.#timer ??= setInterval(() => this.#look(), lookEveryMs).unref();
+  }
+
+  /** The run is over. */
+  end(): void {
+    clearInterval(this.#timer);
+  }
+
+  #look(): void {
+    for (const node of this.#nodes()) {
+      const { id, up, paused, description: { term = 0, primary = false, members } = {} } = node;
+      if (!up || paused || members === undefined) continue;
+      const message = this.#operator?.requestTo({ id, term, primary, members }, performance.now());
+      if (message !== undefined) this.#tell(node, message);
+    }
+  }
+}

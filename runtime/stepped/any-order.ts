@@ -1,0 +1,508 @@
+/**
+ * A runtime without time: as long as the fault `any-order` lasts, each millisecond is one step, and anything may be that
+ * step which the node contract allows (see random-steps.ts), or the steps of a schedule are done. Before and after, all
+ * goes its usual way: messages arrive in order, syncs are done at once, and timers fire when they are due. Where nodes
+ * trust clocks, timers always do.
+ *
+ * A client's link to its node loses nothing. It dies with the node: a request to a node that is down fails, one that is
+ * outstanding when its node dies is info.
+ */
+
+import { setImmediate as eventLoopTurn } from 'node:timers/promises';
+import { brokenInvariant } from '../../harness/broken-invariant.ts';
+import type { Fault } from '../../harness/fault.ts';
+import type { AskingTurn, ClusterView } from '../../harness/generators/generator.ts';
+import { allClients, MessageLog } from '../../harness/message-log.ts';
+import type {
+  BrokenInvariant,
+  Completion,
+  Decider,
+  Decision,
+  Execution,
+  NodeChange,
+  Rest,
+  Runtime,
+  Session,
+} from '../../harness/ports.ts';
+import { type Random, randomStream } from '../../harness/random.ts';
+import { nodeSystemOf } from '../../harness/resolved-test.ts';
+import { readTimedStep } from '../../harness/schedule/step-words.ts';
+import { clientNodesOf } from '../../harness/systems/roles.ts';
+import type { Trace } from '../../harness/trace.ts';
+import type { Op } from '../../history/op.ts';
+import type { Value } from '../../history/value.ts';
+import type { Body, Message } from '../../protocol/message.ts';
+import type { Description } from '../../protocol/node.ts';
+import { GivenSteps } from './given-steps.ts';
+import { type Clients, RandomSteps } from './random-steps.ts';
+import { RecordedSteps } from './recorded-steps.ts';
+import { type Act, type Node, SteppedCluster, type Timer } from './stepped-cluster.ts';
+
+const stepNs = 1_000_000;
+
+/** How long nothing happens at a time to nodes that have no timer, and for which time passes. */
+const idleNs = 10_000_000;
+
+/** How long a message takes while all goes its usual way. */
+const messageNs = 100_000;
+
+/** Once clients are done, the nodes must have come to rest within this time. */
+const restWithinNs = 10_000_000_000;
+
+/** How long they are left to themselves before somebody looks again. */
+const lookEveryNs = 50_000_000;
+
+/** How often the operator looks whether nodes are missing that were removed. */
+const operatorEveryNs = 20_000_000;
+
+/** More messages than this, each an answer to the one before, have no end. */
+const lastWordsMax = 1000;
+/** Nor have these many in all, of which some have several answers. */
+const lastMessagesMax = 20_000;
+
+/** Between two turns of the real event loop, in which signals get their chance. */
+const stepsPerTurn = 20_000;
+
+/** The same runtime, with runs under `any-order` carried out here. */
+export const withAnyOrder = (runtime: Runtime): Runtime => ({
+  name: runtime.name,
+  refuses: (fault, system) =>
+    fault === 'any-order' || fault === 'in-order' ? undefined : runtime.refuses(fault, system),
+  execute: (session) =>
+    session.test.faults?.includes('any-order') ? new AnyOrderRun(session).run() : runtime.execute(session),
+});
+
+/** Only what comes before that time, at once and with a new cluster. Nobody waits for what is under way. */
+export const executeUntil = (ms: number, session: Session): Execution => new AnyOrderRun(session).runUntil(ms * 1e6);
+
+interface Request {
+  readonly op: Op;
+  readonly msgId: number;
+}
+
+class AnyOrderRun {
+  readonly #session: Session;
+  readonly #cluster: SteppedCluster<unknown, unknown, Body, Description>;
+  /** Decides what happens under any order, and nothing else: with given steps the rest stays the same. */
+  readonly #stepRandom: Random;
+  readonly #timerRandom: Random;
+  /** Undefined where the journal does not ask for them. */
+  readonly #recorded: RecordedSteps | undefined;
+  /** Undefined where nobody wants a diagram. */
+  readonly #messageLog: MessageLog | undefined;
+  /** Whether time passes for the nodes under any order too. */
+  readonly #isTimed: boolean;
+  /** Nanoseconds since the run began. */
+  #now = 0;
+  /** While anything may happen. */
+  #steps: RandomSteps<unknown, unknown, Body, Description> | GivenSteps | undefined;
+  /** When the next random step is due. */
+  #nextStepAt = 0;
+  /** When the operator looks next whether nodes are missing; Infinity as long as anything may happen. */
+  #operatorAt = Number.POSITIVE_INFINITY;
+  /** By client. */
+  readonly #requests = new Map<string, Request>();
+  /** The nodes that clients are to ask next, as steps have said. */
+  readonly #turnsGiven: string[] = [];
+  #turn: AskingTurn | undefined;
+  #turnsTaken = 0;
+  /** By place of the node, its clients that wait for no answer. */
+  readonly #idleClients: number[];
+  #repliesHeard = 0;
+  #nextMsgId = 1;
+  #completions: Completion[] = [];
+  /** By place of the node, when each of its timers is due. */
+  readonly #deadlines: readonly Map<string, number>[];
+  readonly #nodeChanges: NodeChange[] = [];
+  /** Undefined of a node that is down. */
+  readonly #descriptions: (Description | undefined)[] = [];
+  readonly #lastRole: string[] = [];
+  readonly #lastTerm: number[] = [];
+  readonly #brokenInvariants: BrokenInvariant[] = [];
+
+  constructor(session: Session) {
+    this.#session = session;
+    this.#isTimed = nodeSystemOf(session.test).trustsClocks === true;
+    const { nodeIds, config, spec, service } = session.test;
+    this.#stepRandom = randomStream(spec.seed, 'schedule');
+    this.#timerRandom = randomStream(spec.seed, 'deadlines');
+    const recorded = session.journal.steps === undefined ? undefined : new RecordedSteps();
+    this.#recorded = recorded;
+    const { messagesFromMs, trace } = session.journal;
+    const log =
+      messagesFromMs === undefined
+        ? undefined
+        : new MessageLog([allClients, ...nodeIds], () => Math.floor(this.#now / 1000), messagesFromMs * 1000);
+    this.#messageLog = log;
+    this.#deadlines = nodeIds.map(() => new Map());
+    const asked = clientNodesOf(session.test);
+    this.#idleClients = nodeIds.map((id) => {
+      const place = asked.indexOf(id);
+      return place < 0 ? 0 : Math.floor((spec.concurrency - place - 1) / asked.length) + 1;
+    });
+    this.#cluster = new SteppedCluster<unknown, unknown, Body, Description>(nodeSystemOf(session.test), {
+      nodes: nodeIds.length,
+      service: service.name,
+      config: config as object,
+      onLeave:
+        recorded || log || trace
+          ? (message) => {
+              recorded?.leave(message);
+              log?.left(message, message.src, message.dest, message.body.type);
+              trace?.left(this.#now, message, Number.POSITIVE_INFINITY);
+            }
+          : undefined,
+      onArrive: log && ((message) => log.received(message)),
+      onAct:
+        recorded || trace
+          ? (act) => {
+              recorded?.act(this.#now, act, this.#steps !== undefined && !(this.#isTimed && act.does === 'fire'));
+              if (trace !== undefined) this.#traceEnd(trace, act);
+            }
+          : undefined,
+      onDecided:
+        trace && ((node, event, effects, description) => trace.stepped(this.#now, node, event, effects, description)),
+      onLog: (node, text) => session.journal.log(node, this.#now, text),
+      onTimer: (index, timer) => {
+        if (this.#isTimed || this.#steps === undefined) this.#setDeadline(index, timer);
+      },
+      onStep: (index, description) => this.#noteStep(index, description),
+      onBroken: (name, node, reason) => {
+        const broken = brokenInvariant(nodeSystemOf(session.test), { name, time: this.#now, node, reason });
+        this.#brokenInvariants.push(broken);
+      },
+    });
+  }
+
+  async run(): Promise<Execution> {
+    const decider = this.#session.begin(this.#view());
+    while (!this.#carryOut(decider, Number.POSITIVE_INFINITY)) {
+      this.#session.journal.flush();
+      await eventLoopTurn();
+    }
+    const duration = this.#now;
+    const rest = this.#session.signal?.aborted ? {} : { rest: this.#rest() };
+    const marks = Object.fromEntries([...this.#cluster.marks].sort(([a], [b]) => (a < b ? -1 : 1)));
+    const messages = this.#messageLog === undefined ? {} : { messages: this.#messageLog };
+    const seen = { marks, nodeChanges: this.#nodeChanges, brokenInvariants: this.#brokenInvariants };
+    return { duration, ...messages, ...seen, ...rest };
+  }
+
+  /** Ends there, whatever would have come. */
+  runUntil(ns: number): Execution {
+    const decider = this.#session.begin(this.#view());
+    while (!this.#carryOut(decider, ns));
+    const marks: Record<string, number> = {};
+    for (const [name, count] of this.#cluster.marks) marks[name] = count;
+    return { duration: this.#now, marks, nodeChanges: this.#nodeChanges, brokenInvariants: this.#brokenInvariants };
+  }
+
+  /** Some steps; true when there is nothing more to do before that time. */
+  #carryOut(decider: Decider, until: number): boolean {
+    let decision = this.#decide(decider);
+    for (let steps = 0; steps < stepsPerTurn && this.#now < until && !decision.done; steps++) {
+      if (this.#completions.length > 0 || this.#now >= decision.wakeAt) decision = this.#decide(decider);
+      else if (this.#turnsGiven.length > 0) decision = this.#takeTurn(decider, decision);
+      else if (this.#steps === undefined) this.#goOn(decision.wakeAt);
+      else this.#stepAnyhow(this.#steps, decision.wakeAt);
+    }
+    return decision.done || this.#now >= until;
+  }
+
+  /** Lets the nodes go on without clients until all are equally far and have nothing left to do. */
+  #rest(): Rest {
+    const begunNs = this.#now;
+    for (let busy = this.#busy(); busy !== undefined; busy = this.#busy()) {
+      const afterNs = this.#now - begunNs;
+      if (afterNs >= restWithinNs) return { reason: `${busy}, ${afterNs / 1e9} s after the last answer to a client` };
+      for (const until = this.#now + lookEveryNs; this.#now < until; ) this.#goOn(until);
+    }
+    const afterMs = (this.#now - begunNs) / 1e6;
+    for (const node of this.#cluster.nodes) node.timers.clear();
+    const cluster = this.#cluster;
+    for (let words = 0, messages = 0; words < lastWordsMax && messages < lastMessagesMax; words++) {
+      while (cluster.syncAny());
+      // Those that are under way together are no answers to each other.
+      const together = cluster.network.length;
+      if (together === 0) return { afterMs };
+      for (let i = 0; i < together && messages < lastMessagesMax; i++, messages++) {
+        this.#blameNode(() => cluster.deliver(0));
+      }
+    }
+    return {
+      reason: 'nodes go on sending each other messages, each an answer to the one before, with nothing left to do',
+    };
+  }
+
+  /** Which node has something left to do, in words. */
+  #busy(): string | undefined {
+    const goal = Math.max(0, ...this.#descriptions.map((description) => description?.progress ?? 0));
+    for (const [index, description] of this.#descriptions.entries()) {
+      const id = this.#session.test.nodeIds[index];
+      const { progress = goal, unfinished = 0 } = description ?? {};
+      if (progress < goal) return `${id} has carried out ${progress} of ${goal} entries`;
+      if (unfinished > 0) return `${id} has ${unfinished} unfinished`;
+    }
+    return undefined;
+  }
+
+  #view(): ClusterView {
+    const cluster = this.#cluster;
+    return {
+      nodeIds: cluster.nodeIds,
+      stateOf: (id) => (cluster.node(id).state === undefined ? 'down' : 'running'),
+      primaries: () => cluster.nodeIds.filter((id) => cluster.isPrimary(id)),
+      turnOf: () => this.#turn,
+    };
+  }
+
+  #decide(decider: Decider): Decision {
+    const completions = this.#completions;
+    this.#completions = [];
+    const decision = decider.next(this.#now, completions);
+    for (const op of decision.record) {
+      if (op.node !== undefined) {
+        const index = this.#cluster.nodeIds.indexOf(op.node);
+        this.#idleClients[index] = (this.#idleClients[index] as number) + (op.type === 'invoke' ? -1 : 1);
+      }
+      this.#session.journal.record(op);
+    }
+    for (const op of decision.invoke) this.#invoke(op);
+    return decision;
+  }
+
+  /** Where all clients of the node wait for an answer, nothing is decided anew. */
+  #takeTurn(decider: Decider, decision: Decision): Decision {
+    const node = this.#turnsGiven.shift() as string;
+    if (this.#steps === undefined) return this.#decide(decider);
+    if (this.#idleClients[this.#cluster.nodeIds.indexOf(node)] === 0) return decision;
+    this.#turn = { node, ordinal: ++this.#turnsTaken };
+    const next = this.#decide(decider);
+    this.#turn = undefined;
+    return next;
+  }
+
+  // Time.
+
+  /** The next step, or the time until which there is none. */
+  #stepAnyhow(steps: RandomSteps<unknown, unknown, Body, Description> | GivenSteps, until: number): void {
+    const next = steps instanceof GivenSteps ? steps.nextAt : this.#nextStepAt;
+    const timer = this.#isTimed ? this.#nextTimer() : undefined;
+    const isTimerNext = timer !== undefined && timer.at <= next;
+    const at = isTimerNext ? timer.at : next;
+    if (at > until) {
+      this.#pass(until - this.#now);
+      return;
+    }
+    this.#pass(Math.max(0, at - this.#now));
+    if (isTimerNext) this.#blameNode(() => this.#cluster.fire(timer.node.id, timer.name));
+    else {
+      this.#nextStepAt = next + stepNs;
+      this.#blameNode(() => steps.step());
+    }
+    this.#listen();
+  }
+
+  /** Until the next timer has fired, or for a while where none is set. */
+  #wait(): void {
+    const dueAt = this.#nextTimer()?.at ?? this.#now + idleNs;
+    this.#nextStepAt = Math.max(this.#nextStepAt, Math.ceil(dueAt / stepNs) * stepNs);
+  }
+
+  /** The next thing that is due in the usual way of things, or the time until which there is none. */
+  #goOn(until: number): void {
+    if (this.#now >= this.#operatorAt) this.#addMissing();
+    const timer = this.#nextTimer();
+    if (timer !== undefined && timer.at <= this.#now) {
+      this.#blameNode(() => this.#cluster.fire(timer.node.id, timer.name));
+    } else if (!this.#cluster.syncAny()) {
+      if (this.#cluster.network.length > 0) {
+        this.#pass(messageNs);
+        this.#blameNode(() => this.#cluster.deliver(0));
+      } else {
+        const next = Math.min(until, timer?.at ?? Number.POSITIVE_INFINITY, this.#operatorAt);
+        if (next === Number.POSITIVE_INFINITY) throw new Error('nothing will ever happen again');
+        this.#pass(next - this.#now);
+      }
+    }
+    this.#listen();
+  }
+
+  /** One node at a time: the next one when the last is in. */
+  #addMissing(): void {
+    const cluster = this.#cluster;
+    this.#operatorAt = this.#now + operatorEveryNs;
+    for (const asked of cluster.nodeIds.filter((id) => cluster.takesChanges(id))) {
+      const members = cluster.membersOf(asked);
+      const missing = cluster.nodeIds.find((id) => !members.includes(id));
+      if (missing !== undefined) this.#blameNode(() => cluster.change('add', missing, asked));
+    }
+  }
+
+  #pass(ns: number): void {
+    const before = Math.floor(this.#now / 1e6);
+    this.#now += ns;
+    const passedMs = Math.floor(this.#now / 1e6) - before;
+    if (passedMs > 0) for (const node of this.#cluster.nodes) node.nowMs += passedMs;
+  }
+
+  #nextTimer(): { readonly node: Node<unknown, Body>; readonly name: string; readonly at: number } | undefined {
+    let found: { node: Node<unknown, Body>; name: string; at: number } | undefined;
+    this.#cluster.nodes.forEach((node, index) => {
+      for (const name of node.timers.keys()) {
+        const at = this.#deadlines[index]?.get(name) as number;
+        if (found === undefined || at < found.at) found = { node, name, at };
+      }
+    });
+    return found;
+  }
+
+  #setDeadline(index: number, { name, minMs, maxMs }: Timer): void {
+    const delayUs = minMs * 1000 + this.#timerRandom.below((maxMs - minMs) * 1000 + 1);
+    this.#deadlines[index]?.set(name, this.#now + delayUs * 1000);
+  }
+
+  /** What a node throws is a mistake of its author's. */
+  #blameNode(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      this.#blame(error);
+    }
+  }
+
+  #blame(error: unknown): never {
+    const { name } = this.#session.test.system;
+    const message = error instanceof Error ? error.message : String(error);
+    throw new Error(`a node of ${name} threw at ${this.#now / 1e9} s: ${message}`, { cause: error });
+  }
+
+  // What nodes do.
+
+  /** A message of which a copy is to come is under way still. */
+  #traceEnd(trace: Trace, act: Act): void {
+    if (!('message' in act) || this.#cluster.network.includes(act.message)) return;
+    const isUp = this.#cluster.node(act.message.dest).state !== undefined;
+    const fate = act.does === 'lose' ? 'lost' : isUp ? 'arrived' : 'down';
+    trace.ended(this.#now, act.message, Number.POSITIVE_INFINITY, fate);
+  }
+
+  #noteStep(index: number, description: Description): void {
+    this.#descriptions[index] = description;
+    const { role, term, primary } = description;
+    if (this.#lastRole[index] === role && this.#lastTerm[index] === term) return;
+    this.#lastRole[index] = role;
+    this.#lastTerm[index] = term;
+    const node = this.#session.test.nodeIds[index] as string;
+    this.#noteChange({ time: this.#now, node, role, term, primary });
+  }
+
+  #noteChange(change: NodeChange): void {
+    this.#nodeChanges.push(change);
+    this.#session.journal.nodeChanged?.(change);
+  }
+
+  #noteDeath(node: string): void {
+    const index = this.#session.test.nodeIds.indexOf(node);
+    this.#lastRole[index] = 'down';
+    this.#descriptions[index] = undefined;
+    const term = this.#lastTerm[index] ?? 0;
+    this.#noteChange({ time: this.#now, node, role: 'down', term, primary: false });
+    for (const [client, { op }] of this.#requests) {
+      if (op.node !== node) continue;
+      this.#requests.delete(client);
+      this.#complete(op, this.#session.test.service.isRead(op.f) ? 'fail' : 'info', 'connection-reset');
+    }
+  }
+
+  // Clients and faults.
+
+  #invoke(op: Op): void {
+    if (op.process === 'nemesis') {
+      this.#inject(op.value as unknown as Fault);
+      this.#completions.push({ process: 'nemesis', type: 'info', value: op.value });
+      return;
+    }
+    const node = op.node as string;
+    if (this.#cluster.node(node).state === undefined) {
+      this.#complete(op, 'fail', 'connection-refused');
+      return;
+    }
+    const client = `c${op.process + 1}`;
+    const msgId = this.#nextMsgId++;
+    this.#requests.set(client, { op, msgId });
+    const body = this.#session.test.service.request(op, msgId);
+    const log = this.#messageLog;
+    log?.arrived(log.sent(allClients, node, body.type, op));
+    this.#blameNode(() => this.#cluster.receive({ src: client, dest: node, body }));
+    this.#listen();
+  }
+
+  #complete(op: Op, type: 'fail' | 'info', error: string): void {
+    this.#completions.push({ process: op.process, invocation: op.index, type, value: op.value, error });
+  }
+
+  #listen(): void {
+    const { replies } = this.#cluster;
+    for (; this.#repliesHeard < replies.length; this.#repliesHeard++) {
+      const { src, dest, body } = replies[this.#repliesHeard] as Message;
+      const request = this.#requests.get(dest);
+      const isAwaited = body.in_reply_to === request?.msgId;
+      const log = this.#messageLog;
+      log?.arrived(log.sent(src, allClients, body.type, isAwaited ? request?.op : undefined));
+      if (request === undefined || !isAwaited) continue;
+      this.#requests.delete(dest);
+      const { op } = request;
+      const { type, value = op.value, error } = this.#session.test.service.outcome(op, body);
+      if (this.#steps instanceof RandomSteps) this.#steps.answered(src);
+      this.#completions.push({
+        process: op.process,
+        invocation: op.index,
+        type,
+        value: value as Value,
+        error: error as Value | undefined,
+      });
+    }
+  }
+
+  #begin(): RandomSteps<unknown, unknown, Body, Description> | GivenSteps {
+    const { spec, nodeIds } = this.#session.test;
+    this.#nextStepAt = this.#now + stepNs;
+    const clients: Clients = {
+      askNext: (node) => this.#giveTurn(node),
+      crashed: (node) => this.#noteDeath(node),
+    };
+    const texts = spec.schedule?.steps;
+    if (texts === undefined) {
+      return new RandomSteps(this.#cluster, {
+        random: this.#stepRandom,
+        clients,
+        requestsPer1000: spec.rate,
+        wait: this.#isTimed ? () => this.#wait() : undefined,
+      });
+    }
+    const steps = texts.map((text) => readTimedStep(text, nodeIds)).sort((a, b) => a.at - b.at);
+    return new GivenSteps(this.#cluster, { steps, clients, isTimed: this.#isTimed });
+  }
+
+  #giveTurn(node: string): void {
+    this.#recorded?.act(this.#now, { does: 'ask', node }, true);
+    this.#turnsGiven.push(node);
+  }
+
+  #inject(fault: Fault): void {
+    if (fault.f === 'any-order') {
+      this.#steps ??= this.#begin();
+    } else if (fault.f === 'in-order') {
+      const steps = this.#steps;
+      if (steps !== undefined) this.#blameNode(() => steps.end());
+      this.#steps = undefined;
+      if (this.#cluster.isChangeable) this.#operatorAt = this.#now;
+      if (this.#recorded !== undefined) this.#session.journal.steps?.(this.#recorded.steps());
+      if (this.#isTimed) return;
+      this.#cluster.nodes.forEach(({ timers }, index) => {
+        for (const timer of timers.values()) this.#setDeadline(index, timer);
+      });
+    } else throw new Error(`under any-order there is no ${fault.f}`);
+  }
+}

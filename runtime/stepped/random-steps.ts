@@ -1,0 +1,321 @@
+/**
+ * Steps of a cluster at random: anything that the node contract allows may happen next, however unlikely.
+ *
+ * - Messages arrive in any order, never, twice, or much later: also after their sender or receiver has died and come
+ *   back. What a node sends to itself arrives once.
+ * - Nodes die at any moment, with any prefix of the writes that were not synced, and come back.
+ * - Syncs are slow, timers fire early and late, and wall clocks jump, unless nodes are promised that they do not.
+ * - An operator removes nodes from the cluster, and adds them again, where the protocol has that.
+ *
+ * What takes many steps in a row never happens where each step is drawn for itself. So for a while only one group of
+ * nodes goes on, then another, as if the rest had stopped or were cut off; time passes mostly when a group has nothing
+ * else to do; and each schedule has its own mix of faults (swarm testing: Groce et al., ISSTA 2012). Most begin with a
+ * calm, or many would be over before there is a leader.
+ */
+import type { Random } from '../../harness/random.ts';
+import type { Body, Message } from '../../protocol/message.ts';
+import type { Description } from '../../protocol/node.ts';
+import type { SteppedCluster } from './stepped-cluster.ts';
+
+export type Fate = 'arrives' | 'lost' | 'twice' | 'late';
+
+/** Those who ask the nodes for something. */
+export interface Clients {
+  /** A good moment to ask this node, which is up. */
+  askNext(node: string): void;
+  /** The node has died: what it had been asked is not answered. */
+  crashed(node: string): void;
+}
+
+/** Steps of a cluster, one after the other. */
+export interface Steps {
+  step(): void;
+  /** The usual order begins again: all nodes are up. */
+  end(): void;
+}
+
+export interface RandomStepsOptions {
+  /** Decides everything. */
+  readonly random: Random;
+  readonly clients: Clients;
+  /** In how many of a thousand steps a client asks something. Default: drawn. */
+  readonly requestsPer1000?: number;
+  /** Lets time pass until some timer has fired. Where it is left out, any timer may fire at any time, and clocks jump. */
+  readonly wait?: (() => void) | undefined;
+  /** By type of message, a fate that matters to the protocol: in half of the schedules it is frequent. */
+  readonly fates?: Readonly<Record<string, Fate>>;
+}
+
+const keptMax = 10;
+
+/** Among so many of the oldest messages one is chosen. */
+const dueMax = 8;
+
+/** Of a timer to fire, beside others: the shorter it is, the likelier. */
+function likelihood({ minMs, maxMs }: { readonly minMs: number; readonly maxMs: number }): number {
+  const span = minMs + maxMs + 20;
+  return Math.floor(100_000_000 / (span * span)) + 1;
+}
+
+/** For so few, faster than `includes`. */
+function isAmong(ids: readonly string[], id: string): boolean {
+  for (let i = 0; i < ids.length; i++) if (ids[i] === id) return true;
+  return false;
+}
+
+export class RandomSteps<State, Config, B extends Body, D extends Description> implements Steps {
+  readonly #cluster: SteppedCluster<State, Config, B, D>;
+  readonly #random: Random;
+  readonly #clients: Clients;
+  readonly #wait: (() => void) | undefined;
+  /** In thousandths of steps. */
+  readonly #chances: Readonly<
+    Record<'crash' | 'regroup' | 'late' | 'request' | 'timer' | 'sync' | 'change', number> & {
+      /** In hundredths of the times when a majority has nothing else to do. */
+      idle: number;
+    }
+  >;
+  /** By type of message: what often happens to it in this schedule. */
+  readonly #fates: Map<string, Fate>;
+  /** Messages that come later, or once more. */
+  readonly #kept: Message<B>[] = [];
+  /** Positions of messages to the group, from within and from others. Filled anew for each that is passed on. */
+  readonly #due: number[] = [];
+  readonly #fromOthers: number[] = [];
+  #group: readonly string[];
+  /** So many steps are still to go their usual way. */
+  #calm: number;
+
+  constructor(cluster: SteppedCluster<State, Config, B, D>, options: RandomStepsOptions) {
+    const { random, clients, fates = {} } = options;
+    this.#cluster = cluster;
+    this.#random = random;
+    this.#clients = clients;
+    this.#wait = options.wait;
+    this.#chances = {
+      crash: random.pick([0, 2, 5, 12]),
+      idle: random.pick([0, 5, 50]),
+      regroup: random.pick([5, 15, 30]),
+      late: random.pick([5, 20, 50]),
+      request: options.requestsPer1000 ?? random.pick([30, 80]),
+      timer: random.pick([5, 20, 100]),
+      sync: random.pick([60, 160, 300]),
+      change: cluster.isChangeable ? random.pick([0, 5, 20]) : 0,
+    };
+    this.#calm = random.pick([0, 50, 50]);
+    this.#fates = new Map(random.chance(1, 2) ? Object.entries(fates) : []);
+    this.#group = cluster.nodeIds;
+  }
+
+  step(): void {
+    const cluster = this.#cluster;
+    const random = this.#random;
+    const chances = this.#chances;
+    if (this.#calm > 0) {
+      this.#calm--;
+      this.#goOnInOrder();
+      return;
+    }
+    const id = random.pick(this.#group);
+    let drawn = random.below(1000);
+    const happens = (chance: number): boolean => {
+      drawn -= chance;
+      return drawn < 0;
+    };
+    if (happens(chances.crash)) this.#crash(this.#orPrimary(id));
+    else if (happens(chances.regroup)) this.#regroup();
+    else if (happens(chances.late)) {
+      if (!this.#passKept()) this.#goOn();
+    } else if (cluster.node(id).state === undefined) {
+      if (random.chance(1, 8)) cluster.start(id);
+      else this.#goOn();
+    } else if (happens(chances.request)) this.#clients.askNext(this.#orPrimary(id));
+    else if (happens(chances.timer)) this.#fireTimer();
+    else if (happens(chances.change)) this.#changeMembers();
+    else if (!happens(chances.sync) || !cluster.sync(id)) this.#goOn();
+  }
+
+  /** A node has answered a client: who asks another now, and best an old leader, must be told no less. */
+  answered(node: string): void {
+    const random = this.#random;
+    if (!random.chance(1, 4)) return;
+    const others = this.#cluster.nodeIds.filter((id) => id !== node);
+    const leaders = others.filter((id) => this.#cluster.isPrimary(id));
+    if (others.length > 0) this.#clients.askNext(random.pick(leaders.length > 0 ? leaders : others));
+  }
+
+  /** All nodes come back, and all that was kept back arrives. */
+  end(): void {
+    const { nodes, nodeIds } = this.#cluster;
+    for (const { id, state } of nodes) if (state === undefined) this.#cluster.start(id);
+    this.#group = nodeIds;
+    while (this.#passKept());
+  }
+
+  // The network.
+
+  #fateOf({ src, dest, body: { type } }: Message<B>): Fate {
+    if (src === dest) return 'arrives';
+    const random = this.#random;
+    let usual = this.#fates.get(type);
+    if (usual === undefined) {
+      usual = random.pick<Fate>(['arrives', 'arrives', 'lost', 'twice', 'late']);
+      this.#fates.set(type, usual);
+    }
+    if (random.chance(1, 3)) return usual;
+    return random.chance(1, 20) ? random.pick<Fate>(['lost', 'twice', 'late']) : 'arrives';
+  }
+
+  /** Some message arrives, or its fate overtakes it; false when none is under way within the group. */
+  #passMessage(): boolean {
+    const { network } = this.#cluster;
+    const random = this.#random;
+    const group = this.#group;
+    const due = this.#due;
+    const fromOthers = this.#fromOthers;
+    let dueCount = 0;
+    let othersCount = 0;
+    const isWhole = group.length === this.#cluster.nodeIds.length;
+    for (let i = 0; i < network.length && dueCount < dueMax; i++) {
+      const { src, dest } = network[i] as Message<B>;
+      if (!isWhole && !isAmong(group, dest)) continue;
+      if (isWhole || isAmong(group, src)) due[dueCount++] = i;
+      else fromOthers[othersCount++] = i;
+    }
+    if (random.chance(1, dueCount > 0 ? 30 : 2)) {
+      if (random.chance(1, 2) && this.#passKept()) return true;
+      if (othersCount > 0) {
+        this.#passLink(network[fromOthers[random.below(othersCount)] as number] as Message<B>);
+        return true;
+      }
+    }
+    if (dueCount === 0) return false;
+    const position = due[random.chance(1, 2) ? 0 : random.below(dueCount)] as number;
+    const message = network[position] as Message<B>;
+    const fate = this.#fateOf(message);
+    if (fate === 'late' || fate === 'twice') this.#keep(message);
+    if (fate === 'late' || fate === 'lost') this.#cluster.lose(position);
+    else this.#cluster.deliver(position);
+    return true;
+  }
+
+  /** What was under way when two nodes were cut off from each other still comes, in order, up to this message. */
+  #passLink(last: Message<B>): void {
+    const { network } = this.#cluster;
+    const alike = network.filter(({ src, dest }) => src === last.src && dest === last.dest);
+    for (const message of alike.slice(0, alike.indexOf(last) + 1)) {
+      this.#cluster.deliver(network.indexOf(message));
+      if (message === last) return;
+    }
+  }
+
+  #keep(message: Message<B>): void {
+    const kept = this.#kept;
+    if (kept.length === keptMax) kept.splice(this.#random.below(keptMax), 1);
+    kept.push(message);
+  }
+
+  #passKept(): boolean {
+    if (this.#kept.length === 0) return false;
+    const due = this.#kept.filter(({ dest }) => isAmong(this.#group, dest));
+    if (due.length === 0) return false;
+    const message = this.#random.pick(due);
+    this.#kept.splice(this.#kept.indexOf(message), 1);
+    this.#cluster.bring(message);
+    return true;
+  }
+
+  /** What is under way is lost, but for a few messages. */
+  #lose(isLost: (message: Message<B>) => boolean): void {
+    const { network } = this.#cluster;
+    for (let i = network.length; i-- > 0; ) {
+      const message = network[i] as Message<B>;
+      if (message.src === message.dest || !isLost(message)) continue;
+      this.#cluster.lose(i);
+      if (this.#random.chance(1, 3)) this.#keep(message);
+    }
+  }
+
+  // Nodes.
+
+  /** Half of the time the node that is given, else one that takes itself for a primary, if there is any. */
+  #orPrimary(id: string): string {
+    if (this.#random.chance(1, 2)) return id;
+    const primaries = this.#cluster.nodeIds.filter((other) => this.#cluster.isPrimary(other));
+    return primaries.length === 0 ? id : this.#random.pick(primaries);
+  }
+
+  #regroup(): void {
+    const { nodeIds, network } = this.#cluster;
+    const random = this.#random;
+    const others = nodeIds.filter((id) => !this.#group.includes(id));
+    // What a leader has said to some, and not to others, matters most when it is gone.
+    const leader = this.#orPrimary(random.pick(nodeIds));
+    const followers = nodeIds.filter((id) => id !== leader);
+    this.#group = random.pick([nodeIds, others, followers, nodeIds.filter(() => random.chance(2, 3))]);
+    if (this.#group.length === 0) this.#group = [random.pick(nodeIds)];
+    if (network.length > 40 || random.chance(1, 3)) this.#lose(() => true);
+    const primary = this.#group.find((id) => this.#cluster.isPrimary(id));
+    if (primary !== undefined && random.chance(1, 2)) this.#clients.askNext(primary);
+  }
+
+  #crash(id: string): void {
+    const node = this.#cluster.node(id);
+    if (node.state === undefined) return;
+    this.#cluster.crash(id, this.#random.below(node.unsynced.length + 1));
+    this.#clients.crashed(id);
+    if (this.#random.chance(1, 2)) this.#lose(({ src }) => src === id);
+  }
+
+  /** A majority of all nodes always belongs to the cluster, as far as the node knows that is asked. */
+  #changeMembers(): void {
+    const cluster = this.#cluster;
+    const random = this.#random;
+    const asked = this.#orPrimary(random.pick(this.#group));
+    if (!cluster.takesChanges(asked)) return;
+    const members = cluster.membersOf(asked);
+    const absent = cluster.nodeIds.filter((id) => !members.includes(id));
+    const mayShrink = (members.length - 1) * 2 > cluster.nodeIds.length;
+    if (mayShrink && (absent.length === 0 || random.chance(1, 2)))
+      cluster.change('remove', random.pick(members), asked);
+    else if (absent.length > 0) cluster.change('add', random.pick(absent), asked);
+  }
+
+  /** Some timer of the group fires. */
+  #fireTimer(): void {
+    if (this.#wait !== undefined) {
+      this.#wait();
+      return;
+    }
+    const cluster = this.#cluster;
+    const random = this.#random;
+    let sum = 0;
+    for (const id of this.#group) for (const timer of cluster.node(id).timers.values()) sum += likelihood(timer);
+    if (sum === 0) return;
+    let drawn = random.below(sum);
+    for (const id of this.#group) {
+      for (const timer of cluster.node(id).timers.values()) {
+        drawn -= likelihood(timer);
+        if (drawn >= 0) continue;
+        cluster.fire(id, timer.name);
+        if (random.chance(1, 100)) cluster.bump(id, random.pick([1, 100, 20_000, -100]));
+        return;
+      }
+    }
+  }
+
+  #goOnInOrder(): void {
+    const cluster = this.#cluster;
+    if (cluster.syncAny()) return;
+    if (cluster.network.length > 0) cluster.deliver(0);
+    else this.#fireTimer();
+  }
+
+  #goOn(): void {
+    if (this.#passMessage()) return;
+    for (const id of this.#group) if (this.#cluster.sync(id)) return;
+    const { nodeIds } = this.#cluster;
+    if (this.#random.chance(this.#group.length * 2 <= nodeIds.length ? 25 : this.#chances.idle, 100)) this.#regroup();
+    else this.#fireTimer();
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * What happened under any order, as the steps of a schedule. A message that is lost and comes later, or comes twice, is
+ * under way until it comes for the last time: only the end of the run says which is which.
+ */
+import type { MessageAt, Step, TimedStep } from '../../harness/schedule/step-words.ts';
+import type { Message } from '../../protocol/message.ts';
+import type { Act } from './stepped-cluster.ts';
+
+type Event =
+  | { readonly left: Message }
+  /** A step under any order, or what has its usual order. */
+  | { readonly at: number; readonly act: Act; readonly isStep: boolean };
+
+export class RecordedSteps {
+  readonly #events: Event[] = [];
+
+  leave(message: Message): void {
+    this.#events.push({ left: message });
+  }
+
+  act(at: number, act: Act, isStep: boolean): void {
+    this.#events.push({ at, act, isStep });
+  }
+
+  steps(): readonly TimedStep[] {
+    const lastArrivals = new Map<Message, number>();
+    this.#events.forEach((event, i) => {
+      if ('act' in event && event.act.does === 'deliver') lastArrivals.set(event.act.message, i);
+    });
+    const underWay = new UnderWay();
+    return this.#events.flatMap((event, i) => {
+      if ('left' in event) {
+        underWay.add(event.left);
+        return [];
+      }
+      const step = stepOf(event.act, underWay, (message) => (lastArrivals.get(message) ?? -1) > i);
+      return event.isStep && step !== undefined ? [{ at: event.at, step }] : [];
+    });
+  }
+}
+
+function stepOf(act: Act, underWay: UnderWay, comesLater: (message: Message) => boolean): Step | undefined {
+  if (!('message' in act)) return act;
+  const { does, message } = act;
+  const found = underWay.find(message);
+  if (comesLater(message)) return does === 'lose' ? undefined : { does: 'copy', message: found };
+  underWay.remove(message);
+  return { does, message: found };
+}
+
+/** Messages by sender, receiver, and type, the oldest first. */
+class UnderWay {
+  readonly #kinds = new Map<string, Message[]>();
+
+  #alike({ src, dest, body }: Message): Message[] {
+    const kind = `${src}>${dest} ${body.type}`;
+    const known = this.#kinds.get(kind);
+    if (known !== undefined) return known;
+    const fresh: Message[] = [];
+    this.#kinds.set(kind, fresh);
+    return fresh;
+  }
+
+  add(message: Message): void {
+    this.#alike(message).push(message);
+  }
+
+  find(message: Message): MessageAt {
+    const { src, dest, body } = message;
+    return { from: src, to: dest, type: body.type, place: this.#alike(message).indexOf(message) + 1 };
+  }
+
+  remove(message: Message): void {
+    const alike = this.#alike(message);
+    alike.splice(alike.indexOf(message), 1);
+  }
+}
