@@ -11,7 +11,7 @@ import type { Verdict } from './checkers/checker.ts';
 import type { Model } from './checkers/models/model.ts';
 import { casRegister } from './checkers/models/register.ts';
 import { History } from './history/history.ts';
-import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from './library/check.ts';
+import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from './library/check/check.ts';
 import { describeFailure } from './library/fault-test.ts';
 import type { TestedRun } from './library/runs/perform.ts';
 import type { RunSpec } from './library/runs/run.ts';

@@ -5,7 +5,7 @@ import { describe, expect, test } from 'vitest';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { HistoryError, MalformedHistory } from '../../../history/malformed.ts';
 import { readHistory } from '../../../history/read.ts';
-import { check } from '../../../library/check.ts';
+import { check } from '../../../library/check/check.ts';
 import { temporaryFolder } from '../../testing/ftest.ts';
 import { ftestHere } from '../../testing/here.ts';
 

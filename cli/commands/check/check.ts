@@ -36,9 +36,9 @@ import { type ExitCode, exitCodeOf, exitCodes } from '../../exit.ts';
 import { isOnGithub } from '../../terminal/annotations.ts';
 import { tellGithub } from '../../terminal/github.ts';
 import { ProgressLine } from './check-progress.ts';
-import { mergedSource, namesOf, type Source, sourcesOf } from './check-sources.ts';
+import { mergedSource, namesOf, type Source, sourcesOf } from '../../../library/check/sources.ts';
 import { describeAll, describeChecked } from './check-text.ts';
-import { readValue } from './check-value.ts';
+import { readValue } from '../../../library/check/read-value.ts';
 
 /** What `ftest check --json` prints of one history. */
 export interface CheckedHistory {
@@ -300,7 +300,7 @@ class Check {
     const elapsed = () => ({ parseMs, checkMs: Math.round(performance.now() - beganMs), history });
     const own = this.#options.workload === undefined ? source.run : undefined;
     if (own !== undefined && workloadOfRun(own.spec.workload) === undefined) {
-      const { judgeByRun } = await import('./judge-run.ts');
+      const { judgeByRun } = await import('../../../library/check/judge-run.ts');
       const verdict = await judgeByRun(history, own);
       return { checked: this.#checked(source, { verdict, byRun: own.spec.workload, ...elapsed() }), history };
     }
@@ -365,7 +365,7 @@ class Check {
   async #judgeOf({ run }: Source, history: History, workload: string): Promise<Judge> {
     const judge = judgeFor(history, workload, this.#models, this.#given, this.#own);
     if (run === undefined || workload !== 'availability') return judge;
-    const { availabilityOfRun } = await import('./judge-run.ts');
+    const { availabilityOfRun } = await import('../../../library/check/judge-run.ts');
     return { ...judge, check: availabilityOfRun(run).check };
   }
 

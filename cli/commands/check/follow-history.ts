@@ -15,7 +15,7 @@ import { findHistory } from '../../../reports/store/recorded-run.ts';
 import { type ExitCode, exitCodeOf } from '../../exit.ts';
 import { onInterrupt } from '../../terminal/interrupt.ts';
 import { printJson } from '../../terminal/output.ts';
-import { readValue } from './check-value.ts';
+import { readValue } from '../../../library/check/read-value.ts';
 
 const lookEveryMs = 200;
 const sayEveryMs = 5000;

@@ -11,7 +11,7 @@ import { removeOrphans, removeRun } from '../../../runtime/namespace/leftovers.t
 import { isOrphan, runLabel } from '../../../runtime/os/labels.ts';
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { printJson } from '../../terminal/output.ts';
-import { cleanClusters } from './clean-clusters.ts';
+import { cleanClusters } from '../../../library/machine/clean-clusters.ts';
 
 interface Cleaned extends Removed {
   /** Runs whose faults and data were undone in clusters that ran before them. */

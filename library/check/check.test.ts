@@ -1,5 +1,5 @@
 import { describe, expect, test, vi } from 'vitest';
-import { parseHistory } from '../history/read.ts';
+import { parseHistory } from '../../history/read.ts';
 import { check } from './check.ts';
 
 const lines = (...ops: readonly object[]) => parseHistory(ops.map((op) => JSON.stringify(op)).join('\n'));

@@ -1,9 +1,9 @@
 /** What the arguments of `ftest check` stand for: files, standard input, runs, and all histories in a folder. */
 import { type Dirent, existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { isClientFolder, operationFilesIn, reportOf } from '../../../history/etcd-report.ts';
-import { NotARun, type RecordedRun, readRun } from '../../../reports/store/recorded-run.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { isClientFolder, operationFilesIn, reportOf } from '../../history/etcd-report.ts';
+import { NotARun, type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
 
 /** One history to judge. */
 export interface Source {

@@ -1,14 +1,14 @@
 /** Judges the history of a stored run by the checkers that the run had. */
-import { type Checker, checkSafely, type Validity, type Verdict, worst } from '../../../checkers/checker.ts';
-import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { availabilityOf, thresholdsOf } from '../../../harness/resolved-test.ts';
-import { nodeIdsOf } from '../../../harness/spec.ts';
-import type { History } from '../../../history/history.ts';
-import { provedBy } from '../../../judging/judge-history.ts';
-import { registryOf } from '../../../library/config/config.ts';
-import { createRegistry } from '../../../library/registry.ts';
-import type { RecordedRun } from '../../../reports/store/recorded-run.ts';
-import { workloads } from '../../../workloads/index.ts';
+import { type Checker, checkSafely, type Validity, type Verdict, worst } from '../../checkers/checker.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { availabilityOf, thresholdsOf } from '../../harness/resolved-test.ts';
+import { nodeIdsOf } from '../../harness/spec.ts';
+import type { History } from '../../history/history.ts';
+import { provedBy } from '../../judging/judge-history.ts';
+import { registryOf } from '../config/config.ts';
+import { createRegistry } from '../registry.ts';
+import type { RecordedRun } from '../../reports/store/recorded-run.ts';
+import { workloads } from '../../workloads/index.ts';
 
 export const availabilityOfRun = ({ spec }: RecordedRun): Checker =>
   availabilityOf(spec, createRegistry().targets.get(spec.target));

@@ -1,10 +1,10 @@
 /** Values as the caller types them. */
-import { isUnknown } from '../../../checkers/models/first-values.ts';
-import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { parseEdn } from '../../../history/formats/edn.ts';
-import { parseJson } from '../../../history/formats/json.ts';
-import { MalformedHistory } from '../../../history/malformed.ts';
-import { Literal, type Value } from '../../../history/value.ts';
+import { isUnknown } from '../../checkers/models/first-values.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { parseEdn } from '../../history/formats/edn.ts';
+import { parseJson } from '../../history/formats/json.ts';
+import { MalformedHistory } from '../../history/malformed.ts';
+import { Literal, type Value } from '../../history/value.ts';
 
 /**
  * The value of an option: JSON as histories have it, where `":a"` is the keyword; what is no JSON, as EDN. `null` and `nil` are

@@ -1,22 +1,22 @@
 /** The verdict on a history as the library offers it. */
-import type { Verdict } from '../checkers/checker.ts';
-import type { LinearizableVerdict } from '../checkers/linearizable/evidence.ts';
-import { linearizer } from '../checkers/linearizable/judge-object.ts';
-import { checkLinearizable } from '../checkers/linearizable/linearizable.ts';
-import type { Model, ModelOptions } from '../checkers/models/model.ts';
-import { checkSequential, type SequentialVerdict } from '../checkers/sequential/sequential.ts';
-import type { SessionGuarantee } from '../checkers/session/guarantees.ts';
-import { checkSession, type SessionVerdict } from '../checkers/session/session.ts';
-import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
-import type { History } from '../history/history.ts';
-import { findWorkload } from '../judging/find-workload.ts';
-import type { Effort, Given } from '../judging/judge.ts';
-import { noOps, provedBy } from '../judging/judge-history.ts';
-import { createObject } from '../judging/object-workloads.ts';
-import { type PropertyOptions, warnOfIdle } from '../judging/options.ts';
-import { prepared } from '../judging/prepare.ts';
-import { askWhich, otherReadings } from '../judging/readings.ts';
-import { judgedWorkloads, judgeFor, modelsNamed } from '../judging/workloads.ts';
+import type { Verdict } from '../../checkers/checker.ts';
+import type { LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
+import { linearizer } from '../../checkers/linearizable/judge-object.ts';
+import { checkLinearizable } from '../../checkers/linearizable/linearizable.ts';
+import type { Model, ModelOptions } from '../../checkers/models/model.ts';
+import { checkSequential, type SequentialVerdict } from '../../checkers/sequential/sequential.ts';
+import type { SessionGuarantee } from '../../checkers/session/guarantees.ts';
+import { checkSession, type SessionVerdict } from '../../checkers/session/session.ts';
+import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
+import type { History } from '../../history/history.ts';
+import { findWorkload } from '../../judging/find-workload.ts';
+import type { Effort, Given } from '../../judging/judge.ts';
+import { noOps, provedBy } from '../../judging/judge-history.ts';
+import { createObject } from '../../judging/object-workloads.ts';
+import { type PropertyOptions, warnOfIdle } from '../../judging/options.ts';
+import { prepared } from '../../judging/prepare.ts';
+import { askWhich, otherReadings } from '../../judging/readings.ts';
+import { judgedWorkloads, judgeFor, modelsNamed } from '../../judging/workloads.ts';
 
 /** What to judge a history by. */
 export interface CheckHistoryOptions extends ModelOptions {
