@@ -50,8 +50,15 @@ export { HistoryError, MalformedHistory } from './history/malformed.ts';
 export type { Op, OpType, Process } from './history/op.ts';
 export { parseHistory, type ReadHistoryOptions, readHistory } from './history/read.ts';
 export { Keyword, type Value } from './history/value.ts';
-export type { CheckClassicOptions, CheckHistoryOptions, CheckTransactionsOptions } from './library/check/check.ts';
+export type {
+  CheckClassicOptions,
+  CheckHistoryOptions,
+  CheckOptions,
+  CheckTransactionsOptions,
+} from './library/check/check.ts';
 export { check } from './library/check/check.ts';
+export { type CheckedHistories, type CheckFilesOptions, checkFiles } from './library/check/check-files.ts';
+export type { CheckedHistory, RefusedHistory } from './library/check/checked-history.ts';
 export { type Config, defineConfig } from './library/config/define-config.ts';
 export {
   defineCluster,

@@ -28,8 +28,7 @@ const commands: Commands = {
   report: async ([run], options) => (await import('./commands/report.ts')).reportCommand(run!, options),
   scorecard: async ([target], options) => (await import('./commands/scorecard.ts')).scorecardCommand(target!, options),
   worker: async ([queue], options) => (await import('./commands/worker.ts')).workerCommand(queue!, options),
-  check: async (files, options) =>
-    (await import('./commands/check/check.ts')).checkCommand(files, withDefaults('check', options)),
+  check: async (files, options) => (await import('./commands/check/check.ts')).checkCommand(files, options),
   open: async ([run], options) => (await import('./commands/open.ts')).openCommand(run, withDefaults('open', options)),
   playground: async ([run], options) =>
     (await import('./commands/playground.ts')).playgroundCommand(run, withDefaults('playground', options)),

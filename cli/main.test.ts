@@ -32,7 +32,7 @@ test('ftest --help loads neither ink nor targets, so that it is there at once', 
 
 test('ftest check of a short history loads no package, no target, and little code', () => {
   const { files, modules, bytes } = loadedBy(['check', stale]);
-  expect(files).toContain('dist/cli/check.js');
+  expect(files).toContain('dist/cli/commands/check/check.js');
   for (const file of files) expect(file).toMatch(/^dist\/cli\//);
   for (const module of modules) expect(module).not.toMatch(/^\/\/ (?:targets|runtime|workloads)\//);
   expect(bytes).toBeLessThan(1.4 * 2 ** 20);

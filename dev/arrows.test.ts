@@ -200,7 +200,9 @@ function arrowViolations({ path, text }: SourceFile): string[] {
     if (!specifier.startsWith('.')) continue;
     const target = join(dirname(path), specifier);
     const to = roomOf(target);
-    if (target.startsWith('..') || target === 'package.json' || to === from) continue;
+    if (target.startsWith('..') || ['package.json', './'].includes(target) || to === from) continue;
+    // A config file that imports 'ftest' gets the running package.
+    if (path === 'library/config/config.ts' && target === 'index.ts') continue;
     if (typeOnly && dataShapes.has(`${from} -> ${to}`)) continue;
     if (to === undefined || !allowed.includes(to))
       violations.push(`${path} (${from}) imports ${target} (${to ?? 'aside'})`);
@@ -243,7 +245,7 @@ describe('the arrows between rooms', () => {
       `import '../checkers/stats.ts';`,
       `const lazy = await import('../checkers/stats.ts');`,
       'const lazy = await import(`../checkers/stats.ts`);',
-      `new Worker(new URL('../../checkers/worker.ts', import.meta.url));`,
+      `new Worker(new URL('../checkers/worker.ts', import.meta.url));`,
     ];
     for (const text of violating) {
       expect(arrowViolations({ path: 'protocol/made-up.ts', text }), text).toHaveLength(1);

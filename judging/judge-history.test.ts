@@ -4,8 +4,11 @@ import { inTimeOrder } from '../history/by-time.ts';
 import type { History } from '../history/history.ts';
 import { parseHistory } from '../history/read.ts';
 import type { Effort, Judge } from './judge.ts';
-import { judgeHistory } from './judge-history.ts';
+import { judgeInOrder, runCheckers } from './judge-history.ts';
 import { judgeOf } from './workloads.ts';
+
+const judgeHistory = (lines, judge: Judge, effort: Effort, file: string) =>
+  runCheckers(judgeInOrder(lines, judge), effort, file);
 
 const effort: Effort = {
   observeFailedCas: false,

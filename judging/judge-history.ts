@@ -15,25 +15,52 @@ export interface Judgement {
   readonly history: History;
 }
 
+/** A request to run a judge's checker on a history. */
+export interface CheckerCall {
+  readonly history: History;
+  readonly judge: Judge;
+}
+
 /**
- * The verdict of the judge's checker. Where the lines cannot say just what the times say (see TimeOrder), a violation
- * must show in the relaxed order too, or the verdict is unknown. An op that the model does not know is refused, with
- * its place; whatever else fails in a checker leaves the verdict open.
+ * The verdict of the judge's checker. If the lines cannot express exactly what the times say (see TimeOrder), a
+ * violation must also show in the relaxed order, or the verdict is unknown.
  */
-export async function judgeHistory(
+export function* judgeInOrder(
   { history, relaxed, tied }: TimeOrder,
   judge: Judge,
-  effort: Effort,
-  file: string,
-): Promise<Judgement> {
-  const verdict = await verdictOf(history, judge, effort, file);
+): Generator<CheckerCall, Judgement, Verdict> {
+  const verdict = yield { history, judge };
   if (verdict.valid !== false || relaxed === undefined || tied === undefined || !judge.realTime) {
     return { verdict, history };
   }
-  const confirmed = await verdictOf(relaxed, judge, effort, file);
+  const confirmed = yield { history: relaxed, judge };
   if (confirmed.valid === false) return { verdict: confirmed, history: relaxed };
   const reason = `lines ${tied.join(' and ')} end ops of two processes at the very time at which both begin their next, and whether the history ${judge.breach} depends on which came first`;
   return { verdict: { ...confirmed, valid: 'unknown', reason }, history };
+}
+
+/**
+ * Runs the checkers that the steps ask for, on worker threads if that helps. An op that the model does not know is
+ * refused with its line. Any other failure of a checker makes the verdict unknown.
+ */
+export async function runCheckers<Result>(
+  steps: Generator<CheckerCall, Result, Verdict>,
+  effort: Effort,
+  file: string,
+): Promise<Result> {
+  let step = steps.next();
+  while (!step.done) step = steps.next(await verdictOf(step.value.history, step.value.judge, effort, file));
+  return step.value;
+}
+
+/** Runs the checkers on this thread. Their exceptions reach the caller. */
+export function runCheckersSync<Result>(steps: Generator<CheckerCall, Result, Verdict>, effort: Effort): Result {
+  let step = steps.next();
+  while (!step.done) {
+    const { history, judge } = step.value;
+    step = steps.next(judge.check(history, { ...effort, isSynchronous: true }) as Verdict);
+  }
+  return step.value;
 }
 
 async function verdictOf(history: History, judge: Judge, effort: Effort, file: string): Promise<Verdict> {

@@ -13,6 +13,8 @@ export interface Effort {
    */
   readonly budget?: number;
   readonly workers?: number;
+  /** Whether the checker must run on this thread and return a verdict instead of a promise. */
+  readonly isSynchronous?: boolean;
   /** Whether an order of the ops is to be given where there is one. */
   readonly linearization: boolean;
   /** Whether to look for the reasons why a history is invalid. Default: yes. */

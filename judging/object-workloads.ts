@@ -4,6 +4,7 @@
 import { availableParallelism } from 'node:os';
 import type { Verdict } from '../checkers/checker.ts';
 import { linearizer } from '../checkers/linearizable/judge-object.ts';
+import { checkLinearizable } from '../checkers/linearizable/linearizable.ts';
 import { isUnknown } from '../checkers/models/first-values.ts';
 import { createModel, models as objectModels } from '../checkers/models/index.ts';
 import type { Model, ModelOptions } from '../checkers/models/model.ts';
@@ -15,7 +16,7 @@ import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts
 import { checkRwRegister } from '../checkers/transactional/rw-register.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import type { History } from '../history/history.ts';
-import type { Effort, JudgedWorkload } from './judge.ts';
+import type { Effort, Judge, JudgedWorkload } from './judge.ts';
 import { checkLinearizableInParallel } from './parallel.ts';
 import { registersAsTransactions } from './registers-as-transactions.ts';
 import { sharedInitialValue } from './transaction-workloads.ts';
@@ -30,7 +31,7 @@ const modelOf: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** The model of such an object. Refuses a first value that it cannot have. */
-export function createObject(workload: string, options: ModelOptions): Model {
+function createObject(workload: string, options: ModelOptions): Model {
   const { name: model } = objectModels.get(modelOf.get(workload) ?? workload)!;
   try {
     return createModel(model, options)!;
@@ -87,7 +88,9 @@ export const consistencyModels: readonly ConsistencyModel[] = [
     stronger: ['strict-serializable'],
     realTime: true,
     check: (history, task) =>
-      checkLinearizableInParallel(history, { ...task, workers: task.workers ?? availableParallelism() }),
+      task.isSynchronous
+        ? checkLinearizable(history, task)
+        : checkLinearizableInParallel(history, { ...task, workers: task.workers ?? availableParallelism() }),
   },
   {
     name: 'sequential',
@@ -134,36 +137,57 @@ export const consistencyModels: readonly ConsistencyModel[] = [
 const isFree = (workload: string, { initial }: ModelOptions): boolean =>
   isUnknown(initial) || (workload === 'multi-register' && initial === undefined);
 
+/** Holds an object to the consistency model of this name. */
+function objectJudge(workload: string, model: Model, name = 'linearizable'): Judge {
+  const { property, breach, realTime, stronger, check } = consistencyModels.find((one) => one.name === name)!;
+  return {
+    workload,
+    model: name,
+    property,
+    breach,
+    realTime,
+    fs: model.fs,
+    check: (history, effort) => check(history, { ...effort, model }),
+    ruledOut: ({ anomalies }) => ({
+      anomalies: Array.isArray(anomalies) ? anomalies : [`not-${name}`],
+      not: [name],
+      alsoNot: stronger,
+    }),
+  };
+}
+
+const modelsFor = (workload: string): readonly string[] =>
+  consistencyModels.filter(({ workloads }) => workloads?.includes(workload) ?? true).map(({ name }) => name);
+
 /** All kinds of objects. */
 export const objectWorkloads: readonly JudgedWorkload[] = [...new Set([...objectModels.keys(), ...modelOf.keys()])].map(
   (workload) => {
     const { summary, fs } = objectModels.get(modelOf.get(workload) ?? workload)!;
-    const models = consistencyModels.filter(({ workloads }) => workloads === undefined || workloads.includes(workload));
     return {
       name: workload,
       kind: 'object',
       summary,
       fs,
-      models: models.map(({ name }) => name),
-      judge([name = 'linearizable'], { objects }) {
-        const model = createObject(workload, objects);
-        const { property, breach, realTime, stronger, check } = models.find((one) => one.name === name)!;
-        return {
-          workload,
-          model: name,
-          // Without the note it would be unclear why a read of a value that was never written is valid.
-          property: isFree(workload, objects) ? `${property}, whatever the registers held at first` : property,
-          breach,
-          realTime,
-          fs,
-          check: (history, effort) => check(history, { ...effort, model }),
-          ruledOut: ({ anomalies }) => ({
-            anomalies: Array.isArray(anomalies) ? anomalies : [`not-${name}`],
-            not: [name],
-            alsoNot: stronger,
-          }),
-        };
+      models: modelsFor(workload),
+      judge([name], { objects }) {
+        const judge = { ...objectJudge(workload, createObject(workload, objects), name), fs };
+        // Without the note it would be unclear why a read of a value that was never written is valid.
+        const property = `${judge.property}, whatever the registers held at first`;
+        return isFree(workload, objects) ? { ...judge, property } : judge;
       },
     };
   },
 );
+
+/** The workload of a user's model. Its code cannot be sent to other threads. */
+export const workloadOfModel = (model: Model, models = modelsFor('')): JudgedWorkload => ({
+  name: model.name,
+  kind: 'object',
+  summary: model.summary,
+  fs: model.fs,
+  models,
+  judge([name]) {
+    const judge = objectJudge(model.name, model, name);
+    return { ...judge, check: (history, effort) => judge.check(history, { ...effort, isSynchronous: true }) };
+  },
+});

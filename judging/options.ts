@@ -39,28 +39,12 @@ export type Spelling = 'flags' | 'fields';
 /** Refuses options that are not about this workload. */
 export function checkOptions(fields: readonly string[], workload: string, spelling: Spelling): void {
   for (const field of fields) {
-    const option = options[field];
-    if (option === undefined) {
-      const own = Object.keys(options).filter((name) => options[name]!.workloads.includes(workload));
-      const known = own.length === 0 ? 'it has none of its own' : `it has ${displayList(own)}`;
-      throw new BadInput(`${workload} has no option ${field}: ${known}`);
-    }
+    const option = options[field]!;
     if (option.workloads.includes(workload)) continue;
     const name = spelling === 'flags' ? option.flag : field;
     throw new BadInput(`${name} is about ${displayList(option.workloads)}, not about ${workload}`);
   }
 }
 
-/** Options of later versions: they are refused where they have no effect. */
-const strict: ReadonlySet<string> = new Set(['total', 'accounts', 'negativeBalances', 'leaseNs', 'fenced']);
-
-/** Options that were always taken, also where they have no effect, are taken still, with a warning. */
-export function warnOfIdle(fields: readonly string[], workload: string): void {
-  checkOptions(
-    fields.filter((field) => strict.has(field)),
-    workload,
-    'fields',
-  );
-  const idle = fields.filter((field) => !strict.has(field));
-  if (idle.length > 0) process.emitWarning(`${displayList(idle)} has no effect on ${workload}`, 'FtestWarning');
-}
+/** The names of these options in the library. */
+export const historyFacts: readonly string[] = Object.keys(options);

@@ -40,16 +40,22 @@ export interface HistoryOptions {
  * The history, its tuples `[key value]` taken apart, in the order asked for. Throws MalformedHistory, HistoryError,
  * BadInput for a file that cannot be read, and GivenUp.
  */
-export async function readChecked(
-  source: HistorySource,
-  { order, workload, key, initial, onProgress }: HistoryOptions,
-): Promise<TimeOrder> {
-  const recorded = prepared(await readAll(source, onProgress), workload, { file: source.name, initial });
+export async function readChecked(source: HistorySource, options: HistoryOptions): Promise<TimeOrder> {
+  return arranged(await readAll(source, options.onProgress), source.name, options);
+}
+
+/** Prepares a history that is already in memory, as `readChecked` does. */
+export function arranged(
+  history: History,
+  file: string,
+  { order, workload, key, initial }: Omit<HistoryOptions, 'onProgress'>,
+): TimeOrder {
+  const recorded = prepared(history, workload, { file, initial });
   const objects = key === undefined || key === 'key' ? recorded : withKeysFrom(recorded, key);
   if (objects !== recorded && objects.keys.length === 0) {
-    throw new BadInput(`${source.name}: no op names its object in ${displayText(`"${key}"`)}`);
+    throw new BadInput(`${file}: no op names its object in ${displayText(`"${key}"`)}`);
   }
-  return order === 'time' ? inTimeOrder(objects, source.name) : { history: objects };
+  return order === 'time' ? inTimeOrder(objects, file) : { history: objects };
 }
 
 async function readAll(source: HistorySource, onProgress: (bytes: number) => void): Promise<History> {

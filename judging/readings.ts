@@ -42,7 +42,7 @@ export function otherReadings(lines: TimeOrder, workload: string, valid: boolean
     lines: { history: withKeysFrom(lines.history, field) },
     workload,
     as: `if "${field}" names the ${isLock ? 'lock' : 'object'}`,
-    asking: { flags: `--key ${field}`, fields: 'a history that has those names as `key`' },
+    asking: { flags: `--key ${field}`, fields: `key: '${field}'` },
   }));
   if (valid) return readings;
   const eventual = eventualOf.get(workload);

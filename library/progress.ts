@@ -8,6 +8,8 @@ import type { ScorecardRow } from '../reports/html/scorecard.ts';
 import type { ProgressSnapshot } from '../reports/terminal/progress.ts';
 import type { SearchSnapshot } from '../reports/terminal/search-progress.ts';
 import type { Summary } from '../reports/terminal/terminal.ts';
+import type { JudgedHistory } from './check/check-source.ts';
+import type { RefusedHistory } from './check/checked-history.ts';
 import type { ExploreFinding } from './explore/explore.ts';
 import type { ShrunkFinding } from './explore/smaller-run.ts';
 import type { ReplayedSchedule } from './replay/replay-schedules.ts';
@@ -43,6 +45,14 @@ export type ProgressEvent =
   | { readonly type: 'searched'; readonly progress: Progress; readonly marks: Readonly<Record<string, string>> }
   /** A violation has been shrunk and stored. `finding` is its entry in the results of `explore`. */
   | { readonly type: 'shrunk'; readonly shrunk: ShrunkFinding; readonly finding?: ExploreFinding }
+  /** A history is being read. The first such event for a file has 0 bytes. */
+  | { readonly type: 'reading'; readonly file: string; readonly bytes: number }
+  /** A history is being checked. `share` is the part that is done, from 0 to 1, if the checker knows it. */
+  | { readonly type: 'checking'; readonly file: string; readonly lines: number; readonly share: number | undefined }
+  /** A history has its verdict. */
+  | ({ readonly type: 'checked' } & JudgedHistory)
+  /** One of several histories cannot be checked. */
+  | { readonly type: 'refused'; readonly refused: RefusedHistory }
   /** One row of a scorecard is complete. */
   | { readonly type: 'row'; readonly row: ScorecardRow }
   /** One schedule file has been replayed. */

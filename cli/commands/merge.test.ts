@@ -6,7 +6,7 @@ import { partOf } from '../../library/runs/shard.ts';
 import { sampleRun } from '../../reports/testing/sample.ts';
 import { temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere } from '../testing/here.ts';
-import { mergeShards } from './merge.ts';
+import { mergeShards } from '../../library/runs/merge.ts';
 
 const cwd = temporaryFolder();
 

@@ -3,7 +3,7 @@ import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { sized } from '../testing/cases.ts';
 
-const program = fileURLToPath(new URL('../../dist/bench/hashes.js', import.meta.url));
+const program = fileURLToPath(new URL('../../dist/dev/bench/hashes.js', import.meta.url));
 const seeds = sized(4, 20);
 
 /** Another Node, by the path of its program; .ci/run names a Node 24. */

@@ -1,76 +1,68 @@
-/** One target, with a named bug or as it is, given to the search of `ftest explore` on this thread. */
-
-import { Exploration } from '../../exploring/exploration.ts';
-import type { Finding, JobReport } from '../../exploring/job.ts';
-import { spaceOf } from '../../exploring/settings.ts';
+/** Measures `explore` on one target, with a named bug or as it is, on this thread. */
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { isSameViolation, violationOf } from '../../exploring/violation.ts';
 import { reproduceCommand } from '../../harness/results.ts';
-import { defaultSpec } from '../../harness/spec.ts';
-import { answer } from '../../library/explore/explore-questions.ts';
-import { createRegistry } from '../../library/registry.ts';
+import { explore } from '../../library/explore/explore.ts';
+import type { ShrunkFinding } from '../../library/explore/smaller-run.ts';
+import type { ProgressEvent } from '../../library/progress.ts';
+import { run } from '../../library/runs/run.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
 import { targets } from '../../targets/index.ts';
 import { cpuSeconds } from './cpu-time.ts';
-import type { Explored, Sighting } from './explored-table.ts';
-import { measureShrinking } from './shrunk-finding.ts';
+import type { Explored, Shrunk, Sighting } from './explored-table.ts';
 
-/** In CPU seconds. */
+/** In seconds. */
 export interface Limits {
   readonly searchS: number;
   readonly shrinkS: number;
 }
 
-const registry = createRegistry();
-
-interface Search {
-  /** Of anything at all, and of what clients see. */
-  readonly first: Sighting | null;
-  readonly visible: Sighting | null;
-  /** The one that `explore` would tell of. */
-  readonly finding: Finding | undefined;
-}
-
-/** Until clients have seen a violation, or the time is over. */
-async function search(system: NodeSystem, bug: string | null, limitS: number): Promise<Search> {
-  const sim = await registry.runtimes.get('sim')?.();
-  const base = { ...defaultSpec(system.name, system.defaultWorkload, 1, 3), bug };
-  const space = spaceOf(base, new Set(), system, registry, ({ faults }) =>
-    faults.some((fault) => sim?.refuses(fault, system) !== undefined),
-  );
-  const exploration = new Exploration(space, 1);
-  const began = cpuSeconds();
-  let first: Sighting | null = null;
-  // As `explore` on two cores, it looks on for as long again, and a little, where only nodes have shown something.
-  const isOver = (): boolean => cpuSeconds() - began >= Math.min(limitS, 2 * (first?.cpuS ?? limitS) + 10);
-  while (!isOver()) {
-    const jobs = exploration.plan();
-    const reports = [];
-    for (const job of jobs) {
-      const report = (await answer({ job }, registry)) as JobReport;
-      reports.push(report);
-      const seen = (finding: Finding): Sighting => ({
-        checker: finding.violation.checker,
-        cpuS: Number((cpuSeconds() - began).toFixed(1)),
-        command: reproduceCommand(finding.spec),
-      });
-      const [any] = report.findings;
-      if (any !== undefined) first ??= seen(any);
-      const visible = report.findings.find(({ violation }) => violation.isVisible);
-      if (visible !== undefined) return { first, visible: seen(visible), finding: visible };
-      if (isOver()) break;
-    }
-    exploration.take(jobs, reports);
-  }
-  return { first, visible: null, finding: exploration.findings[0] };
-}
-
 let isWarm = false;
 
-/** Searches, shrinks what is found, and runs its schedule file. */
+/** Searches, shrinks the finding, and runs its schedule file. */
 export async function measureExploring(target: string, bug: string | null, limits: Limits): Promise<Explored> {
-  // The first run of a process is slow: that is not the search's.
-  if (!isWarm) await search(targets.get('echo') as NodeSystem, null, 1);
-  isWarm = true;
-  const { finding, ...found } = await search(targets.get(target) as NodeSystem, bug, limits.searchS);
-  const shrunk = finding === undefined ? null : await measureShrinking(finding, registry, limits.shrinkS);
-  return { ...found, shrunk };
+  const store = mkdtempSync(join(tmpdir(), 'ftest-explored-'));
+  // A target that is passed by value runs on this thread.
+  const searchOf = (name: string) => ({ target: targets.get(name) as NodeSystem, seed: 1, store, report: false });
+  try {
+    // The first run of a process is slow, which must not count.
+    if (!isWarm) await explore({ ...searchOf('echo'), forMs: 1000 });
+    isWarm = true;
+    let began = cpuSeconds();
+    const cpuS = (): number => Number((cpuSeconds() - began).toFixed(1));
+    let first: Sighting | null = null;
+    let visible: Sighting | null = null;
+    let shrunk: Promise<Shrunk> | null = null;
+    const onProgress = (event: ProgressEvent): void => {
+      if (event.type === 'searched') began = cpuSeconds();
+      if (event.type === 'shrunk') shrunk = measureShrunk(event.shrunk, cpuS());
+      if (event.type !== 'found') return;
+      const { violation, spec } = event.finding;
+      const seen = { checker: violation.checker, cpuS: cpuS(), command: reproduceCommand(spec) };
+      first ??= seen;
+      if (violation.isVisible) visible ??= seen;
+    };
+    const times = { forMs: limits.searchS * 1000, shrinkForMs: limits.shrinkS * 1000 };
+    await explore({ ...searchOf(target), ...times, bug: bug ?? undefined, onProgress });
+    return { first, visible, shrunk: await shrunk };
+  } finally {
+    rmSync(store, { recursive: true, force: true });
+  }
+}
+
+async function measureShrunk({ small, stored }: ShrunkFinding, cpuS: number): Promise<Shrunk> {
+  const { spec, violation } = small;
+  const again = await run({ target: spec.target, schedule: stored.schedule }).catch((error: Error) => error);
+  // A run in which a node throws has no results.
+  if (again instanceof Error) return { cpuS, isSeenAgain: violation.kind === 'threw' && again.message.includes(' threw ') };
+  const { results } = again;
+  const crashes = spec.schedule?.steps?.filter((step) => step.includes(' s crash ')).length ?? 0;
+  return {
+    cpuS,
+    isSeenAgain: isSameViolation(violation, violationOf(results)),
+    faults: Object.values(results.faults).reduce((sum, count) => sum + count, crashes),
+    ops: results.stats.invoke,
+  };
 }

@@ -2,7 +2,7 @@
  * A node that answers at once: registers in memory, behind the same TCP host, storage and all, that raft has in its
  * container. What it costs is what any node of ours costs.
  *
- * `node dist/bench/harness-at-once-node.js PORT DIRECTORY`.
+ * `node dist/dev/bench/harness-at-once-node.js PORT DIRECTORY`.
  */
 import type { Body, Message } from '../../protocol/message.ts';
 import type { Effect, Event } from '../../protocol/node.ts';

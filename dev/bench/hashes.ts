@@ -1,5 +1,5 @@
 /**
- * `node dist/bench/hashes.js FIRST COUNT`: the SHA-256 of the history of each seed, a line each. Two machines, two
+ * `node dist/dev/bench/hashes.js FIRST COUNT`: the SHA-256 of the history of each seed, a line each. Two machines, two
  * processes, or two versions of Node must print the same.
  */
 

@@ -6,7 +6,7 @@ import { createRegistry } from '../../library/registry.ts';
 import { type Measured, withGeneratedParts } from './generated-parts.ts';
 
 const here = dirname(fileURLToPath(import.meta.url));
-/** The sources' root, also for the built program in dist/bench. */
+/** The sources' root, also for the built program in dist/dev/bench. */
 export const root = join(here, import.meta.url.endsWith('.ts') ? '../..' : '../../..');
 const fileOf = {
   findings: 'bugs.json',

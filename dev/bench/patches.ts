@@ -53,7 +53,7 @@ export function measurePatched(patch: Patch, limits: Limits): Explored {
     copySources(copy);
     applyPatch(patch, copy);
     run(copy, process.execPath, 'dev/packaging/build.js', '--programs');
-    const program = ['dist/bench/patched-case.js', patch.target, JSON.stringify(limits)];
+    const program = ['dist/dev/bench/patched-case.js', patch.target, JSON.stringify(limits)];
     return JSON.parse(run(copy, process.execPath, ...process.execArgv, ...program));
   } catch (error) {
     isInterrupted = (error as { signal?: string }).signal === 'SIGINT';

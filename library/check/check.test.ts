@@ -25,8 +25,8 @@ describe('check, with options of the classic checkers', () => {
     expect(() => check(overdrawn, { workload: 'bank', leaseNs: 3 })).toThrow(
       'leaseNs is about lock-ownership, not about bank',
     );
-    expect(() => check(overdrawn, { workload: 'bank', anything: 1 } as { workload: string })).toThrow(
-      'bank has no option anything: it has total, accounts, and negativeBalances',
+    expect(() => check(overdrawn, { workload: 'bank', totl: 1 } as { workload: string })).toThrow(
+      'unknown option "totl": did you mean total?',
     );
   });
 
@@ -34,7 +34,7 @@ describe('check, with options of the classic checkers', () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
     const history = lines(...both({ process: 0, f: 'write', value: 1 }));
     expect(check(history, { workload: 'register', anything: 1 } as { workload: string }).valid).toBe(true);
-    expect(warn).toHaveBeenCalledWith('anything has no effect on register', 'FtestWarning');
+    expect(warn).toHaveBeenCalledWith(expect.stringContaining('unknown option "anything"'), 'FtestWarning');
     warn.mockRestore();
     expect(() => check(history, { workload: 'register', total: 1 })).toThrow('total is about bank, not about register');
   });

@@ -1,25 +1,34 @@
 /** The verdict on a history as the library offers it. */
 import type { Verdict } from '../../checkers/checker.ts';
 import type { LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
-import { linearizer } from '../../checkers/linearizable/judge-object.ts';
-import { checkLinearizable } from '../../checkers/linearizable/linearizable.ts';
 import type { Model, ModelOptions } from '../../checkers/models/model.ts';
-import { checkSequential, type SequentialVerdict } from '../../checkers/sequential/sequential.ts';
+import type { SequentialVerdict } from '../../checkers/sequential/sequential.ts';
 import type { SessionGuarantee } from '../../checkers/session/guarantees.ts';
-import { checkSession, type SessionVerdict } from '../../checkers/session/session.ts';
+import type { SessionVerdict } from '../../checkers/session/session.ts';
 import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import type { History } from '../../history/history.ts';
-import { findWorkload } from '../../judging/find-workload.ts';
-import type { Effort, Given } from '../../judging/judge.ts';
-import { noOps, provedBy } from '../../judging/judge-history.ts';
-import { createObject } from '../../judging/object-workloads.ts';
-import { type PropertyOptions, warnOfIdle } from '../../judging/options.ts';
-import { prepared } from '../../judging/prepare.ts';
-import { askWhich, otherReadings } from '../../judging/readings.ts';
+import { decide } from '../../judging/decide.ts';
+import type { Given, JudgedWorkload } from '../../judging/judge.ts';
+import { runCheckersSync } from '../../judging/judge-history.ts';
+import { consistencyModels, workloadOfModel } from '../../judging/object-workloads.ts';
+import { historyFacts, type PropertyOptions } from '../../judging/options.ts';
+import { arranged } from '../../judging/read-history.ts';
 import { judgedWorkloads, judgeFor, modelsNamed } from '../../judging/workloads.ts';
+import { readOptions, reportUnknown, warn } from '../options/read-options.ts';
+import { type Facts, givenOf } from './given.ts';
+
+/** The options that apply to every history. They mean the same as the flags of `ftest check`. */
+export interface CheckOptions {
+  /** What orders the ops: their lines, or their times. Default: lines. */
+  readonly order?: 'line' | 'time';
+  /** The field that names the object. Default: `key`. */
+  readonly key?: string;
+  /** Whether a valid verdict needs an order that explains the history. */
+  readonly strict?: boolean;
+}
 
 /** What to judge a history by. */
-export interface CheckHistoryOptions extends ModelOptions {
+export interface CheckHistoryOptions extends ModelOptions, CheckOptions {
   /** What was done: the name of a workload (`ftest list workloads`), or a model of one's own; see defineModel. */
   readonly workload: string | Model;
   /** A cas refused with the error `precondition-failed` shows that the value was another one. Default: it shows nothing. */
@@ -33,7 +42,7 @@ export interface CheckHistoryOptions extends ModelOptions {
 }
 
 /** What to judge a history of transactions by. */
-export interface CheckTransactionsOptions {
+export interface CheckTransactionsOptions extends CheckOptions {
   readonly workload: 'list-append' | 'rw-register';
   /** Consistency models, by any name that `ftest list models` shows. Default strict-serializable. */
   readonly model?: string | readonly string[];
@@ -50,7 +59,7 @@ export interface CheckTransactionsOptions {
 }
 
 /** What to judge a history by that one of Jepsen's other checkers is made for: `bank`, `set-full`, and so on. */
-export interface CheckClassicOptions extends PropertyOptions {
+export interface CheckClassicOptions extends PropertyOptions, CheckOptions {
   readonly workload: string;
 }
 
@@ -76,96 +85,72 @@ export function check(
 ): SessionVerdict;
 export function check(recorded: History, options: CheckHistoryOptions & { readonly model: string }): Verdict;
 export function check(recorded: History, options: CheckClassicOptions): Verdict;
-export function check(recorded: History): Verdict;
-export function check(recorded: History, given?: AnyCheckOptions): Verdict {
-  const history = prepared(recorded, given?.workload, { initial: (given as ModelOptions | undefined)?.initial });
-  const workload = given?.workload ?? findWorkload(history, [], 'the history');
-  if (workload === null) return provedBy(history, noOps, false);
-  const options = { ...given, workload };
-  const isObject = typeof workload !== 'string' || judgedWorkloads.get(workload)?.kind === 'object';
-  const verdict = isObject
-    ? checkObjects(history, options as CheckHistoryOptions)
-    : checkOthers(history, options as CheckTransactionsOptions);
-  const proved = provedBy(history, verdict, false);
-  return given === undefined ? orQuestion(history, workload as string, proved) : proved;
-}
-
-/** The verdict, or unknown where the history can also be read in a way that reverses it. */
-function orQuestion(history: History, workload: string, verdict: Verdict): Verdict {
-  const { valid } = verdict;
-  if (valid === 'unknown') return verdict;
-  for (const reading of otherReadings({ history }, workload, valid)) {
-    const other = check(reading.lines.history, { workload: reading.workload });
-    if (other.valid === !valid) return { valid: 'unknown', reason: askWhich(workload, reading, valid, 'fields') };
-  }
-  return verdict;
-}
-
-type AnyCheckOptions =
-  | CheckClassicOptions
-  | CheckTransactionsOptions
-  | (CheckHistoryOptions & { readonly model?: string });
-
-type ObjectModelName = 'linearizable' | 'sequential' | SessionGuarantee;
-
-const plainEffort: Effort = { observeFailedCas: false, linearization: false, onProgress() {}, isOverdue: () => false };
-
-function checkObjects(
-  history: History,
-  {
-    workload,
-    // Where lines do not say what came first, nothing can be said of real time.
-    model: consistency = history.realTime ? 'linearizable' : 'sequential',
-    initial,
-    nilReadIsUnknown,
-    linearization,
-    observeFailedCas,
-    budget,
-    evidence,
-    ...others
-  }: CheckHistoryOptions & { readonly model?: ObjectModelName },
-): Verdict {
-  const objects = {
-    ...(initial === undefined ? {} : { initial }),
-    ...(nilReadIsUnknown === undefined ? {} : { nilReadIsUnknown }),
-  };
-  const given = { objects, transactions: {}, spelling: 'fields' } as const;
-  const judge = typeof workload === 'string' ? judgeFor(history, workload, [consistency], given) : undefined;
-  if (judge !== undefined) warnOfIdle(Object.keys(others), judge.workload);
-  const more = {
-    ...(observeFailedCas === undefined ? {} : { observeFailedCas }),
-    ...(budget === undefined ? {} : { budget }),
-    ...(evidence === undefined ? {} : { evidence }),
-  };
-  const model = typeof workload === 'string' ? createObject(workload, objects) : workload;
-  switch (consistency) {
-    case 'linearizable':
-      return checkLinearizable(history, { ...more, model, linearization: linearization === true });
-    case 'sequential':
-      return checkSequential(history, { ...more, model, linearizer: linearizer(), order: linearization === true });
-    default:
-      return judge === undefined
-        ? checkSession(history, consistency, objects)
-        : (judge.check(history, { ...plainEffort, ...more }) as Verdict);
-  }
-}
-
-function checkOthers(
-  history: History,
-  {
+export function check(recorded: History, options?: InferredOptions): Verdict;
+export function check(recorded: History, options: AnyOptions = {}): Verdict {
+  const {
     workload,
     model = [],
+    evidence = true,
     budget,
-    ...others
-  }: CheckTransactionsOptions | (CheckClassicOptions & { readonly model?: undefined; readonly budget?: undefined }),
-): Verdict {
+    order,
+    key,
+    strict,
+    linearization,
+    observeFailedCas,
+    ...rest
+  } = options;
+  const effort = readOptions('check', { order, key, strict, linearization, observeFailedCas });
   const models = [model].flat().flatMap((name) => modelsNamed(name));
-  const isClassic = judgedWorkloads.get(workload)?.kind === 'classic';
-  const judge = judgeFor(history, workload, models, {
-    objects: {},
-    transactions: isClassic ? {} : (others as Given['transactions']),
-    properties: isClassic ? (others as PropertyOptions) : {},
-    spelling: 'fields',
+  const facts = givenOf(factsIn(rest, workload), 'fields');
+  const own = typeof workload === 'object' ? customWorkload(workload, models, facts) : undefined;
+  const given = own === undefined ? facts : givenOf({}, 'fields');
+  const lines = arranged(recorded, 'history', { order: effort.order ?? 'line', workload, key, initial: rest.initial });
+  const steps = decide(lines, {
+    file: 'the history',
+    workload: own?.name ?? (workload as string | undefined),
+    models,
+    given,
+    judgeOf: (name) => judgeFor(lines.history, name, models, given, own && new Map([[name, own]])),
+    isKeyOpen: key === undefined,
+    isOrderOpen: order === undefined,
+    isRun: false,
+    isStrict: effort.strict === true,
   });
-  return judge.check(history, { ...plainEffort, ...(budget === undefined ? {} : { budget }) }) as Verdict;
+  return runCheckersSync(steps, {
+    observeFailedCas: effort.observeFailedCas === true,
+    linearization: effort.linearization === true,
+    evidence,
+    ...(budget === undefined ? {} : { budget }),
+    onProgress() {},
+    isOverdue: () => false,
+  }).verdict;
+}
+
+/** Without a workload, the ops must show what they were done on. */
+type InferredOptions = CheckOptions & ModelOptions & { readonly model?: string | readonly string[] };
+
+type AnyOptions = InferredOptions & Partial<CheckHistoryOptions> & Facts & { readonly workload?: string | Model };
+
+const otherFields = 'workload model evidence budget order key strict linearization observeFailedCas'.split(' ');
+
+/** Objects have always accepted the options of transactions, without effect. */
+const ofTransactions = ['sequentialKeys', 'linearizableKeys', 'writesFollowReads', 'inference'];
+
+function factsIn(fields: object, workload: string | Model | undefined): Facts {
+  const isObject = typeof workload === 'object' || judgedWorkloads.get(workload ?? '')?.kind === 'object';
+  const known = Object.entries(fields).filter(([field]) => {
+    if (!historyFacts.includes(field)) reportUnknown(field, [...historyFacts, ...otherFields]);
+    else if (isObject && ofTransactions.includes(field)) warn(`${field} has no effect on objects`);
+    else return true;
+    return false;
+  });
+  return Object.fromEntries(known);
+}
+
+/** A model that is passed by value. The models of registers read only its options, to which the caller's are added. */
+function customWorkload(model: Model, [consistency]: readonly string[], { objects }: Given): JudgedWorkload {
+  const isOfRegisters = consistencyModels.find(({ name }) => name === consistency)?.workloads !== undefined;
+  const held = isOfRegisters ? { ...model, options: { ...model.options, ...objects } } : model;
+  const all = consistencyModels.map(({ name }) => name);
+  return { ...workloadOfModel(held, all), name: `custom ${model.name}` };
 }

@@ -5,7 +5,8 @@ import { History } from '../../history/history.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
 import { cache } from '../../targets/cache/system.ts';
 import { createRegistry } from '../registry.ts';
-import { describeFinding, type SmallerRun, storeFinding } from './smaller-run.ts';
+import { describeFinding as describeFor } from './finding-text.ts';
+import { type SmallerRun, storeFinding as storeIn } from './smaller-run.ts';
 
 const store = temporaryFolder();
 
@@ -14,8 +15,11 @@ const schedule: ScheduleSpec = { file: '', options: [], faults: ['at 2 s kill n1
 const spec: TestSpec = { ...defaultSpec('cache', 'cache', 1, 3), bug: 'never-syncs', schedule };
 const violation = { checker: 'bounded-staleness', kind: '', reason: '', isVisible: true };
 
+const storeFinding = (finding, registry) => storeIn(finding, registry, { store, report: false }, { commandLine: undefined });
+const describeFinding = (small, stored) => describeFor({ small, stored }, { columns: 120, colours: false });
+
 const described = async (small: SmallerRun, registry = createRegistry()): Promise<string> =>
-  describeFinding(small, await storeFinding(small, registry, { store, report: false, quiet: true, failFast: false }));
+  describeFinding(small, await storeFinding(small, registry));
 
 test('a write that was not synced is told from its cause to the advice', async () => {
   const text = await described({ spec, violation, isSmallest: true });
@@ -65,12 +69,11 @@ test('a violation that does not show again is no story, and its schedule takes t
   const step: typeof cache.step = (node, event) =>
     event.type === 'message' && event.message.body.type === 'read' && reads++ === 1 ? [] : cache.step(node, event);
   const registry = { ...createRegistry(), targets: new Map([['cache', { ...cache, step } as unknown as NodeSystem]]) };
-  const options = { store, report: false, quiet: true, failFast: false };
-  const first = await storeFinding({ spec, violation }, createRegistry(), options);
+  const first = await storeFinding({ spec, violation }, createRegistry());
   const small = { spec: { ...spec, bug: null }, violation, isSmallest: true };
-  const stored = await storeFinding(small, registry, options);
+  const stored = await storeFinding(small, registry);
   expect(stored.violation?.reason).toMatch(/^the nodes are not deterministic: the first difference/);
   expect(describeFinding(small, stored)).toMatch(/^ {2}compare .*ftest replay \S+\n$/);
   expect(stored.schedule).not.toBe(first.schedule);
-  expect((await storeFinding(small, registry, options)).violation).toBeUndefined();
+  expect((await storeFinding(small, registry)).violation).toBeUndefined();
 });

@@ -75,11 +75,14 @@ export const checkOptions = {
     types.duration(86_400),
     'seconds for each history, then it is unknown',
   ),
-  follow: row(
-    'How far to go',
-    '--follow',
-    types.flag,
-    'judge registers while the history is still written, up to the first violation',
-  ),
+  follow: {
+    ...row(
+      'How far to go',
+      '--follow',
+      types.flag,
+      'judge registers while the history is still written, up to the first violation',
+    ),
+    goesTo: 'terminal',
+  },
   linearization: row('Output', '--linearization', types.flag, 'give an order of the ops that explains a valid history'),
 } as const satisfies OptionTable;

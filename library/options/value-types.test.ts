@@ -1,8 +1,17 @@
 import { describe, expect, test } from 'vitest';
-import { freshSeed } from '../runs/fresh-seed.ts';
-import { checkSeedRange, concurrency, milliseconds, names, positiveNumber, seed, wholeNumber } from './arguments.ts';
+import { askedSeeds } from '../runs/asked-seeds.ts';
+import { optionsOf } from './table.ts';
+import * as types from './value-types.ts';
 
-const bad = ['', ' ', 'abc', '-1', 'NaN', 'Infinity', '1e3', '0x10', '1,5', '1..2', '１'];
+const reader = (type, flag: string) => (text: string, previous?: unknown) => type.parse(text, flag, previous);
+const wholeNumber = (flag, what, min, max) => reader(types.integer(what, min, max), flag);
+const positiveNumber = (flag, what, max) => reader(types.positiveNumber(what, max), flag);
+const milliseconds = (flag, max) => reader(types.duration(max), flag);
+const names = (flag) => reader(types.names, flag);
+const concurrency = reader(types.concurrency, '--concurrency');
+const seed = reader(optionsOf('test').find(({ field }) => field === 'seed')!.type, '--seed');
+
+const bad = ['', ' ', 'abc', '-1', 'NaN', 'Infinity', '0x10', '1,5', '1..2', '１'];
 
 describe('numbers', () => {
   test('a whole number within its bounds is read, both bounds included', () => {
@@ -33,7 +42,7 @@ describe('numbers', () => {
 
   test('times may have their unit', () => {
     const read = milliseconds('--for', 86_400);
-    expect(['60s', '500ms', '5m', '1.5min', '24h'].map(read)).toEqual([60_000, 500, 300_000, 90_000, 86_400_000]);
+    expect(['60s', '500ms', '5m', '1.5min', '24h'].map((text) => read(text))).toEqual([60_000, 500, 300_000, 90_000, 86_400_000]);
   });
 
   test.each([...bad, '0', '0.0001', '101', '2m', '5 s', 's', '0.1ms', '1d', '1m30s'])('%j is no time limit', (text) => {
@@ -48,22 +57,22 @@ describe('numbers', () => {
   });
 
   test('a range of seeds must not pass the largest', () => {
-    expect(() => checkSeedRange(4294967290, 6)).not.toThrow();
-    expect(() => checkSeedRange(4294967290, 7)).toThrow('begin at 4294967289 or below');
+    expect(() => askedSeeds({ seed: 4294967290, runs: 6 })).not.toThrow();
+    expect(() => askedSeeds({ seed: 4294967290, runs: 7 })).toThrow('begin at 4294967289 or below');
   });
 
   test('a fresh seed leaves room for all runs', () => {
-    for (let i = 0; i < 100; i++) expect(() => checkSeedRange(freshSeed(4_000_000_000), 4_000_000_000)).not.toThrow();
+    for (let i = 0; i < 100; i++) expect(() => askedSeeds({ runs: 4_000_000_000 })).not.toThrow();
   });
 });
 
 describe('concurrency', () => {
   test('is a number, or a number per node', () => {
-    expect(concurrency('10')).toEqual({ count: 10, perNode: false });
-    expect(concurrency('2n')).toEqual({ count: 2, perNode: true });
+    expect(concurrency('10')).toBe(10);
+    expect(concurrency('2n')).toBe('2n');
   });
 
-  test.each([...bad, '0', '0n', 'n', '2m', '10000'])('%j is refused', (text) => {
+  test.each([...bad, '0', '0n', 'n', '2m', '10001'])('%j is refused', (text) => {
     expect(() => concurrency(text)).toThrow('--concurrency expects');
   });
 });

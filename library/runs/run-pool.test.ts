@@ -1,18 +1,25 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { defaultSpec } from '../../harness/spec.ts';
 import { startRunPool } from './run-pool.ts';
 
-// From its source no worker can start: so an answer comes from this thread, and an error of loading from a worker.
 const brief = { ...defaultSpec('echo', 'echo', 1), timeLimitMs: 1000 };
 
 test.each([
   ['a long run', { ...brief, timeLimitMs: 60_000 }],
   ["the user's own code", { ...brief, config: 'ftest.config.ts' }],
 ])('brief runs start no worker, and %s does', async (_, spec) => {
+  let workers = 0;
+  const count = () => workers++;
+  process.on('worker', count);
   const pool = startRunPool(1);
+  onTestFinished(async () => {
+    process.off('worker', count);
+    await pool.close();
+  });
   expect(await pool.run(brief)).toMatchObject({ valid: true, seed: 1, nodeChanges: [] });
-  await expect(pool.run(spec)).rejects.toThrow('run-worker.js');
-  await pool.close();
+  expect(workers).toBe(0);
+  await Promise.allSettled([pool.run(spec)]);
+  expect(workers).toBe(1);
 });
 
 test('brief runs that wait for their turn heed their signal', async () => {

@@ -10,7 +10,7 @@ import { HistoryError, MalformedHistory } from '../../../history/malformed.ts';
 import { anyValue } from '../../../history/testing/arbitrary-op.ts';
 import { Keyword, mapOf, type Value, ValueSet, valueKey } from '../../../history/value.ts';
 import { findWorkload } from '../../../judging/find-workload.ts';
-import { judgeHistory } from '../../../judging/judge-history.ts';
+import { judgeInOrder, runCheckers } from '../../../judging/judge-history.ts';
 import { readChecked } from '../../../judging/read-history.ts';
 import { judgedWorkloads, judgeOf } from '../../../judging/workloads.ts';
 
@@ -45,7 +45,7 @@ async function outcomeOf(chunks: readonly Uint8Array[], workload: string, model:
       onProgress() {},
       isOverdue: () => false,
     };
-    const { verdict } = await judgeHistory(lines, judge, effort, 'h');
+    const { verdict } = await runCheckers(judgeInOrder(lines, judge), effort, 'h');
     if (verdict.reason?.includes('the checker failed')) throw new Error(verdict.reason);
     return String(verdict.valid);
   } catch (error) {

@@ -7,8 +7,8 @@ import { type History, okCode } from '../../../history/history.ts';
 import { mapOf, type Value } from '../../../history/value.ts';
 import type { Judge } from '../../../judging/judge.ts';
 import { describeOpen } from '../../../judging/proof.ts';
+import type { CheckedHistory } from '../../../library/check/checked-history.ts';
 import { describeExcused } from '../../../reports/explain/excused.ts';
-import type { CheckedHistory } from './check.ts';
 import { measuresOf } from './check-measures.ts';
 
 /** What was checked for, and what it says of a key that it is not so; see Judge. */

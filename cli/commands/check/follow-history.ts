@@ -1,25 +1,13 @@
-/** `ftest check --follow`: judges registers while their history is still written, with little memory for what is over. */
-import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Validity } from '../../../checkers/checker.ts';
-import { type GrowingFailure, GrowingRegisters } from '../../../checkers/linearizable/growing-registers.ts';
-import { isUnknown } from '../../../checkers/models/first-values.ts';
+/** `ftest check --follow`. */
+import type { GrowingFailure } from '../../../checkers/linearizable/growing-registers.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { displayText, plural } from '../../../history/display.ts';
-import { entriesOf, formatValue } from '../../../history/value.ts';
-import { limitedByGaps } from '../../../judging/gaps.ts';
-import { GrowingHistory } from '../../../judging/growing-history.ts';
-import type { Options } from '../../../library/options/table.ts';
-import { findHistory } from '../../../reports/store/recorded-run.ts';
+import { formatValue } from '../../../history/value.ts';
+import { type FollowedHistory, followHistory } from '../../../library/check/follow-history.ts';
+import { type GivenOptions, optionsOf } from '../../../library/options/table.ts';
 import { type ExitCode, exitCodeOf } from '../../exit.ts';
 import { onInterrupt } from '../../terminal/interrupt.ts';
 import { printJson } from '../../terminal/output.ts';
-import { readValue } from '../../../library/check/read-value.ts';
-
-const lookEveryMs = 200;
-const sayEveryMs = 5000;
-const pieceBytes = 1 << 16;
 
 /** What decides on the verdict elsewhere, and is not known here. */
 const judgingOptions = [
@@ -28,85 +16,38 @@ const judgingOptions = [
   ...(['leaseMs', 'fenced', 'budget', 'timeoutMs', 'strict', 'linearization', 'html'] as const),
 ];
 
-/** What `--json` prints. */
-interface FollowedHistory {
-  readonly file: string;
-  readonly valid: Validity;
-  readonly reason?: string;
-  readonly lines: number;
-  readonly ops: number;
-  readonly keys: number;
-  /** Registers of which too much would have had to be kept. */
-  readonly undecided: number;
-  readonly failure: (GrowingFailure & { readonly line: number }) | null;
-}
-
-/**
- * Until the first violation, Ctrl-C, the end of standard input, or, of a run's folder, the end of the run.
- */
-export async function followHistory(paths: readonly string[], options: Options<'check'>): Promise<ExitCode> {
+export async function followCommand(paths: readonly string[], options: GivenOptions<'check'>): Promise<ExitCode> {
   const [path, ...others] = paths;
   if (path === undefined || others.length > 0) throw new BadInput('--follow judges one history at a time');
   const refused = judgingOptions.find((name) => options[name] !== undefined);
   if (refused !== undefined) {
-    const option = refused.replace(/Ms$/, '').replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+    const { name } = optionsOf('check').find(({ field }) => field === refused)!;
     throw new BadInput(
-      `--follow holds registers to linearizability, and cannot heed --${option}: judge the history when it is over`,
+      `--follow holds registers to linearizability, and cannot heed --${name}: judge the history when it is over`,
     );
   }
-  const initial = options.initial === undefined ? {} : { initial: readValue('--initial', options.initial) };
-  if (entriesOf(initial.initial ?? null) !== undefined || isUnknown(initial.initial)) {
-    throw new BadInput('--follow takes one first value for all registers');
-  }
-  const registers = new GrowingRegisters(initial);
   const interrupt = onInterrupt(() => process.stderr.write('stopping: says what was found\n'));
-  const history = new GrowingHistory(path);
-  let found: GrowingFailure | undefined;
-  let saidMs = performance.now();
-  try {
-    for await (const piece of path === '-' ? linesOfInput(interrupt.signal) : linesOfFile(path, interrupt.signal)) {
-      if (piece.length > 0) for (const op of history.add(piece)) registers.push(op);
-      found = registers.judge();
-      if (found !== undefined) break;
-      if (options.quiet || performance.now() - saidMs < sayEveryMs) continue;
-      saidMs = performance.now();
-      const { valid } = limitedByGaps({ valid: true }, history.gaps);
-      process.stderr.write(`${valid === true ? 'valid' : 'unknown'} so far: ${describe(registers)}\n`);
-    }
-  } finally {
-    interrupt.release();
-  }
-  const { ops, succeeded, keys, undecided, isFull } = registers;
-  const { lines } = history;
-  const why = found?.verdict.reason ?? whyUnknown(registers);
-  const checked = found !== undefined ? false : undecided > 0 || isFull || succeeded === 0 ? 'unknown' : true;
-  const { valid, reason } = limitedByGaps(
-    { valid: checked, ...(why === undefined ? {} : { reason: why }) },
-    history.gaps,
-  );
-  const failure = valid === false ? found : undefined;
-  if (options.json) {
-    const told = failure === undefined ? null : { ...failure, line: lines };
-    const reasons = reason === undefined ? {} : { reason };
-    const results: FollowedHistory = { file: path, valid, ...reasons, lines, ops, keys, undecided, failure: told };
-    printJson(results);
-  } else {
-    const word = valid === true ? 'valid' : valid === false ? 'INVALID' : 'unknown';
-    process.stdout.write(`${displayText(path)}: ${word}, ${describe(registers)}\n`);
+  const results = await followHistory(path, {
+    initial: options.initial,
+    signal: interrupt.signal,
+    onProgress(state) {
+      if (!options.quiet) process.stderr.write(`${wordOf(state)} so far: ${sizeOf(state)}\n`);
+    },
+  }).finally(interrupt.release);
+  const { valid, reason, failure } = results;
+  if (options.json) printJson(results);
+  else {
+    process.stdout.write(`${displayText(path)}: ${wordOf(results)}, ${sizeOf(results)}\n`);
     if (reason !== undefined) process.stdout.write(`  ${reason}\n`);
-    if (failure !== undefined) process.stdout.write(tellFailure(failure, lines));
+    if (failure !== null) process.stdout.write(tellFailure(failure, failure.line));
   }
   return exitCodeOf(valid);
 }
 
-const describe = ({ ops, keys }: GrowingRegisters): string => `${plural(ops, 'op')} on ${plural(keys, 'register')}`;
+type State = Pick<FollowedHistory, 'valid' | 'ops' | 'keys'>;
 
-function whyUnknown({ succeeded, undecided, isFull }: GrowingRegisters): string | undefined {
-  if (succeeded === 0) return 'no op of a client has succeeded';
-  if (isFull) return 'there are more registers than can be followed: judge the history when it is over';
-  if (undecided === 0) return undefined;
-  return `${plural(undecided, 'register')} could not be followed, as values are written again or ops never stop overlapping: judge the history when it is over`;
-}
+const wordOf = ({ valid }: State): string => (valid === true ? 'valid' : valid === false ? 'INVALID' : 'unknown');
+const sizeOf = ({ ops, keys }: State): string => `${plural(ops, 'op')} on ${plural(keys, 'register')}`;
 
 function tellFailure({ verdict, held }: GrowingFailure, lines: number): string {
   const told = verdict.failures[0]?.story.map((sentence) => `  - ${sentence}\n`).join('') ?? '';
@@ -115,70 +56,4 @@ function tellFailure({ verdict, held }: GrowingFailure, lines: number): string {
       ? ''
       : `  Before these ops it held ${formatValue(held)}, which is called its initial value here.\n`;
   return `${told}${before}  Known by line ${lines}.\n`;
-}
-
-/** Whole lines, as they come. */
-class Lines {
-  #rest = '';
-  /** Replacing invalid bytes could make different values equal. */
-  readonly #decoder = new TextDecoder('utf-8', { fatal: true });
-
-  take(bytes: Uint8Array): readonly string[] {
-    const parts = (this.#rest + this.#text(bytes)).split('\n');
-    this.#rest = parts.pop()!;
-    return parts;
-  }
-
-  #text(bytes: Uint8Array): string {
-    try {
-      return this.#decoder.decode(bytes, { stream: true });
-    } catch {
-      throw new BadInput('--follow reads uncompressed UTF-8, but the input has other bytes: check it without --follow');
-    }
-  }
-
-  /** The last line need not end. */
-  end(): readonly string[] {
-    return this.#rest.trim() === '' ? [] : [this.#rest];
-  }
-}
-
-async function* linesOfInput(signal: AbortSignal): AsyncGenerator<readonly string[]> {
-  const lines = new Lines();
-  signal.addEventListener('abort', () => process.stdin.destroy(), { once: true });
-  try {
-    for await (const bytes of process.stdin) yield lines.take(bytes as Uint8Array);
-    yield lines.end();
-  } catch (error) {
-    if (!signal.aborted) throw error;
-  }
-}
-
-async function* linesOfFile(path: string, signal: AbortSignal): AsyncGenerator<readonly string[]> {
-  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
-  const file = isFolder ? findHistory(path) : path;
-  if (file === undefined || !existsSync(file)) {
-    throw new BadInput(`${path} should be a history or the folder of a run, but there is none`);
-  }
-  if (file.endsWith('.gz')) throw new BadInput(`${path} is over, and packed: judge it without --follow`);
-  const results = join(dirname(file), 'results.json');
-  const isRun = existsSync(join(dirname(file), 'test.json'));
-  const opened = openSync(file, 'r');
-  const buffer = Buffer.alloc(pieceBytes);
-  const lines = new Lines();
-  try {
-    while (!signal.aborted) {
-      // What is written after this look is there before the next one.
-      const isOver = isRun && existsSync(results);
-      const count = readSync(opened, buffer);
-      if (count > 0) yield lines.take(buffer.subarray(0, count));
-      else if (isOver) return;
-      else {
-        yield [];
-        await sleep(lookEveryMs, undefined, { signal }).catch(() => {});
-      }
-    }
-  } finally {
-    closeSync(opened);
-  }
 }

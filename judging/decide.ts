@@ -1,0 +1,94 @@
+/**
+ * The steps from a prepared history to its verdict, shared by `ftest check` and the library. They are a generator that
+ * yields each call of a checker, so that one caller can use worker threads and the other can stay synchronous.
+ */
+import type { Verdict } from '../checkers/checker.ts';
+import type { TimeOrder } from '../history/by-time.ts';
+import type { History } from '../history/history.ts';
+import { findWorkload } from './find-workload.ts';
+import type { Given, Judge } from './judge.ts';
+import { type CheckerCall, type Judgement, judgeInOrder, noOps, provedBy } from './judge-history.ts';
+import { lookalikeIn } from './lookalikes.ts';
+import { heldStrictly } from './proof.ts';
+import { askWhich, byTimeIfConcatenated, otherReadings } from './readings.ts';
+
+export interface Question {
+  /** The name of the history in messages. */
+  readonly file: string;
+  /** Undefined infers it from the ops. */
+  readonly workload: string | undefined;
+  readonly models: readonly string[];
+  readonly given: Given;
+  readonly judgeOf: (workload: string) => Judge;
+  /** Whether the caller did not say which field names the object. */
+  readonly isKeyOpen: boolean;
+  /** Whether the caller did not say what orders the ops. */
+  readonly isOrderOpen: boolean;
+  /** Whether a run of ftest recorded the history. */
+  readonly isRun: boolean;
+  /** Whether a valid verdict needs an order that explains the history. */
+  readonly isStrict: boolean;
+}
+
+export interface Answer extends Judgement {
+  /** Absent if the history has no ops. */
+  readonly judge?: Judge;
+  /** Sentences that a reader of the verdict should see. */
+  readonly notes: readonly string[];
+}
+
+type Steps<Result> = Generator<CheckerCall, Result, Verdict>;
+
+export function* decide(lines: TimeOrder, question: Question): Steps<Answer> {
+  const { file, models, given } = question;
+  // Options of objects, such as an initial value, show that the ops are on objects.
+  const isOfObjects = models.length === 0 && Object.keys(given.objects).length > 0;
+  const workload = question.workload ?? findWorkload(lines.history, isOfObjects ? ['linearizable'] : models, file);
+  if (workload === null) return { verdict: provedBy(lines.history, noOps, false), history: lines.history, notes: [] };
+  const judge = question.judgeOf(workload);
+  const { history, verdict: found, notes } = yield* judgeReadings(lines, judge, question);
+  const proved = provedBy(history, found, question.isRun);
+  const verdict = question.isStrict ? heldStrictly(proved, judge) : proved;
+  const lookalike = verdict.valid === false ? lookalikeIn(history) : undefined;
+  const all = [...lines.history.notes, ...notes, verdict.note, lookalike];
+  return { verdict, history, judge, notes: all.filter((note) => typeof note === 'string') };
+}
+
+/** If another reading of the history gives the opposite verdict, the result is unknown and says how to choose. */
+function* judgeReadings(lines: TimeOrder, judge: Judge, question: Question): Steps<Answer> {
+  const { file, given } = question;
+  const spelling = given.spelling ?? 'flags';
+  const judgement = yield* judgeInOrder(lines, judge);
+  const { valid } = judgement.verdict;
+  const byTime = question.isOrderOpen && judge.realTime ? byTimeIfConcatenated(lines, file) : undefined;
+  if (byTime !== undefined) {
+    const other = (yield* judgeInOrder(byTime, judge)).verdict.valid;
+    const [time, line] = spelling === 'flags' ? ['--order time', '--order line'] : ["order: 'time'", "order: 'line'"];
+    if (valid === 'unknown' || other !== !valid) {
+      return { ...judgement, notes: [`${looksConcatenated}: ${time} orders them by time`] };
+    }
+    const verdicts = `by its lines it is ${wordOf(valid)}, by its times ${wordOf(other)}`;
+    return unknown(
+      lines.history,
+      `${verdicts}; ${looksConcatenated}: give ${time}, or ${line} if the lines are in order`,
+    );
+  }
+  if (question.workload === undefined && question.isKeyOpen && valid !== 'unknown') {
+    for (const reading of otherReadings(lines, judge.workload, valid)) {
+      const { verdict } = yield* judgeInOrder(reading.lines, question.judgeOf(reading.workload));
+      if (verdict.valid === !valid) return unknown(lines.history, askWhich(judge.workload, reading, valid, spelling));
+    }
+  }
+  return { ...judgement, notes: [] };
+}
+
+const looksConcatenated =
+  "each client's lines stand in one block, and the times begin anew with each, as in logs set one after the other";
+
+const wordOf = (valid: boolean): string => (valid ? 'valid' : 'invalid');
+
+const unknown = (history: History, reason: string): Answer => ({
+  verdict: { valid: 'unknown', reason },
+  history,
+  notes: [],
+});

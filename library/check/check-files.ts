@@ -1,0 +1,122 @@
+/** `checkFiles`: checks recorded histories, as `ftest check` does. */
+import { writeFileSync } from 'node:fs';
+import { type Validity, worst } from '../../checkers/checker.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { History } from '../../history/history.ts';
+import { HistoryError, MalformedHistory, NoHistory } from '../../history/malformed.ts';
+import { judgedWorkloads, judgeOf, modelsNamed, type OwnJudged } from '../../judging/workloads.ts';
+import type { CheckedFile } from '../../reports/html/history-report.ts';
+import { readOptions } from '../options/read-options.ts';
+import type { GivenOptions, LibraryOptions } from '../options/table.ts';
+import { type Controls, splitControls } from '../progress.ts';
+import { checkWritable } from '../runs/writable.ts';
+import { type CheckPlan, checkSource, noLines } from './check-source.ts';
+import { type CheckedHistory, notJudged, type RefusedHistory, reportedFile } from './checked-history.ts';
+import { factsOf, givenOf } from './given.ts';
+import { mergedSource, namesOf, type Source, sourcesOf } from './sources.ts';
+
+export interface CheckFilesOptions extends LibraryOptions<'check'>, Controls {
+  /** Histories, folders of runs, or folders that contain either. `-` is standard input. */
+  readonly files: readonly string[];
+  /** Whether to look for the reasons why a history is invalid. Default: true. */
+  readonly evidence?: boolean | undefined;
+}
+
+/** The result if there are several histories. */
+export interface CheckedHistories {
+  readonly valid: Validity;
+  readonly files: readonly (CheckedHistory | RefusedHistory)[];
+}
+
+/** A history that cannot be checked rejects the promise if it is the only one. Otherwise it is listed as refused. */
+export async function checkFiles(input: CheckFilesOptions): Promise<CheckedHistory | CheckedHistories> {
+  const [session, { files: paths, evidence = true, ...fields }] = splitControls(input);
+  const options = readOptions('check', fields, ['files', 'evidence']);
+  if (!Array.isArray(paths)) throw new BadInput("files must be a list of paths, such as ['history.edn']");
+  if (options.html !== undefined) checkWritable('--html', options.html);
+  const own = await ownOf(options);
+  const models = options.model === undefined ? [] : modelsNamed(options.model);
+  const given = givenOf(factsOf(options), 'flags');
+  // Refuses misspelt names before anything large is read.
+  if (options.workload !== undefined) judgeOf(options.workload, models, given, own);
+  const each = paths.flatMap(sourcesOf);
+  if (each.filter(({ input }) => input === process.stdin).length > 1) throw new BadInput('- can be read only once');
+  const sources = options.merge ? [mergedSource(paths, each)] : each;
+  const plan = { ...session, options, evidence, models, given, own, warned: new Set<string>() };
+  const { files, reported } = await checkEach(sources, plan);
+  if (files.length === 0) throw new BadInput(`${paths.join(', ')}: expected histories, found none`);
+  if (options.html !== undefined) {
+    const { historyReport } = await import('../../reports/html/history-report.ts');
+    writeFileSync(options.html, await historyReport(reported));
+  }
+  return sources.length === 1 ? (files[0] as CheckedHistory) : { valid: worst(files.map(({ valid }) => valid)), files };
+}
+
+async function checkEach(sources: readonly Source[], plan: CheckPlan) {
+  const { emit, options } = plan;
+  const files: (CheckedHistory | RefusedHistory)[] = [];
+  const reported: CheckedFile[] = [];
+  const passedOver: string[] = [];
+  const singleClients: boolean[] = [];
+  for (const source of sources) {
+    try {
+      const judged = await checkSource(source, plan);
+      files.push(judged.checked);
+      if (options.html !== undefined) reported.push(reportedFile(judged.checked, judged.history));
+      if (source.run === undefined) singleClients.push(isOfOneClient(judged.history));
+      emit({ type: 'checked', ...judged });
+    } catch (error) {
+      if (isNoHistory(source, error)) {
+        // A file that must be unpacked or saved in another way may hold a history.
+        if (!/: (?:unpack|save|export|give) /.test(error.found)) passedOver.push(source.name);
+        else emit({ type: 'notice', message: `passed over: ${error.message}` });
+        continue;
+      }
+      if (sources.length === 1 || !isRefusal(error)) throw error;
+      const refused = refusedHistory(source, error);
+      files.push(refused);
+      const verdict = { valid: refused.valid, reason: refused.error };
+      reported.push({ name: refused.file, history: noLines, verdict, ...notJudged });
+      emit({ type: 'refused', refused });
+    }
+  }
+  if (passedOver.length > 0) emit({ type: 'notice', message: `passed over, no histories: ${namesOf(passedOver)}` });
+  if (singleClients.length > 1 && !singleClients.includes(false)) {
+    const message =
+      'each of these files has one client: if they are logs of one run, --merge judges them as one history';
+    emit({ type: 'notice', message });
+  }
+  return { files, reported };
+}
+
+/** A configuration is read where it is named, or where a workload is none of ftest's: it takes longer than most checks. */
+async function ownOf({ config, workload }: GivenOptions<'check'>): Promise<OwnJudged> {
+  if (config === undefined && (workload === undefined || judgedWorkloads.has(workload))) return new Map();
+  const [{ findConfig }, { ownJudged }] = await Promise.all([
+    import('../config/config.ts'),
+    import('../../judging/own-workloads.ts'),
+  ]);
+  const own = await findConfig(config);
+  return ownJudged(own?.workloads ?? [], own?.models ?? []);
+}
+
+function isOfOneClient({ processes }: History): boolean {
+  const first = processes.find((process) => process >= 0);
+  return first !== undefined && processes.every((process) => process < 0 || process === first);
+}
+
+const isNoHistory = (source: Source, error: unknown): error is MalformedHistory =>
+  source.found !== false &&
+  (error instanceof NoHistory ||
+    (source.found === 'by-content' && error instanceof MalformedHistory && error.line === 1));
+
+type Refusal = MalformedHistory | HistoryError | BadInput;
+
+const isRefusal = (error: unknown): error is Refusal =>
+  error instanceof MalformedHistory || error instanceof HistoryError || error instanceof BadInput;
+
+function refusedHistory(source: Source, error: Refusal): RefusedHistory {
+  const refused = { file: source.name, valid: 'unknown', error: error.message } as const;
+  if (error instanceof MalformedHistory) return { ...refused, line: error.line, column: error.column };
+  return error instanceof HistoryError ? { ...refused, line: error.line } : refused;
+}

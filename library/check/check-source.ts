@@ -1,0 +1,177 @@
+/** Reads and checks one file, stream, or stored run. */
+import { performance } from 'node:perf_hooks';
+import type { Verdict } from '../../checkers/checker.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { TimeOrder } from '../../history/by-time.ts';
+import { displayList } from '../../history/display.ts';
+import { History } from '../../history/history.ts';
+import { NoHistory } from '../../history/malformed.ts';
+import { decide } from '../../judging/decide.ts';
+import { GivenUp } from '../../judging/given-up.ts';
+import type { Given, Judge } from '../../judging/judge.ts';
+import { runCheckers } from '../../judging/judge-history.ts';
+import type { OpNames } from '../../judging/prepare.ts';
+import { readChecked } from '../../judging/read-history.ts';
+import { judgedWorkloads, judgeFor, type OwnJudged, workloadOfRun } from '../../judging/workloads.ts';
+import type { GivenOptions } from '../options/table.ts';
+import type { Session } from '../progress.ts';
+import { type CheckedHistory, checkedHistory, type Found, orderOf } from './checked-history.ts';
+import type { Source } from './sources.ts';
+
+/** What all histories of one call are checked by. */
+export interface CheckPlan extends Session {
+  readonly options: GivenOptions<'check'>;
+  /** Whether to look for the reasons why a history is invalid. */
+  readonly evidence: boolean;
+  readonly models: readonly string[];
+  readonly given: Given;
+  readonly own: OwnJudged;
+  /** The options that a warning has already named. */
+  readonly warned: Set<string>;
+}
+
+export interface JudgedHistory {
+  readonly checked: CheckedHistory;
+  /** The lines that the indexes in the evidence belong to. */
+  readonly history: History;
+  /** Absent where nothing was judged, or the run's own checkers judged. */
+  readonly judge?: Judge;
+}
+
+/** Stands for a history that was not read to its end. */
+export const noLines = History.from([]);
+
+export async function checkSource(source: Source, plan: CheckPlan): Promise<JudgedHistory> {
+  const found = await examine(source, plan);
+  const { history = noLines, judge } = found;
+  return { checked: checkedHistory(source, found, plan.options), history, ...(judge && { judge }) };
+}
+
+async function examine(source: Source, plan: CheckPlan): Promise<Found> {
+  const { options, emit } = plan;
+  const deadline = new Deadline(options.timeoutMs, plan.signal);
+  const beganMs = performance.now();
+  const elapsedMs = (): number => Math.round(performance.now() - beganMs);
+  emit({ type: 'reading', file: source.name, bytes: 0 });
+  try {
+    const lines = await readChecked(source, {
+      order: orderOf(source, options),
+      workload: opNamesOf(source, plan),
+      key: options.key,
+      initial: plan.given.objects.initial,
+      onProgress(bytes) {
+        if (deadline.isOver()) throw new GivenUp(`${deadline.cause()} while the history was read`);
+        emit({ type: 'reading', file: source.name, bytes });
+      },
+    });
+    const { history } = lines;
+    if (source.found === 'by-content' && history.length === 0 && history.gaps.length === 0) {
+      throw new NoHistory(source.name, 1, 1, 'a history', 'no ops');
+    }
+    const parseMs = elapsedMs();
+    return { ...(await judgeLines(source, lines, plan, deadline)), parseMs, checkMs: elapsedMs() - parseMs };
+  } catch (error) {
+    if (!(error instanceof GivenUp)) throw error;
+    return { verdict: { valid: 'unknown', reason: error.message }, parseMs: elapsedMs() };
+  }
+}
+
+/** The workload whose names the ops should get. A run's own checkers get the ops as they were recorded. */
+function opNamesOf({ run }: Source, { options: { workload }, own }: CheckPlan): string | OpNames | undefined {
+  if (workload !== undefined) return judgedWorkloads.has(workload) ? workload : own.get(workload);
+  return run === undefined ? undefined : (workloadOfRun(run.spec.workload) ?? { fs: [] });
+}
+
+async function judgeLines(
+  { name: file, run, logs }: Source,
+  lines: TimeOrder,
+  plan: CheckPlan,
+  deadline: Deadline,
+): Promise<Omit<Found, 'parseMs'>> {
+  const { options, models, given, own, emit } = plan;
+  const { history } = lines;
+  const workload = options.workload ?? (run && workloadOfRun(run.spec.workload));
+  if (run !== undefined && workload === undefined) {
+    const { judgeByRun } = await import('./judge-run.ts');
+    return { verdict: await judgeByRun(history, run), byRun: run.spec.workload, history };
+  }
+  // The availability of a run depends on its faults and on the target's guarantees.
+  const ofRun =
+    run && workload === 'availability' ? (await import('./judge-run.ts')).availabilityOfRun(run) : undefined;
+  const steps = decide(lines, {
+    file,
+    workload,
+    models,
+    given,
+    judgeOf(name) {
+      const judge = judgeFor(history, name, models, given, own);
+      reportIdleOptions(judge, plan);
+      return ofRun === undefined ? judge : { ...judge, check: ofRun.check };
+    },
+    isKeyOpen: options.key === undefined,
+    isOrderOpen: options.order === undefined && run === undefined && logs === undefined,
+    isRun: run !== undefined,
+    isStrict: options.strict === true,
+  });
+  const { budget, workers, observeFailedCas = false, linearization = false } = options;
+  const onProgress = (done: number, total: number): void =>
+    void emit({ type: 'checking', file, lines: history.length, share: total === 0 ? undefined : done / total });
+  onProgress(0, 0);
+  const effort = {
+    observeFailedCas,
+    linearization,
+    evidence: plan.evidence,
+    ...(budget === undefined ? {} : { budget }),
+    ...(workers === undefined ? {} : { workers }),
+    onProgress,
+    isOverdue: () => deadline.isOver(),
+  };
+  const answer = await runCheckers(steps, effort, file);
+  return { ...answer, verdict: deadline.explain(answer.verdict) };
+}
+
+/** Refuses `linearization` if the judge finds no order. Warns about other options without effect, once each. */
+function reportIdleOptions({ workload, model, fs }: Judge, { options, warned, emit }: CheckPlan): void {
+  const held = model === null ? workload : `${workload} under ${model}`;
+  const hasOrder =
+    model === 'linearizable' || model === 'sequential' || judgedWorkloads.get(workload)?.kind === 'transactions';
+  if (options.linearization && !hasOrder) {
+    throw new BadInput(
+      `--linearization shows an order of the ops of linearizable or sequential objects, or of transactions, which ${held} has not: leave it out`,
+    );
+  }
+  const idle = [
+    ...(options.budget !== undefined && model === null ? ['--budget'] : []),
+    ...(options.workers !== undefined && model !== 'linearizable' ? ['--workers'] : []),
+    ...(options.observeFailedCas && !fs.includes('cas') ? ['--observe-failed-cas'] : []),
+  ].filter((option) => !warned.has(option));
+  if (idle.length === 0) return;
+  for (const option of idle) warned.add(option);
+  emit({ type: 'warning', message: `${displayList(idle)} ${idle.length > 1 ? 'have' : 'has'} no effect on ${held}` });
+}
+
+/** Ends the work on one history when the timeout passes or the caller aborts. */
+class Deadline {
+  readonly #timeoutMs: number;
+  readonly #signal: AbortSignal;
+  readonly #beganMs = performance.now();
+
+  constructor(timeoutMs: number | undefined, signal: AbortSignal) {
+    this.#timeoutMs = timeoutMs ?? Number.POSITIVE_INFINITY;
+    this.#signal = signal;
+  }
+
+  isOver(): boolean {
+    return this.#signal.aborted || performance.now() - this.#beganMs > this.#timeoutMs;
+  }
+
+  cause(): string {
+    return this.#signal.aborted ? 'the check was interrupted' : `the timeout of ${this.#timeoutMs / 1000} s passed`;
+  }
+
+  /** Adds the cause to a verdict that the deadline may have left unknown. */
+  explain(verdict: Verdict): Verdict {
+    if (verdict.valid !== 'unknown' || !this.isOver()) return verdict;
+    return { ...verdict, reason: verdict.reason === undefined ? this.cause() : `${this.cause()}; ${verdict.reason}` };
+  }
+}

@@ -1,0 +1,143 @@
+/** Checks registers while their history is still being written, and keeps little of what is over. */
+import { closeSync, existsSync, openSync, readSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Validity } from '../../checkers/checker.ts';
+import { type GrowingFailure, GrowingRegisters } from '../../checkers/linearizable/growing-registers.ts';
+import { isUnknown } from '../../checkers/models/first-values.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { plural } from '../../history/display.ts';
+import { entriesOf } from '../../history/value.ts';
+import { limitedByGaps } from '../../judging/gaps.ts';
+import { GrowingHistory } from '../../judging/growing-history.ts';
+import { findHistory } from '../../reports/store/recorded-run.ts';
+import { readValue } from './read-value.ts';
+
+const lookEveryMs = 200;
+const sayEveryMs = 5000;
+const pieceBytes = 1 << 16;
+
+export interface FollowOptions {
+  /** The initial value of all registers, as JSON or EDN. */
+  readonly initial?: string | undefined;
+  readonly signal: AbortSignal;
+  /** Receives the state every five seconds. */
+  readonly onProgress: (state: Pick<FollowedHistory, 'valid' | 'ops' | 'keys'>) => void;
+}
+
+/** What `--json` prints. */
+export interface FollowedHistory {
+  readonly file: string;
+  readonly valid: Validity;
+  readonly reason?: string;
+  readonly lines: number;
+  readonly ops: number;
+  readonly keys: number;
+  /** Registers of which too much would have had to be kept. */
+  readonly undecided: number;
+  readonly failure: (GrowingFailure & { readonly line: number }) | null;
+}
+
+/** Continues until the first violation, the signal, the end of standard input, or the end of the run. */
+export async function followHistory(path: string, options: FollowOptions): Promise<FollowedHistory> {
+  const { signal, onProgress } = options;
+  const initial = options.initial === undefined ? {} : { initial: readValue('--initial', options.initial) };
+  if (entriesOf(initial.initial ?? null) !== undefined || isUnknown(initial.initial)) {
+    throw new BadInput('--follow takes one first value for all registers');
+  }
+  const registers = new GrowingRegisters(initial);
+  const history = new GrowingHistory(path);
+  let found: GrowingFailure | undefined;
+  let saidMs = performance.now();
+  for await (const piece of path === '-' ? linesOfInput(signal) : linesOfFile(path, signal)) {
+    if (piece.length > 0) for (const op of history.add(piece)) registers.push(op);
+    found = registers.judge();
+    if (found !== undefined) break;
+    if (performance.now() - saidMs < sayEveryMs) continue;
+    saidMs = performance.now();
+    onProgress({ valid: limitedByGaps({ valid: true }, history.gaps).valid, ops: registers.ops, keys: registers.keys });
+  }
+  const { ops, succeeded, keys, undecided, isFull } = registers;
+  const { lines } = history;
+  const why = found?.verdict.reason ?? whyUnknown(registers);
+  const checked = found !== undefined ? false : undecided > 0 || isFull || succeeded === 0 ? 'unknown' : true;
+  const { valid, reason } = limitedByGaps(
+    { valid: checked, ...(why === undefined ? {} : { reason: why }) },
+    history.gaps,
+  );
+  const failure = valid === false && found !== undefined ? { ...found, line: lines } : null;
+  return { file: path, valid, ...(reason === undefined ? {} : { reason }), lines, ops, keys, undecided, failure };
+}
+
+function whyUnknown({ succeeded, undecided, isFull }: GrowingRegisters): string | undefined {
+  if (succeeded === 0) return 'no op of a client has succeeded';
+  if (isFull) return 'there are more registers than can be followed: judge the history when it is over';
+  if (undecided === 0) return undefined;
+  return `${plural(undecided, 'register')} could not be followed, as values are written again or ops never stop overlapping: judge the history when it is over`;
+}
+
+/** Whole lines, as they come. */
+class Lines {
+  #rest = '';
+  /** Replacing invalid bytes could make different values equal. */
+  readonly #decoder = new TextDecoder('utf-8', { fatal: true });
+
+  take(bytes: Uint8Array): readonly string[] {
+    const parts = (this.#rest + this.#text(bytes)).split('\n');
+    this.#rest = parts.pop()!;
+    return parts;
+  }
+
+  #text(bytes: Uint8Array): string {
+    try {
+      return this.#decoder.decode(bytes, { stream: true });
+    } catch {
+      throw new BadInput('--follow reads uncompressed UTF-8, but the input has other bytes: check it without --follow');
+    }
+  }
+
+  /** The last line need not end. */
+  end(): readonly string[] {
+    return this.#rest.trim() === '' ? [] : [this.#rest];
+  }
+}
+
+async function* linesOfInput(signal: AbortSignal): AsyncGenerator<readonly string[]> {
+  const lines = new Lines();
+  signal.addEventListener('abort', () => process.stdin.destroy(), { once: true });
+  try {
+    for await (const bytes of process.stdin) yield lines.take(bytes as Uint8Array);
+    yield lines.end();
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
+}
+
+async function* linesOfFile(path: string, signal: AbortSignal): AsyncGenerator<readonly string[]> {
+  const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+  const file = isFolder ? findHistory(path) : path;
+  if (file === undefined || !existsSync(file)) {
+    throw new BadInput(`${path} should be a history or the folder of a run, but there is none`);
+  }
+  if (file.endsWith('.gz')) throw new BadInput(`${path} is over, and packed: judge it without --follow`);
+  const results = join(dirname(file), 'results.json');
+  const isRun = existsSync(join(dirname(file), 'test.json'));
+  const opened = openSync(file, 'r');
+  const buffer = Buffer.alloc(pieceBytes);
+  const lines = new Lines();
+  try {
+    while (!signal.aborted) {
+      // What is written after this look is there before the next one.
+      const isOver = isRun && existsSync(results);
+      const count = readSync(opened, buffer);
+      if (count > 0) yield lines.take(buffer.subarray(0, count));
+      else if (isOver) return;
+      else {
+        yield [];
+        await sleep(lookEveryMs, undefined, { signal }).catch(() => {});
+      }
+    }
+  } finally {
+    closeSync(opened);
+  }
+}
