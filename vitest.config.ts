@@ -17,7 +17,7 @@ const processes = [
   'runtime/*.test.ts',
   'reports/html/browser.test.ts',
   'cli/commands/playground.test.ts',
-  'cli/commands/{clean/clean,check/follow-history}.test.ts',
+  'cli/commands/{clean,check/follow-history}.test.ts',
   'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace}.test.ts',
   'cli/{own-parts,program-run}.test.ts',
 ];

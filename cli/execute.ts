@@ -40,8 +40,8 @@ const commands: Commands = {
       options,
     ),
   init: async (_, options) => (await import('./commands/init/init.ts')).initCommand(options),
-  doctor: async (_, options) => (await import('./commands/doctor/doctor.ts')).doctorCommand(options),
-  clean: async (_, options) => (await import('./commands/clean/clean.ts')).cleanCommand(options),
+  doctor: async (_, options) => (await import('./commands/doctor.ts')).doctorCommand(options),
+  clean: async (_, options) => (await import('./commands/clean.ts')).cleanCommand(options),
 };
 
 /** Errors that say that the caller must give something else; known by name, so that nothing is loaded for their sake. */

@@ -5,6 +5,7 @@ import { displayMs, displayText, plural } from '../../history/display.ts';
 import { type GivenOptions, libraryOptions, withDefaults } from '../../library/options/table.ts';
 import type { ProgressEvent, StartEvent } from '../../library/progress.ts';
 import { type ProgramRunSpec, run } from '../../library/runs/run.ts';
+import { checkStore } from '../../library/runs/writable.ts';
 import { runMany } from '../../library/runs/run-many.ts';
 import { type ProgressSnapshot, startProgress } from '../../reports/terminal/progress.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
@@ -63,12 +64,14 @@ async function test(fields: object, options: RunOptions): Promise<ExitCode> {
 const stopping = 'stopping: heals and checks what there is; Ctrl-C again ends at once';
 
 /** Announces the test, so that a run that never ends can be repeated. Without root, a namespace needs a new process. */
-async function start({ spec, runs }: StartEvent, { quiet, forMs, shard }: RunOptions): Promise<void> {
+async function start({ spec, runs }: StartEvent, { quiet, forMs, shard, store }: RunOptions): Promise<void> {
   if (spec.runtime === 'namespace') {
     const code = await (await import('../../runtime/namespace/as-own-root.ts')).runAsOwnRoot();
     if (code !== undefined) throw new Delegated(code as ExitCode);
     (await import('../../runtime/os/root.ts')).actAsCaller();
   }
+  // The library checks the store only after this event, but a refusal must be the only output.
+  checkStore(store ?? 'store');
   if (quiet) return;
   const { target, workload, nemesis, runtime, seed } = spec;
   const isOpen = runs === undefined && forMs !== undefined;

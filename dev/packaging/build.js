@@ -26,8 +26,8 @@ const bundles = [
   ['cli/commands/check/check.ts'],
   [
     ...['node', 'proxy', 'disks'].map((name) => `cli/${name}.ts`),
-    ...['init', 'doctor', 'clean'].map((name) => `cli/commands/${name}/${name}.ts`),
-    ...'run explore shrink replay merge report scorecard open playground serve worker list'
+    'cli/commands/init/init.ts',
+    ...'run explore shrink replay merge report scorecard open playground serve worker list doctor clean'
       .split(' ')
       .map((name) => `cli/commands/${name}.ts`),
     'library/runs/run-worker.ts',

@@ -1,38 +1,56 @@
-/** `ftest doctor`: what this machine can do, and what is missing for the rest. */
+/** What this machine can do, and what is missing for the rest. */
 import { execFile } from 'node:child_process';
 import { release } from 'node:os';
 import { promisify } from 'node:util';
-import type { FaultName } from '../../../harness/fault.ts';
-import type { Runtime } from '../../../harness/ports.ts';
-import type { Registry } from '../../../harness/resolved-test.ts';
-import type { RuntimeName } from '../../../harness/spec.ts';
+import type { FaultName } from '../../harness/fault.ts';
+import type { Runtime } from '../../harness/ports.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
+import type { RuntimeName } from '../../harness/spec.ts';
 import {
   type AnySystem,
   type ContainerSystem,
   isContainerSystem,
   toHave,
-} from '../../../harness/systems/container-system.ts';
-import { firstPlan, runtimesFor } from '../../../harness/systems/validate-target.ts';
-import { findConfig } from '../../../library/config/config.ts';
-import type { Options } from '../../../library/options/table.ts';
-import { createRegistry } from '../../../library/registry.ts';
-import { nemeses } from '../../../nemesis/index.ts';
-import { askKernel } from '../../../runtime/docker/ask-kernel.ts';
-import { connectEngine } from '../../../runtime/docker/engine.ts';
-import { ensurePodImage, podPrograms } from '../../../runtime/docker/images.ts';
-import { lackOfDisks } from '../../../runtime/fuse-disk/missing.ts';
-import { faketimePackage, findLibfaketime, findProgram } from '../../../runtime/installed.ts';
-import { insteadOfNamespaces, lackOfNamespaces } from '../../../runtime/namespace/missing.ts';
-import { askKernel as askOwnKernel } from '../../../runtime/namespace/runtime.ts';
-import { isRoot } from '../../../runtime/os/root.ts';
-import type { Kernel } from '../../../runtime/pods/kernel.ts';
-import { type ExitCode, exitCodes } from '../../exit.ts';
-import { lineWidth } from '../../terminal/layout.ts';
-import { printJson } from '../../terminal/output.ts';
-import { describeMachine, type Finding, type NemesisRow } from './doctor-text.ts';
+} from '../../harness/systems/container-system.ts';
+import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
+import { findConfig } from '../config/config.ts';
+import { createRegistry } from '../registry.ts';
+import { nemeses } from '../../nemesis/index.ts';
+import { askKernel } from '../../runtime/docker/ask-kernel.ts';
+import { connectEngine } from '../../runtime/docker/engine.ts';
+import { ensurePodImage, podPrograms } from '../../runtime/docker/images.ts';
+import { lackOfDisks } from '../../runtime/fuse-disk/missing.ts';
+import { faketimePackage, findLibfaketime, findProgram } from '../../runtime/installed.ts';
+import { insteadOfNamespaces, lackOfNamespaces } from '../../runtime/namespace/missing.ts';
+import { askKernel as askOwnKernel } from '../../runtime/namespace/runtime.ts';
+import { isRoot } from '../../runtime/os/root.ts';
+import type { Kernel } from '../../runtime/pods/kernel.ts';
 
-/** Exit code 0 where tests can run in containers, else 1. */
-export async function doctorCommand({ json, config }: Options<'doctor'>): Promise<ExitCode> {
+/** A program or a part of the kernel that a runtime needs or can use. */
+export interface Finding {
+  readonly name: string;
+  /** Its version or place; null where it is missing. */
+  readonly found: string | null;
+  /** What its absence means, and what to do about it. */
+  readonly otherwise: string;
+}
+
+/** Why a runtime, or a system in containers, refuses the faults of a nemesis; null where it can carry them out. */
+export interface NemesisRow {
+  readonly nemesis: string;
+  readonly refusals: Readonly<Record<string, string | null>>;
+}
+
+export interface Machine {
+  readonly general: readonly Finding[];
+  /** The programs of which each third-party system is made. */
+  readonly bySystem: ReadonlyMap<string, readonly Finding[]>;
+  readonly faults: readonly NemesisRow[];
+  /** Those that work here. */
+  readonly runtimes: readonly RuntimeName[];
+}
+
+export async function inspectMachine(config: string | undefined): Promise<Machine> {
   const registry = createRegistry({ own: (await findConfig(config)) ?? {} });
   const programs = await Promise.all([...Object.entries(podPrograms), ['ldd', 'libc-bin'] as const].map(findNeeded));
   const docker = await findDocker();
@@ -56,10 +74,7 @@ export async function doctorCommand({ json, config }: Options<'doctor'>): Promis
   const faults = await findFaults(runtimes, registry);
   const general = [...findings, ...findOfOptions()];
   const bySystem = new Map(containerSystems(registry).map((system) => [system.name, findPrograms(system)]));
-  const all = [...general, ...[...bySystem.values()].flat()];
-  if (json) printJson({ docker: usable, namespace: namespaces.kernel !== undefined, findings: all, faults });
-  else process.stdout.write(describeMachine({ general, bySystem, faults, runtimes }, lineWidth()));
-  return usable ? exitCodes.valid : exitCodes.invalid;
+  return { general, bySystem, faults, runtimes };
 }
 
 /** Without these, some faults are missing, or the runtime namespace, but containers are not. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { describeMachine } from './doctor-text.ts';
+import { describeMachine } from './doctor.ts';
 
 const systems = Array.from({ length: 30 }, (_, i) => `store-${i}`);
 const refusedBy = (some, reasonOf) =>

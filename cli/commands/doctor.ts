@@ -1,30 +1,19 @@
-/** What `ftest doctor` tells people. */
-import type { RuntimeName } from '../../../harness/spec.ts';
-import { displayList } from '../../../history/display.ts';
-import { table, wrap } from '../../terminal/layout.ts';
+/** `ftest doctor`: prints what this machine can do. */
+import { displayList } from '../../history/display.ts';
+import { type Finding, inspectMachine, type Machine, type NemesisRow } from '../../library/machine/inspect-machine.ts';
+import type { Options } from '../../library/options/table.ts';
+import { type ExitCode, exitCodes } from '../exit.ts';
+import { lineWidth, table, wrap } from '../terminal/layout.ts';
+import { printJson } from '../terminal/output.ts';
 
-/** A program or a part of the kernel that a runtime needs or can use. */
-export interface Finding {
-  readonly name: string;
-  /** Its version or place; null where it is missing. */
-  readonly found: string | null;
-  /** What its absence means, and what to do about it. */
-  readonly otherwise: string;
-}
-
-/** Why a runtime, or a system in containers, refuses the faults of a nemesis; null where it can carry them out. */
-export interface NemesisRow {
-  readonly nemesis: string;
-  readonly refusals: Readonly<Record<string, string | null>>;
-}
-
-interface Machine {
-  readonly general: readonly Finding[];
-  /** The programs of which each third-party system is made. */
-  readonly bySystem: ReadonlyMap<string, readonly Finding[]>;
-  readonly faults: readonly NemesisRow[];
-  /** Those that work here. */
-  readonly runtimes: readonly RuntimeName[];
+/** The exit code is 0 if tests can run in containers, and otherwise 1. */
+export async function doctorCommand({ json, config }: Options<'doctor'>): Promise<ExitCode> {
+  const machine = await inspectMachine(config);
+  const { general, bySystem, faults, runtimes } = machine;
+  const [docker, namespace] = [runtimes.includes('docker'), runtimes.includes('namespace')];
+  if (json) printJson({ docker, namespace, findings: [...general, ...[...bySystem.values()].flat()], faults });
+  else process.stdout.write(describeMachine(machine, lineWidth()));
+  return docker ? exitCodes.valid : exitCodes.invalid;
 }
 
 /** Not netem, without which all works. Nor what only root can have, who need not run this. */

@@ -3,8 +3,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { runsOf, whyNoDocker } from '../../../runtime/testing/docker.ts';
-import { ftest, temporaryFolder } from '../../testing/ftest.ts';
+import { runsOf, whyNoDocker } from '../../runtime/testing/docker.ts';
+import { ftest, temporaryFolder } from '../testing/ftest.ts';
 
 const cwd = temporaryFolder();
 /** Whether a process was started by this one. */

@@ -1,0 +1,27 @@
+/** `ftest clean`. */
+import { plural } from '../../history/display.ts';
+import { type Cleaned, clean } from '../../library/machine/clean.ts';
+import type { Options } from '../../library/options/table.ts';
+import { type ExitCode, exitCodes } from '../exit.ts';
+import { printJson } from '../terminal/output.ts';
+
+export async function cleanCommand({ run, json }: Options<'clean'>): Promise<ExitCode> {
+  const { removed, isDockerForbidden, error } = await clean(run);
+  if (removed !== undefined && json) printJson(removed);
+  else if (removed !== undefined) process.stdout.write(`removed ${describe(removed)}\n`);
+  if (error !== undefined) throw error;
+  if (isDockerForbidden) process.stderr.write('Docker was not asked: this user may not speak to it\n');
+  return exitCodes.valid;
+}
+
+const describe = ({ clusters, ...others }: Cleaned): string =>
+  `${describeRemoved(others)}${clusters === 0 ? '' : `; undid what ${plural(clusters, 'killed run')} had done to clusters`}`;
+
+const describeRemoved = ({ containers, volumes, networks, images, folders }: Omit<Cleaned, 'clusters'>): string =>
+  [
+    plural(containers, 'container'),
+    plural(volumes, 'volume'),
+    plural(networks, 'network'),
+    plural(images, 'image'),
+    `and ${plural(folders, 'folder')} of nodes`,
+  ].join(', ');

@@ -1,0 +1,68 @@
+/** Removes the containers, volumes, networks, images, and nodes' files that runs have left behind. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type Docker from 'dockerode';
+import { connectEngine } from '../../runtime/docker/engine.ts';
+import { everything, ofRun, type Removed, remove, removeImages } from '../../runtime/docker/leftovers.ts';
+import { removeDisks } from '../../runtime/fuse-disk/leftovers.ts';
+import { findProgram } from '../../runtime/installed.ts';
+import { removeOrphans, removeRun } from '../../runtime/namespace/leftovers.ts';
+import { isOrphan, runLabel } from '../../runtime/os/labels.ts';
+import { cleanClusters } from './clean-clusters.ts';
+
+export interface Cleaned extends Removed {
+  /** Runs whose faults and data were undone in clusters that ran before them. */
+  readonly clusters: number;
+  /** Of the nodes of runs without containers, and disks that were to fail. */
+  readonly folders: number;
+}
+
+const nothing: Removed = { containers: 0, volumes: 0, networks: 0, images: 0 };
+
+export interface Cleaning {
+  /** Undefined if Docker failed and nothing else was removed. */
+  readonly removed: Cleaned | undefined;
+  /** Whether this user may not use Docker. Anything there then belongs to other users. */
+  readonly isDockerForbidden?: boolean;
+  /** Why something is left. */
+  readonly error: unknown;
+}
+
+/**
+ * Removes what one run made, or what all runs made. In Docker, that includes runs that are still in progress. Images are
+ * removed only with all runs. If Docker does not answer, the rest is still removed.
+ */
+export async function clean(run: string | undefined): Promise<Cleaning> {
+  const { clusters, stays } = await cleanClusters(run);
+  // Disks come first, because a process that waits for a hanging disk cannot be removed.
+  const disks = await removeDisks((labels) => (run === undefined ? isOrphan(labels) : labels[runLabel] === run));
+  const folders = disks + (run === undefined ? await removeOrphans() : Number(await removeRun(run)));
+  const hasDocker = findProgram('docker') !== undefined || process.env.DOCKER_HOST !== undefined;
+  try {
+    return { removed: { ...(hasDocker ? await removeFromDocker(run) : nothing), clusters, folders }, error: stays };
+  } catch (error) {
+    const isDockerForbidden = error instanceof Error && error.message.includes('EACCES');
+    const removed = folders + clusters > 0 || isDockerForbidden ? { ...nothing, clusters, folders } : undefined;
+    return { removed, isDockerForbidden, error: stays ?? (isDockerForbidden ? undefined : error) };
+  }
+}
+
+async function removeFromDocker(run: string | undefined): Promise<Removed> {
+  const { docker } = await connectEngine();
+  if (run !== undefined) return { ...(await removeContainersOf(docker, run)), images: 0 };
+  return { ...(await remove(docker, everything)), images: await removeImages(docker) };
+}
+
+/** How long Docker may go on with what a run had asked for before it was ended. */
+const lateMs = 1500;
+
+/** Removes twice: Docker may still have been making a container when the run was ended. */
+async function removeContainersOf(docker: Docker, run: string): Promise<Omit<Removed, 'images'>> {
+  const first = await remove(docker, ofRun(run));
+  await sleep(lateMs);
+  const late = await remove(docker, ofRun(run));
+  return {
+    containers: first.containers + late.containers,
+    volumes: first.volumes + late.volumes,
+    networks: first.networks + late.networks,
+  };
+}
