@@ -25,6 +25,22 @@ describe('an eventual counter', () => {
     expect(check('0 add 5', '1 read 0', '1 add -2', '1 read 3 final').valid).toBe(true);
   });
 
+  test('has a separate sum for each key', () => {
+    const withFinalReads = (a: number, b: number) => {
+      const ops = [
+        { f: 'add', key: 'a', value: 1 },
+        { f: 'add', key: 'b', value: 5 },
+        { f: 'read', key: 'a', value: a, 'final?': true },
+        { f: 'read', key: 'b', value: b, 'final?': true },
+      ];
+      const lines = ops.flatMap((op) => ['invoke', 'ok'].map((type) => JSON.stringify({ process: 0, type, ...op })));
+      return eventualCounter.check(parseHistory(lines.join('\n')));
+    };
+    expect(withFinalReads(1, 5).valid).toBe(true);
+    expect(withFinalReads(1, 6).reason).toContain('read of key "b" by process 0 on line 8 shows 6, but the sum is 5.');
+    expect(withFinalReads(6, 6)).toMatchObject({ valid: false, errorCount: 2 });
+  });
+
   test('shows the sum in all final reads', () => {
     const verdict = check('0 add 5', '1 read 5 final', '2 read 4 final');
     expect(verdict).toMatchObject({ valid: false, errorCount: 1, sum: 5 });

@@ -1,10 +1,10 @@
 /**
  * Eventual counter: numbers are added on all nodes, and in the end each node shows the sum (Maelstrom, g-counter and
  * pn-counter). Earlier reads may show anything. A final read must show the sum of all acknowledged adds, and may
- * include any adds of unknown outcome, each once.
+ * include any adds of unknown outcome, each once. Each key is a separate counter.
  */
 import { failCode, type History, okCode } from '../../history/history.ts';
-import { exactInteger, type Json, toJson } from '../../history/value.ts';
+import { exactInteger, formatValue, type Json, toJson } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { momentOf } from '../moments.ts';
 import { describeSilentReaders, finalRound, isOk } from './final-round.ts';
@@ -40,23 +40,30 @@ export const eventualCounter: Checker = {
 };
 
 function judge(history: History): EventualCounterVerdict {
+  const counters = new Map<number, Counter>();
+  const counterOf = (line: number): Counter => {
+    const key = history.keyIds[line]!;
+    if (!counters.has(key)) counters.set(key, { adds: [], lastAddEnd: -1 });
+    return counters.get(key)!;
+  };
   for (const line of history.clientInvocations()) {
     const f = history.f(line);
-    if (f !== 'add' && f !== 'read') throw unknownCall(f, line, 'eventual-counter', ['add', 'read']);
+    if (f === 'read') continue;
+    if (f !== 'add') throw unknownCall(f, line, 'eventual-counter', ['add', 'read']);
+    const counter = counterOf(line);
+    counter.adds.push(line);
+    counter.lastAddEnd = Math.max(counter.lastAddEnd, line, history.completionOf(line));
   }
   const findings = new Findings();
   const round = finalRound(history, 'final');
   const reads = round.filter((line) => isOk(history, line));
-  const lastAddEnd = history
-    .clientInvocations()
-    .reduce((last, line) => (history.f(line) === 'add' ? Math.max(last, line, history.completionOf(line)) : last), -1);
-  let afterAllAdds: Sums | undefined;
   let sum = 0n;
   let unknown = describeSilentReaders(history, round);
   for (const read of reads) {
     const [began, ended] = [read, history.completionOf(read)];
-    if (began > lastAddEnd) afterAllAdds ??= sumsFor(history, began, ended);
-    const { certain, possible, ranges, isExact } = afterAllAdds ?? sumsFor(history, began, ended);
+    const counter = counterOf(read);
+    if (began > counter.lastAddEnd) counter.afterAllAdds ??= sumsFor(history, counter.adds, began, ended);
+    const { certain, possible, ranges, isExact } = counter.afterAllAdds ?? sumsFor(history, counter.adds, began, ended);
     sum = certain;
     const shown = numberAt(history, ended);
     if (ranges.some(([least, greatest]) => least <= shown && shown <= greatest)) {
@@ -67,9 +74,10 @@ function judge(history: History): EventualCounterVerdict {
     }
     const or =
       possible.length === 0 ? `${certain}` : `${certain}, give or take ${possible.length} adds that may have happened`;
+    const of = counters.size > 1 ? ` of key ${formatValue(history.key(read) ?? null)}` : '';
     findings.add('wrong-sum', () => ({
       lines: [began, ended],
-      sentence: `The final read by process ${history.process(ended)} ${momentOf(history, ended)} shows ${shown}, but the sum is ${or}.`,
+      sentence: `The final read${of} by process ${history.process(ended)} ${momentOf(history, ended)} shows ${shown}, but the sum is ${or}.`,
     }));
   }
   return {
@@ -84,6 +92,15 @@ function judge(history: History): EventualCounterVerdict {
   };
 }
 
+interface Counter {
+  /** The invocation lines of its adds, ascending. */
+  readonly adds: number[];
+  /** The last line on which an add began or ended. */
+  lastAddEnd: number;
+  /** The sums for every read that begins after that line. */
+  afterAllAdds?: Sums;
+}
+
 /** The sums that a read may return. */
 interface Sums {
   /** The sum of the adds that were acknowledged when the read began. */
@@ -95,12 +112,11 @@ interface Sums {
   readonly isExact: boolean;
 }
 
-function sumsFor(history: History, began: number, ended: number): Sums {
+function sumsFor(history: History, adds: readonly number[], began: number, ended: number): Sums {
   let certain = 0n;
   const possible: bigint[] = [];
-  for (const add of history.clientInvocations()) {
+  for (const add of adds) {
     if (add > ended) break;
-    if (history.f(add) === 'read') continue;
     const completion = history.completionOf(add);
     if (completion >= 0 && history.types[completion] === failCode) continue;
     const amount = numberAt(history, add);
