@@ -1,7 +1,8 @@
 /**
  * Final polls read every log from its beginning after the faults have healed. They must return every message that was
  * acknowledged or polled before they began. In ftest's runs they are the polls of the phase `final-reads`. In Jepsen's and
- * Maelstrom's histories they follow an assign with `seek-to-beginning?` after the last send.
+ * Maelstrom's histories they follow an assign with `seek-to-beginning?` after the last send. Ops that are marked
+ * `final?` also begin them.
  *
  * One empty poll proves nothing, because a new leader may have a message and not serve it yet. A message is lost only if a
  * reader kept polling for it and got nothing. Otherwise a missing message makes the verdict unknown.
@@ -10,6 +11,7 @@ import { plural } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 import { entriesOf, type Value } from '../../../history/value.ts';
 import { momentOf } from '../../moments.ts';
+import { isFinal } from '../final-round.ts';
 import type { Findings } from '../findings.ts';
 import { lineOfHeal, lineOfPhase } from '../phases.ts';
 import { type Accesses, CRASHED, keyName, type LogOp, type LogOps, linesOf, NONE, OK } from './log-ops.ts';
@@ -51,7 +53,8 @@ export function lineOfFinalPolls(history: History, { ops }: LogOps): number | un
   const lastSend = ops.findLast(({ sendsFrom, sendsTo }) => sendsTo > sendsFrom)?.invocation ?? NONE;
   const isRewind = ({ invocation, assignment }: LogOp): boolean =>
     invocation > lastSend && assignment?.fromBeginning === true;
-  return lineOfPhase(history, 'final-reads') ?? ops.find(isRewind)?.invocation;
+  const isMarked = ({ invocation }: LogOp): boolean => invocation > lastSend && isFinal(history, invocation);
+  return lineOfPhase(history, 'final-reads') ?? ops.find((op) => isRewind(op) || isMarked(op))?.invocation;
 }
 
 export interface FinalPollsOptions {

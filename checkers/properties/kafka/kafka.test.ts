@@ -327,6 +327,21 @@ describe('the kafka checker', () => {
     expect([untimed(24), untimed(25)]).toEqual(['unknown', false]);
   });
 
+  test('polls that are marked as final must return every message that was not polled earlier', () => {
+    const afterFinalPoll = (...pairs: readonly (readonly [number, Value])[]) => {
+      const lines = [
+        ...did(0, 'ok', 'send', send('x', 'a', 0), send('x', 'b', 1), send('x', 'c', 2)),
+        ...did(1, 'ok', 'poll', poll('x', [0, 'a'])),
+        ...did(1, 'ok', 'poll', poll('x', ...pairs)),
+      ];
+      const text = lines.map(([process, type, f, value], i) =>
+        JSON.stringify({ process, type, f, value, 'final?': i > 3 }),
+      );
+      return checkKafka(parseHistory(Buffer.from(text.join('\n')))).valid;
+    };
+    expect([afterFinalPoll([1, 'b']), afterFinalPoll([1, 'b'], [2, 'c'])]).toEqual(['unknown', true]);
+  });
+
   test('final polls must cover every log of the load, but not that of the recovery probes', () => {
     const phase = (name: string): Line[] => [0, 1].map(() => ['nemesis' as never, 'info', 'phase', name]);
     const [x, y] = [did(0, 'ok', 'send', send('x', 1, 0)), did(0, 'ok', 'send', send('y', 2, 0))];
