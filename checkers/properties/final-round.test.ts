@@ -73,3 +73,16 @@ describe.each([
     }
   });
 });
+
+test.each([
+  ['n1:[] n2:[1]', false],
+  ['n1:[] n2:[] n1:[1] n2:[1]', true],
+  ['n1:[] n1:[1]', true],
+])('if one process reads %s, valid is %s', (reads, valid) => {
+  const ops = reads.split(' ').map((read) => ({ f: 'read', node: read.slice(0, 2), value: JSON.parse(read.slice(3)) }));
+  const lines = [{ f: 'add', node: 'n1', value: 1 }, ...ops].flatMap((op) =>
+    ['invoke', 'ok'].map((type) => JSON.stringify({ process: 0, type, ...op })),
+  );
+  const history = parseHistory(lines.join('\n'));
+  expect([set.check(history).valid, finalReads.check(history).valid]).toEqual([valid, valid]);
+});

@@ -14,7 +14,8 @@ export type Unmarked = 'final' | 'ordinary';
  *
  * If any reads are marked as final, those are the final reads. Otherwise they are the last round of reads of each key:
  * the last read of each process, going back until another kind of op, or until a process has a second successful read.
- * If the history has the phase `final-reads`, the round lies within it.
+ * If the history has the phase `final-reads`, the round lies within it. Without that phase, one process may also read
+ * several nodes in turn.
  */
 export function finalRound(history: History, unmarked: Unmarked): readonly number[] {
   const invocations = history.clientInvocations();
@@ -25,20 +26,27 @@ export function finalRound(history: History, unmarked: Unmarked): readonly numbe
     );
     if (marked.length > 0) return [...marked];
   }
-  const begin = lineOfPhase(history, 'final-reads') ?? (unmarked === 'final' ? -1 : history.length);
+  const phase = lineOfPhase(history, 'final-reads');
+  const begin = phase ?? (unmarked === 'final' ? -1 : history.length);
   const round: number[] = [];
   const closedKeys = new Set<number>();
   /** By key and process, whether a later read succeeded. */
   const succeeded = new Map<string, boolean>();
+  /** The keys and nodes of the successful reads in the round. */
+  const readNodes = new Set<string>();
   for (let i = invocations.length - 1; i >= 0 && invocations[i]! > begin; i--) {
     const line = invocations[i]!;
     const key = history.keyIds[line]!;
     if (closedKeys.has(key)) continue;
     const reader = `${key} ${history.processes[line]}`;
     const hasSucceeded = isOk(history, line);
-    if (!isRead(line) || (hasSucceeded && succeeded.get(reader) === true)) closedKeys.add(key);
-    else if (!succeeded.has(reader)) {
+    const node = phase === undefined && hasSucceeded ? nodeOf(history, line) : undefined;
+    const isNewNode = node !== undefined && !readNodes.has(`${key} ${node}`);
+    const isRepeated = hasSucceeded && succeeded.get(reader) === true;
+    if (!isRead(line) || (isRepeated && !isNewNode)) closedKeys.add(key);
+    else if (isRepeated || !succeeded.has(reader)) {
       succeeded.set(reader, hasSucceeded);
+      if (isNewNode) readNodes.add(`${key} ${node}`);
       round.push(line);
     }
   }
@@ -48,9 +56,12 @@ export function finalRound(history: History, unmarked: Unmarked): readonly numbe
 /** Whether the op that was invoked on a line succeeded. */
 export const isOk = (history: History, line: number): boolean => history.types[history.completionOf(line)] === okCode;
 
+const nodeOf = (history: History, line: number): string | undefined =>
+  history.node(line) ?? history.node(history.completionOf(line));
+
 /** The node that served a read if the history names it, and otherwise the process. */
 export const readerOf = (history: History, line: number): string =>
-  history.node(line) ?? history.node(history.completionOf(line)) ?? `process ${history.process(line)}`;
+  nodeOf(history, line) ?? `process ${history.process(line)}`;
 
 /** A sentence on the readers whose final reads all failed, or undefined if there are none. */
 export function describeSilentReaders(history: History, round: readonly number[]): string | undefined {
