@@ -14,6 +14,16 @@ const read = (...balances: readonly string[]) =>
 describe('the bank checker', () => {
   const options: BankOptions = { accounts: [0, 1], total: 10 };
 
+  test('is unknown if an op with another name returns balances', () => {
+    const after = (f: string, value: string) =>
+      checkBank(historyOf(`0 invoke read\n0 ok read [4,6]\n0 invoke ${f}\n0 ok ${f} ${value}`));
+    expect(after('audit', '[4,5]')).toMatchObject({
+      valid: 'unknown',
+      reason: expect.stringContaining('the op audit returned balances'),
+    });
+    expect(after('init', 'true').valid).toBe(true);
+  });
+
   test('holds each read to the total', () => {
     const verdict = checkBank(
       read('{"0":4,"1":6}', '{"0":4,"1":7}', '{"0":0,"1":10}', '{"0":1,"1":1}', '{"0":9,"1":0}'),

@@ -16,7 +16,7 @@ import {
   valueKey,
 } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
-import { RETURNED } from '../models/calls.ts';
+import { type Calls, RETURNED } from '../models/calls.ts';
 import { momentOf } from '../moments.ts';
 import { Findings } from './findings.ts';
 import { fixedPointOf, formatFixedPoint, unit } from './numbers.ts';
@@ -71,8 +71,8 @@ export interface BankVerdict extends ObjectVerdict {
 }
 
 /**
- * Checks each `read`, which returns all balances as integers or decimals. Other ops are ignored, as in Jepsen. Takes
- * linear time.
+ * Checks each `read`, which returns all balances as integers or decimals. Other ops are ignored, as in Jepsen, but the
+ * verdict is unknown if one of them looks like a read under another name. Takes linear time.
  */
 export const checkBank = (history: History, options: BankOptions = {}): Judged<BankVerdict> =>
   judgeObjects(history, (object) => judge(object, options));
@@ -131,7 +131,10 @@ function judge({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
   }
   const wrong = findings.reason(['unexpected-key', 'nil-balance', 'wrong-total', 'negative-value']);
   return {
-    ...conclusion(wrong, { untested: reads.length === 0 ? 'no balances were read' : undefined }),
+    ...conclusion(wrong, {
+      unknown: describeUncheckedRead(history, calls, reads),
+      untested: reads.length === 0 ? 'no balances were read' : undefined,
+    }),
     readCount: reads.length,
     errorCount: [...errors.values()].reduce((count, tally) => count + tally.count, 0),
     total: json(total),
@@ -139,6 +142,20 @@ function judge({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
     errors: Object.fromEntries([...errors].map(([kind, tally]) => [kind, tally.summary(kind === 'wrong-total')])),
     findings: findings.told,
   };
+}
+
+/** Describes the first op other than `read` that takes no argument and returns as many balances as some read does. */
+function describeUncheckedRead(history: History, calls: Calls, reads: readonly Balances[]): string | undefined {
+  const sizes = new Set(reads.map(({ entries }) => entries.length));
+  for (let call = 0; call < calls.length; call++) {
+    const f = calls.f[call]!;
+    if (f === 'read' || f === 'transfer' || calls.fate[call] !== RETURNED || calls.input[call] !== null) continue;
+    const entries = accountsIn(calls.output[call]!);
+    if (entries === undefined || !sizes.has(entries.length) || totalOf(entries) === undefined) continue;
+    const line = history.line(calls.completion[call]!);
+    return `line ${line}: the op ${f} returned balances, but only ops named read are checked: rename it to read`;
+  }
+  return undefined;
 }
 
 interface Found {
