@@ -1,4 +1,5 @@
 /** `ftest doctor`: prints what this machine can do. */
+import type { RuntimeName } from '../../harness/spec.ts';
 import { displayList } from '../../history/display.ts';
 import { type Finding, inspectMachine, type Machine, type NemesisRow } from '../../library/machine/inspect-machine.ts';
 import type { Options } from '../../library/options/table.ts';

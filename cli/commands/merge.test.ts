@@ -2,11 +2,11 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { mergeShards } from '../../library/runs/merge.ts';
 import { partOf } from '../../library/runs/shard.ts';
 import { sampleRun } from '../../reports/testing/sample.ts';
 import { temporaryFolder } from '../testing/ftest.ts';
 import { ftestHere } from '../testing/here.ts';
-import { mergeShards } from '../../library/runs/merge.ts';
 
 const cwd = temporaryFolder();
 

@@ -5,8 +5,8 @@ import { displayMs, displayText, plural } from '../../history/display.ts';
 import { type GivenOptions, libraryOptions, withDefaults } from '../../library/options/table.ts';
 import type { ProgressEvent, StartEvent } from '../../library/progress.ts';
 import { type ProgramRunSpec, run } from '../../library/runs/run.ts';
-import { checkStore } from '../../library/runs/writable.ts';
 import { runMany } from '../../library/runs/run-many.ts';
+import { checkStore } from '../../library/runs/writable.ts';
 import { type ProgressSnapshot, startProgress } from '../../reports/terminal/progress.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { ExitCode } from '../exit.ts';
@@ -71,7 +71,7 @@ async function start({ spec, runs }: StartEvent, { quiet, forMs, shard, store }:
     (await import('../../runtime/os/root.ts')).actAsCaller();
   }
   // The library checks the store only after this event, but a refusal must be the only output.
-  checkStore(store ?? 'store');
+  checkStore(withDefaults('test', { store }).store);
   if (quiet) return;
   const { target, workload, nemesis, runtime, seed } = spec;
   const isOpen = runs === undefined && forMs !== undefined;

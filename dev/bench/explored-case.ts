@@ -56,7 +56,8 @@ async function measureShrunk({ small, stored }: ShrunkFinding, cpuS: number): Pr
   const { spec, violation } = small;
   const again = await run({ target: spec.target, schedule: stored.schedule }).catch((error: Error) => error);
   // A run in which a node throws has no results.
-  if (again instanceof Error) return { cpuS, isSeenAgain: violation.kind === 'threw' && again.message.includes(' threw ') };
+  if (again instanceof Error)
+    return { cpuS, isSeenAgain: violation.kind === 'threw' && again.message.includes(' threw ') };
   const { results } = again;
   const crashes = spec.schedule?.steps?.filter((step) => step.includes(' s crash ')).length ?? 0;
   return {

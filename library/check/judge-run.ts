@@ -5,10 +5,10 @@ import { availabilityOf, thresholdsOf } from '../../harness/resolved-test.ts';
 import { nodeIdsOf } from '../../harness/spec.ts';
 import type { History } from '../../history/history.ts';
 import { provedBy } from '../../judging/judge-history.ts';
-import { registryOf } from '../config/config.ts';
-import { createRegistry } from '../registry.ts';
 import type { RecordedRun } from '../../reports/store/recorded-run.ts';
 import { workloads } from '../../workloads/index.ts';
+import { registryOf } from '../config/config.ts';
+import { createRegistry } from '../registry.ts';
 
 export const availabilityOfRun = ({ spec }: RecordedRun): Checker =>
   availabilityOf(spec, createRegistry().targets.get(spec.target));

@@ -15,7 +15,8 @@ const schedule: ScheduleSpec = { file: '', options: [], faults: ['at 2 s kill n1
 const spec: TestSpec = { ...defaultSpec('cache', 'cache', 1, 3), bug: 'never-syncs', schedule };
 const violation = { checker: 'bounded-staleness', kind: '', reason: '', isVisible: true };
 
-const storeFinding = (finding, registry) => storeIn(finding, registry, { store, report: false }, { commandLine: undefined });
+const storeFinding = (finding, registry) =>
+  storeIn(finding, registry, { store, report: false }, { commandLine: undefined });
 const describeFinding = (small, stored) => describeFor({ small, stored }, { columns: 120, colours: false });
 
 const described = async (small: SmallerRun, registry = createRegistry()): Promise<string> =>

@@ -1,6 +1,5 @@
 /** Takes blocks of work from a queue and runs them on this machine's threads. */
 import { once } from 'node:events';
-import type { Session } from '../progress.ts';
 import { availableParallelism, hostname } from 'node:os';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -8,12 +7,12 @@ import type { WorkerReply } from '../../harness/worker-pool.ts';
 import { plural } from '../../history/display.ts';
 import { findConfig } from '../config/config.ts';
 import { startWorkers, type Workers } from '../explore/smaller-run.ts';
-import { type Block, pack, refusalOf, type TaskName, type Tasks } from './block.ts';
-import { connectRedis, queueName } from './redis.ts';
 import type { Options } from '../options/table.ts';
 import { createRegistry } from '../registry.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
 import { version } from '../version.ts';
+import { type Block, pack, refusalOf, type TaskName, type Tasks } from './block.ts';
+import { connectRedis, queueName } from './redis.ts';
 
 /** What a worker has begun and does not renew is another's after this time. */
 const lockMs = 10_000;
@@ -25,14 +24,16 @@ const questionMsMax = 120_000;
 const progressEveryMs = 10_000;
 
 /** Works until the signal is aborted, and then finishes the blocks that it has started. */
-export async function work(url: string, options: Options<'worker'>, { signal, emit }: Pick<Session, 'signal' | 'emit'>): Promise<void> {
+export async function work(
+  url: string,
+  options: Options<'worker'>,
+  signal: AbortSignal,
+  say: (message: string) => void,
+): Promise<void> {
   const config = await findConfig(options.config);
   const registry = createRegistry({ own: config ?? {} });
   const width = options.workers ?? availableParallelism();
   const { bull, redis, place } = await connectRedis(url);
-  const say = (text: string): void => {
-    if (!options.quiet) emit({ type: 'notice', message: text });
-  };
   const hands = new Hands(registry, config?.path, width);
   let done = 0;
   const worker = new bull.Worker<Block, string>(queueName, async ({ data }) => hands.carryOut(data), {

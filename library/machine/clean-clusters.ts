@@ -1,10 +1,10 @@
 /** What killed runs have left in clusters that ran before them, undone as their configurations say. */
 import { isExternalCluster } from '../../harness/systems/external-cluster.ts';
-import { findConfig } from '../config/config.ts';
 import { describeLeft, undoLeft } from '../../runtime/external/leftovers.ts';
 import { type Left, listLeft, pathOf } from '../../runtime/external/record.ts';
 import { RuntimeFailed } from '../../runtime/failure.ts';
 import { isOrphan } from '../../runtime/os/labels.ts';
+import { findConfig } from '../config/config.ts';
 
 interface CleanedClusters {
   /** Runs of which nothing is left. */

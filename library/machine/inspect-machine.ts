@@ -13,8 +13,6 @@ import {
   toHave,
 } from '../../harness/systems/container-system.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
-import { findConfig } from '../config/config.ts';
-import { createRegistry } from '../registry.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { askKernel } from '../../runtime/docker/ask-kernel.ts';
 import { connectEngine } from '../../runtime/docker/engine.ts';
@@ -25,6 +23,8 @@ import { insteadOfNamespaces, lackOfNamespaces } from '../../runtime/namespace/m
 import { askKernel as askOwnKernel } from '../../runtime/namespace/runtime.ts';
 import { isRoot } from '../../runtime/os/root.ts';
 import type { Kernel } from '../../runtime/pods/kernel.ts';
+import { findConfig } from '../config/config.ts';
+import { createRegistry } from '../registry.ts';
 
 /** A program or a part of the kernel that a runtime needs or can use. */
 export interface Finding {

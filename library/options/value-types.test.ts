@@ -42,7 +42,9 @@ describe('numbers', () => {
 
   test('times may have their unit', () => {
     const read = milliseconds('--for', 86_400);
-    expect(['60s', '500ms', '5m', '1.5min', '24h'].map((text) => read(text))).toEqual([60_000, 500, 300_000, 90_000, 86_400_000]);
+    expect(['60s', '500ms', '5m', '1.5min', '24h'].map((text) => read(text))).toEqual([
+      60_000, 500, 300_000, 90_000, 86_400_000,
+    ]);
   });
 
   test.each([...bad, '0', '0.0001', '101', '2m', '5 s', 's', '0.1ms', '1d', '1m30s'])('%j is no time limit', (text) => {
