@@ -188,6 +188,27 @@ function checkerArrowViolations({ path, text }: SourceFile): string[] {
   });
 }
 
+/** The subfolder of runtime/ that a file is in. The files of runtime/ itself count as one folder. */
+const runtimeFolderOf = (path: string): string | undefined => /^runtime\/(?:[^/]+\/)?/.exec(path)?.[0];
+
+/** Returns one import cycle between the folders of runtime/, or undefined. Type imports count. */
+function runtimeCycle(files: readonly SourceFile[]): readonly string[] | undefined {
+  const imported = new Map<string, Set<string>>();
+  for (const { path, text } of files) {
+    const from = runtimeFolderOf(path);
+    if (from === undefined) continue;
+    for (const { specifier } of importsOf(text).filter((each) => each.specifier.startsWith('.'))) {
+      const to = runtimeFolderOf(join(dirname(path), specifier));
+      if (to !== undefined && to !== from) imported.set(from, (imported.get(from) ?? new Set<string>()).add(to));
+    }
+  }
+  const cycleFrom = (folder: string, trail: readonly string[]): readonly string[] | undefined =>
+    trail.includes(folder)
+      ? [...trail.slice(trail.indexOf(folder)), folder]
+      : [...(imported.get(folder) ?? [])].map((next) => cycleFrom(next, [...trail, folder])).find(Boolean);
+  return [...imported.keys()].map((folder) => cycleFrom(folder, [])).find(Boolean);
+}
+
 /** What is wrong with the imports of one file, a sentence each. */
 function arrowViolations({ path, text }: SourceFile): string[] {
   const from = roomOf(path);
@@ -292,6 +313,16 @@ describe('the arrows between rooms', () => {
     expect(checkerArrowViolations({ path: 'checkers/session/x.ts', text: `import '../models/model.ts';` })).toEqual([]);
     expect(checkerArrowViolations({ path: 'checkers/session/x.ts', text: `import '../checker.ts';` })).toEqual([]);
     expect(checkerArrowViolations({ path: 'checkers/classic/x.ts', text: '' })).toHaveLength(1);
+  });
+
+  test('the folders of runtime/ have no import cycle', () => {
+    expect(runtimeCycle(sourceFiles())).toBeUndefined();
+    const cyclic = [
+      { path: 'runtime/a/x.ts', text: `import '../b/x.ts';` },
+      { path: 'runtime/b/x.ts', text: `import '../x.ts';` },
+      { path: 'runtime/x.ts', text: `import type { X } from './a/x.ts';` },
+    ];
+    expect(runtimeCycle(cyclic)).toEqual(['runtime/a/', 'runtime/b/', 'runtime/', 'runtime/a/']);
   });
 
   test('a folder that is no room is refused', () => {
