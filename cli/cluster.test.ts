@@ -164,7 +164,7 @@ describe('refuses with 254', () => {
       ['here', '--runtime', 'docker'],
       /here runs where it runs already only, not in the runtime docker/,
     ],
-    ['the runtime for a state machine', ['raft', '--runtime', 'external'], /no cluster of raft runs already/],
+    ['the runtime for a state machine', ['raft', '--runtime', 'external'], /raft cannot run in the runtime external/],
     [
       'clients that write under any name',
       ['careless', '--time-limit', '1'],

@@ -2,10 +2,12 @@
  * The program in every process and container: hosts one node of a target, on stdin and stdout or on a TCP port. The
  * user's own targets come from their configuration: `--config=FILE`.
  */
-import { isThirdParty } from '../harness/systems/container-system.ts';
+
+import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
+import { registered } from '../harness/systems/target-kind.ts';
 import { readTargetOptions } from '../harness/systems/target-options.ts';
 import type { ServiceName } from '../protocol/service.ts';
-import { configured, type NodeSystem } from '../protocol/system.ts';
+import { configured } from '../protocol/system.ts';
 import { hostNode } from '../runtime/host/stdio.ts';
 import { hostNodeOnTcp } from '../runtime/pods/tcp.ts';
 import { parseNodeArguments } from '../runtime/real-time/command-line.ts';
@@ -19,8 +21,9 @@ async function start(args: readonly string[]): Promise<void> {
     args.filter((arg) => !arg.startsWith(configFlag)),
   );
   const config = args.find((arg) => arg.startsWith(configFlag))?.slice(configFlag.length);
-  const system = targets.get(target) ?? (config === undefined ? undefined : await ownSystem(target, config));
-  if (system === undefined)
+  const system =
+    registered(targets.values()).get(target) ?? (config === undefined ? undefined : await ownSystem(target, config));
+  if (system?.kind !== 'state-machine')
     throw new Error(`there is no target ${target}; there are ${[...targets.keys()].join(', ')}`);
   const choices = { service: service as ServiceName, bug, options: readTargetOptions(system, options) };
   const program = { system, config: configured(system, choices), directory };
@@ -29,10 +32,9 @@ async function start(args: readonly string[]): Promise<void> {
 }
 
 /** Loaded only where it is asked for: the other nodes need neither a registry nor a compiler. */
-async function ownSystem(target: string, path: string): Promise<NodeSystem | undefined> {
+async function ownSystem(target: string, path: string): Promise<RegisteredSystem | undefined> {
   const { findConfig } = await import('../library/config/config.ts');
-  const system = (await findConfig(path))?.targets.find(({ name }) => name === target);
-  return system === undefined || isThirdParty(system) ? undefined : system;
+  return registered((await findConfig(path))?.targets ?? []).get(target);
 }
 
 try {

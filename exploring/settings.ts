@@ -7,6 +7,7 @@ import type { Random } from '../harness/random.ts';
 import type { Nemesis, Registry, Setting, Workload } from '../harness/resolved-test.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../harness/spec.ts';
 import { isStatedLimit, promisesWithin } from '../harness/systems/promises.ts';
+import { withKind } from '../harness/systems/target-kind.ts';
 import { readTargetOptions } from '../harness/systems/target-options.ts';
 import type { Guarantee, NodeSystem } from '../protocol/system.ts';
 
@@ -40,7 +41,7 @@ export function spaceOf(
   refuses: (nemesis: Nemesis) => boolean,
 ): Space {
   const { services, thresholds = [], moments = [] } = system;
-  const promises = promisesWithin(system, readTargetOptions(system, base.options['target-option']), base);
+  const promises = promisesWithin(system, readTargetOptions(withKind(system), base.options['target-option']), base);
   const isStood = (nemesis: Nemesis): boolean => {
     const begun = nemesis.faults.filter(beginsFault);
     // A target that says nothing is tested under the usual faults.

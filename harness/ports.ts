@@ -7,7 +7,7 @@ import type { RecordedMessages } from './message-log.ts';
 import type { Test } from './resolved-test.ts';
 import type { TimedStep } from './schedule/step-words.ts';
 import type { RuntimeName } from './spec.ts';
-import type { TestedSystem } from './systems/program-system.ts';
+import type { TestedSystem } from './systems/target-kind.ts';
 import type { Trace } from './trace.ts';
 
 /** How an invocation ended, as a runtime reports it to the interpreter. */

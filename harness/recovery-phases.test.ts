@@ -8,6 +8,7 @@ import { eachThread, nemesis } from './generators/threads.ts';
 import { recoveryChecker, withRecovery } from './recovery-phases.ts';
 import type { WorkloadParts } from './resolved-test.ts';
 import { defaultSpec } from './spec.ts';
+import { withKind } from './systems/target-kind.ts';
 import { completeTarget } from './systems/validate-target.ts';
 import { type Simulation, simulate } from './testing/simulate.ts';
 
@@ -34,9 +35,9 @@ const workload: WorkloadParts = {
 function run(load: Generator, simulation: Simulation) {
   const { concurrency = 2, opTimeoutMs = 1000 } = simulation;
   const spec = { ...defaultSpec('custom', 'set', 1, 1), runtime: 'namespace' as const, concurrency, opTimeoutMs };
-  const history = simulate(withRecovery([load], spec, system, workload), { nodeIds: ['n1'], ...simulation });
+  const history = simulate(withRecovery([load], spec, withKind(system), workload), { nodeIds: ['n1'], ...simulation });
   const after = history.slice(history.findIndex(({ value }) => value === 'recovery'));
-  return { after, verdict: recoveryChecker(spec, system, workload.probes).check(History.from(history)) };
+  return { after, verdict: recoveryChecker(spec, withKind(system), workload.probes).check(History.from(history)) };
 }
 
 describe('the recovery limit', () => {

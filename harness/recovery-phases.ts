@@ -2,6 +2,7 @@
 import type { Checker } from '../checkers/checker.ts';
 import { recovery } from '../checkers/properties/recovery.ts';
 import { type PastLoad, type RecoveryLimits, recoveryLimits } from '../checkers/properties/recovery-limits.ts';
+import { capabilitiesOf } from './capabilities.ts';
 import {
   clients,
   delay,
@@ -22,8 +23,8 @@ import { rewrap } from './generators/ops.ts';
 import type { Probe, WorkloadParts } from './resolved-test.ts';
 import { untilConverged, untilRoundsAgree } from './settling.ts';
 import { nodeIdsOf, type TestSpec } from './spec.ts';
-import { type AnySystem, isThirdParty, recoveryMsOf } from './systems/container-system.ts';
-import { isNodeSystem } from './systems/program-system.ts';
+import { recoveryMsOf } from './systems/container-system.ts';
+import type { RegisteredSystem } from './systems/target-kind.ts';
 
 const probeIntervalMs = 200;
 
@@ -33,17 +34,17 @@ const probeIntervalMs = 200;
  */
 export const scannersOf = (spec: TestSpec): number => Math.min(spec.concurrency, 2 * nodeIdsOf(spec).length);
 
-const limitsAfter = (spec: TestSpec, system: AnySystem) => (load: PastLoad) =>
+const limitsAfter = (spec: TestSpec, system: RegisteredSystem) => (load: PastLoad) =>
   recoveryLimits(
     // The reference systems reconnect instead of waiting for TCP.
-    { recoveryMs: recoveryMsOf(system), opTimeoutMs: spec.opTimeoutMs, hasTcpBackoff: isThirdParty(system) },
+    { recoveryMs: recoveryMsOf(system), opTimeoutMs: spec.opTimeoutMs, hasTcpBackoff: system.kind !== 'state-machine' },
     load,
   );
 
 /** Creates the checker for the phases of `withRecovery`. */
-export function recoveryChecker(spec: TestSpec, system: AnySystem, probes: readonly Probe[]): Checker {
+export function recoveryChecker(spec: TestSpec, system: RegisteredSystem, probes: readonly Probe[]): Checker {
   const common = { concurrency: spec.concurrency, fs: probes.map(({ f }) => f) };
-  if (spec.runtime === 'sim') return recovery({ ...common, recoveryMs: recoveryMsOf(system) });
+  if (capabilitiesOf(spec.runtime).virtualTime) return recovery({ ...common, recoveryMs: recoveryMsOf(system) });
   const scans = { fs: probes.filter(({ isScan }) => isScan).map(({ f }) => f), threads: scannersOf(spec) };
   return recovery({ ...common, scans, limitsAfter: limitsAfter(spec, system) });
 }
@@ -52,11 +53,11 @@ export function recoveryChecker(spec: TestSpec, system: AnySystem, probes: reado
 export function withRecovery(
   before: readonly Generator[],
   spec: TestSpec,
-  system: AnySystem,
+  system: RegisteredSystem,
   workload: WorkloadParts,
 ): Generator {
   const rest = (limits: RecoveryLimits) => recoveryPhases(spec, system, workload, limits);
-  if (spec.runtime !== 'sim') {
+  if (!capabilitiesOf(spec.runtime).virtualTime) {
     return afterLoad(phases(...before, phase('recovery')), (load) => phases(...rest(limitsAfter(spec, system)(load))));
   }
   // Simulated time does not depend on the size of the data.
@@ -71,7 +72,7 @@ export function withRecovery(
 
 function recoveryPhases(
   spec: TestSpec,
-  system: AnySystem,
+  system: RegisteredSystem,
   { probes, finalReads }: WorkloadParts,
   { recoveryMs, scanRecoveryMs, probeTimeoutMs, scanTimeoutMs }: RecoveryLimits,
 ): readonly Generator[] {
@@ -81,7 +82,7 @@ function recoveryPhases(
     untilOk(delay(probeIntervalMs, withTimeout(isScan ? scanTimeoutMs : probeTimeoutMs, generator)));
   const inTurn = (some: readonly Probe[]): Generator => eachThread(sequence(...some.map(attempts)));
   const cheap = probes.filter(({ isScan }) => !isScan);
-  const hasScans = cheap.length < probes.length && spec.runtime !== 'sim';
+  const hasScans = cheap.length < probes.length && !capabilitiesOf(spec.runtime).virtualTime;
   const probing = hasScans ? reserve([scannersOf(spec), inTurn(probes)], inTurn(cheap)) : inTurn(probes);
   const reading = (reads: Generator): Generator => {
     const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, reads)));
@@ -89,7 +90,9 @@ function recoveryPhases(
   };
   return [
     timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing)),
-    isNodeSystem(system) && system.convergesWithinMs !== undefined && spec.runtime === 'sim'
+    system.kind === 'state-machine' &&
+    system.convergesWithinMs !== undefined &&
+    capabilitiesOf(spec.runtime).virtualTime
       ? nemesis(sleep(system.convergesWithinMs))
       : untilConverged(scanRecoveryMs),
     finalReads === undefined ? nothing : sequence(phase('final-reads'), reading(finalReads)),
@@ -100,8 +103,10 @@ function recoveryPhases(
  * Whether the run knows when the system has converged. Otherwise only repeated reads can show it. A reference system's
  * `convergesWithinMs` holds only in the simulator, because a real machine may be busy.
  */
-const reportsConvergence = ({ runtime }: TestSpec, system: AnySystem): boolean =>
-  isThirdParty(system) ? system.settled !== undefined : system.convergesWithinMs === undefined || runtime === 'sim';
+const reportsConvergence = ({ runtime }: TestSpec, system: RegisteredSystem): boolean =>
+  system.kind !== 'state-machine'
+    ? system.settled !== undefined
+    : system.convergesWithinMs === undefined || capabilitiesOf(runtime).virtualTime;
 
 /** Runs `first`, and then the generator that `next` builds from a summary of its events. */
 function afterLoad(

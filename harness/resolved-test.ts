@@ -10,6 +10,7 @@ import type { Op } from '../history/op.ts';
 import type { Body } from '../protocol/message.ts';
 import type { Service, ServiceName } from '../protocol/service.ts';
 import type { Guarantee, Moment, NodeSystem, Target } from '../protocol/system.ts';
+import { capabilitiesOf, runtimesHosting } from './capabilities.ts';
 import { orList, unknownName } from './diagnostics/did-you-mean.ts';
 import type { FaultName } from './fault.ts';
 import { hasNodesFor, hindrancesOf } from './fault-hindrances.ts';
@@ -40,27 +41,14 @@ import {
   nodeIdsOf,
   type RuntimeName,
   SpecError,
-  startingRuntimes,
   type TestSpec,
 } from './spec.ts';
-import {
-  type AnySystem,
-  type ContainerSystem,
-  isContainerSystem,
-  isThirdParty,
-  type ThirdPartySystem,
-} from './systems/container-system.ts';
-import { checkDisposable, isExternalCluster } from './systems/external-cluster.ts';
+import { checkDisposable } from './systems/external-cluster.ts';
 import { checkHaproxy } from './systems/haproxy.ts';
 import { readBalance } from './systems/load-balancing.ts';
-import {
-  isNodeSystem,
-  isProgram,
-  programRecoveryMs,
-  programSystem,
-  type TestedSystem,
-} from './systems/program-system.ts';
+import { programRecoveryMs, programSystem } from './systems/program-system.ts';
 import { type RoleNodes, rolesOf, withNodeNames } from './systems/roles.ts';
+import type { OfKind, RegisteredSystem, TestedSystem } from './systems/target-kind.ts';
 import { processesOf, runtimesFor } from './systems/validate-target.ts';
 import { type Version, versionOf, versionsOf, withVersion } from './systems/versions.ts';
 
@@ -154,7 +142,7 @@ export interface NemesisParts {
 
 /** Everything that can be named in a TestSpec. Entry points pass one in. */
 export interface Registry {
-  readonly targets: ReadonlyMap<string, AnySystem>;
+  readonly targets: ReadonlyMap<string, RegisteredSystem>;
   readonly services: ReadonlyMap<ServiceName, Service>;
   readonly workloads: ReadonlyMap<string, Workload>;
   readonly nemeses: ReadonlyMap<string, Nemesis>;
@@ -211,25 +199,27 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
       `workload "${workload.name}" needs the service ${workload.service}, but ${system.name} offers ${system.services.join(', ')}: ${workloadsFor(system, registry)}`,
     );
   }
-  if (isThirdParty(system)) checkPlace(system, spec);
-  else if (spec.runtime === 'external') {
-    throw new SpecError(`no cluster of ${system.name} runs already: choose the runtime ${startingRuntimes.join(', ')}`);
+  const { hosts, deterministic } = capabilitiesOf(spec.runtime);
+  if (system.kind === 'server' || system.kind === 'existing-cluster') checkPlace(system, spec);
+  else if (!hosts.includes(system.kind)) {
+    const choices = runtimesHosting(system.kind).join(', ');
+    throw new SpecError(`${system.name} cannot run in the runtime ${spec.runtime}: choose the runtime ${choices}`);
   }
-  if (spec.schedule?.steps !== undefined && spec.runtime !== 'sim') {
+  if (spec.schedule?.steps !== undefined && !deterministic) {
     throw new SpecError('the steps of a schedule take the simulator: leave them out, or the runtime');
   }
   const service = registry.services.get(workload.service);
   if (service === undefined) throw new Error(`the registry has no service ${workload.service}`);
   const version = versionOf(system, spec, service.name);
   const versions = versionsOf({ ...version, system, service });
-  const moments = isNodeSystem(system) ? (system.moments ?? []) : [];
+  const moments = system.kind === 'state-machine' ? (system.moments ?? []) : [];
   const roles = rolesOf(system, spec);
   const setting: Setting = {
     spec,
     nodeIds: nodeIdsOf(spec),
     moments,
     ...(roles.length === 0 ? {} : { roles }),
-    ...(isContainerSystem(system) ? { processes: processesOf(system, spec) } : {}),
+    ...(system.kind === 'server' ? { processes: processesOf(system, spec) } : {}),
     ...(versions === undefined ? {} : { versions }),
   };
   const parts = workload.create(setting);
@@ -242,7 +232,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
   const faults = [
     ...new Set([...nemeses, ...(scheduled === undefined ? [] : [scheduled])].flatMap((each) => each.faults)),
   ];
-  if (isExternalCluster(system)) checkDisposable(system, faults);
+  if (system.kind === 'existing-cluster') checkDisposable(system, faults);
   const packages = [...created, ...(scheduled === undefined ? [] : [scheduled])];
   const heal = healing(packages);
   const ops = scheduledOps(spec);
@@ -269,7 +259,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
     checkers: [
       ...parts.checkers,
       ...(ops === undefined ? recoveryOf(spec, system, parts.probes) : []),
-      stats({ mustSucceed: isProgram(system) }),
+      stats({ mustSucceed: system.kind === 'program' }),
       availabilityOf(spec, system),
       ...thresholdsOf(spec),
       ...vacuity([...nemeses.map((each, i) => askedOf(each, created[i]!)), ...(scheduled?.asked ?? [])], hindrances),
@@ -280,7 +270,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
 /** Of a program no more is asked than that some client is served again, and nothing where there was no fault. */
 function recoveryOf(spec: TestSpec, system: TestedSystem, probes: readonly Probe[]): readonly Checker[] {
   const { concurrency } = spec;
-  if (!isProgram(system)) return [recoveryChecker(spec, system, probes)];
+  if (system.kind !== 'program') return [recoveryChecker(spec, system, probes)];
   return hasFaults(spec) ? [recovery({ concurrency, recoveryMs: programRecoveryMs, ofOne: true })] : [];
 }
 
@@ -292,7 +282,7 @@ export function availabilityOf(spec: TestSpec, system: TestedSystem | undefined)
   return availability({
     nodeIds: countedNodesOf(spec),
     majority:
-      system !== undefined && isNodeSystem(system) && spec.runtime === 'sim' ? system.servesMajority : undefined,
+      system?.kind === 'state-machine' && capabilitiesOf(spec.runtime).virtualTime ? system.servesMajority : undefined,
     ...(share === undefined ? {} : { atLeast: share === 'total' ? 1 : Number(share) }),
     ...(outage === undefined ? {} : { outageMsMax: Number(outage) * 1000 }),
   });
@@ -371,7 +361,7 @@ function checkBudget({ name, ...system }: TestedSystem, spec: TestSpec, nemeses:
 
 /** The node that a runtime of ours hosts; a container system has none. */
 export function nodeSystemOf({ system }: Pick<Test, 'system'>): NodeSystem {
-  if (isNodeSystem(system)) return system;
+  if (system.kind === 'state-machine') return system;
   throw new Error(`${system.name} is no state machine that could be hosted`);
 }
 
@@ -385,7 +375,7 @@ function checkImage({ runtime, options }: TestSpec): void {
 function checkTls(system: TestedSystem, { options: { tls } }: TestSpec): void {
   if (tls === undefined) return;
   if (tls !== 'true') throw new SpecError(`the option tls must be "true" or left out, not ${JSON.stringify(tls)}`);
-  if (!isContainerSystem(system)) {
+  if (system.kind !== 'server') {
     throw new SpecError(`--tls is for real systems whose nodes ftest starts, and ${system.name} is none: leave it out`);
   }
   if (!system.tls) {
@@ -404,10 +394,10 @@ const placeWords: Readonly<Record<RuntimeName, string>> = {
 };
 
 /** Whether a third-party system can run where it is to run, with so many nodes. */
-function checkPlace(system: ThirdPartySystem, { runtime, nodes, options }: TestSpec): void {
+function checkPlace(system: OfKind<'server' | 'existing-cluster'>, { runtime, nodes, options }: TestSpec): void {
   const { name } = system;
   const runtimes = runtimesFor(system);
-  const sizes = isExternalCluster(system) ? [system.nodes.length] : (system as ContainerSystem).sizes;
+  const sizes = system.kind === 'existing-cluster' ? [system.nodes.length] : system.sizes;
   const hasImage = options.image !== undefined || options.dockerfile !== undefined;
   if (!runtimes.includes(runtime) && !(runtime === 'docker' && hasImage)) {
     const words = [...new Set(runtimes.map((each) => placeWords[each]))];
@@ -434,7 +424,7 @@ function wholeRun(
 ): Generator {
   const load = clients(loadOf(spec, workload));
   const faults = packages.map(({ generator }) => nemesis(generator));
-  if (isProgram(system)) return programRun({ spec, load, faults, heal, workload, hasFaults: hasFaults(spec) });
+  if (system.kind === 'program') return programRun({ spec, load, faults, heal, workload, hasFaults: hasFaults(spec) });
   const underFaults = timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
   return withRecovery([phase('faults'), underFaults, heal], spec, system, workload);
 }

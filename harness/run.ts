@@ -3,6 +3,7 @@ import { checkSafely, type Verdict } from '../checkers/checker.ts';
 import { type History, HistoryBuilder } from '../history/history.ts';
 import { encodeHistory } from '../history/jsonl.ts';
 import type { Op } from '../history/op.ts';
+import { capabilitiesOf } from './capabilities.ts';
 import { quoteLog } from './diagnostics/log-tail.ts';
 import type { ClusterView } from './generators/generator.ts';
 import { Interpreter } from './interpreter.ts';
@@ -155,7 +156,7 @@ function judgeInvariants({ system, spec }: Test, { brokenInvariants }: Execution
   if (first !== undefined) {
     return { valid: false, reason: `${first.name} was broken: ${first.reason}`, broken: brokenInvariants };
   }
-  if (system.invariants.length === 0 || spec.runtime !== 'sim') return undefined;
+  if (system.invariants.length === 0 || !capabilitiesOf(spec.runtime).inProcess) return undefined;
   return { valid: true, watched: system.invariants.map(({ name }) => name) };
 }
 

@@ -4,10 +4,8 @@ import { BadInput } from './diagnostics/bad-input.ts';
 /** The largest seed; the smallest is 0. */
 export const seedMax = 2 ** 32 - 1;
 
-/** Those that start the nodes themselves: where ftest's own can run. */
-export const startingRuntimes = ['sim', 'process', 'docker', 'namespace'] as const;
-/** `external` is for clusters that run already. */
-export const runtimeNames = [...startingRuntimes, 'external'] as const;
+/** See capabilities.ts for the differences. */
+export const runtimeNames = ['sim', 'process', 'docker', 'namespace', 'external'] as const;
 export type RuntimeName = (typeof runtimeNames)[number];
 
 /** The faults of a schedule file, in its words. */

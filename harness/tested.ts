@@ -4,7 +4,6 @@ import { lineOfHeal, lineOfPhase } from '../checkers/properties/phases.ts';
 import type { History } from '../history/history.ts';
 import type { Execution, NodeChange } from './ports.ts';
 import type { Test } from './resolved-test.ts';
-import { isNodeSystem, isProgram } from './systems/program-system.ts';
 
 export interface Tested {
   /** How often a node that led was killed, paused, or cut off from a majority. Absent where nobody is elected. */
@@ -25,8 +24,8 @@ export interface Tested {
 export function testedBy(test: Test, history: History, execution: Execution): Tested {
   const { marks, traffic, nodeChanges } = execution;
   const { system, nodeIds } = test;
-  const known = isNodeSystem(system) ? Object.keys(system.marks) : [];
-  const { elections, conflicts } = isNodeSystem(system) ? (system.countedMarks ?? {}) : {};
+  const known = system.kind === 'state-machine' ? Object.keys(system.marks) : [];
+  const { elections, conflicts } = system.kind === 'state-machine' ? (system.countedMarks ?? {}) : {};
   const reached = known.filter((name) => (marks[name] ?? 0) > 0);
   const ops = Math.max(1, countAsked(test, history));
   return {
@@ -48,7 +47,7 @@ export function testedBy(test: Test, history: History, execution: Execution): Te
  * those in between wait for the nodes to agree.
  */
 export function countAsked({ system }: Test, history: History): number {
-  if (!isProgram(system)) return history.clientInvocations().length;
+  if (system.kind !== 'program') return history.clientInvocations().length;
   const heal = lineOfHeal(history);
   const final = lineOfPhase(history, 'final-reads') ?? history.length;
   return history.clientInvocations().filter((line) => line < heal || line > final).length;

@@ -1,4 +1,6 @@
 /** The work behind `faultTest`, independent of vitest. */
+
+import { capabilitiesOf } from '../harness/capabilities.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import type { Body } from '../protocol/message.ts';
 import type { Description } from '../protocol/node.ts';
@@ -20,7 +22,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
   let failure: Summary | undefined;
   let isSimulated = false;
   const onProgress = (event: ProgressEvent): unknown => {
-    if (event.type === 'start') isSimulated = event.spec.runtime === 'sim';
+    if (event.type === 'start') isSimulated = capabilitiesOf(event.spec.runtime).deterministic;
     if (event.type === 'failure') failure = event.run;
     return test.onProgress?.(event);
   };

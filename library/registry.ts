@@ -4,6 +4,8 @@ import { fileURLToPath } from 'node:url';
 import type { Nemesis, Registry, Workload } from '../harness/resolved-test.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { AnySystem } from '../harness/systems/container-system.ts';
+import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
+import { registered, withKind } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../protocol/services/index.ts';
 import { targets } from '../targets/index.ts';
@@ -37,7 +39,10 @@ const shortNames: ReadonlyMap<string, string> = new Map([
 export const fullTargetName = (name: string): string => shortNames.get(name) ?? name;
 
 /** The targets that come with ftest. */
-export const builtInTargets: ReadonlyMap<string, AnySystem> = new Map<string, AnySystem>([...targets, ...realSystems]);
+export const builtInTargets: ReadonlyMap<string, RegisteredSystem> = registered([
+  ...targets.values(),
+  ...realSystems.values(),
+]);
 
 /** Those of ftest that have no namesake. */
 const others = (known: ReadonlyMap<string, Workload>) => [...workloads].filter(([name]) => !known.has(name));
@@ -69,7 +74,7 @@ const withOwn = <Part extends { readonly name: string }>(
  * @param options.own parts of somebody's own.
  */
 export const createRegistry = ({ keep = false, own = {}, ofProgram = false }: RegistryOptions = {}): Registry => ({
-  targets: withOwn(builtInTargets, own.targets),
+  targets: withOwn(builtInTargets, own.targets?.map(withKind)),
   services: withOwn(
     services,
     own.workloads?.flatMap(({ ownService }) => ownService ?? []),

@@ -1,6 +1,7 @@
 /** Everything that runs in a page: the simulator, what comes with ftest, and what is the user's own. */
 
 import type { Registry } from '../harness/resolved-test.ts';
+import { registered } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../protocol/services/index.ts';
 import { simRuntime } from '../runtime/sim/runtime.ts';
@@ -19,7 +20,7 @@ const withOwn = <Part extends { readonly name: string }, Name extends string>(
 ): ReadonlyMap<Name, Part> => new Map([...known, ...added.map((part) => [part.name as Name, part] as const)]);
 
 export const registry: Registry = {
-  targets: withOwn(targets, own.targets),
+  targets: registered([...targets.values(), ...(own.targets ?? [])]),
   services: withOwn(
     services,
     own.workloads?.flatMap(({ ownService }) => ownService ?? []),

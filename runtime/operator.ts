@@ -6,8 +6,7 @@
 
 import type { Fault, FaultName } from '../harness/fault.ts';
 import { nodeSystemOf, type Test } from '../harness/resolved-test.ts';
-import { isContainerSystem } from '../harness/systems/container-system.ts';
-import { isNodeSystem, type TestedSystem } from '../harness/systems/program-system.ts';
+import type { TestedSystem } from '../harness/systems/target-kind.ts';
 import type { Body, Message } from '../protocol/message.ts';
 import type { Description } from '../protocol/node.ts';
 import type { Membership } from '../protocol/system.ts';
@@ -20,7 +19,7 @@ export const isOfMembership = (fault: Fault): fault is MembershipFault => fault.
 export const refusalOfMembership = (fault: FaultName, system: TestedSystem | undefined): string | undefined =>
   (fault === 'add' || fault === 'remove') &&
   system !== undefined &&
-  !((isNodeSystem(system) || isContainerSystem(system)) && system.membership !== undefined)
+  !((system.kind === 'state-machine' || system.kind === 'server') && system.membership !== undefined)
     ? `all nodes of ${system.name} always belong to the cluster`
     : undefined;
 

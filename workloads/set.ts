@@ -1,5 +1,6 @@
 /** Elements added to one set, each once, which clients on every node read at the end, as Jepsen's `set` has it. */
 import { set } from '../checkers/properties/set.ts';
+import { capabilitiesOf } from '../harness/capabilities.ts';
 import { each, eachThread, nothing, once, reserve } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import { scannersOf } from '../harness/recovery-phases.ts';
@@ -23,10 +24,9 @@ export const setWorkload: Workload = {
         { f: 'add', generator: each(add) },
         { f: 'read', generator: each(() => read), isScan: true },
       ],
-      finalReads:
-        spec.runtime === 'sim'
-          ? eachThread(once(read))
-          : reserve([scannersOf(spec), eachThread(retried(once(read)))], nothing),
+      finalReads: capabilitiesOf(spec.runtime).virtualTime
+        ? eachThread(once(read))
+        : reserve([scannersOf(spec), eachThread(retried(once(read)))], nothing),
       checkers: [set],
     };
   },

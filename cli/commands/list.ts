@@ -4,10 +4,10 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Registry, Workload } from '../../harness/resolved-test.ts';
-import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames, startingRuntimes } from '../../harness/spec.ts';
-import { type AnySystem, isThirdParty } from '../../harness/systems/container-system.ts';
+import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames } from '../../harness/spec.ts';
 import { canBeInjected } from '../../harness/systems/external-cluster.ts';
 import { promisesByChoice } from '../../harness/systems/promises.ts';
+import type { RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { describeOptions } from '../../harness/systems/target-options.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import type { JudgedWorkload } from '../../judging/judge.ts';
@@ -55,11 +55,11 @@ const rowsOf: Readonly<
         workload: defaultWorkload,
         runtimes: runtimesOf(target),
         options: describeOptions(target),
-        moments: isThirdParty(target) ? [] : (target.moments ?? []).map(describeMoment),
+        moments: target.kind !== 'state-machine' ? [] : (target.moments ?? []).map(describeMoment),
         bugs: String(bugs.length),
         promises: promisesByFaults(promises),
         limits: limitsOf(target).map(([choice, words]) => `with ${choice} ${words}`),
-        ...(isThirdParty(target) && target.untested ? { untested: true } : {}),
+        ...(target.kind !== 'state-machine' && target.untested ? { untested: true } : {}),
         summary,
       };
     }),
@@ -88,7 +88,7 @@ const rowsOf: Readonly<
     ),
   marks: ({ targets }) =>
     [...targets.values()].flatMap((target) =>
-      Object.entries(isThirdParty(target) ? {} : target.marks).map(([name, summary]) => ({
+      Object.entries(target.kind !== 'state-machine' ? {} : target.marks).map(([name, summary]) => ({
         name,
         target: target.name,
         summary,
@@ -122,13 +122,13 @@ const rowsOf: Readonly<
 /** `election (A node has just won an election)`. */
 const describeMoment = ({ name, summary }: Moment): string => `${name} (${summary.replace(/\.$/, '')})`;
 
-function runtimesOf(target: AnySystem): readonly RuntimeName[] {
-  if (isThirdParty(target)) return runtimesFor(target);
-  return startingRuntimes.filter((name) => name !== 'docker' || builtInTargets.has(target.name));
+function runtimesOf(target: RegisteredSystem): readonly RuntimeName[] {
+  const isCustomStateMachine = target.kind === 'state-machine' && !builtInTargets.has(target.name);
+  return runtimesFor(target).filter((name) => name !== 'docker' || !isCustomStateMachine);
 }
 
 /** Of the workload's checks on the target, under which faults all of them hold; empty where it does not offer the service. */
-function promised(workload: Workload, { name, services, promises }: AnySystem): string {
+function promised(workload: Workload, { name, services, promises }: RegisteredSystem): string {
   if (!services.includes(workload.service)) return '';
   const spec = defaultSpec(name, workload.name, 0);
   const { checkers } = workload.create({ spec, nodeIds: nodeIdsOf(spec) });
@@ -150,8 +150,8 @@ function promisesByFaults(promises: readonly Guarantee[]): readonly string[] {
 }
 
 /** By choice of an option, what a reference system promises then in place of the usual, and why no more. */
-function limitsOf(target: AnySystem): readonly (readonly [string, string])[] {
-  if (isThirdParty(target)) return [];
+function limitsOf(target: RegisteredSystem): readonly (readonly [string, string])[] {
+  if (target.kind !== 'state-machine') return [];
   const isLimited = ({ under }: Guarantee): boolean => under !== 'all';
   return [...promisesByChoice(target)].flatMap(([choice, changed]) => {
     const promises = changed.filter(isLimited);
@@ -261,7 +261,7 @@ function describeTarget(row: Row, width: number): string {
   return [String(name), indented([...wrap(String(summary), width - 2), details].join('\n'))].join('\n');
 }
 
-function describeLimits(target: AnySystem, width: number): readonly string[] {
+function describeLimits(target: RegisteredSystem, width: number): readonly string[] {
   const lines = limitsOf(target).flatMap(([choice, words]) => [choice, indented(wrap(words, width - 4).join('\n'))]);
   return lines.length === 0 ? [] : [`\n${target.name} promises less with --target-option`, indented(lines.join('\n'))];
 }

@@ -4,9 +4,9 @@
  */
 
 import type { Registry, Workload } from '../../harness/resolved-test.ts';
-import { defaultSpec, nodeIdsOf, startingRuntimes } from '../../harness/spec.ts';
-import { type AnySystem, isThirdParty } from '../../harness/systems/container-system.ts';
+import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
 import { promisesByChoice } from '../../harness/systems/promises.ts';
+import type { RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import type { Guarantee, Moment, NodeSystem, TargetOption, Threshold } from '../../protocol/system.ts';
 import { machines } from '../../targets/machines/index.ts';
@@ -37,7 +37,7 @@ function partNamed(name: string, registry: Registry, measured: Measured): string
   const { findings, campaigns, explored, patched, soaks, safe } = measured;
   const systems = [...registry.targets.values()];
   if (name === 'services') return servicesTable(registry);
-  const isUntested = (system: AnySystem): boolean => isThirdParty(system) && system.untested === true;
+  const isUntested = (system: RegisteredSystem): boolean => system.kind !== 'state-machine' && system.untested === true;
   if (name === 'overview') return overview(systems.filter((system) => !isUntested(system)));
   if (name === 'untested') return overview(systems.filter(isUntested));
   if (name === 'campaigns') return campaignsTable(campaigns);
@@ -52,12 +52,12 @@ function partNamed(name: string, registry: Registry, measured: Measured): string
 
 const code = (name: string): string => `\`${name}\``;
 
-function overview(systems: readonly AnySystem[]): string {
+function overview(systems: readonly RegisteredSystem[]): string {
   const rows = systems.map((system) => [
     `[${system.name}](#${system.name})`,
     system.summary,
     system.services.map(code).join(', '),
-    (isThirdParty(system) ? runtimesFor(system) : startingRuntimes).join(', '),
+    runtimesFor(system).join(', '),
   ]);
   return markdownTable([['target', 'what it is', 'services', 'runtimes'], ...rows]);
 }
@@ -76,7 +76,7 @@ function servicesTable({ services, workloads, targets }: Registry): string {
       .map((workload) => `${code(workload.name)}: ${checkersOf(workload).join(', ')}`)
       .join('; '),
     [...targets.values()]
-      .filter((system) => isThirdParty(system) && system.clients[service] !== undefined)
+      .filter((system) => system.kind !== 'state-machine' && system.clients[service] !== undefined)
       .map(({ name }) => name)
       .join(', '),
   ]);
@@ -88,7 +88,7 @@ function checkersOf({ name, create }: Workload): readonly string[] {
   return create({ spec, nodeIds: nodeIdsOf(spec) }).checkers.map((checker) => checker.name);
 }
 
-function ofTarget(system: AnySystem, findings: readonly Finding[]): string {
+function ofTarget(system: RegisteredSystem, findings: readonly Finding[]): string {
   const { name, invariants, promises } = system;
   const own = findings.filter(({ spec }) => spec.target === name);
   return [
@@ -96,10 +96,10 @@ function ofTarget(system: AnySystem, findings: readonly Finding[]): string {
     ...(invariants.length === 0
       ? []
       : [markdownTable([['invariant', 'what holds', 'source'], ...invariants.map(namedWithSource)])]),
-    ...(isThirdParty(system) || system.options === undefined ? [] : [optionsTable(system.options)]),
-    ...(isThirdParty(system) ? [] : choicesTable(system)),
-    ...(isThirdParty(system) || system.thresholds === undefined ? [] : [thresholdsTable(system.thresholds)]),
-    ...(isThirdParty(system) || system.moments === undefined ? [] : [momentsTable(system.moments)]),
+    ...(system.kind !== 'state-machine' || system.options === undefined ? [] : [optionsTable(system.options)]),
+    ...(system.kind !== 'state-machine' ? [] : choicesTable(system)),
+    ...(system.kind !== 'state-machine' || system.thresholds === undefined ? [] : [thresholdsTable(system.thresholds)]),
+    ...(system.kind !== 'state-machine' || system.moments === undefined ? [] : [momentsTable(system.moments)]),
     ...(system.bugs.length === 0 ? [] : [mistakes(system, own)]),
   ].join('\n\n');
 }
@@ -165,7 +165,7 @@ const thresholdsTable = (thresholds: readonly Threshold[]): string =>
     [2],
   );
 
-function mistakes({ bugs }: AnySystem, findings: readonly Finding[]): string {
+function mistakes({ bugs }: RegisteredSystem, findings: readonly Finding[]): string {
   const rows = bugs.map(({ name, summary, source }) => {
     const finding = findings.find(({ spec }) => spec.bug === name);
     return [code(name), summary, source, ...(finding === undefined ? ['', '', ''] : columnsOf(finding))];

@@ -5,8 +5,9 @@
 import type { Outcome, ServiceName, ServiceOp } from '../../protocol/service.ts';
 import type { Guarantee, NodeSystem, Target, TargetOption } from '../../protocol/system.ts';
 import type { TestSpec } from '../spec.ts';
-import { type ExternalCluster, isExternalCluster } from './external-cluster.ts';
+import type { ExternalCluster } from './external-cluster.ts';
 import type { Reach } from './reach.ts';
+import type { RegisteredSystem, TestedSystem } from './target-kind.ts';
 import type { Credentials, TlsFiles } from './tls.ts';
 
 /** What a container is made of. */
@@ -325,12 +326,7 @@ export interface ContainerSystem extends ThirdPartySystem {
   plan(placement: Placement): ContainerPlan;
 }
 
-export const isThirdParty = (target: Target): target is ThirdPartySystem => 'clients' in target;
-
-export const isContainerSystem = (target: Target): target is ContainerSystem =>
-  isThirdParty(target) && !isExternalCluster(target);
-
-/** Whatever can be named as a target. */
+/** The definition of a target, as its author writes it. */
 export type AnySystem = NodeSystem | ContainerSystem | ExternalCluster;
 
 const thirdPartyRecoveryMs = 30_000;
@@ -340,13 +336,13 @@ export const recoveryAfter = (timersMs: Readonly<Record<string, number>>): numbe
   Object.values(timersMs).reduce((sum, ms) => sum + ms, thirdPartyRecoveryMs);
 
 /** How long after the heal a target may take to serve again, in milliseconds. */
-export const recoveryMsOf = (system: AnySystem): number =>
-  isThirdParty(system) ? (system.recoveryMs ?? thirdPartyRecoveryMs) : 10_000;
+export const recoveryMsOf = (system: RegisteredSystem): number =>
+  system.kind === 'state-machine' ? 10_000 : (system.recoveryMs ?? thirdPartyRecoveryMs);
 
 /** How many nodes a test of it has by default, or of its first role. */
-export function nodesOf(system: AnySystem): number {
-  if (isExternalCluster(system)) return system.nodes.length;
-  if (!isContainerSystem(system)) return 5;
+export function nodesOf(system: RegisteredSystem): number {
+  if (system.kind === 'existing-cluster') return system.nodes.length;
+  if (system.kind !== 'server') return 5;
   const [first] = typeof system.roles === 'object' ? Object.values(system.roles) : [];
   return system.sizes?.[0] ?? first?.nodes ?? 5;
 }
@@ -368,8 +364,8 @@ export const mainPortOf = (system: Pick<ContainerSystem, 'clientPorts' | 'client
   system.clientPortsOf?.(id).find((port) => system.clientPorts.includes(port)) ?? (system.clientPorts[0] as number);
 
 /** Returns the warning for a target that has never run against the real system. */
-export const untestedWarnings = (target: Target): readonly string[] =>
-  isThirdParty(target) && target.untested
+export const untestedWarnings = (target: TestedSystem): readonly string[] =>
+  (target.kind === 'server' || target.kind === 'existing-cluster') && target.untested
     ? [
         `The ${target.name} target has never been run against a real server. Check a failure or a violation against the server's logs before you report it.`,
       ]

@@ -2,7 +2,6 @@
  * A cluster that runs already, wherever that is. ftest starts and ends none of it: its author says where the nodes are,
  * how to speak to them, and how each fault comes, goes, and is seen.
  */
-import type { Target } from '../../protocol/system.ts';
 import { beginsFault, type FaultName, inverses } from '../fault.ts';
 import { SpecError } from '../spec.ts';
 import type { Endpoint, ThirdPartySystem } from './container-system.ts';
@@ -104,9 +103,6 @@ export interface ExternalCluster extends ThirdPartySystem {
   /** Removes all whose name begins with the prefix: what the clients of a run have written. Called when it is over. */
   removeData(prefix: string, endpoints: readonly Endpoint[], signal: AbortSignal): unknown;
 }
-
-export const isExternalCluster = (target: Target): target is ExternalCluster =>
-  'clients' in target && 'nodes' in target;
 
 /**
  * Throws a SpecError, which says what a run would do to a cluster, where its author has not said that this may be done.

@@ -1,8 +1,8 @@
 /** `--balance haproxy`: which systems a real load balancer can stand in front of, and by which ports. */
 
 import { SpecError, type TestSpec } from '../spec.ts';
-import { type BalancedPorts, type ContainerSystem, isContainerSystem } from './container-system.ts';
-import type { TestedSystem } from './program-system.ts';
+import type { BalancedPorts, ContainerSystem } from './container-system.ts';
+import type { TestedSystem } from './target-kind.ts';
 
 /** What ops have for a node that went through it: their clients do not know who has answered. */
 export const haproxyId = 'haproxy';
@@ -12,7 +12,7 @@ export const balancedPortsOf = ({ balancedPorts, clientPorts }: ContainerSystem)
 
 /** Throws a SpecError where it could not run, or clients would pass it by. */
 export function checkHaproxy(system: TestedSystem, { runtime }: TestSpec): void {
-  if (!isContainerSystem(system)) {
+  if (system.kind !== 'server') {
     throw new SpecError(
       `HAProxy is for real systems whose nodes ftest starts, and ${system.name} is none: choose --balance round-robin`,
     );

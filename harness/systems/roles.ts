@@ -1,8 +1,8 @@
 /** Clusters with nodes of several kinds, such as databases and what watches them: which nodes there are, and their names. */
 
 import type { TestSpec } from '../spec.ts';
-import { isContainerSystem, type Roles } from './container-system.ts';
-import type { TestedSystem } from './program-system.ts';
+import type { Roles } from './container-system.ts';
+import type { TestedSystem } from './target-kind.ts';
 import { readTargetOptions } from './target-options.ts';
 
 /** The nodes of one role. */
@@ -18,7 +18,7 @@ export function rolesOf(
   system: TestedSystem,
   { nodes: firstCount, options }: Pick<TestSpec, 'nodes' | 'options'>,
 ): readonly RoleNodes[] {
-  if (!isContainerSystem(system) || system.roles === undefined) return [];
+  if (system.kind !== 'server' || system.roles === undefined) return [];
   const { roles } = system;
   const known: Roles =
     typeof roles === 'function' ? (roles(readTargetOptions(system, options['target-option'])) ?? {}) : roles;

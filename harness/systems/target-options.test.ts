@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
 import { builtInTargets, createRegistry } from '../../library/registry.ts';
 import { simRuntime } from '../../runtime/sim/runtime.ts';
-import { targets } from '../../targets/index.ts';
 import { unrecorded } from '../memory-journal.ts';
 import { resolveTest } from '../resolved-test.ts';
 import { runTest } from '../run.ts';
 import { defaultSpec } from '../spec.ts';
+import { registered } from './target-kind.ts';
 import { describeOptions, readTargetOptions } from './target-options.ts';
 
-const raft = targets.get('raft');
+const raft = builtInTargets.get('raft');
 
 test('what is set is set, and nothing else', () => {
   expect(readTargetOptions(raft, undefined)).toEqual({});
@@ -26,7 +26,7 @@ test.each([
 });
 
 test('a threshold says what the correct configuration has, and within which bounds', () => {
-  for (const system of targets.values()) {
+  for (const system of builtInTargets.values()) {
     for (const { field, usual, min, max } of system.thresholds ?? []) {
       expect(system.configure(system.services[0])[field], `${system.name}: ${field}`).toBe(usual);
       expect(min <= usual && usual <= max).toBe(true);
@@ -43,7 +43,7 @@ test('an option is a value of the configuration, and may decide what is promised
     options: [{ name: 'reads', values: ['confirm', 'lease'], summary: '', field: 'reads' }],
     promisesWith: ({ reads = 'confirm' }) => (reads === 'confirm' ? raft.promises : [lenient]),
   };
-  const registry = { ...createRegistry(), targets: new Map([['raft', system]]) };
+  const registry = { ...createRegistry(), targets: registered([system]) };
   const testWith = (text) =>
     resolveTest({ ...defaultSpec('raft', 'register', 1), options: { 'target-option': text } }, registry);
   expect(describeOptions(system)).toContain('reads=confirm|lease');

@@ -2,13 +2,13 @@
 import type { TargetOption, Threshold } from '../../protocol/system.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { SpecError } from '../spec.ts';
-import { type AnySystem, isThirdParty } from './container-system.ts';
+import type { RegisteredSystem } from './target-kind.ts';
 
 /** Of each system, whatever it is: its options, as they are checked here. */
 type Option = TargetOption | Threshold;
 
-const optionsOf = (system: AnySystem): readonly Option[] =>
-  isThirdParty(system) ? system.options : [...(system.options ?? []), ...(system.thresholds ?? [])];
+const optionsOf = (system: RegisteredSystem): readonly Option[] =>
+  system.kind !== 'state-machine' ? system.options : [...(system.options ?? []), ...(system.thresholds ?? [])];
 
 /**
  * The options by name, each with its value: of a container system all of them, the others with their defaults; of a
@@ -16,9 +16,13 @@ const optionsOf = (system: AnySystem): readonly Option[] =>
  *
  * @param text `name=value`, separated by commas; undefined where nothing is set.
  */
-export function readTargetOptions(system: AnySystem, text: string | undefined): Readonly<Record<string, string>> {
+export function readTargetOptions(
+  system: RegisteredSystem,
+  text: string | undefined,
+): Readonly<Record<string, string>> {
   const known = optionsOf(system);
-  const usual = isThirdParty(system) ? system.options.map(({ name, values }) => [name, values[0] as string]) : [];
+  const usual =
+    system.kind !== 'state-machine' ? system.options.map(({ name, values }) => [name, values[0] as string]) : [];
   const values: Record<string, string> = Object.fromEntries(usual);
   for (const pair of text?.split(',') ?? []) {
     const [name = '', value = ''] = pair.split(/=(.*)/s);
@@ -31,7 +35,7 @@ export function readTargetOptions(system: AnySystem, text: string | undefined): 
 }
 
 /** What an option has that is not set; undefined where there is none of that name. */
-export function usualValue(system: AnySystem, name: string): string | undefined {
+export function usualValue(system: RegisteredSystem, name: string): string | undefined {
   const option = optionsOf(system).find((each) => each.name === name);
   return option === undefined || 'values' in option ? option?.values[0] : String(option.usual);
 }
@@ -57,7 +61,7 @@ function checkValue(option: Option, value: string): void {
 }
 
 /** As a person sets it: `reads=linearizable|serializable`, the default first; `snapshot-every=200 (1 to 100000)`. */
-export const describeOptions = (system: AnySystem): readonly string[] =>
+export const describeOptions = (system: RegisteredSystem): readonly string[] =>
   optionsOf(system).map((option) =>
     'values' in option
       ? `${option.name}=${option.values.join('|')}`

@@ -1,11 +1,11 @@
 /** Holds a third-party system to its contract, so that a mistake in it is reported before anything starts. */
 import type { ServiceName } from '../../protocol/service.ts';
+import { runtimesHosting } from '../capabilities.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { nodeIdsOf, type RuntimeName, SpecError, type TestSpec } from '../spec.ts';
 import {
   type ContainerPlan,
   type ContainerSystem,
-  isContainerSystem,
   nodesOf,
   ownFolder,
   ownPorts,
@@ -15,6 +15,8 @@ import {
   type ThirdPartySystem,
 } from './container-system.ts';
 import { roleOf, rolesOf } from './roles.ts';
+import type { RegisteredSystem } from './target-kind.ts';
+import { withKind } from './target-kind.ts';
 import { readTargetOptions } from './target-options.ts';
 import { tlsFilesBeside } from './tls.ts';
 
@@ -145,7 +147,7 @@ function checkTls(system: ContainerSystem, wrong: (what: string) => SpecError): 
 
 function checkRoles(system: ContainerSystem, wrong: (what: string) => SpecError): void {
   const { roles: given } = system;
-  const roles: unknown = typeof given === 'function' ? given(readTargetOptions(system, undefined)) : given;
+  const roles: unknown = typeof given === 'function' ? given(readTargetOptions(withKind(system), undefined)) : given;
   if (roles === undefined) return;
   if (typeof roles !== 'object' || roles === null || Object.keys(roles).length === 0)
     throw wrong(`must have roles by name, as { database: { nodes: 3 } }, not ${shown(roles)}`);
@@ -198,8 +200,8 @@ export function checkClients(system: ThirdPartySystem): void {
 }
 
 /** Where a system can run, its usual runtime first: its plans say what they start. */
-export function runtimesFor(system: ThirdPartySystem): readonly RuntimeName[] {
-  if (!isContainerSystem(system)) return ['external'];
+export function runtimesFor(system: RegisteredSystem): readonly RuntimeName[] {
+  if (system.kind !== 'server') return runtimesHosting(system.kind);
   const { image } = firstPlan(system);
   if (image !== undefined && !('programs' in image)) return ['docker'];
   const inNamespaces: readonly RuntimeName[] = image === undefined ? ['namespace'] : ['docker', 'namespace'];
@@ -324,9 +326,9 @@ function* plansOf(
   size: Size,
   place: Place = {},
 ): Generator<readonly [id: string, plan: ContainerPlan]> {
-  const roles = rolesOf(system, size);
+  const roles = rolesOf(withKind(system), size);
   const ids = roles.length === 0 ? nodeIdsOf(size) : roles.flatMap(({ nodes }) => nodes);
-  const options = readTargetOptions(system, size.options['target-option']);
+  const options = readTargetOptions(withKind(system), size.options['target-option']);
   const ports = ownPorts(system);
   // Addresses that no network has (RFC 5737).
   const members = ids.map((id, index) => ({ id, address: `192.0.2.${index + 1}`, ports, ...roleOf(id, roles) }));
@@ -336,7 +338,7 @@ function* plansOf(
 
 /** The plan of the first node, under the default options. */
 export function firstPlan(system: ContainerSystem, place?: Place): ContainerPlan {
-  for (const [, plan] of plansOf(system, { nodes: nodesOf(system), options: {} }, place)) return plan;
+  for (const [, plan] of plansOf(system, { nodes: nodesOf(withKind(system)), options: {} }, place)) return plan;
   throw new SpecError(`the target ${system.name} has no nodes`);
 }
 

@@ -7,10 +7,9 @@ import type { Service, ServiceName } from '../../protocol/service.ts';
 import { configured, type Guarantee, type Target } from '../../protocol/system.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
-import { isContainerSystem, isThirdParty } from './container-system.ts';
 import { readBalance } from './load-balancing.ts';
-import { isNodeSystem, isProgram, type TestedSystem } from './program-system.ts';
 import { promisesWithin } from './promises.ts';
+import type { TestedSystem } from './target-kind.ts';
 import { readTargetOptions, usualValue } from './target-options.ts';
 import { checkUpgrade } from './validate-target.ts';
 
@@ -33,15 +32,14 @@ interface Versioned extends Version {
 /** Throws a SpecError for a bug or an option that the system does not have. */
 export function versionOf(system: TestedSystem, spec: TestSpec, service: ServiceName): Version {
   checkBug(system, spec.bug);
-  const targetOptions = isProgram(system) ? {} : readTargetOptions(system, spec.options['target-option']);
-  if (isNodeSystem(system)) {
+  const targetOptions = system.kind === 'program' ? {} : readTargetOptions(system, spec.options['target-option']);
+  if (system.kind === 'state-machine') {
     const config = configured(system, { service, bug: spec.bug, options: targetOptions });
     return { spec, config, targetOptions, promises: promisesWithin(system, targetOptions, spec) };
   }
   const isBalanced = readBalance(spec) !== 'own';
-  const promised = isThirdParty(system)
-    ? system.promisesWith?.(targetOptions, service, isBalanced, spec.nodes)
-    : undefined;
+  const promised =
+    system.kind === 'program' ? undefined : system.promisesWith?.(targetOptions, service, isBalanced, spec.nodes);
   return { spec, config: undefined, targetOptions, promises: promised ?? system.promises };
 }
 
@@ -73,7 +71,7 @@ const specOf = (spec: TestSpec, to: string): TestSpec =>
 export function withVersion<Of extends Versioned>(test: Of, to: string): Of {
   const { system, service, spec } = test;
   const version = versionOf(system, specOf(spec, to), service.name);
-  if (isContainerSystem(system)) checkUpgrade(system, spec, version.spec);
+  if (system.kind === 'server') checkUpgrade(system, spec, version.spec);
   return { ...test, ...version };
 }
 
@@ -99,7 +97,7 @@ function withChoice(spec: TestSpec, name: string, value: string): TestSpec {
 /** By which a node that was upgraded is taken back to what it ran before: the same choices, as the spec has them. */
 export function versionBefore(system: TestedSystem, spec: TestSpec, to: string): string {
   const before = (name: string): string | undefined => {
-    if (isProgram(system)) return system.program.bin;
+    if (system.kind === 'program') return system.program.bin;
     if (name === 'bug') return spec.bug ?? noBug;
     if (name === 'image') return spec.options.image ?? usualImage;
     return readTargetOptions(system, spec.options['target-option'])[name] ?? usualValue(system, name);

@@ -7,6 +7,7 @@ import { cycle, delay, nemesis, once, repeat, sequence } from '../generators/com
 import type { Completion, Execution, Runtime, Session } from '../ports.ts';
 import type { Nemesis, Registry, Workload } from '../resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../spec.ts';
+import { registered } from '../systems/target-kind.ts';
 
 const system: NodeSystem = {
   name: 'toy',
@@ -77,7 +78,7 @@ const pause: Nemesis = {
 
 export function toyRegistry(verdict: Checker['check'] = () => ({ valid: true })): Registry {
   return {
-    targets: new Map([['toy', system]]),
+    targets: registered([system]),
     services: new Map([['register', service]]),
     workloads: new Map([
       ['writes', workload(verdict)],

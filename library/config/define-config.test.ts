@@ -85,6 +85,6 @@ describe('refuses', () => {
       { ...own, name: 'redis' },
     ];
     const { targets: used } = defineConfig({ targets: targets as never });
-    expect(createRegistry({ own: { targets: used } }).targets.get('redis')).toBe(used[1]);
+    expect(createRegistry({ own: { targets: used } }).targets.get('redis')).toMatchObject(used[1]);
   });
 });

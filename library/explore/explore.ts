@@ -6,10 +6,10 @@ import { Exploration, type Progress } from '../../exploring/exploration.ts';
 import type { Doubt } from '../../exploring/job.ts';
 import { spaceOf } from '../../exploring/settings.ts';
 import type { Violation } from '../../exploring/violation.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
 import { SpecError } from '../../harness/spec.ts';
-import { isNodeSystem } from '../../harness/systems/program-system.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
 import type { LibraryOptions } from '../options/table.ts';
@@ -76,7 +76,7 @@ export async function explore<State, Config, B extends Body, D extends Descripti
   const prepared = await prepareTest('explore', fields);
   const { spec, registry, isLocal, given, options } = prepared;
   const { system } = prepared.test;
-  if (!isNodeSystem(system) || spec.runtime !== 'sim') {
+  if (system.kind !== 'state-machine' || !capabilitiesOf(spec.runtime).deterministic) {
     throw new SpecError(`explore needs a target that runs in the simulator, and ${spec.target} does not`);
   }
   if (isLocal && options.queue !== undefined) throw new SpecError(localPartsInQueue);

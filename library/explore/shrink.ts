@@ -1,6 +1,7 @@
 /** `shrink`: minimizes a stored run that has a violation. */
 import { availableParallelism } from 'node:os';
 import { violationOf } from '../../exploring/violation.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Results } from '../../harness/results.ts';
 import type { Body } from '../../protocol/message.ts';
@@ -60,7 +61,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
 }
 
 function checkShrinkable(path: string, { spec, results }: RecordedRun): void {
-  if (spec.runtime !== 'sim') {
+  if (!capabilitiesOf(spec.runtime).deterministic) {
     throw new BadInput(
       `${path} ran in the ${spec.runtime} runtime: only runs of the simulator can be done again, smaller`,
     );

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { defaultSpec, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
+import { registered } from '../../harness/systems/target-kind.ts';
 import { History } from '../../history/history.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
 import { cache } from '../../targets/cache/system.ts';
@@ -42,7 +43,7 @@ test('a run that ends in an error is told up to it', async () => {
     if (event.type === 'message' && event.message.body.type === 'read') throw new Error('no reads');
     return cache.step(node, event);
   };
-  const targets = new Map([['cache', { ...cache, step } as unknown as NodeSystem]]);
+  const targets = registered([{ ...cache, step } as unknown as NodeSystem]);
   const threw = { checker: 'nodes', kind: 'threw', reason: 'no reads', isVisible: false };
   const text = await described({ spec, violation: threw, isSmallest: true }, { ...createRegistry(), targets });
   expect(text).toContain('5.000 s  Process 2 asks n3: read of key 4.\n  Then the run ends in an error: no reads\n');
@@ -69,7 +70,7 @@ test('a violation that does not show again is no story, and its schedule takes t
   let reads = 0;
   const step: typeof cache.step = (node, event) =>
     event.type === 'message' && event.message.body.type === 'read' && reads++ === 1 ? [] : cache.step(node, event);
-  const registry = { ...createRegistry(), targets: new Map([['cache', { ...cache, step } as unknown as NodeSystem]]) };
+  const registry = { ...createRegistry(), targets: registered([{ ...cache, step } as unknown as NodeSystem]) };
   const first = await storeFinding({ spec, violation }, createRegistry());
   const small = { spec: { ...spec, bug: null }, violation, isSmallest: true };
   const stored = await storeFinding(small, registry);

@@ -4,6 +4,7 @@
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Job, JobReport } from '../../exploring/job.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -55,7 +56,7 @@ export function refusalOf(block: Block, { targets }: Registry, hasConfig: boolea
     if (!targets.has(spec?.target)) {
       return `a worker does not know the target ${String(spec?.target)}: it must be started with --config and the file that has it`;
     }
-    if (spec.runtime !== 'sim' || spec.program !== undefined || spec.config !== undefined) {
+    if (!capabilitiesOf(spec.runtime).deterministic || spec.program !== undefined || spec.config !== undefined) {
       return 'a worker runs tests in the simulator only, of targets that it knows itself';
     }
   }

@@ -1,5 +1,6 @@
 /** What killed runs have left in clusters that ran before them, undone as their configurations say. */
-import { isExternalCluster } from '../../harness/systems/external-cluster.ts';
+
+import { registered } from '../../harness/systems/target-kind.ts';
 import { describeLeft, undoLeft } from '../../runtime/external/leftovers.ts';
 import { type Left, listLeft, pathOf } from '../../runtime/external/record.ts';
 import { RuntimeFailed } from '../../runtime/failure.ts';
@@ -35,8 +36,8 @@ async function undo(left: Left): Promise<void> {
   process.chdir(left.folder);
   try {
     const config = await findConfig(left.config);
-    const cluster = config?.targets.find(({ name }) => name === left.target);
-    if (cluster === undefined || !isExternalCluster(cluster)) {
+    const cluster = registered(config?.targets ?? []).get(left.target);
+    if (cluster?.kind !== 'existing-cluster') {
       throw new Error(`${left.config} has no cluster ${left.target} any more`);
     }
     await undoLeft(left, cluster);

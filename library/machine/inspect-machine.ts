@@ -6,12 +6,8 @@ import type { FaultName } from '../../harness/fault.ts';
 import type { Runtime } from '../../harness/ports.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { RuntimeName } from '../../harness/spec.ts';
-import {
-  type AnySystem,
-  type ContainerSystem,
-  isContainerSystem,
-  toHave,
-} from '../../harness/systems/container-system.ts';
+import { type ContainerSystem, toHave } from '../../harness/systems/container-system.ts';
+import type { OfKind, RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { askKernel } from '../../runtime/docker/ask-kernel.ts';
@@ -80,8 +76,8 @@ export async function inspectMachine(config: string | undefined): Promise<Machin
 /** Without these, some faults are missing, or the runtime namespace, but containers are not. */
 const dispensable: readonly string[] = ['namespaces', 'kernel: redirect', 'kernel: netem', 'libfaketime', 'disks'];
 
-const containerSystems = (registry: Registry): readonly ContainerSystem[] =>
-  [...registry.targets.values()].filter(isContainerSystem);
+const containerSystems = (registry: Registry): readonly OfKind<'server'>[] =>
+  [...registry.targets.values()].filter((system) => system.kind === 'server');
 
 /** The programs of this machine that are put into the image of a system. */
 function findPrograms(system: ContainerSystem): readonly Finding[] {
@@ -174,7 +170,7 @@ const findingsOf = (kernel: Kernel): readonly Finding[] =>
 
 /** A column for each runtime, and one for each third-party system, where it usually runs of those. */
 async function findFaults(names: readonly RuntimeName[], registry: Registry): Promise<readonly NemesisRow[]> {
-  const hosts: (readonly [name: string, runtime: Runtime, system?: AnySystem])[] = [];
+  const hosts: (readonly [name: string, runtime: Runtime, system?: RegisteredSystem])[] = [];
   const opened = new Map<RuntimeName, Runtime>();
   for (const name of names) {
     const runtime = (await registry.runtimes.get(name)?.()) as Runtime;
@@ -200,5 +196,5 @@ async function findFaults(names: readonly RuntimeName[], registry: Registry): Pr
   ];
 }
 
-const refusal = (runtime: Runtime, faults: readonly FaultName[], system?: AnySystem): string | null =>
+const refusal = (runtime: Runtime, faults: readonly FaultName[], system?: RegisteredSystem): string | null =>
   faults.map((fault) => runtime.refuses(fault, system)).find((reason) => reason !== undefined) ?? null;

@@ -1,4 +1,6 @@
 /** The rows of the option table that describe a test. The key of each row is its field in the library. */
+
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
 import { balancePolicies, defaultSpec, nemesisBudgets, runtimeNames, type TestSpec } from '../../harness/spec.ts';
@@ -272,7 +274,8 @@ export const testOptions = {
     help: 'deep-freeze every message and record, to catch targets that change them; sim only',
     commands: ['test', 'explore'],
     goesTo: 'spec.options',
-    misuse: ({ runtime }) => (runtime === 'sim' ? undefined : 'needs --runtime sim: other runtimes share no objects'),
+    misuse: ({ runtime }) =>
+      capabilitiesOf(runtime).inProcess ? undefined : 'needs --runtime sim: other runtimes share no objects',
   },
   concurrency: {
     flags: '--concurrency <n>',

@@ -5,6 +5,7 @@
 import { availableParallelism } from 'node:os';
 import { type Validity, worst } from '../../checkers/checker.ts';
 import type { Violation } from '../../exploring/violation.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { reproduceCommand } from '../../harness/results.ts';
 import type { Session } from '../progress.ts';
@@ -88,6 +89,6 @@ async function replayFile(
 export async function prepareSchedule(file: string, config: string | undefined, parts: Parts = {}): Promise<Subject> {
   const subject = await prepareTest('test', { schedule: file, config, loadsDefaultConfig: true }, {}, parts);
   const { runtime } = subject.spec;
-  if (runtime === 'sim') return subject;
+  if (capabilitiesOf(runtime).deterministic) return subject;
   throw new BadInput(`${file} is for the ${runtime} runtime: only schedules for the simulator are replayed`);
 }

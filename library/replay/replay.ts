@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { Journal } from '../../harness/ports.ts';
@@ -77,7 +78,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
 }
 
 function checkReplayable(path: string, { spec, results }: RecordedRun): void {
-  if (spec.runtime !== 'sim') {
+  if (!capabilitiesOf(spec.runtime).deterministic) {
     throw new BadInput(
       `${path} ran in the ${spec.runtime} runtime, where real time decides: only runs of the simulator can be replayed, but ${asTyped('ftest check')} judges its history again`,
     );

@@ -1,4 +1,6 @@
 /** Performs one run of a spec. Every command that runs a test ends up here. */
+
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import type { Journal, Runtime } from '../../harness/ports.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import { type RunOutcome, runTest } from '../../harness/run.ts';
@@ -27,7 +29,7 @@ export function perform(
   journal: Journal,
   signal?: AbortSignal,
 ): Promise<TestedRun> {
-  const isWatched = spec.config !== undefined && spec.runtime === 'sim';
+  const isWatched = spec.config !== undefined && capabilitiesOf(spec.runtime).inProcess;
   return performWith(isWatched ? watchedRuntime : (runtime) => runtime, spec, registry, journal, signal);
 }
 

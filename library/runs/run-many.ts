@@ -1,5 +1,6 @@
 /** `runMany`: one test with many seeds. The first run that fails is stored with a report; runs that pass are not. */
 import { availableParallelism } from 'node:os';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import type { Body } from '../../protocol/message.ts';
@@ -58,7 +59,7 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
     if (junit !== undefined || shard !== undefined) each.push(results);
     session.emit({ type: 'run', results });
   };
-  const search = spec.runtime === 'sim' ? searchSimulator : searchRealTime;
+  const search = capabilitiesOf(spec.runtime).deterministic ? searchSimulator : searchRealTime;
   const { tally, firstFailure } = await search(
     { ...subject, spec },
     { ...options, runs: seeds.runs, onOutcome },
@@ -79,7 +80,7 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
 }
 
 function checkQueue({ spec, isLocal }: Subject, { runs, forMs }: Options<'test'>): void {
-  if (runs === undefined || forMs !== undefined || spec.runtime !== 'sim') {
+  if (runs === undefined || forMs !== undefined || !capabilitiesOf(spec.runtime).deterministic) {
     throw new SpecError(
       '--queue goes with --runs N, without --for, and with the simulator: other machines do these runs',
     );

@@ -5,6 +5,7 @@ import { dirname, relative, resolve, sep } from 'node:path';
 import type { Validity } from '../../checkers/checker.ts';
 import { canonicalModel, implies, prohibitedAnomalies } from '../../checkers/transactional/consistency-models.ts';
 import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -55,7 +56,7 @@ export async function scorecard<State, Config, B extends Body, D extends Descrip
   checkStore(options.store);
   await session.emit({ type: 'start', spec: calm });
   const size = Math.min(availableParallelism(), options.runs);
-  const pool = runtime === 'sim' ? startRunPool(size, isLocal ? registry : undefined) : undefined;
+  const pool = capabilitiesOf(runtime).deterministic ? startRunPool(size, isLocal ? registry : undefined) : undefined;
   const rows: ScorecardRow[] = [];
   try {
     for (const spec of specs) {

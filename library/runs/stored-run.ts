@@ -1,4 +1,6 @@
 /** Gives a run a folder in the store: the history as it happens, and then the results and reports. */
+
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { MemoryJournal, unrecorded } from '../../harness/memory-journal.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
@@ -63,7 +65,7 @@ export async function withMessagesOfMoment(
 ): Promise<TestedRun> {
   const { messages, spec, results } = outcome;
   if (messages === undefined || messages.sentUs.length === messages.total) return outcome;
-  if (spec.runtime !== 'sim' || results.valid !== false || signal.aborted) return outcome;
+  if (!capabilitiesOf(spec.runtime).deterministic || results.valid !== false || signal.aborted) return outcome;
   const fullMs = (messages.sentUs.at(-1) ?? 0) / 1000;
   const { momentOfInterest } = await import('../../reports/html/html.ts');
   const atMs = momentOfInterest(outcome);

@@ -12,9 +12,10 @@ import {
   type TestSpec,
   usualNemesisIntervalMs,
 } from '../../harness/spec.ts';
-import { isThirdParty, nodesOf } from '../../harness/systems/container-system.ts';
-import { programSystem, type TestedSystem } from '../../harness/systems/program-system.ts';
+import { nodesOf } from '../../harness/systems/container-system.ts';
+import { programSystem } from '../../harness/systems/program-system.ts';
 import { withNodeNames } from '../../harness/systems/roles.ts';
+import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import { commandNames } from '../command-names.ts';
 import { type Options, optionsOf } from '../options/table.ts';
@@ -70,7 +71,7 @@ function ofTarget({ target, registry, seed }: SpecSource, { workload, nodes, run
   }
   const count = typeof nodes === 'number' ? nodes : nodesOf(system);
   const base = defaultSpec(system.name, workload ?? system.defaultWorkload, seed, count);
-  return { system, base: { ...base, runtime: runtime ?? (isThirdParty(system) ? runtimesFor(system)[0]! : 'sim') } };
+  return { system, base: { ...base, runtime: runtime ?? runtimesFor(system)[0]! } };
 }
 
 function ofProgram({ target, seed }: SpecSource, program: ProgramSpec, options: SpecOptions): Base {

@@ -2,8 +2,9 @@
 
 import type { Nemesis, Registry, Workload } from '../../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
-import { type AnySystem, type ContainerSystem, isThirdParty } from '../../harness/systems/container-system.ts';
-import { type ExternalCluster, isExternalCluster } from '../../harness/systems/external-cluster.ts';
+import type { AnySystem, ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ExternalCluster } from '../../harness/systems/external-cluster.ts';
+import { withKind } from '../../harness/systems/target-kind.ts';
 import { completeCluster } from '../../harness/systems/validate-cluster.ts';
 import { checkSystem } from '../../harness/systems/validate-target.ts';
 import type { Body } from '../../protocol/message.ts';
@@ -64,9 +65,9 @@ export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
     workloads: [workload].filter(isNamedObject) as Workload[],
     nemeses: [nemesis].flat().filter(isNamedObject) as Nemesis[],
   };
-  for (const system of own.targets) {
-    if (isExternalCluster(system)) completeCluster(system);
-    else if (isThirdParty(system)) checkSystem(system);
+  for (const system of own.targets.map(withKind)) {
+    if (system.kind === 'existing-cluster') completeCluster(system);
+    else if (system.kind !== 'state-machine') checkSystem(system);
   }
   return {
     names: {

@@ -1,8 +1,9 @@
 /** Turns the input of any command into a test that is ready to run, and fails early if it cannot be. */
 import { basename } from 'node:path';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
-import { isThirdParty } from '../../harness/systems/container-system.ts';
+import { withKind } from '../../harness/systems/target-kind.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { workloads } from '../../workloads/index.ts';
 import { findConfig, type LoadedConfig } from '../config/config.ts';
@@ -169,8 +170,8 @@ const usesConfig = ({ target, workload, nemesis }: TestSpec, config: LoadedConfi
 /** Outside the simulator, each node's process must be able to load the code of a custom state machine. */
 function checkHosting({ target, runtime }: TestSpec, config: LoadedConfig | undefined, own: OwnParts = {}): void {
   const isStateMachineOf = ({ targets = [] }: OwnParts): boolean =>
-    targets.some((system) => system.name === target && !isThirdParty(system));
-  if (isStateMachineOf(own) && runtime !== 'sim') {
+    targets.some((system) => system.name === target && withKind(system).kind === 'state-machine');
+  if (isStateMachineOf(own) && !capabilitiesOf(runtime).inProcess) {
     throw new SpecError(`${target} is a target of your own, which runs in the runtime sim only, not in ${runtime}`);
   }
   if (config !== undefined && isStateMachineOf(config) && runtime === 'docker') {

@@ -3,6 +3,8 @@
  * script; charts, the timeline, and what is around a counterexample are drawn by the page's own code (client/) from
  * what is packed into the page.
  */
+
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import type { RecordedMessages } from '../../harness/message-log.ts';
@@ -261,7 +263,7 @@ function heading({ results, spec }: ReportInput): Markup {
     [displayCount(stats.fail - refused), 'fail'],
     [displayCount(stats.info), 'info'],
     [displayCount(Object.values(results.faults).reduce((sum, count) => sum + count, 0)), 'faults'],
-    [displayMs(results.simulatedMs), results.runtime === 'sim' ? 'simulated' : 'run time'],
+    [displayMs(results.simulatedMs), capabilitiesOf(results.runtime).virtualTime ? 'simulated' : 'run time'],
     [displayMs(results.wallMs), 'wall time'],
   ];
   return markup`<header class="${classOf[`${results.valid}`]}"><p class="identity">${results.target}<span>${results.workload}</span><span>${describeNemeses(
@@ -275,7 +277,7 @@ function heading({ results, spec }: ReportInput): Markup {
 
 /** A page of its own, which is made when somebody asks for it. `ftest serve` has it behind the link. */
 function playground({ store }: Results, { runtime, config }: TestSpec): Part {
-  if (store === null || runtime !== 'sim') return null;
+  if (store === null || !capabilitiesOf(runtime).deterministic) return null;
   const link = config === undefined ? markup`<a href="playground.html" hidden>the playground</a>` : null;
   return markup`<p class="playground">Go through it step by step, or change it: ${link}<code>${asTyped(`ftest playground ${shellWord(store)}`)}</code></p>`;
 }

@@ -1,11 +1,13 @@
 /** The playground as a file: the simulator, the test to begin with, and what is on the page before its code runs. */
+
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
 import { markup } from '../html/markup.ts';
 import { builtAssets, renderPage, section } from '../html/page.ts';
 
 /** Why a run cannot be played again in a page, in a sentence; undefined where it can. */
 export const notPlayable = ({ runtime }: TestSpec): string | undefined =>
-  runtime === 'sim'
+  capabilitiesOf(runtime).deterministic
     ? undefined
     : `it ran in the runtime ${runtime}, where real time decides: the playground has runs of the simulator`;
 

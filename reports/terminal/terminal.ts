@@ -1,6 +1,7 @@
 /** The summary that a person reads when a run ends: the verdict first, the line that reproduces it last. */
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Results } from '../../harness/results.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
@@ -187,7 +188,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   if (results.servers !== undefined) writer.field('server', describeServers(results));
   writer.field(
     'time',
-    results.runtime === 'sim'
+    capabilitiesOf(results.runtime).virtualTime
       ? `${displayMs(results.simulatedMs)} simulated in ${displayMs(results.wallMs)}`
       : `${displayMs(results.wallMs)}, ${results.runtime} runtime`,
   );

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, test, vi } from 'vitest';
 import { SpecError } from '../../harness/spec.ts';
 import { type ContainerSystem, nodesOf, type Placement } from '../../harness/systems/container-system.ts';
+import { withKind } from '../../harness/systems/target-kind.ts';
 import { checkPlan, completeTarget } from '../../harness/systems/validate-target.ts';
 import { etcd } from '../../targets/real/etcd/system.ts';
 import { findProgram } from '../installed.ts';
@@ -375,7 +376,7 @@ describe('the words of a command', () => {
 const composed = (system: ContainerSystem, nemesis: readonly string[], until: RealRun['until']) =>
   runUntil(system, {
     runtime: () => dockerRuntime({ program: 'none' }),
-    spec: { runtime: 'docker', nodes: nodesOf(system), nemesis },
+    spec: { runtime: 'docker', nodes: nodesOf(withKind(system)), nemesis },
     until,
   });
 

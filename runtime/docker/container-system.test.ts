@@ -12,6 +12,7 @@ import { isThorough } from '../../dev/testing/cases.ts';
 import type { Runtime } from '../../harness/ports.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import { withKind } from '../../harness/systems/target-kind.ts';
 import { findLibfaketime } from '../installed.ts';
 import { runLabel } from '../os/labels.ts';
 import { type Bundle, bundle } from '../testing/bundle.ts';
@@ -252,10 +253,10 @@ describe.skipIf(whyNoDocker !== undefined)('a third-party system', () => {
   test('is asked only for faults that it can take', async () => {
     const { refuses } = await runtime();
     expect(refuses('bump')).toBeUndefined();
-    expect(refuses('bump', tinyRegister())).toContain('clock');
-    expect(refuses('delay', tinyRegister())).toBeUndefined();
-    expect(refuses('delay', tinyRegister({ peerPorts: [] }))).toContain('peerPorts');
-    expect(refuses('partition', tinyRegister())).toBeUndefined();
+    expect(refuses('bump', withKind(tinyRegister()))).toContain('clock');
+    expect(refuses('delay', withKind(tinyRegister()))).toBeUndefined();
+    expect(refuses('delay', withKind(tinyRegister({ peerPorts: [] })))).toContain('peerPorts');
+    expect(refuses('partition', withKind(tinyRegister()))).toBeUndefined();
     await expect(run(tinyRegister(), { nemesis: ['clock'] })).rejects.toThrow(/cannot inject the fault bump/);
   });
 });

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
-import { isContainerSystem, namedImage } from '../../harness/systems/container-system.ts';
+import { namedImage } from '../../harness/systems/container-system.ts';
 import { type Disks, disksFor } from '../fuse-disk/disks.ts';
 import { unlessAborted } from '../interruption.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
@@ -146,7 +146,7 @@ async function prepare(
   const { system } = test;
   const podImage = await ensurePodImage(docker);
   const containers = new Containers({ docker, podImage, labels, proxyProgram, announce, disks });
-  if (isContainerSystem(system)) return { containers, hosting: new SystemNodes(system, test, containers) };
+  if (system.kind === 'server') return { containers, hosting: new SystemNodes(system, test, containers) };
   const boxOf = async (id: string, each: Test): Promise<Box> => {
     const instead = namedImage(each.spec);
     const base = instead === undefined ? undefined : (await containers.ensureImage(instead)).name;
@@ -161,8 +161,8 @@ async function prepare(
 
 function howToLookInside(run: string, { system, nodeIds }: Test): string {
   const node = `ftest-${run}-${nodeIds[0]}`;
-  const program = isContainerSystem(system) ? 'sh' : nodeBinary;
-  const inside = isContainerSystem(system) ? 'if its image has a shell' : `data in ${dataFolder}`;
+  const program = system.kind === 'server' ? 'sh' : nodeBinary;
+  const inside = system.kind === 'server' ? 'if its image has a shell' : `data in ${dataFolder}`;
   return `kept run ${run}. To look inside:
   docker ps --filter label=${runLabel}=${run}
   docker exec -it ${node}-pod bash    its network: nft list ruleset; tc qdisc

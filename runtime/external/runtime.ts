@@ -4,8 +4,8 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import { driveRealTime } from '../../harness/real-time-driver.ts';
-import type { AnySystem } from '../../harness/systems/container-system.ts';
-import { canBeInjected, type ExternalCluster, isExternalCluster } from '../../harness/systems/external-cluster.ts';
+import { canBeInjected, type ExternalCluster } from '../../harness/systems/external-cluster.ts';
+import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { unlessAborted } from '../interruption.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
 import { onFatalSignal } from '../os/signals.ts';
@@ -32,9 +32,9 @@ export const externalRuntime = (options: ExternalOptions = {}): Runtime => ({
   execute: (session) => execute(session, options),
 });
 
-function refusalOf(fault: FaultName, system?: AnySystem): string | undefined {
+function refusalOf(fault: FaultName, system?: TestedSystem): string | undefined {
   if (!canBeInjected(fault)) return 'there is no way to say how it is injected into a cluster that runs already';
-  if (system === undefined || !isExternalCluster(system) || canBeInjected(fault, system.faults)) return undefined;
+  if (system?.kind !== 'existing-cluster' || canBeInjected(fault, system.faults)) return undefined;
   return `${system.name} does not say how: give its faults a ${fault}`;
 }
 

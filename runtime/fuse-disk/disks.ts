@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import { SpecError } from '../../harness/spec.ts';
-import { isContainerSystem } from '../../harness/systems/container-system.ts';
 import { askSystem } from '../ask-system.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
@@ -55,7 +54,7 @@ export const diskFaults: ReadonlySet<FaultName> = new Set<FaultName>([
 
 /** Those of a test in which some are to fail; undefined for others, and for ftest's own nodes, whose hosts do it. */
 export async function disksFor(test: Test, program: string, labels: Labels): Promise<Disks | undefined> {
-  const fault = isContainerSystem(test.system) ? test.faults?.find((each) => diskFaults.has(each)) : undefined;
+  const fault = test.system.kind === 'server' ? test.faults?.find((each) => diskFaults.has(each)) : undefined;
   if (fault === undefined) return undefined;
   if (labels[keptLabel] === undefined) return Disks.open(program, labels);
   throw new SpecError(`what --keep keeps has no disks any more when ftest ends: leave it out, or the fault ${fault}`);

@@ -1,7 +1,7 @@
 /** Which faults nodes that are plain processes cannot have. */
 
 import type { FaultName } from '../../harness/fault.ts';
-import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { OfKind } from '../../harness/systems/target-kind.ts';
 import { firstPlan } from '../../harness/systems/validate-target.ts';
 import { diskFaults } from '../fuse-disk/disks.ts';
 import { refusalsOfOneProcess } from '../one-process.ts';
@@ -23,7 +23,7 @@ const refusals: Readonly<Partial<Record<FaultName, string>>> = {
 };
 
 /** Why not; undefined for what they can. */
-export function loopbackRefusalOf(fault: FaultName, system: ContainerSystem): string | undefined {
+export function loopbackRefusalOf(fault: FaultName, system: OfKind<'server'>): string | undefined {
   if (diskFaults.has(fault)) return `plain processes write to the disk of this machine: ${instead}`;
   return (
     refusals[fault] ??

@@ -7,8 +7,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
-import { isContainerSystem } from '../../harness/systems/container-system.ts';
-import type { TestedSystem } from '../../harness/systems/program-system.ts';
+import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { disksFor } from '../fuse-disk/disks.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
@@ -56,7 +55,7 @@ export async function namespaceRuntime(options: NamespaceOptions): Promise<Runti
 
 /** A proxy is known by its group, and a user namespace has one group only. */
 const refusalWithoutRoot = (fault: FaultName, system: TestedSystem | undefined): string | undefined =>
-  fault === 'delay' && system !== undefined && isContainerSystem(system) && (!isRoot() || soleUser() !== undefined)
+  fault === 'delay' && system?.kind === 'server' && (!isRoot() || soleUser() !== undefined)
     ? 'proxies delay what its nodes send, and to tell them from the nodes takes root, as by sudo'
     : undefined;
 
@@ -116,7 +115,7 @@ function host(
   observer: Observer,
   { program, argumentsOf = () => [] }: NamespaceOptions,
 ): Hosting {
-  if (isContainerSystem(test.system)) return new SystemNodes(test.system, test, processes);
+  if (test.system.kind === 'server') return new SystemNodes(test.system, test, processes);
   if (!existsSync(program)) throw new Error(`the nodes' program ${program} is missing: run npm run build`);
   const commandOf = (each: Test): Command => [
     process.execPath,

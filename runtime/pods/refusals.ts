@@ -4,8 +4,8 @@
  */
 
 import type { FaultName } from '../../harness/fault.ts';
-import { type ContainerSystem, isContainerSystem } from '../../harness/systems/container-system.ts';
-import type { TestedSystem } from '../../harness/systems/program-system.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { firstPlan } from '../../harness/systems/validate-target.ts';
 import { diskFaults } from '../fuse-disk/disks.ts';
 import { lackOfDisks } from '../fuse-disk/missing.ts';
@@ -44,7 +44,7 @@ function refusalOfDisk(system: ContainerSystem): string | undefined {
 
 /** Why a fault cannot be injected into the nodes of a system, in pods on this kernel; undefined where it can. */
 export function refusalOf(fault: FaultName, kernel: Kernel, system: TestedSystem | undefined): string | undefined {
-  const others = system !== undefined && isContainerSystem(system) ? system : undefined;
+  const others = system?.kind === 'server' ? system : undefined;
   if (others !== undefined && diskFaults.has(fault)) return refusalOfDisk(others);
   const refusal = others === undefined ? undefined : refusalOfOthers(fault, kernel, others);
   const hasOneProcess = others === undefined || firstPlan(others).processes === undefined;

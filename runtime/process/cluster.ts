@@ -16,7 +16,6 @@ import type { Completion, Execution } from '../../harness/ports.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { isProgram } from '../../harness/systems/program-system.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { stringifyExact } from '../../protocol/exact-json.ts';
@@ -132,7 +131,7 @@ export class Cluster implements ClusterView, Surroundings {
     this.#commandOf = (each, id) => command(each, join(directory, id));
     this.#random = randomStream(test.spec.seed, 'services');
     this.#programNetwork = programNetwork(test.spec, randomStream(test.spec.seed, 'latency'));
-    const ofProgram = isProgram(test.system);
+    const ofProgram = test.system.kind === 'program';
     this.#misconduct = ofProgram ? new Misconduct((id) => this.#nodes.get(id)?.lastLines ?? []) : undefined;
     this.#workload = test.spec.workload;
     this.#clients = new Clients(test.service, (answer) => this.#misconduct?.answered(answer));

@@ -8,8 +8,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import { driveRealTime } from '../../harness/real-time-driver.ts';
-import { isContainerSystem } from '../../harness/systems/container-system.ts';
-import { isProgram } from '../../harness/systems/program-system.ts';
 import { unlessAborted } from '../interruption.ts';
 import { loopbackRefusalOf } from '../loopback/refusals.ts';
 import { executeOnLoopback } from '../loopback/run.ts';
@@ -25,14 +23,14 @@ export function processRuntime(command: NodeCommand, options: Omit<ClusterOption
   return Promise.resolve({
     name: 'process',
     refuses: (fault, system) =>
-      system !== undefined && isContainerSystem(system)
+      system?.kind === 'server'
         ? loopbackRefusalOf(fault, system)
         : (refusalOfMembership(fault, system) ??
           refusals[fault] ??
-          (system !== undefined && isProgram(system) ? refusalsOfPrograms[fault] : undefined)),
+          (system?.kind === 'program' ? refusalsOfPrograms[fault] : undefined)),
     refusesMoments: whyNoMoments,
     execute: (session) =>
-      isContainerSystem(session.test.system)
+      session.test.system.kind === 'server'
         ? executeOnLoopback(session, session.test.system)
         : execute(session, { ...options, command }),
   });

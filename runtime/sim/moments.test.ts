@@ -5,6 +5,7 @@ import { randomStream } from '../../harness/random.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
+import { registered } from '../../harness/systems/target-kind.ts';
 import type { Op } from '../../history/op.ts';
 import { createRegistry } from '../../library/registry.ts';
 import type { Description, Effect } from '../../protocol/node.ts';
@@ -16,7 +17,7 @@ import { simRuntime } from './runtime.ts';
 
 async function run(system: NodeSystem, settings: Partial<TestSpec>) {
   const ops: Op[] = [];
-  const registry = { ...createRegistry(), targets: new Map([[system.name, system]]) };
+  const registry = { ...createRegistry(), targets: registered([system]) };
   const spec = { ...defaultSpec(system.name, system.defaultWorkload, 1), ...settings };
   const journal = { record: (op: Op) => void ops.push(op), log() {}, flush() {} };
   const { results } = await runTest(resolveTest(spec, registry), simRuntime(), journal);

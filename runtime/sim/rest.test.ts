@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec } from '../../harness/spec.ts';
+import { registered } from '../../harness/systems/target-kind.ts';
 import { createRegistry } from '../../library/registry.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description, Event } from '../../protocol/node.ts';
@@ -46,7 +47,7 @@ function nodes(changes: {
 }
 
 async function runWith(system: NodeSystem, settings = {}) {
-  const registry = { ...createRegistry(), targets: new Map([[system.name, system]]) };
+  const registry = { ...createRegistry(), targets: registered([system]) };
   const spec = {
     ...defaultSpec(system.name, 'echo', 1),
     timeLimitMs: 2000,

@@ -5,6 +5,7 @@ import { unrecorded } from '../../harness/memory-journal.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec } from '../../harness/spec.ts';
+import { registered } from '../../harness/systems/target-kind.ts';
 import { createRegistry } from '../../library/registry.ts';
 
 const registry = createRegistry();
@@ -144,7 +145,7 @@ describe('when clients are done', () => {
       const type = event.message?.body.type;
       return type === 'chat' ? chats(answers) : [...echo.step(state, event), ...chats(type === 'echo' ? width : 0)];
     };
-    const targets = new Map([['echo', { ...echo, step }]]);
+    const targets = registered([{ ...echo, step }]);
     const resolved = resolveTest({ ...specOf('echo', 1), timeLimitMs: 10 }, { ...registry, targets });
     return (await runTest(resolved, await registry.runtimes.get('sim')(), unrecorded)).results.checkers.recovery;
   }

@@ -11,6 +11,7 @@ import type { Results } from '../../harness/results.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec, type RuntimeName, type TestSpec } from '../../harness/spec.ts';
 import type { AnySystem } from '../../harness/systems/container-system.ts';
+import { registered } from '../../harness/systems/target-kind.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { nemeses } from '../../nemesis/index.ts';
@@ -104,7 +105,7 @@ export async function runUntil(system: AnySystem, run: RealRun): Promise<Results
       ...spec,
     },
     {
-      targets: byName([system]),
+      targets: registered([system]),
       services,
       workloads: byName(lastingWorkloads),
       nemeses: byName(lastingNemeses),

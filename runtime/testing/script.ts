@@ -3,6 +3,7 @@ import { type Fault, type FaultName, inverses } from '../../harness/fault.ts';
 import type { ClusterView } from '../../harness/generators/generator.ts';
 import type { Completion, Decider, Decision, Execution, Runtime } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
+import { withKind } from '../../harness/systems/target-kind.ts';
 import type { Op, Process } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { type Become, type Memory, type Perform, puppet, puppetService } from './puppet.ts';
@@ -150,7 +151,7 @@ function puppetTest(nodes: number): Test {
     targetOptions: {},
     promises: puppet.promises,
     nodeIds: Array.from({ length: nodes }, (_, i) => `n${i + 1}`),
-    system: puppet,
+    system: withKind(puppet),
     config: puppet.configure('echo'),
     service: puppetService,
     generator: { op: () => null, update: (): never => undefined as never },

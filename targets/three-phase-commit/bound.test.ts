@@ -8,6 +8,7 @@ import { Interpreter } from '../../harness/interpreter.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import { registered } from '../../harness/systems/target-kind.ts';
 import { createRegistry } from '../../library/registry.ts';
 import type { Description } from '../../protocol/node.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
@@ -57,7 +58,7 @@ async function run(seed: number): Promise<Seen> {
     rate: 60,
   };
   const registry = createRegistry();
-  const test = resolveTest(spec, { ...registry, targets: new Map([[observed.name, observed]]) });
+  const test = resolveTest(spec, { ...registry, targets: registered([observed]) });
   const takenOver: { node: string; time: number; tx: string }[] = [];
   const { nodeChanges, duration } = await simRuntime().execute({
     test,

@@ -7,6 +7,7 @@ import type { Journal } from '../../harness/ports.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import { type RunOutcome, runTest } from '../../harness/run.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import { registered } from '../../harness/systems/target-kind.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { services } from '../../protocol/services/index.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
@@ -28,7 +29,7 @@ export interface RaftRun extends Partial<Omit<TestSpec, 'target'>> {
 /** Ten seconds with partitions and kills, about a second apart, where nothing else is said. */
 export function runOnRaft({ system = raft as unknown as NodeSystem, ...settings }: RaftRun): Promise<RunOutcome> {
   const registry: Registry = {
-    targets: new Map([[system.name, system]]),
+    targets: registered([system]),
     services,
     workloads,
     nemeses,

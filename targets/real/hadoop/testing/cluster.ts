@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { isThorough } from '../../../../dev/testing/cases.ts';
 import type { ContainerPlan, ContainerSystem, Placement } from '../../../../harness/systems/container-system.ts';
 import { rolesOf } from '../../../../harness/systems/roles.ts';
+import { withKind } from '../../../../harness/systems/target-kind.ts';
 import { readTargetOptions } from '../../../../harness/systems/target-options.ts';
 import { whyNoNamespaces } from '../../../../runtime/testing/namespaces.ts';
 
@@ -13,11 +14,17 @@ export function planOf(
   option?: string,
   besides?: Partial<Placement>,
 ): ContainerPlan {
-  const members = rolesOf(system, { nodes: 3, options: {} })
+  const members = rolesOf(withKind(system), { nodes: 3, options: {} })
     .flatMap(({ role, nodes }) => nodes.map((node) => ({ id: node, role })))
     .map((member, i) => ({ ...member, address: `127.0.0.${i + 2}`, ports: {} }));
   const own = members.find((member) => member.id === id)!;
-  return system.plan({ ...own, members, folder: '/data', options: readTargetOptions(system, option), ...besides });
+  return system.plan({
+    ...own,
+    members,
+    folder: '/data',
+    options: readTargetOptions(withKind(system), option),
+    ...besides,
+  });
 }
 
 /** Says why, where a thorough run of the tests has to do without it. */
