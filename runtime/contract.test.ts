@@ -2,19 +2,23 @@
  * What every runtime promises its nodes and clients, on each runtime, by puppets that do what clients tell them. An
  * expectation inside a script fails the run, and so the test.
  */
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, type TestContext, test, vi } from 'vitest';
 import { sampled } from '../dev/testing/cases.ts';
 import type { Fault, FaultName, FileDamageDone, Link } from '../harness/fault.ts';
 import type { Runtime } from '../harness/ports.ts';
 import type { Effect } from '../protocol/node.ts';
 import { dockerRuntime } from './docker/runtime.ts';
+import { externalRuntime } from './external/runtime.ts';
 import { namespaceRuntime } from './namespace/runtime.ts';
 import { hostedBy, processRuntime } from './process/runtime.ts';
 import { simRuntime } from './sim/runtime.ts';
+import { withAnyOrder } from './stepped/any-order.ts';
 import { type Bundle, bundle } from './testing/bundle.ts';
 import { whyNoDocker } from './testing/docker.ts';
 import { whyNoNamespaces } from './testing/namespaces.ts';
 import { type Memory, tag } from './testing/puppet.ts';
+import { asExistingCluster, asServers, inSteps } from './testing/puppet-hosts.ts';
 import {
   become,
   begin,
@@ -27,6 +31,7 @@ import {
   type Script,
   type ScriptOf,
   Stage,
+  untilRefused,
   wait,
 } from './testing/script.ts';
 
@@ -39,15 +44,33 @@ interface Subject {
   readonly deathMs: number;
   /** Time is virtual: upper bounds hold too, and disks can do worse than real ones do on a kill. */
   readonly virtual: boolean;
+  /** The runtime refuses many faults. A test is skipped when it reaches one of them. */
+  readonly hasFewFaults?: true;
+  /** The puppets run as a third-party system, so the runtime sees neither their descriptions nor their marks. */
+  readonly thirdParty?: true;
+  /** Messages that cannot be delivered because of this fault arrive when it ends. */
+  readonly delaysBy?: 'partition' | 'kill';
   /** Why this machine does not have it. */
   readonly missing?: string | undefined;
 }
 
 let puppets: Bundle;
+let servers: Bundle;
 beforeAll(async () => {
   puppets = await bundle('runtime/testing/puppet-node.ts');
+  servers = await bundle('runtime/testing/puppet-server.ts');
+  // The external runtime records its faults there.
+  vi.stubEnv('XDG_STATE_HOME', join(dirname(servers.path), 'state'));
 });
-afterAll(() => puppets.remove());
+afterAll(async () => {
+  vi.unstubAllEnvs();
+  await Promise.all([puppets.remove(), servers.remove()]);
+});
+
+const anyOrder = inSteps(withAnyOrder(simRuntime()));
+
+/** A puppet drops a message that has waited for a connection for a second. */
+const asThirdParty = { settleMs: 1500, deathMs: 0, virtual: false, hasFewFaults: true, thirdParty: true } as const;
 
 const subjects: readonly Subject[] = [
   { name: 'sim', open: () => Promise.resolve(simRuntime()), settleMs: 2000, deathMs: 100, virtual: true },
@@ -58,6 +81,25 @@ const subjects: readonly Subject[] = [
     deathMs: 0,
     virtual: false,
   },
+  {
+    name: 'any-order',
+    open: () => Promise.resolve(anyOrder),
+    settleMs: 2000,
+    deathMs: 1,
+    virtual: true,
+    hasFewFaults: true,
+    delaysBy: 'kill',
+  },
+  {
+    name: 'loopback',
+    open: async () => asServers(await processRuntime(() => []), servers.path),
+    ...asThirdParty,
+    delaysBy: 'partition',
+  },
+  { name: 'external', open: async () => asExistingCluster(externalRuntime(), servers.path), ...asThirdParty },
+];
+
+const inPods: readonly Subject[] = [
   {
     name: 'namespace',
     open: (program) => namespaceRuntime({ program }),
@@ -84,28 +126,39 @@ const append = (entry: number): Effect => ({ type: 'append', log: 'entries', ent
 const sync: Effect = { type: 'sync' };
 const entriesOf = (memory: Memory): readonly unknown[] => memory.logs.entries?.entries ?? [];
 
-const present = subjects.filter(({ missing }) => missing === undefined);
+const present = inPods.filter(({ missing }) => missing === undefined);
 /** Containers and namespaces have their networks in common: one of them, and both in `npm run fuzz`. */
-const tried = [...present.slice(0, 2), ...sampled(present.slice(2), 1)];
+const tried = [...subjects, ...sampled(present, 1)];
 
 // Side by side, since most of them wait most of the time.
-describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) => {
+describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, hasFewFaults, thirdParty, delaysBy }) => {
   let runtime: Runtime;
+  let current: TestContext;
   let stage: Stage;
   beforeAll(async () => {
     runtime = await open(puppets.path);
     stage = new Stage(runtime, 3);
   });
   afterAll(() => stage.close());
+  beforeEach((context) => {
+    current = context;
+  });
+
+  const playOrSkip = async (script: ScriptOf, play: (script: ScriptOf) => Promise<unknown>): Promise<void> => {
+    let refusal: string | undefined;
+    await play(function* (view, heard) {
+      if (hasFewFaults) refusal = yield* untilRefused(script(view, heard), runtime);
+      else yield* script(view, heard);
+    });
+    if (refusal !== undefined) current.skip(refusal);
+  };
 
   /** A run of its own costs nothing in virtual time; in real time there are always three nodes. */
-  const run = async (nodes: number, script: ScriptOf): Promise<void> => {
-    await (virtual ? runScript(runtime, nodes, script) : stage.play(script));
-  };
+  const run = (nodes: number, script: ScriptOf): Promise<void> =>
+    playOrSkip(script, (each) => (virtual ? runScript(runtime, nodes, each) : stage.play(each)));
   /** On nodes of its own, that nobody can use afterwards. */
-  const runOnce = async (nodes: number, script: ScriptOf): Promise<void> => {
-    await runScript(runtime, nodes, script);
-  };
+  const runOnce = (nodes: number, script: ScriptOf): Promise<void> =>
+    playOrSkip(script, (each) => runScript(runtime, nodes, each));
   const settle = (): Script => wait(settleMs);
   /** After so long, what a node would do by itself has happened. */
   const momentMs = virtual ? 2000 : 100;
@@ -174,7 +227,8 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
         yield* inject({ f: 'heal' });
         yield* reach('n1', 'n2', 'later');
         yield* moment();
-        expect(yield* received('n2')).toEqual(['n1 before', 'n1 later']);
+        const delayed = delaysBy === 'partition' ? ['n1 there'] : [];
+        expect(yield* received('n2')).toEqual(['n1 before', ...delayed, 'n1 later']);
       });
     });
 
@@ -197,7 +251,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
       });
     });
 
-    test('those to a node that is down are lost', async () => {
+    test.skipIf(delaysBy === 'kill')('those to a node that is down are lost', async () => {
       await run(2, function* () {
         yield* kill('n2');
         yield* perform('n1', { effects: [tag('n2', 'lost')] });
@@ -225,7 +279,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
       { what: 'a delay makes late', fault: { f: 'delay', links, timeMs: 500, jitterMs: 0 }, text: 'message' },
       { what: 'a rate makes slow', fault: { f: 'rate', links, bitsPerSecond: 160_000 }, text: 'x'.repeat(30_000) },
     ] as const)('$what what is sent on them, until they are restored', async ({ fault, text }) => {
-      if (!can(fault)) return;
+      if (!can(fault)) current.skip();
       await run(2, function* () {
         yield* connect('n1', 'n2');
         yield* inject(fault);
@@ -241,7 +295,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
       { f: 'loss', links, percent: 100 },
       { f: 'corrupt', links, percent: 100 },
     ] as const)('by $f of all messages nothing arrives, until they are restored', async (fault) => {
-      if (!can(fault)) return;
+      if (!can(fault)) current.skip();
       await run(2, function* () {
         yield* connect('n1', 'n2');
         yield* inject(fault);
@@ -255,7 +309,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
 
     test('duplicate messages, until they are restored', async () => {
       const fault: Fault = { f: 'duplicate', links, percent: 100 };
-      if (!can(fault)) return;
+      if (!can(fault)) current.skip();
       await run(2, function* () {
         yield* inject(fault);
         yield* perform('n1', { effects: [tag('n2', 'twice')] });
@@ -270,7 +324,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
 
     test('reorder messages', async () => {
       const fault: Fault = { f: 'reorder', links, percent: 50 };
-      if (!can(fault)) return;
+      if (!can(fault)) current.skip();
       await run(2, function* () {
         yield* inject(fault);
         const names = Array.from({ length: 40 }, (_, i) => String(i));
@@ -283,7 +337,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
 
     test('hold messages, and let all of them go when they are released', async () => {
       const fault: Fault = { f: 'hold', links };
-      if (!can(fault)) return;
+      if (!can(fault)) current.skip();
       await run(2, function* () {
         yield* inject(fault);
         yield* perform('n1', { effects: [tag('n2', 'a'), tag('n2', 'b')] });
@@ -447,7 +501,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
     const under =
       (fault: Fault, script: () => Script, play = run) =>
       async () => {
-        if (!can(fault.f)) return;
+        if (!can(fault.f)) current.skip();
         await play(1, function* () {
           yield* perform('n1', { effects: [append(1), sync] });
           yield* inject(fault);
@@ -580,28 +634,31 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
       });
     });
 
-    test('are upgraded one after the other, and keep what they have; those that are down come back upgraded', async () => {
-      await run(3, function* (view) {
-        yield* perform('n1', { effects: [append(1), sync] });
-        yield* kill('n3');
-        const upgrade = { f: 'upgrade', nodes: ['n1'], to: 'bug=altered' } as const;
-        expect(yield* inject(upgrade)).toEqual(upgrade);
-        const upgraded = yield* recall('n1');
-        expect([upgraded.isAltered, entriesOf(upgraded)]).toEqual([true, [1]]);
-        expect((yield* recall('n2')).isAltered).toBe(false);
-        expect(yield* inject(upgrade)).toEqual({ ...upgrade, nodes: [] });
-        yield* inject({ f: 'finish-upgrade' });
-        expect([(yield* recall('n1')).incarnation, (yield* recall('n2')).isAltered]).toEqual([
-          upgraded.incarnation,
-          true,
-        ]);
-        expect(view.stateOf('n3')).toBe('down');
-        yield* inject({ f: 'start', nodes: ['n3'] });
-        expect((yield* recall('n3')).isAltered).toBe(true);
-        yield* inject({ f: 'finish-upgrade', to: 'bug=none' });
-        for (const node of view.nodeIds) expect((yield* recall(node)).isAltered).toBe(false);
-      });
-    });
+    test.skipIf(thirdParty)(
+      'are upgraded one after the other, and keep what they have; those that are down come back upgraded',
+      async () => {
+        await run(3, function* (view) {
+          yield* perform('n1', { effects: [append(1), sync] });
+          yield* kill('n3');
+          const upgrade = { f: 'upgrade', nodes: ['n1'], to: 'bug=altered' } as const;
+          expect(yield* inject(upgrade)).toEqual(upgrade);
+          const upgraded = yield* recall('n1');
+          expect([upgraded.isAltered, entriesOf(upgraded)]).toEqual([true, [1]]);
+          expect((yield* recall('n2')).isAltered).toBe(false);
+          expect(yield* inject(upgrade)).toEqual({ ...upgrade, nodes: [] });
+          yield* inject({ f: 'finish-upgrade' });
+          expect([(yield* recall('n1')).incarnation, (yield* recall('n2')).isAltered]).toEqual([
+            upgraded.incarnation,
+            true,
+          ]);
+          expect(view.stateOf('n3')).toBe('down');
+          yield* inject({ f: 'start', nodes: ['n3'] });
+          expect((yield* recall('n3')).isAltered).toBe(true);
+          yield* inject({ f: 'finish-upgrade', to: 'bug=none' });
+          for (const node of view.nodeIds) expect((yield* recall(node)).isAltered).toBe(false);
+        });
+      },
+    );
 
     test('hold still while paused, and go on with all that came', async () => {
       await run(2, function* () {
@@ -656,18 +713,22 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
       });
     });
 
-    test('report only what a fault has done: a node that is down is not killed again', async () => {
-      await run(2, function* () {
-        expect(yield* inject({ f: 'kill', nodes: ['n1'] })).toEqual({ f: 'kill', nodes: ['n1'] });
-        yield* wait(deathMs);
-        expect(yield* inject({ f: 'kill', nodes: ['n1', 'n2'] })).toEqual({ f: 'kill', nodes: ['n2'] });
-        yield* wait(deathMs);
-        expect(yield* inject({ f: 'pause', nodes: ['n1'] })).toEqual({ f: 'pause', nodes: [] });
-        expect(yield* inject({ f: 'start', nodes: ['n1', 'n2'] })).toEqual({ f: 'start', nodes: ['n1', 'n2'] });
-        expect(yield* inject({ f: 'start', nodes: ['n1'] })).toEqual({ f: 'start', nodes: [] });
-        expect(yield* inject({ f: 'resume', nodes: ['n1'] })).toEqual({ f: 'resume', nodes: [] });
-      });
-    });
+    // The any-order simulator has no kill to report: its adapter makes a step of it.
+    test.skipIf(hasFewFaults && virtual)(
+      'report only what a fault has done: a node that is down is not killed again',
+      async () => {
+        await run(2, function* () {
+          expect(yield* inject({ f: 'kill', nodes: ['n1'] })).toEqual({ f: 'kill', nodes: ['n1'] });
+          yield* wait(deathMs);
+          expect(yield* inject({ f: 'kill', nodes: ['n1', 'n2'] })).toEqual({ f: 'kill', nodes: ['n2'] });
+          yield* wait(deathMs);
+          expect(yield* inject({ f: 'pause', nodes: ['n1'] })).toEqual({ f: 'pause', nodes: [] });
+          expect(yield* inject({ f: 'start', nodes: ['n1', 'n2'] })).toEqual({ f: 'start', nodes: ['n1', 'n2'] });
+          expect(yield* inject({ f: 'start', nodes: ['n1'] })).toEqual({ f: 'start', nodes: [] });
+          expect(yield* inject({ f: 'resume', nodes: ['n1'] })).toEqual({ f: 'resume', nodes: [] });
+        });
+      },
+    );
   });
 
   describe.sequential('clients', () => {
@@ -762,7 +823,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
     });
   });
 
-  describe.sequential('what is seen of nodes', () => {
+  describe.skipIf(thirdParty).sequential('what is seen of nodes', () => {
     test('primaries are those that say so and are up, the highest term first', async () => {
       await run(3, function* (view) {
         expect(view.primaries()).toEqual([]);
@@ -777,6 +838,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
     });
 
     test('roles, pauses, and deaths are recorded in order, from the first life on, marks counted, and log lines kept', async () => {
+      const canPause = runtime.refuses('pause') === undefined;
       const { execution, logLines } = await runScript(runtime, 1, function* () {
         expect((yield* recall('n1')).incarnation).toBe(1);
         yield* become('n1', { role: 'leader', term: 4, primary: true });
@@ -787,27 +849,30 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
             { type: 'log', text: 'I lead' },
           ],
         });
-        yield* inject({ f: 'pause', nodes: ['n1'] });
-        yield* moment();
-        yield* inject({ f: 'resume', nodes: ['n1'] });
+        if (canPause) {
+          yield* inject({ f: 'pause', nodes: ['n1'] });
+          yield* moment();
+          yield* inject({ f: 'resume', nodes: ['n1'] });
+        }
         yield* moment();
         yield* kill('n1');
       });
       const roles = execution.nodeChanges.map(({ node, role, term, primary }) => ({ node, role, term, primary }));
-      expect(roles.slice(-5)).toEqual([
+      const leader = { node: 'n1', role: 'leader', term: 4, primary: true };
+      const expected = [
         { node: 'n1', role: 'puppet', term: 0, primary: false },
-        { node: 'n1', role: 'leader', term: 4, primary: true },
-        { node: 'n1', role: 'paused', term: 4, primary: false },
-        { node: 'n1', role: 'leader', term: 4, primary: true },
+        leader,
+        ...(canPause ? [{ node: 'n1', role: 'paused', term: 4, primary: false }, leader] : []),
         { node: 'n1', role: 'down', term: 4, primary: false },
-      ]);
+      ];
+      expect(roles.slice(-expected.length)).toEqual(expected);
       expect(execution.marks.remarkable).toBe(2);
       expect(logLines).toContain('n1 I lead');
       expect(execution.duration).toBeGreaterThan(0);
     });
   });
 
-  describe.skipIf(virtual).sequential('files', () => {
+  describe.skipIf(virtual || thirdParty).sequential('files', () => {
     const seed = 5;
     const damagedAt = /^n1 .*the journal .* is damaged at byte \d+ of \d+/;
 
@@ -863,5 +928,24 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual }) 
       });
       await expect(damaging).rejects.toThrow(/\bn3\b/);
     });
+  });
+});
+
+test('under random steps, every acknowledged write survives the crashes', async () => {
+  await runScript(anyOrder, 1, function* () {
+    const acknowledged: number[] = [];
+    yield* inject({ f: 'any-order' });
+    for (let entry = 0; entry < 2000; entry++) {
+      if ((yield* perform('n1', { effects: [append(entry), sync] })).type === 'ok') acknowledged.push(entry);
+      yield* wait(1);
+    }
+    yield* inject({ f: 'in-order' });
+    yield* inject({ f: 'kill', nodes: ['n1'] });
+    yield* wait(1);
+    yield* inject({ f: 'start', nodes: ['n1'] });
+    const memory = yield* recall('n1');
+    expect(memory.incarnation).toBeGreaterThan(2);
+    expect(acknowledged.length).toBeGreaterThan(100);
+    expect(entriesOf(memory)).toEqual(expect.arrayContaining(acknowledged));
   });
 });

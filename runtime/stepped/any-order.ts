@@ -248,10 +248,11 @@ class AnyOrderRun {
 
   #view(): ClusterView {
     const cluster = this.#cluster;
+    const termOf = (id: string): number => this.#lastTerm[cluster.nodeIds.indexOf(id)] ?? 0;
     return {
       nodeIds: cluster.nodeIds,
       stateOf: (id) => (cluster.node(id).state === undefined ? 'down' : 'running'),
-      primaries: () => cluster.nodeIds.filter((id) => cluster.isPrimary(id)),
+      primaries: () => cluster.nodeIds.filter((id) => cluster.isPrimary(id)).sort((a, b) => termOf(b) - termOf(a)),
       turnOf: () => this.#turn,
     };
   }
