@@ -6,14 +6,13 @@ import { timedOpOf, writeTimedOp } from '../harness/schedule/op-words.ts';
 import { givesTurn, type TimedStep, writeTimedStep } from '../harness/schedule/step-words.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../harness/spec.ts';
 import type { Op } from '../history/op.ts';
+import { nsPerMs } from '../history/time-units.ts';
 
 export interface RecordedSchedule {
   readonly whole: ScheduleSpec;
   /** The same without ops and without what the run does after its load, which it does again by itself. */
   readonly faultsOnly: ScheduleSpec;
 }
-
-const nsPerMs = 1_000_000;
 
 export class ScheduleRecorder implements Journal {
   readonly #nodeIds: readonly string[];

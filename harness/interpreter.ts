@@ -9,6 +9,7 @@
  */
 import { type AskedNemesis, isBegunFault } from '../checkers/properties/faults.ts';
 import type { Op, OpType, Process } from '../history/op.ts';
+import { nsPerMs } from '../history/time-units.ts';
 import type { Value } from '../history/value.ts';
 import { canStart, fillIn, RunContext } from './generators/context.ts';
 import type { ClusterView, Generator, OpDraft, Thread } from './generators/generator.ts';
@@ -34,8 +35,6 @@ export interface InterpreterOptions {
   /** Given the text of each `log` op. */
   onLog?(time: number, text: string): void;
 }
-
-const nsPerMs = 1_000_000;
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 

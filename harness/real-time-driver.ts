@@ -1,5 +1,6 @@
 /** Drives a decider in real time: a tick whenever ops complete, when the decider asked for it, and on interrupt. */
 import type { Op } from '../history/op.ts';
+import { nsPerMs } from '../history/time-units.ts';
 import type { Completion, Decider, Journal } from './ports.ts';
 
 export interface RealTime {
@@ -13,7 +14,6 @@ export interface RealTime {
   readonly signal?: AbortSignal | undefined;
 }
 
-const nsPerMs = 1_000_000;
 /** Longer waits overflow setTimeout, which then fires at once. */
 const longestWaitMs = 2 ** 30;
 

@@ -5,6 +5,7 @@ import { countFaults } from '../checkers/properties/faults.ts';
 import { unservedUnderLoad } from '../checkers/properties/outages.ts';
 import type { History } from '../history/history.ts';
 import { isRefusal } from '../history/refusal.ts';
+import { nsAsSeconds } from '../history/time-units.ts';
 import type { Guarantee } from '../protocol/system.ts';
 import { shellWord } from './diagnostics/shell-word.ts';
 import type { BrokenInvariant, Execution, NodeChange, Server } from './ports.ts';
@@ -170,14 +171,12 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
 const strictly = (untested: readonly string[]): Verdict =>
   untested.length === 0 ? { valid: true } : { valid: 'unknown', reason: untested.join(' ') };
 
-const seconds = (ns: number): string => `${(ns / 1e9).toFixed(1)} s`;
-
 /** Of a run in which next to nothing happened while there were faults, a valid history says little. */
 function warningsOf(history: History, availability: Partial<AvailabilityVerdict> = {}): string[] {
   const { loadNs: underLoadNs = 0, quorumLostNs = 0 } = availability;
   if (quorumLostNs > underLoadNs / 2) {
     return [
-      `No majority of the nodes was up and connected for ${seconds(quorumLostNs)} of ${seconds(underLoadNs)} under load: what needs one was not tested then.`,
+      `No majority of the nodes was up and connected for ${nsAsSeconds(quorumLostNs)} of ${nsAsSeconds(underLoadNs)} under load: what needs one was not tested then.`,
     ];
   }
   const unserved = unservedUnderLoad(history);
@@ -185,10 +184,10 @@ function warningsOf(history: History, availability: Partial<AvailabilityVerdict>
   if (unserved === undefined || unserved.unservedNs >= unserved.loadNs) return [];
   if (unserved.unservedNs <= unserved.loadNs / 2) return [];
   const { loadNs, unservedNs, longest } = unserved;
-  const span = `from ${seconds(history.time(longest.from))} to ${seconds(history.time(longest.to))}`;
+  const span = `from ${nsAsSeconds(history.time(longest.from))} to ${nsAsSeconds(history.time(longest.to))}`;
   const isOnly = unservedNs === longest.durationNs;
   return [
-    `No op succeeded for ${seconds(unservedNs)} of ${seconds(loadNs)} under load, ${isOnly ? span : `the longest time ${span}`}: little was tested then.`,
+    `No op succeeded for ${nsAsSeconds(unservedNs)} of ${nsAsSeconds(loadNs)} under load, ${isOnly ? span : `the longest time ${span}`}: little was tested then.`,
   ];
 }
 

@@ -18,9 +18,9 @@ import type { ClusterView, Context, Emission, Generator, OpDraft } from '../harn
 import { injection } from '../harness/generators/undo-all.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
+import { nsPerMs } from '../history/time-units.ts';
 import { hasMajority, majorityOf, running } from './node-selectors.ts';
 
-const nsPerMs = 1_000_000;
 const nsPerUs = 1_000;
 
 /** Injects one fault, once. */

@@ -8,6 +8,7 @@
  * began.
  */
 import { failCode, type History, okCode } from '../../history/history.ts';
+import { msAsSeconds } from '../../history/time-units.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import type { Finding } from './findings.ts';
 import { judgeMajority, loadUnderFaults, type MajorityPromise } from './majority-served.ts';
@@ -100,7 +101,7 @@ export function checkAvailability(history: History, options: AvailabilityOptions
       ? `${counts.ok} of ${asked} ops were ok, ${percent(share!)}, which is less than ${percent(atLeast)}`
       : undefined,
     outageMs > outageMsMax
-      ? `no op succeeded for ${seconds(outageMs)}, from ${seconds(history.time(outage!.from) / 1e6)} on, which is longer than ${seconds(outageMsMax)}`
+      ? `no op succeeded for ${msAsSeconds(outageMs)}, from ${msAsSeconds(history.time(outage!.from) / 1e6)} on, which is longer than ${msAsSeconds(outageMsMax)}`
       : undefined,
     served?.findings.reason(['denied']),
   ].filter((reason) => reason !== undefined);
@@ -164,8 +165,6 @@ function duration(history: History, from: number, to: number): { readonly durati
   const durationNs = history.time(to) - history.time(from);
   return Number.isFinite(durationNs) ? { durationNs } : {};
 }
-
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;
 
 /** Rounded down, so that not quite enough never looks like enough. */
 const percent = (share: number): string => `${Math.floor(share * 1e4) / 100} %`;

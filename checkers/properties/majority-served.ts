@@ -8,6 +8,7 @@
  * it reach, several majorities compete; what then happens is judged only if the target promises it.
  */
 import { failCode, type History, okCode } from '../../history/history.ts';
+import { nsAsSeconds } from '../../history/time-units.ts';
 import { nameOf, type Value } from '../../history/value.ts';
 import { Findings } from './findings.ts';
 import { type Group, isMajority, majorityIn, type Stretch, stretchesOf } from './majorities.ts';
@@ -101,11 +102,10 @@ function sentence(
   { group, sinceNs }: Tenure,
   nodeIds: readonly string[],
 ): string {
-  const seconds = (ns: number): string => `${(ns / 1e9).toFixed(3)} s`;
   const error = nameOf(history.error(completion));
-  const op = `the ${history.f(invocation)} that process ${history.process(invocation)} began at ${history.node(invocation)} at ${seconds(history.time(invocation))}`;
+  const op = `the ${history.f(invocation)} that process ${history.process(invocation)} began at ${history.node(invocation)} at ${nsAsSeconds(history.time(invocation), 3)}`;
   const members = group.members.map((member) => nodeIds[member]).join(', ');
-  return `${op} did not succeed${error === undefined ? '' : ` (${error})`}, though a majority (${members}) had been up and connected since ${seconds(sinceNs)}`;
+  return `${op} did not succeed${error === undefined ? '' : ` (${error})`}, though a majority (${members}) had been up and connected since ${nsAsSeconds(sinceNs, 3)}`;
 }
 
 /** How much of the load met no majority, or a partial cut. */

@@ -1,4 +1,6 @@
 /** A campaign's figures, as tables. */
+
+import { msAsSeconds } from '../../history/time-units.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
 import { markdownTable } from './markdown.ts';
 import type { Frequency, Tally } from './tally.ts';
@@ -25,7 +27,6 @@ const columnsOf = ({ total, runs }: Frequency): readonly string[] => [grouped(to
 
 function figures(tally: Tally): readonly (readonly string[])[] {
   const { ops, recoveryMs } = tally;
-  const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;
   return [
     ['runs', grouped(tally.runs)],
     ['valid', grouped(tally.valid)],
@@ -34,8 +35,8 @@ function figures(tally: Tally): readonly (readonly string[])[] {
     ['without a verdict, for an error', grouped(tally.errors)],
     ['simulated', `${(tally.simulatedMs / 3_600_000).toFixed(1)} h`],
     ['ops', `${grouped(ops.invoke)} (${grouped(ops.ok)} ok, ${grouped(ops.fail)} fail, ${grouped(ops.info)} info)`],
-    ['recovery, median', recoveryMs === undefined ? 'none' : seconds(recoveryMs.median)],
-    ['recovery, longest', recoveryMs === undefined ? 'none' : seconds(recoveryMs.max)],
+    ['recovery, median', recoveryMs === undefined ? 'none' : msAsSeconds(recoveryMs.median, 2)],
+    ['recovery, longest', recoveryMs === undefined ? 'none' : msAsSeconds(recoveryMs.max, 2)],
   ];
 }
 

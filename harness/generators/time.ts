@@ -3,10 +3,9 @@
  * then: so no randomness is drawn for ops that are not taken, and waiting costs nothing.
  */
 import type { Op } from '../../history/op.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import type { Context, Emission, Generator, OpDraft } from './generator.ts';
 import { once } from './ops.ts';
-
-const nsPerMs = 1_000_000;
 
 const timeOf = (op: OpDraft, context: Context): number => op.time ?? context.time;
 

@@ -5,6 +5,8 @@
  * Where a fault names nodes, it may name them by what they are in that moment: `leader`, `primaries`, or `all`. The
  * nodes are looked up when the fault is due.
  */
+
+import { nsPerS } from '../../history/time-units.ts';
 import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
 import type { Fault, FaultName, Link } from '../fault.ts';
 import type { ClusterView } from '../generators/generator.ts';
@@ -34,8 +36,6 @@ export const aims = ['leader', 'primaries', 'all'] as const;
 
 /** The largest time in a schedule, in seconds: that of a run. */
 const secondsMax = 86_400;
-
-const nsPerS = 1e9;
 
 // One part of a fault's words, for each of its fields.
 

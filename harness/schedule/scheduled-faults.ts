@@ -1,5 +1,6 @@
 /** The faults of a schedule as a nemesis: each at its time, and in the end what undoes them. */
 import type { AskedNemesis } from '../../checkers/properties/faults.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
 import { nothing } from '../generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../generators/generator.ts';
@@ -9,8 +10,6 @@ import { aimed, readTimedFault, type TimedFault, WrongWords } from './fault-word
 
 /** Where a fault aims at nodes of which there are none, it is tried again after this time. */
 const againNs = 10_000_000;
-
-const nsPerMs = 1_000_000;
 
 /** What a run does of a schedule; parts are those of a nemesis. */
 export interface ScheduledFaults {

@@ -1,6 +1,7 @@
 /** Runs a generator against imagined clients: what a test of a generator needs in place of a cluster. */
 import type { AskedNemesis } from '../../checkers/properties/faults.ts';
 import type { Op, Process } from '../../history/op.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import type { Value } from '../../history/value.ts';
 import type { ClusterView, Generator } from '../generators/generator.ts';
 import { Interpreter } from '../interpreter.ts';
@@ -29,8 +30,6 @@ export interface Simulation {
   /** An end to generators without one: no op is asked for at this time or later. */
   readonly untilMs?: number;
 }
-
-const nsPerMs = 1_000_000;
 
 /** The history that a generator leads to. */
 export function simulate(generator: Generator, simulation: Simulation = {}): Op[] {

@@ -9,7 +9,7 @@ import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { unlessAborted } from '../interruption.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
 import { onFatalSignal } from '../os/signals.ts';
-import { StandstillWatch } from '../real-time/event-loop-stalls.ts';
+import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { whyNoMoments } from '../real-time/node-faults.ts';
 import { machineNs, Observer } from '../real-time/observer.ts';
 import { ServerVersion, serversOf } from '../third-party/server-versions.ts';
@@ -75,7 +75,7 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
     await Promise.all(cluster.nodes.map((endpoint, i) => versions[i]?.ask(cluster, endpoint)));
     observer.begin();
     inUse.watch();
-    const watch = new StandstillWatch();
+    const watch = new EventLoopWatch();
     const invoke = (op: Parameters<ClusterInUse['invoke']>[0]) => inUse.invoke(op, signal);
     const duration = await driveRealTime({ decider: begin(inUse), journal, signal, clock: machineNs, invoke });
     return { duration, ...observer.observed(), remarks: watch.end(), servers: serversOf(versions) };

@@ -2,7 +2,7 @@
 import type { Execution, Session } from '../../harness/ports.ts';
 import { driveRealTime } from '../../harness/real-time-driver.ts';
 import { unlessAborted } from '../interruption.ts';
-import { StandstillWatch } from '../real-time/event-loop-stalls.ts';
+import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { machineNs, type Observer } from '../real-time/observer.ts';
 import type { Cluster, Hosting } from './cluster.ts';
 
@@ -20,7 +20,7 @@ export async function runOn(
   observer.begin();
   const { exits } = hosting;
   // Only of third-party systems clients run in this process.
-  const watch = exits === undefined ? undefined : new StandstillWatch();
+  const watch = exits === undefined ? undefined : new EventLoopWatch();
   const decider = begin(cluster);
   const duration = await driveRealTime({
     decider,

@@ -17,6 +17,7 @@ import { type Random, randomStream } from '../../harness/random.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { Op } from '../../history/op.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import type { Value } from '../../history/value.ts';
 import { stringifyExact } from '../../protocol/exact-json.ts';
 import { type Body, isClientId, type Message } from '../../protocol/message.ts';
@@ -40,8 +41,6 @@ import { ClusterNode, type Surroundings } from './node.ts';
 import { type ProgramNetwork, programNetwork } from './program.ts';
 import { plainLine, typeOf } from './program-messages.ts';
 import { TrafficCount } from './traffic.ts';
-
-const nsPerMs = 1_000_000;
 
 /** What a cluster tells the run that it is part of. */
 export interface ClusterEvents {

@@ -3,6 +3,7 @@ import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Random } from '../../harness/random.ts';
 import type { ProgramSpec, TestSpec } from '../../harness/spec.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import type { Command } from '../os/node-process.ts';
 
 /**
@@ -21,8 +22,6 @@ export interface ProgramNetwork {
   /** Whether the next message is lost. */
   loses(): boolean;
 }
-
-const nsPerMs = 1_000_000;
 
 /** @see https://github.com/jepsen-io/maelstrom/blob/main/src/maelstrom/net.clj `latency-dist` */
 export function programNetwork({ options }: TestSpec, random: Random): ProgramNetwork {

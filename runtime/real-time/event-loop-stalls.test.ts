@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
-import { StandstillWatch } from './event-loop-stalls.ts';
+import { EventLoopWatch } from './event-loop-stalls.ts';
 
 let now = 0;
 beforeEach(() => {
@@ -18,7 +18,7 @@ function goOnAfter(ms: number): void {
 }
 
 test('tells how long code has blocked the process', () => {
-  const watch = new StandstillWatch();
+  const watch = new EventLoopWatch();
   for (const ms of [50, 60, 1050, 50, 450, 240, 50]) goOnAfter(ms);
   expect(watch.end()).toEqual([
     expect.stringMatching(
@@ -28,7 +28,7 @@ test('tells how long code has blocked the process', () => {
 });
 
 test('says nothing of pauses that every process has, nor of few in a long run', () => {
-  const watch = new StandstillWatch();
+  const watch = new EventLoopWatch();
   for (let i = 0; i < 400; i++) goOnAfter(i % 100 === 50 ? 260 : 60);
   expect(watch.end()).toEqual([]);
 });

@@ -2,13 +2,15 @@
  * Watches whether this process goes on. Clients of third-party systems run in it: where one blocks, nobody else is asked,
  * answers look late, and faults come late.
  */
+import { msAsSeconds } from '../../history/time-units.ts';
+
 const everyMs = 50;
 /** What a garbage collection or a busy machine may take. */
 const toleratedMs = 200;
 /** So much of a run is worth a remark. */
 const shareMin = 0.05;
 
-export class StandstillWatch {
+export class EventLoopWatch {
   readonly #timer: NodeJS.Timeout;
   readonly #begunMs = performance.now();
   #lastMs = performance.now();
@@ -25,7 +27,7 @@ export class StandstillWatch {
     clearInterval(this.#timer);
     if (this.#totalMs < shareMin * (performance.now() - this.#begunMs)) return [];
     return [
-      `ftest stood still for ${seconds(this.#totalMs)} of this run, up to ${seconds(this.#longestMs)} at once: code of the target that blocks, such as execSync or a long loop, or a busy machine. Other clients waited, and their latencies are too long.`,
+      `ftest stood still for ${msAsSeconds(this.#totalMs)} of this run, up to ${msAsSeconds(this.#longestMs)} at once: code of the target that blocks, such as execSync or a long loop, or a busy machine. Other clients waited, and their latencies are too long.`,
     ];
   }
 
@@ -38,5 +40,3 @@ export class StandstillWatch {
     this.#longestMs = Math.max(this.#longestMs, lateMs);
   }
 }
-
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`;

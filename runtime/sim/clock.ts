@@ -3,9 +3,10 @@
  * timers run on, drifts at the same rate and never jumps. Rates are in parts per million: at +50,000 a second lasts
  * 1/1.05 of a real one.
  */
+
+import { nsPerMs } from '../../history/time-units.ts';
 import { type Strobe, strobeAhead } from '../strobe.ts';
 
-const nsPerMs = 1_000_000;
 const million = 1_000_000;
 
 /**

@@ -13,10 +13,8 @@
  */
 import type { Fault, Link } from '../../harness/fault.ts';
 import type { Random } from '../../harness/random.ts';
+import { nsPerMs, nsPerS } from '../../history/time-units.ts';
 import { networkLatency } from './latency.ts';
-
-const nsPerMs = 1_000_000;
-const nsPerS = 1_000_000_000;
 
 /** What a reordered message waits on top of its latency, at most. */
 const reorderDelayNsMax = 50 * nsPerMs;

@@ -5,6 +5,7 @@
 import type { NodeState } from '../../harness/generators/generator.ts';
 import type { Random } from '../../harness/random.ts';
 import type { Trace } from '../../harness/trace.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import type { Body, Message } from '../../protocol/message.ts';
 import type { Description, Effect, Event, NodeMachine, SyncError } from '../../protocol/node.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
@@ -13,8 +14,6 @@ import { type Crash, Disk } from './disk.ts';
 import { dropFirst } from './drop-first.ts';
 import { syncLatency } from './latency.ts';
 import type { MomentWatch, Stop } from './moment-watch.ts';
-
-const nsPerMs = 1_000_000;
 
 /** What a step of a slow node takes, for each time that its speed goes into full speed; else a step takes no time. */
 const slowStepNs = 100_000;

@@ -29,6 +29,7 @@ import type { Settle } from '../../harness/settling.ts';
 import type { Fate, Trace } from '../../harness/trace.ts';
 import { plural } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import type { Value } from '../../history/value.ts';
 import { type Body, isClientId, type Message } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
@@ -43,8 +44,6 @@ import { MomentWatch } from './moment-watch.ts';
 import { headerBytes, Network } from './network.ts';
 import { NodeHost, type RunningSync, type Surroundings, type Timer } from './node-host.ts';
 import { EventQueue } from './queue.ts';
-
-const nsPerMs = 1_000_000;
 
 /** How long a message of a node to itself takes. */
 const loopbackLatencyNs = 10_000;

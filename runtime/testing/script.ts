@@ -5,10 +5,9 @@ import type { Completion, Decider, Decision, Execution, Runtime } from '../../ha
 import type { Test } from '../../harness/resolved-test.ts';
 import { withKind } from '../../harness/systems/target-kind.ts';
 import type { Op, Process } from '../../history/op.ts';
+import { nsPerMs } from '../../history/time-units.ts';
 import type { Value } from '../../history/value.ts';
 import { type Become, type Memory, type Perform, puppet, puppetService } from './puppet.ts';
-
-const nsPerMs = 1_000_000;
 
 /** An op that was begun; `completion` is there when it has ended. */
 export interface Call {
