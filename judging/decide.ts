@@ -76,7 +76,8 @@ function* judgeReadings(lines: TimeOrder, judge: Judge, question: Question): Ste
   if (question.workload === undefined && question.isKeyOpen && valid !== 'unknown') {
     for (const reading of otherReadings(lines, judge.workload, valid)) {
       const { verdict } = yield* judgeInOrder(reading.lines, question.judgeOf(reading.workload));
-      if (verdict.valid === !valid) return unknown(lines.history, askWhich(judge.workload, reading, valid, spelling));
+      if (verdict.valid === valid || (verdict.valid === 'unknown' && reading.isEquallyLikely !== true)) continue;
+      return unknown(lines.history, askWhich(judge.workload, reading, [valid, verdict.valid], spelling));
     }
   }
   return { ...judgement, notes: [] };

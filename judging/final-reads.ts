@@ -1,29 +1,26 @@
-/** Recovers the final reads of a history whose format omits the field `final?`. */
+/** Reports how final reads are found in a format that omits the field `final?`. */
+import { finalRound } from '../checkers/properties/final-round.ts';
 import type { History } from '../history/history.ts';
 
 /** The workloads that treat reads with `final?` differently from other reads. */
 export const eventualWorkloads: ReadonlySet<string> = new Set(['g-counter', 'pn-counter', 'g-set', 'broadcast']);
 
+/** Whether the format omits `final?`, and the history ends in reads that the checkers treat as final. Linear. */
+export const hasInferredFinalReads = (history: History): boolean =>
+  history.lacksExtras && !history.hasExtras && finalRound(history, 'final').length > 0;
+
 /**
- * Marks the last op of each process as final if it is a read that was invoked after the last update, which is how a
- * Jepsen test ends. Adds a gap if there is no such read. Leaves a history that has its own marks unchanged. Linear.
+ * Adds a note that the final reads are inferred (see finalRound), or a gap if no read follows the last update. Leaves a
+ * history that has its own marks unchanged. Linear.
  */
 export function withFinalReadsInferred(history: History): History {
   if (!history.lacksExtras || history.hasExtras) return history;
-  const lastReads = new Map<number, number>();
-  for (const line of history.clientInvocations()) {
-    if (history.f(line) === 'read') lastReads.set(history.processes[line]!, line);
-    else lastReads.clear();
-  }
-  if (lastReads.size === 0) {
+  if (!hasInferredFinalReads(history)) {
     const reason =
       'this format does not mark final reads, and no read follows the last update: check history.edn instead';
     return history.withGaps([{ blocks: 'both', reason }]);
   }
-  const lines = [...lastReads.values()]
-    .flatMap((line) => [line, history.completionOf(line)])
-    .filter((line) => line >= 0);
   const note =
-    'this format does not mark final reads, so the last read of each process after the last update counts as one; history.edn has the marks';
-  return history.withExtra(lines, { 'final?': true }).revised({ notes: [...history.notes, note] });
+    'this format does not mark final reads, so the last round of reads after the last update counts as final; history.edn has the marks';
+  return history.revised({ notes: [...history.notes, note] });
 }

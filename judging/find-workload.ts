@@ -160,9 +160,16 @@ function refusal(
 ): string {
   const judged = workloadsOf(models);
   if (found === undefined && fs.includes('txn') && fs.length === 1) {
-    return `its transactions consist of ${list(microFsOf(history))}; only those of reads and writes, or of reads and appends, are judged`;
+    const micro = microFsOf(history);
+    if (micro.length > 0 && isWithin(micro, ['send', 'poll'])) {
+      return `its transactions consist of ${list(micro)}, as in a Kafka log: give --workload kafka${models.length > 0 ? ' without --model' : ''}`;
+    }
+    return `its transactions consist of ${list(micro)}; only those of reads and writes, or of reads and appends, are judged`;
   }
   const what = `its ops are ${list(fs)}`;
+  if (found !== undefined && fs.includes('txn') && models.includes('causal')) {
+    return `${what}, but the model causal checks single reads and writes: give --model strong-session-causal, or --model causal-cerone to ignore the order of each process`;
+  }
   if (found !== undefined) {
     return `${what}, as of ${withArticle(found)}: the model ${models.join(', ')} does not judge that; it judges ${judged.join(', ')}`;
   }

@@ -59,6 +59,8 @@ export interface ConsistencyModel {
   readonly workloads?: readonly string[];
   /** Whether it heeds which op of one process came before which of another. */
   readonly realTime: boolean;
+  /** Throws a BadInput for options that the model does not support. */
+  validate?(options: ModelOptions): void;
   /** Throws a ModelMismatch for an op that the model does not know. */
   check(history: History, task: ObjectTask): Verdict | Promise<Verdict>;
 }
@@ -121,6 +123,7 @@ export const consistencyModels: readonly ConsistencyModel[] = [
     stronger: ['sequential', 'linearizable', 'strict-serializable'],
     workloads: registers,
     realTime: false,
+    validate: (options) => void sharedInitialValue('strong-session-causal', options),
     check: (history, { model: { options = {} }, budget }): TransactionalVerdict =>
       checkRwRegister(registersAsTransactions(history, options.nilReadIsUnknown === true), {
         consistencyModels: ['strong-session-causal'],
@@ -139,7 +142,8 @@ const isFree = (workload: string, { initial }: ModelOptions): boolean =>
 
 /** Holds an object to the consistency model of this name. */
 function objectJudge(workload: string, model: Model, name = 'linearizable'): Judge {
-  const { property, breach, realTime, stronger, check } = consistencyModels.find((one) => one.name === name)!;
+  const { property, breach, realTime, stronger, validate, check } = consistencyModels.find((one) => one.name === name)!;
+  validate?.(model.options ?? {});
   return {
     workload,
     model: name,

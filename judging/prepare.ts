@@ -13,13 +13,15 @@ import type { Value } from '../history/value.ts';
 import { eventualWorkloads, withFinalReadsInferred } from './final-reads.ts';
 import { withKnownOps } from './op-names.ts';
 import { refuseUnsupported } from './unsupported.ts';
-import { judgedWorkloads } from './workloads.ts';
+import { judgedWorkloads, workloadsOf } from './workloads.ts';
 
 export interface PrepareOptions {
   /** The name of the history in messages. */
   readonly file?: string;
   /** The initial value that the caller named. */
   readonly initial?: Value | undefined;
+  /** The consistency models that the caller named. */
+  readonly models?: readonly string[] | undefined;
 }
 
 /**
@@ -30,10 +32,11 @@ export interface PrepareOptions {
 export function prepared(
   recorded: History,
   workload: string | OpNames | undefined,
-  { file = 'history', initial }: PrepareOptions = {},
+  { file = 'history', initial, models = [] }: PrepareOptions = {},
 ): History {
   const normal = normalized(withInitial(recorded, initial), workload, file);
-  const objects = isIndependent(normal) ? splitIndependent(normal) : normal;
+  const split = isIndependent(normal) ? splitIndependent(normal) : normal;
+  const objects = workload === undefined ? asRegistersFor(models, split, initial) : split;
   // A custom model or checker defines the meaning of its ops and fields.
   const isCustom =
     workload !== undefined && !(typeof workload === 'string' && judgedWorkloads.get(workload)?.fs.length);
@@ -42,6 +45,19 @@ export function prepared(
   if (isCustom) return objects;
   const marked = eventualWorkloads.has(workload as string) ? withFinalReadsInferred(objects) : objects;
   return objects.hasExtras ? marked.withGaps(new MisplacedValues().add(objects).gaps) : marked;
+}
+
+/**
+ * Reads get and put as read and write if the models check registers but no key-value store. A store that returns "" for
+ * a missing key is left unchanged unless the caller named the initial value, because registers are nil at first.
+ */
+function asRegistersFor(models: readonly string[], history: History, initial: Value | undefined): History {
+  const workloads = workloadsOf(models);
+  if (!workloads.includes('register') || workloads.includes('kv')) return history;
+  const returnsEmpty = (line: number): boolean =>
+    history.f(line) === 'get' && history.completionOf(line) >= 0 && history.value(history.completionOf(line)) === '';
+  if (initial === undefined && history.clientInvocations().some(returnsEmpty)) return history;
+  return withKnownOps(history, knownOps('register'));
 }
 
 /** An initial value from the caller replaces what the file or its format says about it. */

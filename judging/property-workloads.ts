@@ -44,7 +44,10 @@ const replicatedSet: Checker = {
     const elements = checkSetFull(history, { allowDuplicates: true });
     if (elements.valid === false) return elements;
     const final = finalReads.check(history);
-    return final.valid === true || final.untested === true ? elements : { ...elements, ...final };
+    if (final.valid === true || final.untested === true) return elements;
+    // The reason of `final` already names the readers that the note does.
+    const { note: _, ...counts } = elements;
+    return { ...counts, ...final };
   },
 };
 

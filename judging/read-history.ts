@@ -32,6 +32,8 @@ export interface HistoryOptions {
   readonly key?: string | undefined;
   /** The initial value that the caller named. */
   readonly initial?: Value | undefined;
+  /** The consistency models that the caller named. */
+  readonly models?: readonly string[] | undefined;
   /** Receives how many bytes have been read; an exception from it ends the reading. */
   onProgress(bytes: number): void;
 }
@@ -48,9 +50,9 @@ export async function readChecked(source: HistorySource, options: HistoryOptions
 export function arranged(
   history: History,
   file: string,
-  { order, workload, key, initial }: Omit<HistoryOptions, 'onProgress'>,
+  { order, workload, key, initial, models }: Omit<HistoryOptions, 'onProgress'>,
 ): TimeOrder {
-  const recorded = prepared(history, workload, { file, initial });
+  const recorded = prepared(history, workload, { file, initial, models });
   const objects = key === undefined || key === 'key' ? recorded : withKeysFrom(recorded, key);
   if (objects !== recorded && objects.keys.length === 0) {
     throw new BadInput(`${file}: no op names its object in ${displayText(`"${key}"`)}`);

@@ -2,11 +2,12 @@
  * Histories with two possible meanings. The user is asked only if it matters, because the default reading and another
  * one give opposite verdicts.
  */
+import type { Validity } from '../checkers/checker.ts';
 import { inTimeOrder, type TimeOrder } from '../history/by-time.ts';
 import { isConcatenated } from '../history/concatenated.ts';
 import { KeyFields, namesObject, withKeysFrom } from '../history/keys.ts';
 import { HistoryError } from '../history/malformed.ts';
-import { withFinalReadsInferred } from './final-reads.ts';
+import { hasInferredFinalReads } from './final-reads.ts';
 
 /** What asks for a reading: the flags of the command line, and the options of the library. */
 export interface Asking {
@@ -21,6 +22,8 @@ export interface Reading {
   /** What the history is then, after "valid": `as an unordered queue`. */
   readonly as: string;
   readonly asking: Asking;
+  /** Whether it is as likely as the default reading, so that even an unknown verdict on it casts doubt. */
+  readonly isEquallyLikely?: boolean;
 }
 
 const locks = new Set(['mutex', 'owner-mutex', 'lock-ownership']);
@@ -46,19 +49,29 @@ export function otherReadings(lines: TimeOrder, workload: string, valid: boolean
   }));
   if (valid) return readings;
   const eventual = eventualOf.get(workload);
-  const marked = eventual === undefined ? lines.history : withFinalReadsInferred(lines.history);
-  if (eventual !== undefined && marked !== lines.history && marked.hasExtras) {
+  if (eventual !== undefined && hasInferredFinalReads(lines.history)) {
     const as = 'if it only has to converge (history.edn marks the final reads, but this format does not)';
-    readings.push({ lines: { history: marked }, workload: eventual, as, asking: named(eventual) });
+    readings.push({
+      lines: { history: lines.history },
+      workload: eventual,
+      as,
+      asking: named(eventual),
+      isEquallyLikely: true,
+    });
   }
   if (workload !== 'queue') return readings;
   return [...readings, { lines, workload: 'unordered-queue', as: 'in any order', asking: named('unordered-queue') }];
 }
 
-/** Explains an unknown verdict: the default reading gave `valid`, and another reading gave the opposite. */
-export function askWhich(workload: string, { as, asking }: Reading, valid: boolean, spelling: keyof Asking): string {
+/** Explains an unknown verdict: the default reading gave `valid`, and another reading gave `other`. */
+export function askWhich(
+  workload: string,
+  { as, asking }: Reading,
+  [valid, other]: readonly [boolean, Validity],
+  spelling: keyof Asking,
+): string {
   const usual = named(workload)[spelling];
-  const [first, second] = valid ? ['valid', 'invalid'] : ['invalid', 'valid'];
+  const [first, second] = [valid, other].map((one) => (one === 'unknown' ? one : one ? 'valid' : 'invalid'));
   return `it is ${first} as one ${workload}, and ${second} ${as}: give ${usual} or ${asking[spelling]}`;
 }
 

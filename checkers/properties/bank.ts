@@ -271,8 +271,15 @@ function totalOf(entries: Balances['entries']): bigint | undefined {
 /** Binary floats are rounded by every transfer, so totals may differ by this fraction of the balances. */
 const floatTolerance = 1e-12;
 
-/** How far totals may differ, in fixed point. It is 0 unless some balances are fractional floats. */
+/** Whether a balance is a float that needs more than 15 significant digits or 9 decimal places, as rounded ones do. */
+const isRounded = (balance: Value): boolean =>
+  typeof balance === 'number' &&
+  !Number.isInteger(balance) &&
+  (Number(balance.toPrecision(15)) !== balance || Number(balance.toFixed(9)) !== balance);
+
+/** How far totals may differ, in fixed point. It is 0 unless some balance is a rounded float. */
 function toleranceOf(reads: readonly Balances[]): bigint {
+  if (!reads.some(({ entries }) => entries.some(([, balance]) => isRounded(balance)))) return 0n;
   let largest = 0;
   for (const { entries } of reads) {
     let size = 0;

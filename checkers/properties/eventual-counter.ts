@@ -7,7 +7,7 @@ import { failCode, type History, okCode } from '../../history/history.ts';
 import { exactInteger, formatValue, type Json, toJson } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { momentOf } from '../moments.ts';
-import { describeSilentReaders, finalRound, isOk } from './final-round.ts';
+import { checkFinalRound, describeSilentReaders, isOk } from './final-round.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
 import {
@@ -36,10 +36,11 @@ const rangesMax = 10_000;
 /** Ops are `add` of a whole number, and `read`; final reads have the field `final?`, and are true in it. */
 export const eventualCounter: Checker = {
   name: 'eventual-counter',
-  check: (history): EventualCounterVerdict | Undecided => judgeTogether(history, judge),
+  check: (history): EventualCounterVerdict | Undecided =>
+    checkFinalRound(history, (round) => judgeTogether(history, () => judge(history, round))),
 };
 
-function judge(history: History): EventualCounterVerdict {
+function judge(history: History, round: readonly number[]): EventualCounterVerdict {
   const counters = new Map<number, Counter>();
   const counterOf = (line: number): Counter => {
     const key = history.keyIds[line]!;
@@ -55,7 +56,6 @@ function judge(history: History): EventualCounterVerdict {
     counter.lastAddEnd = Math.max(counter.lastAddEnd, line, history.completionOf(line));
   }
   const findings = new Findings();
-  const round = finalRound(history, 'final');
   const reads = round.filter((line) => isOk(history, line));
   let sum = 0n;
   let unknown = describeSilentReaders(history, round);

@@ -9,7 +9,7 @@ import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { momentOf } from '../moments.ts';
 import { elementsIn, listed } from './elements.ts';
-import { describeSilentReaders, finalRound, isOk, readerOf } from './final-round.ts';
+import { checkFinalRound, describeSilentReaders, isOk, readerOf } from './final-round.ts';
 import { Findings } from './findings.ts';
 import { conclusion, judgeObjects, type ObjectCalls, type ObjectVerdict } from './object-checker.ts';
 
@@ -23,17 +23,18 @@ export interface FinalReadsVerdict extends ObjectVerdict {
 /** Ops are `read`, of all elements, and others, which write the element that is their value. */
 export const finalReads: Checker = {
   name: 'final-reads',
-  check(history) {
-    const rounds = new Map<number, number[]>();
-    for (const line of finalRound(history, 'final')) {
-      const key = history.keyIds[line]!;
-      if (!rounds.has(key)) rounds.set(key, []);
-      rounds.get(key)!.push(line);
-    }
-    return judgeObjects(history, (object) =>
-      judge(object, rounds.get(history.keyIds[object.calls.invocation[0]!]!) ?? []),
-    );
-  },
+  check: (history) =>
+    checkFinalRound(history, (round) => {
+      const rounds = new Map<number, number[]>();
+      for (const line of round) {
+        const key = history.keyIds[line]!;
+        if (!rounds.has(key)) rounds.set(key, []);
+        rounds.get(key)!.push(line);
+      }
+      return judgeObjects(history, (object) =>
+        judge(object, rounds.get(history.keyIds[object.calls.invocation[0]!]!) ?? []),
+      );
+    }),
 };
 
 function judge({ history, calls }: ObjectCalls, round: readonly number[]): FinalReadsVerdict {
@@ -71,12 +72,15 @@ function judge({ history, calls }: ObjectCalls, round: readonly number[]): Final
     for (const number of absent) missing.add(number);
     const some = absent.slice(0, elementsInSentence).map((number) => formatValue(values[number]!));
     const more = absent.length > some.length ? ', …' : '';
+    const origin =
+      absent[0]! < acknowledgedCount ? '' : ' They were never acknowledged, but another final read has them.';
     findings.add('missing', () => ({
       lines: [began, ended],
-      sentence: `The final read of ${readerOf(history, began)} ${momentOf(history, ended)} lacks ${absent.length} of ${values.length} elements: ${some.join(', ')}${more}.`,
+      sentence: `The final read of ${readerOf(history, began)} ${momentOf(history, ended)} lacks ${absent.length} of ${values.length} elements: ${some.join(', ')}${more}.${origin}`,
     }));
   }
   const lacking = [...missing].sort((a, b) => a - b).map((number) => values[number]!);
+  const isAcknowledgedMissing = [...missing].some((number) => number < acknowledgedCount);
   return {
     ...conclusion(findings.reason(['missing']) ?? unanswered(round.length, reads.length), {
       unknown: describeSilentReaders(history, round),
@@ -85,7 +89,7 @@ function judge({ history, calls }: ObjectCalls, round: readonly number[]): Final
     finalReadCount: reads.length,
     missingCount: lacking.length,
     missing: listed(lacking),
-    findings: findings.told,
+    findings: isAcknowledgedMissing ? findings.told : findings.withVariant('missing', 'differ'),
   };
 }
 

@@ -1,5 +1,8 @@
 /** Finds the final reads of a history: the reads that each node makes once the load is over and the system has settled. */
-import { type History, okCode } from '../../history/history.ts';
+import { type History, infoCode, okCode } from '../../history/history.ts';
+import { formatValue } from '../../history/value.ts';
+import type { Verdict } from '../checker.ts';
+import type { Undecided } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
 
 /** Whether a line is marked as final, as Jepsen and Maelstrom do with `final?`. */
@@ -15,7 +18,7 @@ export type Unmarked = 'final' | 'ordinary';
  * If any reads are marked as final, those are the final reads. Otherwise they are the last round of reads of each key:
  * the last read of each process, going back until another kind of op, or until a process has a second successful read.
  * If the history has the phase `final-reads`, the round lies within it. Without that phase, one process may also read
- * several nodes in turn.
+ * several nodes in turn, and a successful read of a node supersedes the earlier reads of that node.
  */
 export function finalRound(history: History, unmarked: Unmarked): readonly number[] {
   const invocations = history.clientInvocations();
@@ -40,14 +43,15 @@ export function finalRound(history: History, unmarked: Unmarked): readonly numbe
     if (closedKeys.has(key)) continue;
     const reader = `${key} ${history.processes[line]}`;
     const hasSucceeded = isOk(history, line);
-    const node = phase === undefined && hasSucceeded ? nodeOf(history, line) : undefined;
-    const isNewNode = node !== undefined && !readNodes.has(`${key} ${node}`);
+    const node = phase === undefined ? nodeOf(history, line) : undefined;
+    const isSuperseded = node !== undefined && readNodes.has(`${key} ${node}`);
+    const isNewNode = hasSucceeded && node !== undefined && !isSuperseded;
     const isRepeated = hasSucceeded && succeeded.get(reader) === true;
     if (!isRead(line) || (isRepeated && !isNewNode)) closedKeys.add(key);
     else if (isRepeated || !succeeded.has(reader)) {
       succeeded.set(reader, hasSucceeded);
       if (isNewNode) readNodes.add(`${key} ${node}`);
-      round.push(line);
+      if (!isSuperseded) round.push(line);
     }
   }
   return round.reverse();
@@ -63,11 +67,69 @@ const nodeOf = (history: History, line: number): string | undefined =>
 export const readerOf = (history: History, line: number): string =>
   nodeOf(history, line) ?? `process ${history.process(line)}`;
 
-/** A sentence on the readers whose final reads all failed, or undefined if there are none. */
+/** Whether the reads of a final round are marked as final in the history. */
+const isMarked = (history: History, [line]: readonly number[]): boolean =>
+  line !== undefined && (isFinal(history, line) || isFinal(history, history.completionOf(line)));
+
+/**
+ * The successful reads that may be final although they precede the final round: the last one of each reader, if it
+ * follows the last update. Empty if marks or a phase identify the final reads. Takes linear time.
+ */
+function possiblyFinalReads(history: History, round: readonly number[]): readonly number[] {
+  if (isMarked(history, round) || lineOfPhase(history, 'final-reads') !== undefined) return [];
+  const inRound = new Set(round);
+  const updatedKeys = new Set<number>();
+  const doneReaders = new Set<string>();
+  const reads: number[] = [];
+  for (const line of history.clientInvocations().toReversed()) {
+    const key = history.keyIds[line]!;
+    if (history.f(line) !== 'read') updatedKeys.add(key);
+    const reader = `${key} ${readerOf(history, line)}`;
+    if (updatedKeys.has(key) || doneReaders.has(reader)) continue;
+    if (isOk(history, line) && !inRound.has(line)) reads.push(line);
+    // A crashed process continues under another number, so its earlier reads were not the last of its client.
+    const hasCrashed = nodeOf(history, line) === undefined && history.types[history.completionOf(line)] === infoCode;
+    if (isOk(history, line) || hasCrashed) doneReaders.add(reader);
+  }
+  return reads;
+}
+
+/**
+ * Applies `check` to the final round, in which unmarked reads count. A valid verdict becomes unknown if a read that may
+ * also be final is wrong.
+ */
+export function checkFinalRound<V extends Verdict>(history: History, check: (round: readonly number[]) => V): V {
+  const round = finalRound(history, 'final');
+  const verdict = check(round);
+  const earlier = verdict.valid === true ? possiblyFinalReads(history, round) : [];
+  if (earlier.length === 0) return verdict;
+  const { valid, reason } = check([...earlier, ...round].sort((a, b) => a - b));
+  if (valid !== false) return verdict;
+  const advice = 'no read has the field final?, so it is unclear which reads are final: mark them';
+  return { ...verdict, valid: 'unknown', reason: `${advice}. If every reader's last read is final: ${reason}` };
+}
+
+const readersMax = 10;
+
+/** A sentence on the readers whose final reads of some key all failed, or undefined if there are none. */
 export function describeSilentReaders(history: History, round: readonly number[]): string | undefined {
-  const answered = new Set(round.filter((line) => isOk(history, line)).map((line) => readerOf(history, line)));
-  const silent = [...new Set(round.map((line) => readerOf(history, line)))].filter((reader) => !answered.has(reader));
+  const nameOf = (line: number): string =>
+    `${readerOf(history, line)}${history.keys.length > 1 ? ` on key ${formatValue(history.key(line) ?? null)}` : ''}`;
+  const answered = new Set(round.filter((line) => isOk(history, line)).map(nameOf));
+  const silent = [...new Set(round.map(nameOf))].filter((reader) => !answered.has(reader));
   if (silent.length === 0) return undefined;
-  const others = silent.length > 1 ? ` and ${silent.length - 1} more` : '';
-  return `no final read of ${silent[0]}${others} succeeded, so the final state there was not verified`;
+  const others = silent.length > readersMax ? ` and ${silent.length - readersMax} more` : '';
+  return `no final read of ${silent.slice(0, readersMax).join(', ')}${others} succeeded, so the final state there was not verified`;
+}
+
+/** An unknown verdict if the history marks its final reads and none of them succeeded. */
+export function withoutFinalRead(history: History, round: readonly number[]): Undecided | undefined {
+  if (!isMarked(history, round) || round.some((line) => isOk(history, line))) return undefined;
+  return { valid: 'unknown', reason: `no final read succeeded (${round.length} invoked), so a loss would not show` };
+}
+
+/** Adds a note to a valid verdict that names the readers whose final reads all failed. */
+export function notingSilentReaders<V extends Verdict>(history: History, round: readonly number[], verdict: V): V {
+  const note = verdict.valid === true ? describeSilentReaders(history, round) : undefined;
+  return note === undefined ? verdict : { ...verdict, note };
 }

@@ -3,6 +3,8 @@
 export interface Finding {
   /** In the words of the checker: `lost`, `wrong-total`. */
   readonly kind: string;
+  /** A narrower kind, which selects the headline if that of `kind` would mislead. */
+  readonly variant?: string;
   /** Indexes of lines, ascending. */
   readonly lines: readonly number[];
   readonly sentence: string;
@@ -33,6 +35,11 @@ export class Findings {
     const { lines, ...told } = tell();
     const shown = [...new Set(lines)].filter((line) => line >= 0).sort((a, b) => a - b);
     this.told.push({ kind, lines: shown, ...told });
+  }
+
+  /** The reported findings, with `variant` set on those of one kind. */
+  withVariant(kind: string, variant: string): readonly Finding[] {
+    return this.told.map((finding) => (finding.kind === kind ? { ...finding, variant } : finding));
   }
 
   count(kind: string): number {

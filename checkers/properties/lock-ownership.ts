@@ -188,6 +188,7 @@ function judge(
     if (least !== undefined && token <= least) {
       const earlier = mine ? before.othersLine : before.line;
       findings.add('stale-token', () => ({
+        ...(token === least ? { variant: 'repeated-token' } : {}),
         lines: [history.invocationOf(earlier), earlier, invocation, line],
         sentence: `${capital(clients.name(client))} acquired ${nameOfLock(history, line)} with token ${token} ${momentOf(history, line)}, but token ${least} had been given out ${momentOf(history, earlier)}.`,
       }));

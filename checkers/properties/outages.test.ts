@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { longestOf, outagesOf, unservedUnderLoad } from './outages.ts';
+import { checkRecovery } from './recovery.ts';
 
 const second = 1e9;
 
@@ -54,4 +55,29 @@ describe('the wait for ops that hang at the end of the load', () => {
   test('is one as long as all clients wait', () => {
     expect(longestS(op(2, 0, 'invoke'), op(3, 1, 'invoke'), op(9, 0, 'fail'), op(10, 1, 'fail'))).toBe(8);
   });
+});
+
+test('the settling period counts neither as an outage nor as recovery time', () => {
+  const phase = (at: number, value: string): Op => ({
+    index: 0,
+    time: at * second,
+    process: 'nemesis',
+    type: 'info',
+    f: 'phase',
+    value,
+  });
+  const read = (at: number, type: Op['type']): Op => ({
+    index: 0,
+    time: at * second,
+    process: 0,
+    type,
+    f: 'read',
+    value: null,
+  });
+  const history = History.from([
+    ...[phase(0, 'recovery'), read(0, 'invoke'), read(1, 'info')],
+    ...[phase(1, 'settling'), phase(11, 'final-reads'), read(11, 'invoke'), read(12, 'ok')],
+  ]);
+  expect(longestOf(outagesOf(history))!.durationNs).toBe(2 * second);
+  expect(checkRecovery(history, { concurrency: 1, recoveryMs: 20_000 }).recoveredAfterMs).toBe(2000);
 });

@@ -1,6 +1,6 @@
 /** Stretches in which no op succeeded, though some were asked for. */
 import { type History, invokeCode, okCode } from '../../history/history.ts';
-import { lineBehindLoad, lineOfHeal } from './phases.ts';
+import { idleSettling, lineBehindLoad, lineOfHeal } from './phases.ts';
 
 /** A stretch in which no op completed ok, though some were asked for. */
 export interface Outage {
@@ -10,7 +10,7 @@ export interface Outage {
    */
   readonly from: number;
   readonly to: number;
-  /** Without the wait between the load and the heal, in which nobody asks. */
+  /** Without the wait between the load and the heal, and the settling period: no op is invoked in either. */
   readonly durationNs?: number;
 }
 
@@ -21,6 +21,7 @@ export interface Outage {
 export function* outagesOf(history: History, end = history.length): Generator<Outage> {
   const [first = end] = history.clientInvocations();
   const [waitFrom, waitTo] = [lineBehindLoad(history) - 1, lineOfHeal(history)];
+  const [settleFrom, settleTo] = idleSettling(history) ?? [0, 0];
   let open = 0;
   // From the last ok, or where nothing was under way then, from the first op that was asked for after it.
   let from: number | undefined;
@@ -33,7 +34,8 @@ export function* outagesOf(history: History, end = history.length): Generator<Ou
     } else if (isClient && history.invocationOf(line) >= 0) open--;
     if (from === undefined || !(isOk || line === end - 1)) continue;
     const waitedNs = spanNs(history, Math.max(from, waitFrom), Math.min(line, waitTo));
-    const durationNs = history.time(line) - history.time(from) - waitedNs;
+    const settledNs = spanNs(history, Math.max(from, settleFrom), Math.min(line, settleTo));
+    const durationNs = history.time(line) - history.time(from) - waitedNs - settledNs;
     yield { from, to: line, ...(Number.isFinite(durationNs) ? { durationNs } : {}) };
     from = open > 0 ? line : undefined;
   }

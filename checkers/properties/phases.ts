@@ -6,6 +6,13 @@ import type { Process } from '../../history/op.ts';
 export const lineOfPhase = (history: History, name: string): number | undefined =>
   history.nemesisLines().find((line) => history.f(line) === 'phase' && history.value(line) === name);
 
+/** The first and last line of the settling period before the final reads, unless there is none or clients invoke ops in it. */
+export function idleSettling(history: History): readonly [from: number, to: number] | undefined {
+  const [from, to] = [lineOfPhase(history, 'settling'), lineOfPhase(history, 'final-reads')];
+  if (from === undefined || to === undefined) return undefined;
+  return history.clientInvocations().some((line) => line > from && line < to) ? undefined : [from, to];
+}
+
 /** The line from which on faults are healed, or the end of the history. */
 export const lineOfHeal = (history: History): number => lineOfPhase(history, 'heal') ?? history.length;
 

@@ -2,7 +2,7 @@ import { type History, okCode } from '../../history/history.ts';
 import { isUnsupported } from '../../history/refusal.ts';
 import { nameOf } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
-import { lineOfPhase } from './phases.ts';
+import { idleSettling, lineOfPhase } from './phases.ts';
 import type { PastLoad, RecoveryLimits } from './recovery-limits.ts';
 import { unreadInTheEnd } from './unread.ts';
 
@@ -22,7 +22,7 @@ export interface RecoveryOptions {
 }
 
 export interface RecoveryVerdict extends Verdict {
-  /** From the beginning of the phase to the last thread's first ok op; absent where some thread had none. */
+  /** From the beginning of the phase to the last thread's first ok op, without the settling period. Absent if some thread had none. */
   readonly recoveredAfterMs?: number;
   /** From the beginning of the phase until the nodes had converged; absent where nobody had to wait for that. */
   readonly convergedAfterMs?: number;
@@ -81,7 +81,10 @@ export function checkRecovery(history: History, options: RecoveryOptions): Recov
     if (isDone) firstOkMs[thread] = afterMs;
   }
   const late = [...firstOkMs.keys()].filter((thread) => overdue.has(thread) || firstOkMs[thread] === Infinity);
-  const slowestMs = Math.max(...firstOkMs);
+  const msAt = (line: number): number => (times[line]! - times[begun]!) / 1e6;
+  const [idleFromMs = 0, idleToMs = 0] = idleSettling(history)?.map(msAt) ?? [];
+  const lastMs = Math.max(...firstOkMs);
+  const slowestMs = lastMs < idleToMs ? lastMs : lastMs - (idleToMs - idleFromMs);
   const settled = settledLine(history);
   const apart = settled === undefined ? undefined : history.error(settled);
   const recovered = {

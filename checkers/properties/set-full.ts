@@ -19,7 +19,7 @@ import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { momentOf } from '../moments.ts';
 import { elementsIn, listed, originOf } from './elements.ts';
-import { finalRound, readerOf } from './final-round.ts';
+import { finalRound, notingSilentReaders, readerOf, withoutFinalRead } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
   conclusion,
@@ -83,8 +83,11 @@ export interface StaleElement {
  * latencies.
  */
 export function checkSetFull(history: History, options: SetFullOptions = {}): Judged<SetFullVerdict> {
-  const final = new Set(finalRound(history, 'ordinary'));
-  return judgeObjects(history, (object) => judge(object, final, options));
+  const round = finalRound(history, 'ordinary');
+  const final = new Set(round);
+  const verdict = judgeObjects(history, (object) => judge(object, final, options));
+  const unread = verdict.valid === true ? withoutFinalRead(history, round) : undefined;
+  return notingSilentReaders(history, round, { ...verdict, ...unread });
 }
 
 export const setFull = (options: SetFullOptions = {}): Checker => ({
@@ -197,6 +200,7 @@ function judge(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
   const stableLatencies: number[] = [];
   const lostLatencies: number[] = [];
   let stableCount = 0;
+  let isAcknowledgedLost = false;
   for (const element of elements) {
     const { value, begun, acknowledged, seen, lastRead } = element;
     if (seen !== NONE && acknowledged === NONE) recovered.push(value);
@@ -224,6 +228,7 @@ function judge(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
       continue;
     }
     lost.push(value);
+    isAcknowledgedLost ||= acknowledged !== NONE;
     const present = lastRead === NONE ? NONE : invocation[reads[lastRead]!]!;
     const latencyNs = present > known ? history.time(present) - history.time(known) : 0;
     if (latencyNs >= 0) lostLatencies.push(latencyNs);
@@ -279,7 +284,7 @@ function judge(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
     unexpected: listed([...unexpected.values()]),
     ...(stableLatencyNs === undefined ? {} : { stableLatencyNs }),
     ...(lostLatencyNs === undefined ? {} : { lostLatencyNs }),
-    findings: findings.told,
+    findings: isAcknowledgedLost ? findings.told : findings.withVariant('lost', 'vanished'),
   };
 }
 

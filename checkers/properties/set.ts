@@ -10,7 +10,7 @@ import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { momentOf } from '../moments.ts';
 import { elementsIn, listed, originOf } from './elements.ts';
-import { finalRound, readerOf } from './final-round.ts';
+import { checkFinalRound, notingSilentReaders, readerOf, withoutFinalRead } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
   conclusion,
@@ -47,8 +47,11 @@ export interface SetVerdict extends ObjectVerdict {
  * a read the verdict is unknown. Takes time linear in the ops and in what was read.
  */
 export function checkSet(history: History): Judged<SetVerdict> {
-  const final = new Set(finalRound(history, 'final'));
-  return judgeObjects(history, (object) => judge(object, final));
+  return checkFinalRound(history, (round) => {
+    const final = new Set(round);
+    const verdict = withoutFinalRead(history, round) ?? judgeObjects(history, (object) => judge(object, final));
+    return notingSilentReaders(history, round, verdict);
+  });
 }
 
 export const set: Checker = { name: 'set', check: checkSet };

@@ -58,6 +58,7 @@ async function examine(source: Source, plan: CheckPlan): Promise<Found> {
       order: orderOf(source, options),
       workload: opNamesOf(source, plan),
       key: options.key,
+      models: plan.models,
       initial: plan.given.objects.initial,
       onProgress(bytes) {
         if (deadline.isOver()) throw new GivenUp(`${deadline.cause()} while the history was read`);

@@ -104,7 +104,13 @@ export function check(recorded: History, options: AnyOptions = {}): Verdict {
   const facts = givenOf(factsIn(rest, workload), 'fields');
   const own = typeof workload === 'object' ? customWorkload(workload, models, facts) : undefined;
   const given = own === undefined ? facts : givenOf({}, 'fields');
-  const lines = arranged(recorded, 'history', { order: effort.order ?? 'line', workload, key, initial: rest.initial });
+  const lines = arranged(recorded, 'history', {
+    order: effort.order ?? 'line',
+    workload,
+    key,
+    initial: rest.initial,
+    models,
+  });
   const steps = decide(lines, {
     file: 'the history',
     workload: own?.name ?? (workload as string | undefined),

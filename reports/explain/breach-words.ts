@@ -59,6 +59,12 @@ export const notLinearizable = breach(
   'Check the first op that is marked as impossible, and what its node knew when it answered.',
 );
 
+export const noCausalOrder = breach(
+  'Reads that no single causal order explains',
+  'Check that all nodes apply writes in one order, and that it respects what each client wrote and read before.',
+  'all',
+);
+
 const twice = (name: string): Breach =>
   breach(name, 'Check what happens to a request that is sent again: it must take effect once.', 'all');
 
@@ -157,6 +163,15 @@ const findings: Readonly<Record<string, Breach>> = {
     'Fencing token went back',
     'Check that the number of the last token outlives the node that gave it out.',
     'all',
+  ),
+  'repeated-token': breach(
+    'Same fencing token given out twice',
+    'Check that every acquisition increments the token, and that the last token outlives the node that gave it out.',
+    'all',
+  ),
+  vanished: breach(
+    'Element missing after it was read',
+    'Check that an element which one node has returned reaches every node, even if its add was never acknowledged.',
   ),
   'sequencer-twice': breach('Two holders with one sequencer', sequencers, 'all'),
   'lesser-sequencer': breach('Sequencer went back', sequencers, 'all'),

@@ -21,6 +21,7 @@ import {
   lostUpdate,
   lostWrite,
   missingAfterRestart,
+  noCausalOrder,
   notLinearizable,
   phantomRead,
   rankOfAnomaly,
@@ -169,8 +170,8 @@ function ofFindings(checker: string, verdict: Verdict): Candidate | undefined {
   const told = Array.isArray(findings) ? (findings as readonly Finding[]) : [];
   const found = first(wrong, (kind) => told.find((one) => one.kind === kind));
   if (found !== undefined) {
-    const { kind, sentence, lines } = found;
-    return { breach: breachOf(checker, kind), checker, code: kind, evidence: sentence, lines };
+    const { kind, variant = kind, sentence, lines } = found;
+    return { breach: breachOf(checker, variant), checker, code: kind, evidence: sentence, lines };
   }
   if (!Array.isArray(results)) return undefined;
   return first(results as readonly { readonly key: unknown; readonly verdict?: Verdict }[], ({ key, verdict: own }) => {
@@ -208,11 +209,31 @@ function ofTransactions(checker: string, verdict: Verdict, judged: Judged, lines
   }
   const { base } = partsOf(anomaly);
   const key = shown.key === undefined ? '' : `Key ${displayValue(shown.key as never, 40)}: `;
+  // A model of transactions may also check single register ops, which the usual wording does not fit.
+  if (shown.ops.every((line) => ['read', 'write', 'cas'].includes(lines.op(line).f)) && base !== 'garbage-read') {
+    const [breach, sentence] = registerAnomalies[base] ?? [noCausalOrder, noOrderSentence];
+    return {
+      breach,
+      checker,
+      code: anomaly,
+      evidence: `${key}${sentence}`,
+      lines: endsOf(shown, lines),
+      needsRest: true,
+    };
+  }
   const evidence = `${key}${describeAnomaly(anomaly)?.replace(/^[^:.]+: (\w)/, (_, letter) => letter.toUpperCase()) ?? shown.story.at(-1) ?? anomaly}`;
   const breach = breachOfAnomaly(base, shown.steps);
   // The order of versions may be known from any later read.
   return { breach, checker, code: anomaly, evidence, lines: endsOf(shown, lines), needsRest: true };
 }
+
+const noOrderSentence = 'No order of the writes respects causality and explains these reads.';
+
+/** The anomalies of single register ops that have a more specific headline, each with its evidence. */
+const registerAnomalies: Readonly<Record<string, readonly [Breach, string]>> = {
+  G1a: [failedWriteSeen, 'A read returned the value of a write that failed.'],
+  'causality-violation': [breachOfAnomaly('causality-violation'), 'A read missed a write that causally precedes it.'],
+};
 
 /** The lines on which the transactions began and ended. */
 function endsOf({ ops }: Evidence, lines: Lines): readonly number[] {

@@ -14,6 +14,7 @@
 import type { History } from '../../../history/history.ts';
 import { formatValue, toJson } from '../../../history/value.ts';
 import type { Checker } from '../../checker.ts';
+import { unlessFailed } from '../../models/failed-writes.ts';
 import { momentOf } from '../../moments.ts';
 import { Findings } from '../findings.ts';
 import { conclusion, judgeTogether, type KeyedVerdict, type ObjectVerdict, type Undecided } from '../object-checker.ts';
@@ -50,9 +51,13 @@ function verdictOn(accesses: Accesses): CausalVerdict {
   const { history } = accesses;
   const { failures, unknown } = decide(accesses);
   const findings = new Findings();
-  for (const { conflict, story } of failures) {
+  for (const { key, conflict, story, firstValue } of failures) {
     const lines = conflict.flatMap((line) => [line, history.completionOf(line)]);
-    findings.add('not-causal', () => ({ lines, sentence: story.join(' ') }));
+    const variant =
+      firstValue === undefined
+        ? {}
+        : { variant: unlessFailed(history, key, firstValue) === '' ? 'unexpected' : 'revived' };
+    findings.add('not-causal', () => ({ ...variant, lines, sentence: story.join(' ') }));
   }
   for (const line of accesses.brokenLinks) {
     const link = formatValue((history.extra(line) ?? history.extra(history.invocationOf(line)))!.link!);

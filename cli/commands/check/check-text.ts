@@ -25,6 +25,8 @@ const transactionLength = 100;
 
 const wordOf = (valid: Validity): string => (valid === 'unknown' ? 'unknown' : valid ? 'valid' : 'INVALID');
 
+const onKey = (key: Value | undefined): string => (key === undefined ? '' : ` on key ${displayValue(key)}`);
+
 const nameOf = (key: Value): string => (key === null ? 'the object' : `key ${displayValue(key)}`);
 
 /** One line with the verdict; without `quiet` what it rests on, too. */
@@ -121,7 +123,7 @@ function anomaliesOf({ anomalies, not, evidence }: CheckedHistory, history: Hist
       `  ${anomaly}${others}:`,
       ...first!.ops
         .slice(0, transactionsMax)
-        .map((line, t) => `    T${t + 1}: ${describeOp(history, line, transactionLength)}`),
+        .map((line, t) => `    T${t + 1}: ${describeOp(history, line, transactionLength)}${onKey(history.key(line))}`),
       ...first!.story.map((sentence) => `  - ${sentence}`),
     ];
   });

@@ -1,0 +1,97 @@
+import { describe, expect, test } from 'vitest';
+import type { History } from '../history/history.ts';
+import { parseHistory } from '../history/read.ts';
+import { check } from '../library/check/check.ts';
+import { headlineOf } from '../reports/explain/headline.ts';
+import { judgeOf } from './workloads.ts';
+
+/** Parses serial ops of the form `process type f value`, each followed by optional EDN fields. */
+function historyOf(...ops: readonly string[]): History {
+  const lines = ops.flatMap((op) => {
+    const [, process, type, f, value, fields = ''] = /^(\d+) (\w+) (\S+) (\[.*\]|\S+)( .*)?$/.exec(op)!;
+    const input = ['read', 'get', 'acquire'].includes(f!) ? 'nil' : value;
+    return [`:invoke :value ${input}`, `:${type} :value ${value}`].map(
+      (rest) => `{:process ${process} :f :${f} :type ${rest}${fields}}`,
+    );
+  });
+  return parseHistory(lines.join('\n'));
+}
+
+const final = ':final? true';
+
+describe.each(['final-set', 'set-full'])('%s', (workload) => {
+  const load = ['0 ok add 1', '0 ok read [1]', `1 fail read nil ${final}`];
+
+  test('names the readers whose final reads failed', () => {
+    const verdict = check(historyOf(...load, `0 ok read [1] ${final}`), { workload });
+    expect(verdict).toMatchObject({ valid: true, note: expect.stringContaining('of process 1 succeeded') });
+  });
+
+  test('is unknown if no marked final read succeeded', () => {
+    expect(check(historyOf(...load), { workload }).valid).toBe('unknown');
+  });
+});
+
+describe.each([
+  ['g-set', '[]', '[1]'],
+  ['final-set', '[]', '[1]'],
+  ['g-counter', '0', '1'],
+])('unmarked reads of %s', (workload, stale, whole) => {
+  const twice = [`1 ok read ${whole}`, `1 ok read ${whole}`];
+  test.each([
+    ['a stale read is in the last round', false, [`0 ok read ${stale}`, `1 ok read ${whole}`]],
+    ['a stale last read precedes the last round', 'unknown', [`0 ok read ${stale}`, ...twice]],
+    ['the process reads again', true, [`0 ok read ${stale}`, `0 ok read ${whole}`, ...twice]],
+    ['the process crashes later', true, [`0 ok read ${stale}`, '0 info read nil', ...twice]],
+    ['another process reads the node', true, [`0 ok read ${stale} :node "a"`, `1 ok read ${whole} :node "a"`]],
+  ])('if %s, valid is %s', (_, valid, reads) => {
+    const history = historyOf('0 ok add 1', ...reads);
+    expect(check(history, { workload }).valid).toBe(valid);
+    expect(check(history.revised({ lacksExtras: true }), { workload }).valid).toBe(valid);
+  });
+});
+
+test('a counter without marks whose final reads time out may be eventually consistent', () => {
+  const history = historyOf('0 ok add 1', '1 ok read 0', '0 ok add 1', '1 info read nil');
+  expect(check(history).valid).toBe(false);
+  const verdict = check(history.revised({ lacksExtras: true }));
+  expect(verdict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining("workload: 'pn-counter'") });
+});
+
+test('the models of registers accept get and put, unless a missing key reads as an empty string', () => {
+  expect(check(historyOf('0 ok put 1', '0 ok get nil'), { model: 'causal' }).valid).toBe(false);
+  expect(() => check(historyOf('0 ok get ""', '0 ok put "a"'), { model: 'causal' })).toThrow('kv');
+});
+
+test('a refusal names the option that fits', () => {
+  expect(() => check(historyOf('0 ok txn [[:poll]]'))).toThrow('--workload kafka');
+  expect(() => check(historyOf('0 ok txn [[:w 1 1]]'), { model: 'causal' })).toThrow(
+    /strong-session-causal.*causal-cerone/,
+  );
+});
+
+test('an unsupported initial value is refused before the checker runs', () => {
+  const given = { objects: { initial: [1] }, transactions: {} };
+  expect(() => judgeOf('register', ['strong-session-causal'], given)).toThrow('--initial');
+});
+
+test.each([
+  ['Failed write took effect', { model: 'causal' }, ['0 fail write 1', '1 ok read 1']],
+  ['Failed write took effect', { model: 'strong-session-causal' }, ['0 fail write 1', '1 ok read 1']],
+  ['Read of a value that nobody wrote', { model: 'causal' }, ['0 ok write 1', '1 ok read 7']],
+  [
+    'Reads that no single causal order explains',
+    { model: 'strong-session-causal' },
+    ['0 ok write 1', '1 ok write 2', '0 ok read 2', '1 ok read 1'],
+  ],
+  ['Replicas that differ', { workload: 'g-set' }, ['0 info add 1', '1 ok read []', '2 ok read [1]']],
+  ['Element missing after it was read', { workload: 'g-set' }, ['0 info add 1', '1 ok read [1]', '2 ok read []']],
+  [
+    'Same fencing token',
+    { workload: 'lock-ownership', fenced: true },
+    ['0 ok acquire 5', '0 ok release nil', '1 ok acquire 5'],
+  ],
+])('the headline is "%s" with %j', (line, options, ops) => {
+  const history = historyOf(...ops);
+  expect(headlineOf({ checkers: { any: check(history, options) } }, history)!.line).toContain(line);
+});
