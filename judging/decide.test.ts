@@ -42,6 +42,11 @@ describe.each([
     ['a stale read is in the last round', false, [`0 ok read ${stale}`, `1 ok read ${whole}`]],
     ['a stale last read precedes the last round', 'unknown', [`0 ok read ${stale}`, ...twice]],
     ['the process reads again', true, [`0 ok read ${stale}`, `0 ok read ${whole}`, ...twice]],
+    [
+      'the last read of a process fails',
+      workload === 'final-set' || 'unknown',
+      [`0 ok read ${stale}`, '0 fail read nil', ...twice],
+    ],
     ['the process crashes later', true, [`0 ok read ${stale}`, '0 info read nil', ...twice]],
     ['another process reads the node', true, [`0 ok read ${stale} :node "a"`, `1 ok read ${whole} :node "a"`]],
   ])('if %s, valid is %s', (_, valid, reads) => {

@@ -72,7 +72,7 @@ const isMarked = (history: History, [line]: readonly number[]): boolean =>
   line !== undefined && (isFinal(history, line) || isFinal(history, history.completionOf(line)));
 
 /**
- * The successful reads that may be final although they precede the final round: the last one of each reader, if it
+ * The reads that may be final although they precede the final round: the last one of each reader, if it
  * follows the last update. Empty if marks or a phase identify the final reads. Takes linear time.
  */
 function possiblyFinalReads(history: History, round: readonly number[]): readonly number[] {
@@ -86,10 +86,10 @@ function possiblyFinalReads(history: History, round: readonly number[]): readonl
     if (history.f(line) !== 'read') updatedKeys.add(key);
     const reader = `${key} ${readerOf(history, line)}`;
     if (updatedKeys.has(key) || doneReaders.has(reader)) continue;
-    if (isOk(history, line) && !inRound.has(line)) reads.push(line);
-    // A crashed process continues under another number, so its earlier reads were not the last of its client.
+    doneReaders.add(reader);
+    // A crashed process continues under another number, so its last read need not be the last of its client.
     const hasCrashed = nodeOf(history, line) === undefined && history.types[history.completionOf(line)] === infoCode;
-    if (isOk(history, line) || hasCrashed) doneReaders.add(reader);
+    if (!inRound.has(line) && !hasCrashed) reads.push(line);
   }
   return reads;
 }
@@ -103,10 +103,10 @@ export function checkFinalRound<V extends Verdict>(history: History, check: (rou
   const verdict = check(round);
   const earlier = verdict.valid === true ? possiblyFinalReads(history, round) : [];
   if (earlier.length === 0) return verdict;
-  const { valid, reason } = check([...earlier, ...round].sort((a, b) => a - b));
-  if (valid !== false) return verdict;
+  const other = check([...earlier, ...round].sort((a, b) => a - b));
+  if (other.valid !== false) return other.valid === true && other.note === undefined ? verdict : other;
   const advice = 'no read has the field final?, so it is unclear which reads are final: mark them';
-  return { ...verdict, valid: 'unknown', reason: `${advice}. If every reader's last read is final: ${reason}` };
+  return { ...verdict, valid: 'unknown', reason: `${advice}. If every reader's last read is final: ${other.reason}` };
 }
 
 const readersMax = 10;
