@@ -216,6 +216,7 @@ describe('docs/library.md', () => {
     /^false the object is not linearizable|^false key "x" is not linearizable/,
     /^false$/m,
     /^true \{ invoke: /,
+    /^false store\/schedules\/raft-/,
   ];
 
   test.each(blocks(page('docs/library.md'), 'js').map((code, i) => [i, code] as const))(

@@ -1,5 +1,6 @@
 /** Nemeses of the user's own: which fault comes next, in code of theirs. */
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
+import { checkFieldTypes } from '../harness/diagnostics/field-types.ts';
 import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/fault.ts';
 import { undoAll, undoing } from '../harness/generators/undo-all.ts';
 import type { Random } from '../harness/random.ts';
@@ -73,6 +74,7 @@ export function defineNemesis(definition: NemesisDefinition): Nemesis {
   const stranger = faults.find((fault) => !faultNames.includes(fault));
   if (stranger !== undefined) throw new SpecError(`the nemesis ${name}: ${unknownName('fault', stranger, faultNames)}`);
   if (typeof next !== 'function') throw wrong('must have a function next, which says which fault comes next');
+  checkFieldTypes(definition, { 'a number': ['nodesMin'] }, wrong);
   const ends = undoing(faults);
   const all = [...faults, ...ends];
   return {

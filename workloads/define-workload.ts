@@ -3,6 +3,7 @@ import type { Checker, Verdict } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import type { Model } from '../checkers/models/model.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
+import { checkFieldTypes } from '../harness/diagnostics/field-types.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
@@ -100,7 +101,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     throw wrong("must have probes: ops that a system which serves answers, such as [{ f: 'read' }]");
   }
   if (model === undefined && check === undefined) throw wrong('must have a model or a check: nothing would judge it');
-  if (check !== undefined && typeof check !== 'function') throw wrong('must have a function for check');
+  checkFieldTypes(definition, { 'a function': ['check', 'finalReads'], 'an array': ['reads'] }, wrong);
   if (model !== undefined && typeof model?.compile !== 'function') {
     throw wrong('must have a model that defineModel or createModel gives');
   }
@@ -108,6 +109,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     if (typeof op?.f === 'string') return { ...op, value: op.value ?? null };
     throw wrong(`must give ops such as { f: 'read', key: 1 }, and gave ${JSON.stringify(op)}`);
   };
+  for (const probe of probes) draftOf(probe);
   const memory = runMemory(() => ({ count: 0 }));
   return {
     name,

@@ -1,5 +1,5 @@
 /**
- * The generated parts of docs/targets.md and docs/ARCHITECTURE.md. What stands between `<!-- generated: NAME -->` and
+ * The generated parts of the manual. What stands between `<!-- generated: NAME -->` and
  * `<!-- end -->` comes from what the target NAME says of itself, and from what searches for its mistakes have found.
  */
 
@@ -8,6 +8,7 @@ import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
 import { promisesByChoice } from '../../harness/systems/promises.ts';
 import type { RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
+import type { CommandName } from '../../library/options/definition.ts';
 import type { Guarantee, Moment, NodeSystem, TargetOption, Threshold } from '../../protocol/system.ts';
 import { machines } from '../../targets/machines/index.ts';
 import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
@@ -17,6 +18,7 @@ import type { Finding } from './findings.ts';
 import { type SafeFigures, type SoakFigures, safeTable, soaksTable } from './long-run-tables.ts';
 import { markdownTable } from './markdown.ts';
 import { medianText } from './median-runs.ts';
+import { optionsTableOf } from './options-table.ts';
 
 export interface Measured {
   readonly findings: readonly Finding[];
@@ -36,6 +38,7 @@ export const withGeneratedParts = (page: string, registry: Registry, measured: M
 function partNamed(name: string, registry: Registry, measured: Measured): string {
   const { findings, campaigns, explored, patched, soaks, safe } = measured;
   const systems = [...registry.targets.values()];
+  if (name.startsWith('options-')) return optionsTableOf(name.slice('options-'.length) as CommandName);
   if (name === 'services') return servicesTable(registry);
   const isUntested = (system: RegisteredSystem): boolean => system.kind !== 'state-machine' && system.untested === true;
   if (name === 'overview') return overview(systems.filter((system) => !isUntested(system)));

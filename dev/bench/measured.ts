@@ -36,7 +36,7 @@ export function writeMeasured(parts: Partial<Measured>): void {
 }
 
 /** Pages with parts between `<!-- generated: … -->` and `<!-- end -->`. */
-export const generatedPages = ['docs/targets.md', 'docs/ARCHITECTURE.md'];
+export const generatedPages = ['docs/targets.md', 'docs/HACKING.md', 'docs/options.md'];
 
 /** A page as it should be. */
 export const generatedPage = (page: string): string =>

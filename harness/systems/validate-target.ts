@@ -2,6 +2,7 @@
 import type { ServiceName } from '../../protocol/service.ts';
 import { runtimesHosting } from '../capabilities.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
+import { checkFieldTypes } from '../diagnostics/field-types.ts';
 import { nodeIdsOf, type RuntimeName, SpecError, type TestSpec } from '../spec.ts';
 import {
   type ContainerPlan,
@@ -63,6 +64,12 @@ const known: Readonly<Record<keyof ContainerSystem, true>> = {
   tls: true,
   balancedPorts: true,
   plan: true,
+};
+
+const optionalFields = {
+  'a function': ['promisesWith', 'ready', 'setUp', 'version', 'status', 'settled', 'clientPortsOf', 'hostNames'],
+  'an array': ['sources', 'services', 'bugs', 'invariants', 'promises', 'options'],
+  'a number': ['recoveryMs'],
 };
 
 /** Refuses a field that a definition cannot have, and one without clients. */
@@ -180,9 +187,7 @@ export function checkClients(system: ThirdPartySystem): void {
   if (recoveryMs !== undefined && !(recoveryMs > 0)) {
     throw wrong(`must have a recoveryMs above 0, not ${shown(recoveryMs)}`);
   }
-  if (system.version !== undefined && typeof system.version !== 'function') {
-    throw wrong(`must have a function for version, not ${shown(system.version)}`);
-  }
+  checkFieldTypes(system, optionalFields, wrong);
   if (clientsSpeakTo !== undefined && clientsSpeakTo !== 'node' && clientsSpeakTo !== 'cluster') {
     throw wrong(`must have node or cluster for clientsSpeakTo, not ${shown(clientsSpeakTo)}`);
   }

@@ -60,7 +60,7 @@ export function withDefaults<Command extends CommandName>(
   const defaults = optionsOf(command).flatMap((option) =>
     'default' in option ? [[option.field, option.default]] : [],
   );
-  return { ...Object.fromEntries(defaults), ...given };
+  return Object.fromEntries([...defaults, ...Object.entries(given).filter(([, value]) => value !== undefined)]);
 }
 
 /** An option's line in help, with its default. */

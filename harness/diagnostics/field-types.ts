@@ -1,0 +1,26 @@
+/** Validates the optional fields of a user's definition when it is loaded, instead of in the middle of a run. */
+
+type FieldType = 'a function' | 'an array' | 'a number';
+
+const tests: Readonly<Record<FieldType, (value: unknown) => boolean>> = {
+  'a function': (value) => typeof value === 'function',
+  'an array': Array.isArray,
+  'a number': Number.isFinite,
+};
+
+/** Throws `wrong(…)` for the first of these fields that is set and has another type. */
+export function checkFieldTypes(
+  definition: object,
+  fields: { readonly [Type in FieldType]?: readonly string[] },
+  wrong: (what: string) => Error,
+): void {
+  for (const [type, names] of Object.entries(fields)) {
+    for (const name of names) {
+      const value = (definition as Readonly<Record<string, unknown>>)[name] ?? undefined;
+      if (value === undefined || tests[type as FieldType](value)) continue;
+      throw wrong(
+        `must have ${type} for ${name}, not ${Array.isArray(value) ? 'an array' : `a value of type ${typeof value}`}`,
+      );
+    }
+  }
+}
