@@ -31,7 +31,11 @@ test('merged shards count the runs of runMany', async () => {
   expect(seeds).toEqual([1, 2, 3, 4]);
   const shards = join(store, 'shards');
   for (const shard of ['1/2', '2/2']) await runMany({ ...many, shard, store: shards });
-  expect(await merge({ stores: [shards] })).toMatchObject({ valid: false, runs: 4, firstFailure: { seed: whole.firstFailure.seed } });
+  expect(await merge({ stores: [shards] })).toMatchObject({
+    valid: false,
+    runs: 4,
+    firstFailure: { seed: whole.firstFailure.seed },
+  });
 });
 
 test('explore finds a bug, and an aborted search is unknown', async () => {

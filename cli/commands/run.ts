@@ -71,7 +71,7 @@ async function start({ spec, runs }: StartEvent, { quiet, forMs, shard, store }:
     (await import('../../runtime/os/root.ts')).actAsCaller();
   }
   // The library checks the store only after this event, but a refusal must be the only output.
-  checkStore(store ?? withDefaults('test', {}).store);
+  checkStore(withDefaults('test', { store }).store);
   if (quiet) return;
   const { target, workload, nemesis, runtime, seed } = spec;
   const isOpen = runs === undefined && forMs !== undefined;
