@@ -21,7 +21,10 @@ const choices = [
     [{ nemesis: ['none'] }, '--nemesis none'],
   ],
   [
-    [{ workload: 'list-append', keyCount: 3, maxTxnLength: 2 }, '-w list-append --key-count 3 --max-txn-length 2'],
+    [
+      { workload: 'list-append', keyCount: 3, maxTxnLength: 2 },
+      '--workload list-append --key-count 3 --max-txn-length 2',
+    ],
     [{ workload: 'register', reads: 80 }, '--workload register --reads 80'],
     [{ workload: 'bank' }, '--workload bank'],
   ],
