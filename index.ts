@@ -75,7 +75,7 @@ export { type RunNodeOptions, runNode } from './library/run-node.ts';
 export { type MergeOptions, merge } from './library/runs/merge.ts';
 export type { TestedRun } from './library/runs/perform.ts';
 export { type ReportOptions, type ReportResults, report } from './library/runs/report.ts';
-export { type ProgramRunSpec, type RunSpec, run } from './library/runs/run.ts';
+export { type ProgramRunSpec, type RunOptions, type RunSpec, run } from './library/runs/run.ts';
 export { type RunManyOptions, runMany } from './library/runs/run-many.ts';
 export type { RunsResults } from './library/runs/runs-results.ts';
 export { type ScorecardOptions, scorecard } from './library/runs/scorecard.ts';

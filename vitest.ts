@@ -14,7 +14,7 @@ import { History } from './history/history.ts';
 import { type CheckHistoryOptions, type CheckTransactionsOptions, check } from './library/check/check.ts';
 import { describeFailure } from './library/fault-test.ts';
 import type { TestedRun } from './library/runs/perform.ts';
-import type { RunSpec } from './library/runs/run.ts';
+import type { RunOptions, RunSpec } from './library/runs/run.ts';
 import type { Body } from './protocol/message.ts';
 import type { Description } from './protocol/node.ts';
 import { evidenceOf } from './reports/explain/evidence-text.ts';
@@ -54,7 +54,7 @@ const shrinkForMs = 30_000;
  */
 export function faultTest<State, Config, B extends Body, D extends Description>(
   name: string,
-  options: FaultTest<State, Config, B, D>,
+  options: FaultTest<State, Config, B, D> | (RunOptions<State, Config, B, D> & { readonly runs?: number }),
 ): void {
   const timeout = (options.runs ?? 1) * (graceMs + (options.timeLimitMs ?? 60_000)) + 2 * shrinkForMs;
   test(name, { timeout: Math.min(timeout, 2 ** 31 - 1) }, async ({ signal }) => {

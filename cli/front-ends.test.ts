@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sized } from '../dev/testing/cases.ts';
-import { check, checkFiles, parseHistory, readHistory, run } from '../index.ts';
+import { check, checkFiles, defineWorkload, parseHistory, readHistory, run } from '../index.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 
@@ -75,12 +75,29 @@ test.each([
   [{ timeLimit: 5 }, 'did you mean timeLimitMs?'],
   [{ options: { maxOutage: '0.001' } }, 'did you mean max-outage?'],
   [{ options: { 'max-outage': 'soon' } }, 'expects seconds'],
-  [{ nodes: '3' }, 'nodes must be of type integer'],
+  [{ signal: new AbortController() }, 'signal must be an AbortSignal'],
+  [{ target: { name: 'x' } }, 'must have a function step'],
+  [{ nodes: 'three' }, 'nodes must be of type integer'],
 ])('run refuses %j', async (fields, message) => {
   await expect(run({ target: 'raft', ...fields })).rejects.toMatchObject({
     name: 'SpecError',
     message: expect.stringContaining(message),
   });
+});
+
+test('the spec of a run repeats it, and numbers may be text', async () => {
+  const first = await run({ target: 'raft', nemesis: ['partition'], seed: 1, timeLimitMs: '2250' });
+  expect(first.spec).toMatchObject({ timeLimitMs: 2250, nemesisIntervalMs: 562.5 });
+  expect((await run(first.spec)).spec).toEqual(first.spec);
+});
+
+test('a custom workload gets its own options unchanged', async () => {
+  const read = { f: 'read', key: 1 };
+  const definition = { name: 'mine', service: 'register', op: () => read, probes: [read] };
+  const workload = defineWorkload({ ...definition, check: () => ({ valid: true }) });
+  const options = { lock: 'a', values: 'large' };
+  expect((await run({ target: 'raft', workload, timeLimitMs: 300, options })).spec.options).toEqual(options);
+  await expect(run({ target: 'raft', workload, options: { maxOutage: '1' } })).rejects.toThrow('max-outage');
 });
 
 test('check does not guess the order of concatenated logs', () => {

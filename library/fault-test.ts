@@ -1,5 +1,7 @@
 /** The work behind `faultTest`, independent of vitest. */
 
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { capabilitiesOf } from '../harness/capabilities.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import type { Body } from '../protocol/message.ts';
@@ -9,14 +11,25 @@ import { renderSummary, type Summary } from '../reports/terminal/terminal.ts';
 import { describeFinding } from './explore/finding-text.ts';
 import { shrink } from './explore/shrink.ts';
 import type { ProgressEvent } from './progress.ts';
-import { type RunSpec, run } from './runs/run.ts';
+import { type RunOptions, run } from './runs/run.ts';
 import { runMany } from './runs/run-many.ts';
+import { checkStore } from './runs/writable.ts';
 
 const plain = { colours: false, columns: 120 };
 
+/** A test must also pass in a read-only checkout. */
+function defaultStore(): string {
+  try {
+    checkStore('store');
+    return 'store';
+  } catch {
+    return join(tmpdir(), `ftest-store-${process.pid}`);
+  }
+}
+
 /** Runs the test with each seed. Returns the failure message, or undefined if every run is valid. */
 export async function describeFailure<State, Config, B extends Body, D extends Description>(
-  { runs = 1, store = 'store', ...test }: RunSpec<State, Config, B, D> & { readonly runs?: number },
+  { runs = 1, store = defaultStore(), ...test }: RunOptions<State, Config, B, D> & { readonly runs?: number },
   shrinkForMs: number,
 ): Promise<string | undefined> {
   let failure: Summary | undefined;

@@ -3,7 +3,7 @@
 import type { Progress } from '../exploring/exploration.ts';
 import type { Finding } from '../exploring/job.ts';
 import type { Results } from '../harness/results.ts';
-import type { TestSpec } from '../harness/spec.ts';
+import { SpecError, type TestSpec } from '../harness/spec.ts';
 import type { ScorecardRow } from '../reports/html/scorecard.ts';
 import type { ProgressSnapshot } from '../reports/terminal/progress.ts';
 import type { SearchSnapshot } from '../reports/terminal/search-progress.ts';
@@ -77,11 +77,21 @@ export interface Session {
 }
 
 /** Separates the controls from the rest of a function's input. */
-export function splitControls<Input extends Controls>({
-  signal = new AbortController().signal,
-  onProgress,
-  commandLine,
-  ...rest
-}: Input): readonly [Session, Omit<Input, keyof Controls>] {
-  return [{ signal, emit: onProgress ?? (() => {}), isObserved: onProgress !== undefined, commandLine }, rest];
+export function splitControls<Input extends Controls>(input: Input): readonly [Session, Omit<Input, keyof Controls>] {
+  if (typeof input !== 'object' || input === null) throw new SpecError('expected an object with the options');
+  const { signal, onProgress, commandLine, ...rest } = input;
+  if (signal && typeof signal.aborted !== 'boolean') {
+    throw new SpecError('signal must be an AbortSignal, such as controller.signal');
+  }
+  if (onProgress && typeof onProgress !== 'function') throw new SpecError('onProgress must be a function');
+  const emit = (event: ProgressEvent): unknown => {
+    try {
+      return onProgress?.(event);
+    } catch (error) {
+      // These events come from timers, where an exception would end the process.
+      if (event.type !== 'load' && event.type !== 'search') throw error;
+      return process.emitWarning(`onProgress threw ${String(error)}`, 'FtestWarning');
+    }
+  };
+  return [{ signal: signal ?? new AbortController().signal, emit, isObserved: Boolean(onProgress), commandLine }, rest];
 }

@@ -32,7 +32,8 @@ export interface CheckedHistories {
 export async function checkFiles(input: CheckFilesOptions): Promise<CheckedHistory | CheckedHistories> {
   const [session, { files: paths, evidence = true, ...fields }] = splitControls(input);
   const options = readOptions('check', fields, ['files', 'evidence']);
-  if (!Array.isArray(paths)) throw new BadInput("files must be a list of paths, such as ['history.edn']");
+  if (!Array.isArray(paths) || paths.length === 0)
+    throw new BadInput("files must be a list of paths, such as ['history.edn']");
   if (options.html !== undefined) checkWritable('--html', options.html);
   const own = await ownOf(options);
   const models = options.model === undefined ? [] : modelsNamed(options.model);

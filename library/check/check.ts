@@ -85,8 +85,9 @@ export function check(
 ): SessionVerdict;
 export function check(recorded: History, options: CheckHistoryOptions & { readonly model: string }): Verdict;
 export function check(recorded: History, options: CheckClassicOptions): Verdict;
-export function check(recorded: History, options?: InferredOptions): Verdict;
-export function check(recorded: History, options: AnyOptions = {}): Verdict {
+export function check(recorded: History, options: InferredOptions | undefined): Verdict;
+export function check(recorded: History): Verdict;
+export function check(recorded: History, options?: AnyOptions): Verdict {
   const {
     workload,
     model = [],
@@ -98,7 +99,7 @@ export function check(recorded: History, options: AnyOptions = {}): Verdict {
     linearization,
     observeFailedCas,
     ...rest
-  } = options;
+  } = options ?? ({} as AnyOptions);
   const effort = readOptions('check', { order, key, strict, linearization, observeFailedCas });
   const models = [model].flat().flatMap((name) => modelsNamed(name));
   const facts = givenOf(factsIn(rest, workload), 'fields');

@@ -3,6 +3,7 @@ import { availableParallelism } from 'node:os';
 import { violationOf } from '../../exploring/violation.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { resolveTest } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
@@ -44,6 +45,8 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
     { target, workload, nemesis },
     checkShrinkable,
   );
+  // Refuses an unknown part here, because a worker's error would lose its class.
+  resolveTest(spec, registry);
   const violation = violationOf(run.results!, true)!;
   checkStore(options.store);
   await session.emit({ type: 'start', spec });

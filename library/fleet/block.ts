@@ -1,6 +1,6 @@
 /**
  * What goes through the queue: blocks of some seconds of work, and their answers. A block has names, numbers, and
- * schedules, never a path or a program.
+ * schedules, never a program or the path of a config file.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Job, JobReport } from '../../exploring/job.ts';

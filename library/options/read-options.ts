@@ -32,15 +32,20 @@ export function readOptions<Command extends CommandName>(
   return given as GivenOptions<Command>;
 }
 
-function readValue({ type, field }: Option, value: unknown): unknown {
+function readValue({ type, field, goesTo }: Option, given: unknown): unknown {
+  // Numbers often arrive as text, from environment variables.
+  const isNumeric = typeof given === 'string' && /^\d+(?:\.\d+)?$/.test(given) && type.format(given) === undefined;
+  const value = isNumeric ? Number(given) : given;
   const text = type.format(value);
-  if (text === undefined) {
-    throw new SpecError(
-      `${field} must be of type ${type.name}, got ${typeof value === 'object' ? 'an object' : JSON.stringify(String(value))}`,
-    );
-  }
-  return Array.isArray(value) && value.length === 0 ? value : type.parse(text, field);
+  if (text === undefined) throw new SpecError(`${field} must be of type ${type.name}, got ${shown(given)}`);
+  if (Array.isArray(value) && value.length === 0) return value;
+  const parsed = type.parse(text, field);
+  // A spec may have fractions of milliseconds, and must repeat its run when it is passed back.
+  return goesTo === 'spec' && type.name === 'milliseconds' ? value : parsed;
 }
+
+const shown = (value: unknown): string =>
+  typeof value === 'string' ? JSON.stringify(value) : typeof value === 'object' ? 'an object' : String(value);
 
 /** Throws a SpecError if `name` is a misspelling of one of `known`. Otherwise warns, because it was always accepted. */
 export function reportUnknown(name: string, known: readonly string[]): void {

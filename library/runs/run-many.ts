@@ -10,7 +10,7 @@ import { type Session, splitControls } from '../progress.ts';
 import type { Subject } from '../spec/parts.ts';
 import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
-import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunSpec } from './run.ts';
+import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
 import { type RunPool, startRunPool } from './run-pool.ts';
 import { type RunsResults, RunsSum, writeRunsJunit } from './runs-results.ts';
 import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds } from './seed-search.ts';
@@ -24,7 +24,7 @@ export type RunManyOptions<State, Config, B extends Body, D extends Description>
   LibraryOptions<'test'>,
   ManyRunsField
 > &
-  (RunSpec<State, Config, B, D> | ProgramRunSpec);
+  (RunOptions<State, Config, B, D> | ProgramRunSpec);
 
 interface RunsOptions extends Options<'test'> {
   readonly runs: number;

@@ -2,6 +2,7 @@
 import { writeFileSync } from 'node:fs';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Test } from '../../harness/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec.ts';
 import { untestedWarnings } from '../../harness/systems/container-system.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
@@ -25,7 +26,7 @@ export type ManyRunsField = (typeof manyRunsFields)[number];
  * A test: the options of `ftest TARGET` in camelCase, with durations in milliseconds. Omitted options have the defaults
  * of the command line, except that nothing is stored unless `store` is given.
  */
-export interface RunSpec<State, Config, B extends Body, D extends Description>
+export interface RunOptions<State, Config, B extends Body, D extends Description>
   extends Omit<LibraryOptions<'test'>, ManyRunsField | keyof Parts | keyof SpecFields | 'bug'>,
     Parts<State, Config, B, D>,
     SpecFields,
@@ -33,6 +34,13 @@ export interface RunSpec<State, Config, B extends Body, D extends Description>
   readonly target: NonNullable<Parts<State, Config, B, D>['target']>;
   readonly bug?: string | null | undefined;
 }
+
+type SpecPart = Partial<Omit<TestSpec, 'target' | 'workload' | 'nemesis'>>;
+
+/** RunOptions in which the fields of a TestSpec have exactly the types that they have there. */
+export interface RunSpec<State, Config, B extends Body, D extends Description>
+  extends Omit<RunOptions<State, Config, B, D>, keyof SpecPart>,
+    SpecPart {}
 
 /** A test of a program that speaks Maelstrom's protocol: the options of `ftest --bin PROGRAM`. */
 export interface ProgramRunSpec extends Omit<LibraryOptions<'bin'>, ManyRunsField>, Controls {
@@ -45,11 +53,19 @@ export interface ProgramRunSpec extends Omit<LibraryOptions<'bin'>, ManyRunsFiel
  * `store`, the run gets a folder and a report, and `results.store` and `results.report` are their paths. Throws a
  * SpecError for an option that cannot be used.
  */
+export function run<State, Config, B extends Body, D extends Description>(
+  input: RunOptions<State, Config, B, D> | ProgramRunSpec,
+  signal?: AbortSignal,
+): Promise<TestedRun>;
+export function run<State, Config, B extends Body, D extends Description>(
+  input: RunSpec<State, Config, B, D>,
+  signal?: AbortSignal,
+): Promise<TestedRun>;
 export async function run<State, Config, B extends Body, D extends Description>(
-  input: RunSpec<State, Config, B, D> | ProgramRunSpec,
+  input: RunOptions<State, Config, B, D> | ProgramRunSpec,
   signal?: AbortSignal,
 ): Promise<TestedRun> {
-  const [session, fields] = splitControls({ ...input, signal: signal ?? input.signal });
+  const [session, fields] = splitControls(signal === undefined ? input : { ...input, signal });
   const ignored = manyRunsFields.filter((field) => field in fields);
   for (const field of ignored) warn(`the option ${field} has no effect on run: use runMany`);
   const withoutIgnored = { ...fields, ...Object.fromEntries(ignored.map((field) => [field, undefined])) };

@@ -68,6 +68,9 @@ export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
   for (const system of own.targets.map(withKind)) {
     if (system.kind === 'existing-cluster') completeCluster(system);
     else if (system.kind !== 'state-machine') checkSystem(system);
+    else if (typeof system.step !== 'function') {
+      throw new SpecError(`the target ${system.name} must have a function step, or clients`);
+    }
   }
   return {
     names: {

@@ -75,7 +75,7 @@ export async function prepareTest<Command extends TestCommand>(
   const { target: named, ...parts } = names;
   const path = typeof schedule === 'string' ? schedule : undefined;
   const fields = readOptions(variant, { ...rest, ...parts, bin, schedule: path }, ['target', 'options', 'args']);
-  const fromText = readTextOptions(texts ?? {});
+  const fromText = readTextOptions(texts ?? {}, bin === undefined && isCustomWorkload(parts.workload));
   const file = path === undefined ? undefined : (await import('./schedule.ts')).loadSchedule(path, variant);
   const given = { ...file?.options, ...fromText.known, ...fields } as GivenOptions<'test'>;
   const options = { ...withDefaults(variant as 'test', given), ...overrides } as SpecOptions;
@@ -126,18 +126,26 @@ export async function prepareTest<Command extends TestCommand>(
   } as PreparedTest<Command>;
 }
 
-/** Parses the field `options`. */
-function readTextOptions(texts: Readonly<Record<string, string>>): Record<'known' | 'unknown', Record<string, never>> {
-  const options = optionsOf().filter(({ goesTo }) => goesTo === 'spec.options');
+const isCustomWorkload = (name: unknown): boolean => typeof name === 'string' && !workloads.has(name);
+
+/** The options that only built-in workloads read. */
+const ofWorkloads = /^(?:values|reads|key-.*|.*-txn-length|max-writes-per-key)$/;
+
+/** Parses the field `options`. A custom workload may give any name its own meaning, unless it resembles a threshold. */
+function readTextOptions(
+  texts: Readonly<Record<string, string>>,
+  isCustom: boolean,
+): Record<'known' | 'unknown', Record<string, never>> {
+  const options = optionsOf().filter(
+    ({ goesTo, name }) => goesTo === 'spec.options' && !(isCustom && ofWorkloads.test(name)),
+  );
+  const protectedNames = options.filter(({ group }) => !isCustom || group === 'Verdict').map(({ name }) => name);
   const [known, unknown]: Record<string, never>[] = [{}, {}];
   for (const [name, text] of Object.entries(texts).filter(([, text]) => text !== undefined)) {
     const option = options.find((each) => each.name === name);
     if (option !== undefined) known![option.field] = option.type.parse(String(text), name) as never;
     else {
-      reportUnknown(
-        name,
-        options.map((each) => each.name),
-      );
+      reportUnknown(name, protectedNames);
       unknown![name] = text as never;
     }
   }

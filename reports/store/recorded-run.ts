@@ -1,6 +1,7 @@
 /** Reads what the store has of a run. */
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { RecordedMessages } from '../../harness/message-log.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -16,7 +17,7 @@ export interface RunOrigin {
 }
 
 /** The folder given is no run. Exit code 254. */
-export class NotARun extends Error {
+export class NotARun extends BadInput {
   override readonly name = 'NotARun';
 }
 
