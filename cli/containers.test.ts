@@ -32,7 +32,7 @@ test('what containers are made of and how the target is set stands in the line t
   const etcd = await specOf('etcd', '--target-option', 'reads=serializable', '--image', 'quay.io/coreos/etcd:v3.5.0');
   expect(etcd.options).toEqual({ image: 'quay.io/coreos/etcd:v3.5.0', 'target-option': 'reads=serializable' });
   expect(reproduceCommand(etcd)).toBe(
-    'ftest etcd --workload register --runtime docker --nodes 5 --image quay.io/coreos/etcd:v3.5.0 --target-option reads=serializable --seed 7',
+    'ftest etcd --workload register --runtime docker --nodes 5 --target-option reads=serializable --image quay.io/coreos/etcd:v3.5.0 --seed 7',
   );
   // By default it has three nodes.
   expect(reproduceCommand(await specOf('rabbitmq', '--nodes', '5'))).toContain(' --nodes 5 ');

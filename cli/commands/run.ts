@@ -63,8 +63,8 @@ async function test(fields: object, options: RunOptions): Promise<ExitCode> {
 
 const stopping = 'stopping: heals and checks what there is; Ctrl-C again ends at once';
 
-/** Announces the test, so that a run that never ends can be repeated. Without root, a namespace needs a new process. */
-async function start({ spec, runs }: StartEvent, { quiet, forMs, shard, store }: RunOptions): Promise<void> {
+/** Without root, a namespace needs a new process. */
+async function prepare({ spec }: StartEvent, { store }: RunOptions): Promise<void> {
   if (spec.runtime === 'namespace') {
     const code = await (await import('../../runtime/namespace/as-own-root.ts')).runAsOwnRoot();
     if (code !== undefined) throw new Delegated(code as ExitCode);
@@ -72,6 +72,10 @@ async function start({ spec, runs }: StartEvent, { quiet, forMs, shard, store }:
   }
   // The library checks the store only after this event, but a refusal must be the only output.
   checkStore(withDefaults('test', { store }).store);
+}
+
+/** Announces the test, so that a run that never ends can be repeated. */
+function announce({ spec, runs }: StartEvent, { quiet, forMs, shard }: RunOptions): void {
   if (quiet) return;
   const { target, workload, nemesis, runtime, seed } = spec;
   const isOpen = runs === undefined && forMs !== undefined;
@@ -99,7 +103,7 @@ async function one(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode
     display.start(() => startProgress({ stream: process.stderr, spec: started.spec, interactive }));
   const onEvent = async (event: ProgressEvent): Promise<void> => {
     if (event.type === 'start') {
-      await start(event, options);
+      announce(event, options);
       started = { spec: event.spec, atMs: performance.now() };
       if (!interactive && !options.quiet) await show();
     } else if (event.type === 'load') {
@@ -107,9 +111,12 @@ async function one(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode
       display.update(event.snapshot);
     } else if (event.type === 'violation' && !interactive) printProgress(`violation: ${displayText(event.reason)}`);
   };
-  const outcome = await inTerminal((controls) => run({ ...input, ...controls }), stopping, onEvent).finally(() =>
-    display.stop(),
-  );
+  const outcome = await inTerminal(
+    (controls) => run({ ...input, ...controls }),
+    stopping,
+    onEvent,
+    (event) => prepare(event, options),
+  ).finally(() => display.stop());
   const { results } = outcome;
   if (options.json) printJson(results);
   else process.stdout.write(renderSummary(outcome, terminal()));
@@ -130,7 +137,7 @@ async function many(input: ProgramRunSpec, options: RunOptions): Promise<ExitCod
   let countedMs = performance.now();
   const onEvent = (event: ProgressEvent): unknown => {
     report.note(event);
-    if (event.type === 'start') return start(event, options);
+    if (event.type === 'start') return announce(event, options);
     if (event.type !== 'run' || options.quiet) return undefined;
     done++;
     if (performance.now() - countedMs >= countEveryMs) {
@@ -140,5 +147,13 @@ async function many(input: ProgramRunSpec, options: RunOptions): Promise<ExitCod
     const { seed, valid } = event.results;
     return valid === true || printProgress(`seed ${seed}: ${valid === false ? 'invalid' : 'unknown'}`);
   };
-  return report.print(await inTerminal((controls) => runMany({ ...input, ...controls }), stopping, onEvent), options);
+  return report.print(
+    await inTerminal(
+      (controls) => runMany({ ...input, ...controls }),
+      stopping,
+      onEvent,
+      (event) => prepare(event, options),
+    ),
+    options,
+  );
 }

@@ -1,6 +1,6 @@
 /** Connects a function of the library to the terminal: Ctrl-C, warnings, and the recorded command line. */
 import { writeSync } from 'node:fs';
-import type { Controls, ProgressEvent } from '../../library/progress.ts';
+import type { Controls, ProgressEvent, StartEvent } from '../../library/progress.ts';
 import { exitCodes } from '../exit.ts';
 import { commandLine } from '../parsing/command-line.ts';
 import { onInterrupt } from './interrupt.ts';
@@ -9,23 +9,26 @@ import { printProgress } from './output.ts';
 /**
  * Calls `work` with its controls. From the `start` event on, the first Ctrl-C prints `stopping` and aborts the signal.
  * Before that, Ctrl-C ends the process, so that a config file that never finishes loading can be interrupted.
+ * `prepare` runs just before that change, and `onEvent` after it.
  */
 export async function inTerminal<Result>(
   work: (controls: Controls) => Promise<Result>,
   stopping: string,
   onEvent: (event: ProgressEvent) => unknown,
+  prepare?: (event: StartEvent) => Promise<void>,
 ): Promise<Result> {
   const controller = new AbortController();
   let interrupt: ReturnType<typeof onInterrupt> | undefined;
   const onProgress = async (event: ProgressEvent): Promise<void> => {
     if (event.type === 'warning') printProgress(`warning: ${event.message}`);
     if (event.type === 'notice') printProgress(event.message);
-    const handled = onEvent(event);
-    if (event.type !== 'start' || interrupt !== undefined) return;
-    await handled;
-    process.prependListener('exit', refuseVerdict);
-    interrupt = onInterrupt(() => printProgress(stopping));
-    interrupt.signal.addEventListener('abort', () => controller.abort());
+    if (event.type === 'start' && interrupt === undefined) {
+      await prepare?.(event);
+      process.prependListener('exit', refuseVerdict);
+      interrupt = onInterrupt(() => printProgress(stopping));
+      interrupt.signal.addEventListener('abort', () => controller.abort());
+    }
+    await onEvent(event);
   };
   try {
     return await work({ signal: controller.signal, onProgress, commandLine: commandLine(process.argv.slice(2)) });
