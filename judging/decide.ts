@@ -84,7 +84,7 @@ function* judgeReadings(lines: TimeOrder, judge: Judge, question: Question): Ste
 }
 
 const looksConcatenated =
-  "each client's lines stand in one block, and the times begin anew with each, as in logs set one after the other";
+  "each client's lines stand in one block, and the times restart in each block, as in concatenated logs";
 
 const wordOf = (valid: boolean): string => (valid ? 'valid' : 'invalid');
 

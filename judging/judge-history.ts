@@ -94,7 +94,7 @@ export const noOps: Verdict = { valid: 'unknown', reason: 'there is no op of a c
 
 /**
  * Limits a checker's verdict to what the history proves. Gaps in the history can make it unknown. A history in which
- * no op succeeded is valid because nothing contradicts it, but for a run it is unknown because nothing was tested.
+ * no op succeeded is valid because nothing contradicts it. Such a run is unknown, because nothing was tested.
  */
 export function provedBy(history: History, checked: Verdict, isRun: boolean): Verdict {
   const verdict = limitedByGaps(checked, history.gaps);

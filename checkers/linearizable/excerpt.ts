@@ -123,7 +123,7 @@ export class CallsUntil {
         const value = this.looksAt(call);
         if (value === undefined || wanted.get(value) !== undefined) continue;
         wanted.set(value, false);
-        // Of the calls that crashed before, only those that leave a value that some op looks at.
+        // An earlier crashed call is included only if some op observes the value that it leaves.
         for (const other of (leaving.get(value) ?? []).toReversed()) stack.push(other);
       }
     };

@@ -49,14 +49,14 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
     ],
   },
   explore: {
-    summary: 'look for a violation in many runs, and make it small',
+    summary: 'look for a violation in many runs, and shrink it',
     description:
       'Runs a target in the simulator under settings that a seed draws: what is given here is not drawn. Ends with the first violation, and leaves out what it does not need.',
     arguments: [['<target>', `the system to search; ${asTyped('ftest list targets')} shows all`]],
     takesExtraArguments: true,
     examples: [
       ['ftest explore raft', 'a minute of search in a target, on all cores'],
-      ['ftest explore raft --bug stale-read', 'whether the search finds a mistake'],
+      ['ftest explore raft --bug stale-read', 'whether the search finds a bug'],
       ['ftest explore my-store --workload register --for 600', 'ten minutes, in a target of your own'],
     ],
   },
@@ -89,7 +89,7 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
   replay: {
     summary: 'run a stored run again, or findings that were kept',
     description:
-      'Runs a stored run of the simulator again in memory, and compares the two histories line by line. Of schedules says which violations still show; what does not is tried with 100 other seeds, and then called not seen again.',
+      'Repeats a stored simulator run in memory and compares the two histories line by line. For schedule files, it reports which violations still occur. A violation that is gone is tried with 100 other seeds before it counts as not seen again.',
     arguments: [['<run>', "a run's folder, such as store/latest; or a schedule, or a folder of schedules"]],
   },
   merge: {
@@ -126,7 +126,7 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
     arguments: [target],
     examples: [
       ['ftest scorecard raft', 'what it keeps calm, under each nemesis, and under all together'],
-      ['ftest scorecard 2pc --bug no-read-locks --html card.html', 'what a mistake costs, as a page'],
+      ['ftest scorecard 2pc --bug no-read-locks --html card.html', 'the models that a bug violates, as a page'],
       ['ftest scorecard raft --nemesis kill --at-least serializable', 'a requirement, for CI'],
     ],
   },

@@ -26,7 +26,7 @@ export function expandShortForm(args: readonly string[]): readonly string[] {
   return ['test', ...args];
 }
 
-/** What help says first: how a run is started, and the other commands. */
+/** The top of the help: how to start a run, and the other commands. */
 function usageText(command: CommandUnknownOpts, width: number): string {
   const others = command.commands.filter((each) => each.name() !== 'test');
   const rows = others.map((each) => [

@@ -103,7 +103,7 @@ function ofTarget(system: RegisteredSystem, findings: readonly Finding[]): strin
     ...(system.kind !== 'state-machine' ? [] : choicesTable(system)),
     ...(system.kind !== 'state-machine' || system.thresholds === undefined ? [] : [thresholdsTable(system.thresholds)]),
     ...(system.kind !== 'state-machine' || system.moments === undefined ? [] : [momentsTable(system.moments)]),
-    ...(system.bugs.length === 0 ? [] : [mistakes(system, own)]),
+    ...(system.bugs.length === 0 ? [] : [bugsTable(system, own)]),
   ].join('\n\n');
 }
 
@@ -168,7 +168,7 @@ const thresholdsTable = (thresholds: readonly Threshold[]): string =>
     [2],
   );
 
-function mistakes({ bugs }: RegisteredSystem, findings: readonly Finding[]): string {
+function bugsTable({ bugs }: RegisteredSystem, findings: readonly Finding[]): string {
   const rows = bugs.map(({ name, summary, source }) => {
     const finding = findings.find(({ spec }) => spec.bug === name);
     return [code(name), summary, source, ...(finding === undefined ? ['', '', ''] : columnsOf(finding))];

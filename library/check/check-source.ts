@@ -18,7 +18,7 @@ import type { Session } from '../progress.ts';
 import { type CheckedHistory, checkedHistory, type Found, orderOf } from './checked-history.ts';
 import type { Source } from './sources.ts';
 
-/** What all histories of one call are checked by. */
+/** The settings shared by all histories of one call. */
 export interface CheckPlan extends Session {
   readonly options: GivenOptions<'check'>;
   /** Whether to look for the reasons why a history is invalid. */

@@ -19,7 +19,7 @@ import { type Facts, givenOf } from './given.ts';
 
 /** The options that apply to every history. They mean the same as the flags of `ftest check`. */
 export interface CheckOptions {
-  /** What orders the ops: their lines, or their times. Default: lines. */
+  /** Orders the ops by their lines or by their times. Default: lines. */
   readonly order?: 'line' | 'time';
   /** The field that names the object. Default: `key`. */
   readonly key?: string;
@@ -27,9 +27,9 @@ export interface CheckOptions {
   readonly strict?: boolean;
 }
 
-/** What to judge a history by. */
+/** Options for checking objects, such as registers and queues. */
 export interface CheckHistoryOptions extends ModelOptions, CheckOptions {
-  /** What was done: the name of a workload (`ftest list workloads`), or a model of one's own; see defineModel. */
+  /** The name of a workload (`ftest list workloads`), or a custom model; see defineModel. */
   readonly workload: string | Model;
   /** A cas refused with the error `precondition-failed` shows that the value was another one. Default: it shows nothing. */
   readonly observeFailedCas?: boolean;
@@ -41,24 +41,24 @@ export interface CheckHistoryOptions extends ModelOptions, CheckOptions {
   readonly linearization?: boolean;
 }
 
-/** What to judge a history of transactions by. */
+/** Options for checking transactions. */
 export interface CheckTransactionsOptions extends CheckOptions {
   readonly workload: 'list-append' | 'rw-register';
   /** Consistency models, by any name that `ftest list models` shows. Default strict-serializable. */
   readonly model?: string | readonly string[];
-  /** Of an rw-register: each key is sequentially consistent. Default: not known. */
+  /** Assumes that each key of an rw-register is sequentially consistent. Default: false. */
   readonly sequentialKeys?: boolean;
-  /** Of an rw-register: each key is linearizable. Default: not known. */
+  /** Assumes that each key of an rw-register is linearizable. Default: false. */
   readonly linearizableKeys?: boolean;
-  /** Of an rw-register: a transaction overwrites what it read. Default: not known. */
+  /** Assumes that a transaction of an rw-register overwrites what it read. Default: false. */
   readonly writesFollowReads?: boolean;
-  /** Of an rw-register: whether more is inferred than every database promises; what it rests on is told. Default: it is. */
+  /** Infers more about an rw-register than every database guarantees, and reports the assumptions. Default: true. */
   readonly inference?: boolean;
   /** Edges that the searches for cycles may look at. */
   readonly budget?: number;
 }
 
-/** What to judge a history by that one of Jepsen's other checkers is made for: `bank`, `set-full`, and so on. */
+/** Options for workloads that define their own property, such as `bank` and `set-full`. */
 export interface CheckClassicOptions extends PropertyOptions, CheckOptions {
   readonly workload: string;
 }

@@ -10,18 +10,18 @@ import type { CheckedFile } from '../../reports/html/history-report.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Source } from './sources.ts';
 
-/** What `ftest check --json` prints of one history. */
+/** The verdict on one history, with its evidence. */
 export interface CheckedHistory {
   readonly file: string;
   readonly valid: Validity;
   readonly reason?: string;
-  /** What went wrong, in a line that everybody understands; only of an invalid history. */
+  /** A one-line description of the violation. Only an invalid history has one. */
   readonly headline?: Headline;
-  /** What the ops were done on; null where there are none, or the workload of a run that only its own checkers judge. */
+  /** The name of the workload, or null if there are no ops. */
   readonly workload: string | null;
-  /** Who says so: the caller, the run's test.json, or the ops themselves. */
+  /** The source of the workload's name: the caller, the run's test.json, or the ops. */
   readonly workloadFrom: 'option' | 'run' | 'ops' | null;
-  /** What it was held to; null where the run's own checkers judged. */
+  /** The consistency model, or null if the workload or the run's own checkers define the property. */
   readonly model: string | null;
   readonly order: 'line' | 'time';
   readonly anomalies: readonly string[];
@@ -32,21 +32,21 @@ export interface CheckedHistory {
   readonly ops: number;
   readonly parseMs: number;
   readonly checkMs: number;
-  /** What a reader of the verdict should know: what was read as what, what was left out, what may be behind a violation. */
+  /** Remarks on how the input was interpreted, what was omitted, and possible causes of a violation. */
   readonly notes?: readonly string[];
-  /** What a valid verdict rests on, of objects and transactions; see proofOf. */
+  /** The basis of a valid verdict on objects or transactions; see proofOf. */
   readonly proof?: ProofKind;
-  /** Of transactions: pairs of writes of which it is not known which came first, where no order was found. */
+  /** The number of pairs of writes whose order is unknown, if no order of the transactions was found. */
   readonly openPairs?: number;
-  /** What else the checker said. Its indexes are positions in the history, from 0, in the order named above. */
+  /** The rest of the checker's verdict. Its indexes are positions in the history, from 0, according to `order`. */
   readonly evidence: { readonly [detail: string]: unknown };
   /** The line that the file ended within: of a run whose harness died. */
   readonly cutAtLine?: number;
-  /** Of a run's folder: the verdict of all its checks, as results.json has it. Here only the history is judged again. */
+  /** The verdict in a stored run's results.json, which covers all its checks. `valid` covers only the history. */
   readonly recorded?: Validity;
 }
 
-/** What it prints, among several, of one that cannot be judged. */
+/** The entry for a history that cannot be checked, if there are several. */
 export interface RefusedHistory {
   readonly file: string;
   readonly valid: 'unknown';
@@ -56,7 +56,7 @@ export interface RefusedHistory {
   readonly column?: number;
 }
 
-/** What was found out of one history. */
+/** The outcome of checking one history. */
 export interface Found {
   readonly verdict: Verdict;
   readonly judge?: Judge;
@@ -104,7 +104,7 @@ export function checkedHistory(source: Source, found: Found, options: GivenOptio
   };
 }
 
-/** Of a verdict what stands beside the evidence. */
+/** The fields of a verdict that are reported outside `evidence`. */
 const toldApart: ReadonlySet<string> = new Set([
   'valid',
   'reason',

@@ -25,7 +25,7 @@ export interface FollowOptions {
   readonly onProgress: (state: Pick<FollowedHistory, 'valid' | 'ops' | 'keys'>) => void;
 }
 
-/** What `--json` prints. */
+/** The result, as `--json` prints it. */
 export interface FollowedHistory {
   readonly file: string;
   readonly valid: Validity;

@@ -1,4 +1,4 @@
-/** What a caller says about a history beyond its ops. */
+/** Facts that a caller states about a history, such as its initial value. */
 import type { ModelOptions } from '../../checkers/models/model.ts';
 import { fixedPointOf } from '../../checkers/properties/numbers.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';

@@ -87,7 +87,7 @@ export async function explore<State, Config, B extends Body, D extends Descripti
   );
   await session.emit({ type: 'start', spec });
   if (!options.quiet && !space.anyOrder && !space.fixed.has('nemesis')) {
-    session.emit({ type: 'notice', message: `leaves out any-order, which ${spec.target} does not promise to stand` });
+    session.emit({ type: 'notice', message: `leaves out any-order, which ${spec.target} does not claim to tolerate` });
   }
   const workers = startWorkers(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
   let searchers: Searchers = workers;

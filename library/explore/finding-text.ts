@@ -51,7 +51,7 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
   return [...(hasCommands ? commands : []), '', ...told, ...summary].join('\n');
 }
 
-/** Without warnings that little was tested: that is what it was made small for. */
+/** Omits warnings about low coverage, which every shrunk run has. */
 function summaryOf(outcome: TestedRun, schedule: string, terminal: Terminal, hasCommands: boolean): string {
   const { results } = outcome;
   const reproduce = hasCommands ? results.reproduce : `run({ target, schedule: ${JSON.stringify(schedule)} })`;
@@ -70,7 +70,7 @@ function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: Sma
     : [`Not each fault may be needed: ${early} before each was left out.`];
 }
 
-/** What clients see may be far from the mistake. The first rule that broke inside is nearer. */
+/** The first broken invariant is usually closer to the bug than the symptom that clients see. */
 function ruleOf({ headline, brokenInvariants: [broken] }: Results): readonly string[] {
   if (broken?.rule === undefined || headline?.checker === 'invariants') return [];
   return [displayText(`Look first at what keeps ${broken.name}: ${broken.rule}`)];

@@ -94,7 +94,7 @@ function workloadOfGivenOps(name: string, { workloads }: Registry): string | und
 }
 
 export interface StoredFinding {
-  /** Undefined where the run ends in an error, as when a node throws: that is no verdict. */
+  /** Undefined if the run ends in an error instead of a verdict, as when a node throws. */
   readonly outcome: TestedRun | undefined;
   /** Up to the error, where there is one. */
   readonly history: History;

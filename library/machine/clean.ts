@@ -12,7 +12,7 @@ import { cleanClusters } from './clean-clusters.ts';
 export interface Cleaned extends Removed {
   /** Runs whose faults and data were undone in clusters that ran before them. */
   readonly clusters: number;
-  /** Of the nodes of runs without containers, and disks that were to fail. */
+  /** The folders of nodes that ran without containers, and of faulty disks. */
   readonly folders: number;
 }
 

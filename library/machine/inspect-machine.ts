@@ -1,4 +1,4 @@
-/** What this machine can do, and what is missing for the rest. */
+/** Finds the runtimes and faults that work on this machine, and the programs that are missing. */
 import { execFile } from 'node:child_process';
 import { release } from 'node:os';
 import { promisify } from 'node:util';
@@ -27,7 +27,7 @@ export interface Finding {
   readonly name: string;
   /** Its version or place; null where it is missing. */
   readonly found: string | null;
-  /** What its absence means, and what to do about it. */
+  /** The consequence if it is missing, and the remedy. */
   readonly otherwise: string;
 }
 

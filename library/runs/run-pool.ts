@@ -12,7 +12,7 @@ export type RunPool = Pool<TestSpec, Results>;
 /** So many ops are done sooner in this thread than by workers, each of which loads and compiles all code first. */
 const opsHereMax = 6000;
 
-/** What a run costs, in ops. Nodes that nobody asks are at work too, and so they are after the time limit. */
+/** Estimates the cost of a run in ops. Idle nodes also do work, even after the time limit. */
 const costOf = ({ timeLimitMs, rate, nodes }: TestSpec): number =>
   (timeLimitMs / 1000 + 1) * Math.max(rate, 20 * nodes);
 

@@ -18,7 +18,7 @@ import { displayText } from '../../history/display.ts';
 import type { CommandName } from '../options/definition.ts';
 import { optionsOf } from '../options/table.ts';
 
-/** Larger files are no schedules that anybody wrote or that were shrunk. */
+/** The size limit, which lies above any handwritten or shrunk schedule. */
 const bytesMax = 4 * 1024 * 1024;
 
 export interface GivenSchedule {

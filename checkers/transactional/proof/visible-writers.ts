@@ -78,7 +78,7 @@ export function directlyVisible(observed: Observed, { inTurn }: Sees, onVisible:
   }
 }
 
-/** Reports, for each read, the last earlier writer of its key in the reader's process. Linear but for sorting. */
+/** Reports, for each read, the last earlier writer of its key in the reader's process. Linear after sorting. */
 export function visibleInProcess(observed: Observed, before: Int32Array, onVisible: OnVisible): void {
   const { length, keys, process, writeStart, writeKey, readStart, readKey } = observed;
   const lastWriter = int32Column(keys).fill(NONE);

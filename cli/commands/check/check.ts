@@ -10,7 +10,7 @@ import { tellGithub } from '../../terminal/github.ts';
 import { ProgressLine } from './check-progress.ts';
 import { describeAll, describeChecked } from './check-text.ts';
 
-/** What was printed about one history, for the summary of a GitHub job. */
+/** The output for one history, kept for the summary of a GitHub job. */
 interface Printed {
   readonly valid: Validity;
   readonly text: string;
@@ -74,7 +74,7 @@ function showProgress(line: ProgressLine, event: Extract<ProgressEvent, { readon
   line.update();
 }
 
-/** Of a run that no model judges. */
+/** The wording for a run that its own checkers examine instead of a model. */
 const ownCheckers = { property: 'what its run was', breach: 'is invalid', model: null } as const;
 
 /**

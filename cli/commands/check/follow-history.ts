@@ -9,7 +9,7 @@ import { type ExitCode, exitCodeOf } from '../../exit.ts';
 import { onInterrupt } from '../../terminal/interrupt.ts';
 import { printJson } from '../../terminal/output.ts';
 
-/** What decides on the verdict elsewhere, and is not known here. */
+/** Options that affect the verdict and that `--follow` does not support. */
 const judgingOptions = [
   ...(['workload', 'model', 'nilIsUnknown', 'observeFailedCas', 'order', 'merge', 'key', 'total', 'accounts'] as const),
   ...(['sequentialKeys', 'linearizableKeys', 'writesFollowReads'] as const),
