@@ -10,6 +10,7 @@ import type { Endpoint, SystemClient } from '../../../harness/systems/container-
 import { isStatedLimit } from '../../../harness/systems/promises.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
 import { freePorts } from '../../../runtime/loopback/free-ports.ts';
+import { stopProcess } from '../../../runtime/testing/stop-process.ts';
 import { clientPort } from './client.ts';
 import { monitoringPort, nats } from './system.ts';
 
@@ -72,8 +73,7 @@ describe.skipIf(!isInstalled)('clients of nats', () => {
   test('what the server does not answer is uncertain, and what it is not asked has not happened', async () => {
     const invoke = open();
     await invoke('add', 4);
-    program.kill('SIGSTOP');
-    await sleep(50);
+    await stopProcess(program.pid!);
     const add = invoke('add', 5);
     await sleep(50);
     program.kill('SIGKILL');

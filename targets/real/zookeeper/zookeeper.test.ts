@@ -11,6 +11,7 @@ import { isStatedLimit } from '../../../harness/systems/promises.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
 import type { ServiceName } from '../../../protocol/service.ts';
 import { freePorts } from '../../../runtime/loopback/free-ports.ts';
+import { stopProcess } from '../../../runtime/testing/stop-process.ts';
 import { clientPort } from './client.ts';
 import { zookeeper } from './system.ts';
 
@@ -109,7 +110,7 @@ describe.skipIf(!isInstalled)('clients of zookeeper', () => {
   test('what the server does not answer is uncertain, and what it is not asked has not happened', async () => {
     const invoke = open('register');
     await invoke('write', 1);
-    program.kill('SIGSTOP');
+    await stopProcess(program.pid!);
     const write = invoke('write', 2);
     await sleep(50);
     program.kill('SIGKILL');

@@ -1,11 +1,13 @@
 /** Members of etcd as processes of this machine, on loopback and in a temporary folder: as the containers are, without Docker. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Endpoint } from '../../../../harness/systems/container-system.ts';
+import { stopProcess } from '../../../../runtime/testing/stop-process.ts';
 import { etcd } from '../system.ts';
 
 export const etcdBinary = (process.env.PATH ?? '')
@@ -73,9 +75,7 @@ export class LocalCluster {
 
   /** Resolves when the member has stopped, each of its threads: a signal takes its time. */
   async pause(id: string): Promise<void> {
-    const { pid } = this.#member(id).process as ChildProcess;
-    process.kill(pid as number, 'SIGSTOP');
-    while (!hasStopped(pid as number)) await new Promise((resolve) => setTimeout(resolve, 5));
+    await stopProcess(this.#member(id).process?.pid as number);
   }
 
   resume(id: string): void {
@@ -134,12 +134,6 @@ export class LocalCluster {
     const electionMs = this.#members.length > 1 ? 2000 : 1000;
     return [...command.map(withPorts), `--election-timeout=${electionMs}`];
   }
-}
-
-/** The state of a thread is the first word after its name, which is in parentheses (proc(5)). */
-function hasStopped(pid: number): boolean {
-  const threads = `/proc/${pid}/task`;
-  return readdirSync(threads).every((thread) => /\) T/.test(readFileSync(join(threads, thread, 'stat'), 'utf8')));
 }
 
 interface Member {
