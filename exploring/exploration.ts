@@ -13,7 +13,7 @@ import { type Random, randomStream } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasMark, phrasePrefix } from './coverage-features.ts';
-import { addInconclusiveRun, type Finding, type InconclusiveRun, type Job, type JobReport } from './job.ts';
+import { addInconclusiveRun, type Finding, type InconclusiveRun, isShorter, type Job, type JobReport } from './job.ts';
 import { drawProgramRun, scenarioOf } from './program-settings.ts';
 import { drawRealRun, type RealSpace, realRunsPerRound } from './real-settings.ts';
 import { crossover, drawLongRun, drawShortRun, type SearchSpace } from './settings.ts';
@@ -162,12 +162,12 @@ export class Exploration {
       for (const doubt of report.doubts) addInconclusiveRun(this.doubts, doubt);
       for (const finding of report.findings) {
         const name = nameOf(finding, report);
-        if (!this.#findings.has(name)) this.#findings.set(name, finding);
+        if (isShorter(finding, this.#findings.get(name))) this.#findings.set(name, finding);
       }
     });
   }
 
-  /** The first finding of each kind. Violations that clients can observe come first. */
+  /** The first finding of each kind, or for an invariant the shortest. Violations that clients can observe come first. */
   get findings(): readonly Finding[] {
     return [...this.#findings.values()].sort((a, b) => Number(b.violation.isVisible) - Number(a.violation.isVisible));
   }

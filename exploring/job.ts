@@ -11,7 +11,7 @@ import { CoverageFeatures, Overlaps } from './coverage-features.ts';
 import { firstDifference, repeatOneIn } from './determinism.ts';
 import { QuickRuns } from './quick-runs.ts';
 import type { Recording } from './real-job.ts';
-import { isSameViolation, type Violation, violationOf } from './violation.ts';
+import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
 
 export interface Job {
   /** The spec of the first run. */
@@ -26,6 +26,8 @@ export interface Job {
 export interface Finding {
   readonly spec: TestSpec;
   readonly violation: Violation;
+  /** When the invariant broke, if that is the violation. */
+  readonly brokenAtNs?: number;
   /** The run itself, if it was in real time and therefore cannot be repeated exactly. */
   readonly recording?: Recording;
 }
@@ -106,13 +108,19 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     const outcome = await attempt(each, measures ? measured : perform, isTwice, wanted?.isLimit === true);
     if ('results' in outcome) tally.addWhole(each, outcome.results, outcome.overlaps);
     if ('notStarted' in outcome) tally.addInconclusive(each, startUp, outcome.notStarted);
-    const { violation } = outcome;
+    const broken = 'results' in outcome ? invariantViolationOf(outcome.results, wanted?.isLimit) : undefined;
+    const violation = wanted?.checker === 'invariants' ? broken : outcome.violation;
     if (quickResult !== undefined && violation === undefined) quickRuns?.recordFalseAlarm();
     if (violation === undefined || (wanted !== undefined && !isSameViolation(wanted, violation))) continue;
     const shouldExtend = isShort && violation.checker === 'invariants';
     const finding = (shouldExtend ? await extendUntilVisible(each, perform) : undefined) ?? { spec: each, violation };
     const { checker, isVisible } = finding.violation;
     if (!findings.has(checker)) findings.set(checker, finding);
+    // The first broken invariant is usually closer to the bug than the symptom that clients see.
+    if (broken !== undefined && wanted === undefined && 'results' in outcome) {
+      const early = { spec: each, violation: broken, brokenAtNs: outcome.results.brokenInvariants[0]?.time ?? 0 };
+      if (isShorter(early, findings.get(broken.checker))) findings.set(broken.checker, early);
+    }
     isOver = isVisible || wanted !== undefined || checker === 'recovery';
   }
   return { runs: done, ...tally.sums(), findings: [...findings.values()] };
@@ -126,6 +134,14 @@ async function extendUntilVisible(spec: TestSpec, perform: Perform): Promise<Fin
   const longer = { ...spec, timeLimitMs: spec.timeLimitMs + extraSteps };
   const { violation } = await attempt(longer, perform, false, false);
   return violation?.isVisible ? { spec: longer, violation } : undefined;
+}
+
+/** Whether a broken invariant is easier to shrink than another. The steps of a timed run cannot be removed at all. */
+export function isShorter(one: Finding, other: Finding | undefined): boolean {
+  if (other === undefined) return true;
+  if (one.brokenAtNs === undefined) return false;
+  const [isStepped, isOtherStepped] = [one, other].map(({ spec }) => spec.nemesis.includes('any-order'));
+  return isStepped === isOtherStepped ? one.brokenAtNs < (other.brokenAtNs ?? Number.POSITIVE_INFINITY) : isStepped!;
 }
 
 export function addInconclusiveRun(doubts: InconclusiveRun[], doubt: InconclusiveRun): void {

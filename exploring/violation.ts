@@ -49,6 +49,12 @@ export function violationOf(
   return { checker, kind, reason, isVisible, ...(expected === 'limit' ? { isLimit: true } : {}) };
 }
 
+/** Returns the first invariant that the run broke, even if clients observed a violation too. */
+export function invariantViolationOf(results: Results, includeLimitations = false): Violation | undefined {
+  const { invariants } = results.checkers;
+  return invariants && violationOf({ ...results, checkers: { invariants } }, includeLimitations);
+}
+
 /**
  * Returns the same kind for one key as for several. Otherwise shrinking could never remove the last op on another key.
  */

@@ -54,6 +54,10 @@ export interface Headline {
   readonly evidence: string;
   /** The faults that were active during `window`, in one sentence. Absent if the run had no faults or there is no window. */
   readonly context?: string;
+  /** The faults that are needed for the violation and precede it causally, in one sentence. Only a shrunk run has it. */
+  readonly cause?: string;
+  /** The nodes whose disks had received the first op of the evidence, in one sentence. Only a shrunk run has it. */
+  readonly onDisk?: string;
   /** A recent event on the nodes involved, such as `n2 had led for 10 ms.` Absent if there was none. */
   readonly before?: string;
   /** A further fact, such as the rule of an invariant or where to find logs. It may be empty. */
@@ -66,7 +70,10 @@ export interface Headline {
   readonly nodes: readonly string[];
   /** The history indexes at which the ops of the evidence were invoked. Absent in runs stored by older versions of ftest. */
   readonly ops?: readonly number[];
-  /** The time that the evidence covers, in nanoseconds since the run began. Absent if it is unknown. */
+  /**
+   * The time that the evidence covers, in nanoseconds since the run began. For a lost write it ends at the first read that
+   * lacks it. Absent if it is unknown.
+   */
   readonly window?: { readonly fromNs: number; readonly toNs: number };
 }
 

@@ -5,6 +5,8 @@ import type { Description, Effect, Event } from '../protocol/node.ts';
 /** The outcome of an in-flight message. A delayed message is reported as sent again. */
 export type Fate = 'arrived' | 'cut' | 'down' | 'lost' | 'delayed';
 
+export type Write = Extract<Effect, { readonly type: 'put' | 'append' | 'truncate' | 'compact' }>;
+
 export interface Trace {
   /**
    * Called after a node has handled an event, before any of its effects are executed. The event and the effects are
@@ -15,4 +17,6 @@ export interface Trace {
   left(atNs: number, message: Message, dueNs: number): void;
   /** Called when the message is no longer in flight. `dueNs` distinguishes it from its duplicates. */
   ended(atNs: number, message: Message, dueNs: number, outcome: Fate): void;
+  /** Called when a write becomes durable. A write that a crash has torn is a shortened copy of the effect. */
+  stored?(atNs: number, node: string, write: Write): void;
 }

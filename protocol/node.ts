@@ -131,6 +131,11 @@ export interface Description {
   readonly progress?: number;
   /** A hash of the applied state, which must be equal on nodes with equal `progress`. */
   readonly digest?: number;
+  /**
+   * Returns the state that `digest` covers, without changing it. Only the trace of a shrunk run calls it, to show how
+   * steps change the state and how two states differ.
+   */
+  appliedState?(): Json;
   /** The amount of work that the node must still finish once faults end, such as in-doubt transactions. */
   readonly unfinished?: number;
 }

@@ -63,6 +63,8 @@ function checkRound({ history, calls }: ObjectCalls, round: readonly number[]): 
   for (const { ended, elements } of reads) {
     for (const element of elements) know(element, numbers.of(element) < acknowledgedCount ? ended : -1);
   }
+  const addOf = (number: number): readonly number[] =>
+    number < acknowledgedCount ? [history.invocationOf(knownFrom[number]!), knownFrom[number]!] : [];
   const findings = new Findings();
   const missing = new Set<number>();
   for (const { began, ended, elements } of reads) {
@@ -77,7 +79,7 @@ function checkRound({ history, calls }: ObjectCalls, round: readonly number[]): 
         ? ''
         : ' Another final read contains them, although their adds were not acknowledged.';
     findings.add('missing', () => ({
-      lines: [began, ended],
+      lines: [...addOf(absent[0]!), began, ended],
       sentence: `The final read of ${readerOf(history, began)} ${formatWhen(history, ended)} is missing ${absent.length} of ${values.length} elements: ${some.join(', ')}${more}.${origin}`,
     }));
   }

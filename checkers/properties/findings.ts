@@ -7,6 +7,8 @@ export interface Finding {
   readonly variant?: string;
   /** Line indexes in ascending order. */
   readonly lines: readonly number[];
+  /** The line at which the anomaly first showed, if later lines only confirm it. */
+  readonly firstShown?: number;
   readonly sentence: string;
   /** The trace of events that led to the violation, if known. */
   readonly story?: readonly TraceEvent[];

@@ -230,8 +230,13 @@ function check(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
       const read = isStable
         ? `the final read of ${readerOf(history, absent)}, which began`
         : `the last read, which process ${process[lacking]} began`;
+      // No read has returned the element since this one.
+      const first = isStable
+        ? lacking
+        : (reads.find((call, i) => i > lastRead && invocation[call]! > known) ?? lacking);
       return {
-        lines: [begun, known, present, absent, completion[lacking]!],
+        lines: [begun, known, present, invocation[first]!, completion[first]!, absent, completion[lacking]!],
+        ...(first !== lacking && { firstShown: completion[first]! }),
         sentence: `${knownSentence(history, element, known)}, but ${read} ${formatWhen(history, absent)}, did not return it.`,
       };
     });

@@ -26,7 +26,9 @@ function expectOnlyEvidence({ headline, brokenInvariants }: Results, history: Hi
   const { line, evidence, context = '', nodes, ops, window } = headline;
   const calls = callsOf(history).filter(({ index }) => ops.includes(index));
   expect(calls).toHaveLength(ops.length);
-  for (const { begunNs, endedNs } of calls) expect(begunNs <= window.toNs && endedNs >= window.fromNs).toBe(true);
+  // Only the read that confirms a loss may come after the window.
+  const within = calls.filter(({ begunNs, endedNs }) => begunNs <= window.toNs && endedNs >= window.fromNs);
+  expect(calls.length - within.length).toBeLessThanOrEqual(headline.checker === 'set-full' ? 1 : 0);
   const involved = [
     ...calls.map(({ node }) => node),
     brokenInvariants[0]?.node,

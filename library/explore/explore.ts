@@ -4,7 +4,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import type { UnreachedCode } from '../../exploring/code-coverage.ts';
 import { notDeterministic } from '../../exploring/determinism.ts';
 import { Exploration, type Progress } from '../../exploring/exploration.ts';
-import type { Finding, InconclusiveRun } from '../../exploring/job.ts';
+import { type Finding, type InconclusiveRun, isShorter } from '../../exploring/job.ts';
 import { runError } from '../../exploring/real-job.ts';
 import type { RealSpace } from '../../exploring/real-settings.ts';
 import { type SearchSpace, spaceOf } from '../../exploring/settings.ts';
@@ -80,7 +80,7 @@ export interface ExploreResults {
   readonly unreachedCode?: readonly UnreachedCode[];
   /** For each checker, the first run that was unknown or showed a known limitation. */
   readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
-  /** The first violation, or one of each kind with `keepGoing`. */
+  /** The first violation, followed by a broken invariant if there is one. With `keepGoing`, one of each kind. */
   readonly findings: readonly ExploreFinding[];
   /** Whether the search was aborted. */
   readonly interrupted: boolean;
@@ -207,18 +207,19 @@ async function shrinkFindings(
 ): Promise<readonly ExploreFinding[]> {
   const forMs =
     options.shrinkForMs ?? (options.rounds === undefined ? shrinkForMsDefault(spec) : Number.POSITIVE_INFINITY);
+  const findings: ExploreFinding[] = [];
   const shrink = async (found: Finding): Promise<ShrunkFinding> => {
     if (!(workers instanceof RealRuns)) {
       const small = await shrinkFinding(found, workers, registry, forMs, session.signal);
-      return { small, stored: await storeFinding(small, registry, options, session) };
+      const followsInvariant = !options.keepGoing && findings.length > 0;
+      return { small, stored: await storeFinding({ ...small, followsInvariant }, registry, options, session) };
     }
     const run = await storeRecording(found, options, session);
     const message = `found a violation of ${found.violation.checker}, and stored the run in ${run.results.store}`;
     if (!options.quiet) session.emit({ type: 'notice', message });
     return shrinkRealRun(run, found.violation, workers, options.shrinkForMs ?? realShrinkMs, options, session);
   };
-  const findings: ExploreFinding[] = [];
-  for (const found of options.keepGoing ? exploration.findings : exploration.findings.slice(0, 1)) {
+  for (const found of options.keepGoing ? exploration.findings : firstFindings(exploration.findings)) {
     const { small, stored } = await shrink(found);
     const again =
       stored.violation ?? notDeterministic(`a violation of ${found.violation.checker} did not recur`, found.spec);
@@ -233,7 +234,18 @@ async function shrinkFindings(
     findings.push(finding);
     session.emit({ type: 'shrunk', shrunk: { small, stored }, finding });
   }
-  return findings;
+  // The terminal shows an invariant first, but the results begin with its symptom.
+  return options.keepGoing ? findings : findings.reverse();
+}
+
+/** Returns the first finding, preceded by the shortest broken invariant. Shrinking a real run twice would take too long. */
+function firstFindings(findings: readonly Finding[]): readonly Finding[] {
+  const [first] = findings;
+  if (first === undefined || first.recording !== undefined) return findings.slice(0, 1);
+  const [broken, ...others] = findings.filter(({ violation }) => violation.checker === 'invariants');
+  if (broken === undefined) return [first];
+  const shortest = others.reduce((best, other) => (isShorter(other, best) ? other : best), broken);
+  return first === broken ? [shortest] : [shortest, first];
 }
 
 function resultsOf(

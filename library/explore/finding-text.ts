@@ -3,10 +3,7 @@ import type { HitRate } from '../../exploring/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import type { Results } from '../../harness/results.ts';
-import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
-import { nodeIdsOf } from '../../harness/spec.ts';
 import { displayText, plural } from '../../history/display.ts';
-import { traceOfRun } from '../../reports/explain/run-trace.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { TestedRun } from '../runs/perform.ts';
@@ -17,7 +14,7 @@ import type { ShrunkFinding, ShrunkRun } from './shrink-finding.ts';
  * of the test was passed by value, because no command line can name it.
  */
 export function describeFinding({ small, stored }: ShrunkFinding, terminal: Terminal, hasCommands = true): string {
-  const { outcome, history, schedule, violation } = stored;
+  const { outcome, explanation, schedule, violation } = stored;
   const { spec, isSmallest, isInterrupted } = small;
   if (violation === undefined) return '';
   if (small.hitRate !== undefined) return describeRealFinding({ small, stored }, small.hitRate, terminal, hasCommands);
@@ -37,20 +34,17 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
       ? []
       : [`  inspect   ${asTyped(`ftest playground ${schedule}`)}`]),
   ];
-  const nodeIds = nodeIdsOf(spec);
-  const steps = (spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
-  const story = traceOfRun({
-    history,
-    results: outcome?.results ?? { checkers: {} },
-    nodeIds,
-    steps,
-    isCutShort: outcome === undefined,
-  });
+  const { trace: story = [], states = [] } = explanation ?? {};
   const events = [
     ...(story.length === 0 ? ['The violation needs no ops and no faults.'] : story),
     ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
   ];
-  const told = ['Trace:', ...events.map((sentence) => `  ${sentence}`), ...causeOf(small)];
+  const told = [
+    'Trace:',
+    ...events.map((sentence) => `  ${sentence}`),
+    ...causeOf(small),
+    ...(states.length === 0 ? [] : ['', ...states]),
+  ];
   const summary =
     outcome === undefined
       ? ['']

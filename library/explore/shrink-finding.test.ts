@@ -1,12 +1,16 @@
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
 import { registered } from '../../harness/systems/target-kind.ts';
 import { History } from '../../history/history.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
+import { withHeadline } from '../../reports/explain/headline.ts';
+import { StepLog } from '../../reports/explain/step-log.ts';
 import { cache } from '../../targets/cache/system.ts';
 import { createRegistry } from '../registry.ts';
+import { perform } from '../runs/perform.ts';
 import { describeFinding as describeFor } from './finding-text.ts';
 import { type ShrunkRun, storeFinding as storeIn } from './shrink-finding.ts';
 
@@ -29,7 +33,39 @@ test('explains a lost unsynced write with a trace and the broken invariant', asy
   expect(/^Trace:\n(?: {2}.*\n)+/m.exec(text)?.[0]).toMatchSnapshot();
   expect(text).toMatch(/first invariant .*nothing-older/);
   expect(text).not.toContain('Warning');
+  expect(text).toMatch(/^ {2}Triggered by: kill n1 from 2\.000 s\.$/m);
   expect(text).toContain('Acknowledged write missing');
+});
+
+test('names a cause only if shrinking finished and the fault precedes the evidence', async () => {
+  const causeOf = async (faults, isSmallest) => {
+    const small = { spec: { ...spec, schedule: { ...schedule, faults } }, violation, isSmallest };
+    const { outcome } = await storeFinding(small, createRegistry());
+    expect(withHeadline(outcome.results, outcome.history).headline).toEqual(outcome.results.headline);
+    return outcome.results.headline.cause;
+  };
+  expect(await causeOf(schedule.faults, false)).toBeUndefined();
+  expect(await causeOf([...schedule.faults, 'at 5.5 s pause n1'], true)).toBe('Triggered by: kill n1 from 2.000 s.');
+});
+
+test('says on which disks a write was when a read missed it', async () => {
+  const ops = ['at 1 s client 0 write 3 of 4', 'at 2 s client 2 read of 4'];
+  const faults = ['at 0.1 s isolate n3'];
+  const raft = { ...defaultSpec('raft', 'register', 1, 3), bug: 'reads-from-followers' };
+  const small = { spec: { ...raft, schedule: { ...schedule, faults, ops } }, violation, isSmallest: true };
+  const { outcome } = await storeFinding(small, createRegistry());
+  expect(outcome.results.headline.onDisk).toMatch(/write 3 on key 4 .* n1 and n2\.$/);
+});
+
+test('recording the steps does not change the run of any target', async () => {
+  const registry = createRegistry();
+  for (const { name, kind, defaultWorkload } of registry.targets.values()) {
+    if (kind !== 'state-machine') continue;
+    const short = { ...defaultSpec(name, defaultWorkload, 1, 5), timeLimitMs: 300, rate: 40 };
+    const plain = await perform(short, registry, unrecorded);
+    const watched = await perform(short, registry, new StepLog().watching(unrecorded));
+    expect([...watched.history.ops()], name).toEqual([...plain.history.ops()]);
+  }
 });
 
 test('traces a run up to the error that ended it', async () => {

@@ -20,6 +20,7 @@ import { builtFile } from '../built-file.ts';
 import type { Session } from '../progress.ts';
 import { perform, type TestedRun } from '../runs/perform.ts';
 import { rerunStored, type StoreOptions } from '../runs/stored-run.ts';
+import { type Circumstances, type Explanation, FindingExplainer } from './finding-explainer.ts';
 import { answer, type Question } from './worker-requests.ts';
 
 /** A pool of worker threads that run jobs until it is closed. */
@@ -114,6 +115,8 @@ export interface StoredFinding {
   readonly outcome: TestedRun | undefined;
   /** The history, up to the error if there was one. */
   readonly history: History;
+  /** Absent for runs in real time. */
+  readonly explanation?: Explanation;
   /** The path of the schedule file that reproduces the run. */
   readonly schedule: string;
   /** The finding's violation. If it did not recur, this is the difference between two further runs, if there is one. */
@@ -122,22 +125,26 @@ export interface StoredFinding {
 
 /** Repeats a finding's run, and stores it with its schedule file. */
 export async function storeFinding(
-  { spec, violation }: Finding,
+  { spec, violation, ...circumstances }: Finding & Circumstances,
   registry: Registry,
   options: StoreOptions,
   session: Pick<Session, 'commandLine'>,
 ): Promise<StoredFinding> {
   const [named, schedule] = storeSchedule({ spec, violation }, options);
   try {
-    const outcome = await rerunStored(named, registry, options, session);
+    const explainer = new FindingExplainer(named, circumstances);
+    const outcome = await rerunStored(named, registry, options, session, explainer);
     const { history, results } = outcome;
     if (results.valid === false || violation.checker === 'determinism')
-      return { outcome, history, schedule, violation };
+      return { outcome, history, schedule, violation, explanation: explainer.explanation };
     const difference = firstDifference([...history.ops()], [...(await historyUntilError(named, registry)).ops()], spec);
     return { outcome, history, schedule, violation: difference };
   } catch (error) {
     if (violation.kind !== 'threw') throw error;
-    return { outcome: undefined, history: await historyUntilError(named, registry), schedule, violation };
+    const explainer = new FindingExplainer(named, circumstances);
+    const history = await historyUntilError(named, registry, explainer);
+    explainer.explainError(history);
+    return { outcome: undefined, history, schedule, violation, explanation: explainer.explanation };
   }
 }
 
@@ -164,9 +171,10 @@ function writeWithoutOverwriting(stem: string, text: string): string {
 }
 
 /** Returns the history of a run up to the point at which a node throws. */
-async function historyUntilError(spec: TestSpec, registry: Registry): Promise<History> {
+async function historyUntilError(spec: TestSpec, registry: Registry, explainer?: FindingExplainer): Promise<History> {
   const ops: Op[] = [];
+  const journal = { ...unrecorded, record: (op: Op) => void ops.push(op) };
   // The caller already has this error.
-  await perform(spec, registry, { ...unrecorded, record: (op) => void ops.push(op) }).catch(() => {});
+  await perform(spec, registry, explainer?.watching(journal) ?? journal).catch(() => {});
   return History.from(ops);
 }

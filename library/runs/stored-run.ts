@@ -2,6 +2,7 @@
 
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { MemoryJournal, unrecorded } from '../../harness/memory-journal.ts';
+import type { Journal } from '../../harness/ports.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -19,15 +20,23 @@ export interface StoreOptions {
 
 type Origin = Pick<Session, 'commandLine'>;
 
+/** Observes a run, and adds what it saw to the outcome before that is stored. */
+export interface Explainer {
+  watching(journal: Journal): Journal;
+  explain(outcome: TestedRun, run: StoredRun): TestedRun;
+}
+
 /** Repeats a deterministic run in a new folder of the store. */
 export async function rerunStored(
   spec: TestSpec,
   registry: Registry,
   options: StoreOptions,
   origin: Origin,
+  explainer?: Explainer,
 ): Promise<TestedRun> {
   const run = createStoredRun(spec, options, origin);
-  const outcome = await perform(spec, registry, run);
+  const performed = await perform(spec, registry, explainer?.watching(run) ?? run);
+  const outcome = explainer?.explain(performed, run) ?? performed;
   return store(run, await withMessagesNearViolation(outcome, registry, new AbortController().signal), options);
 }
 

@@ -23,7 +23,7 @@ export function describeContext(faults: readonly FaultWindow[]): string {
   return `${plural(faults.length, 'fault')} in that time: ${displayList(counts)}.`;
 }
 
-function describeFault({ f, label, detail, startNs }: FaultWindow): string {
+export function describeFault({ f, label, detail, startNs }: FaultWindow): string {
   // A partition that does not split the nodes into groups is described by its shape if its links are too many to list.
   const hasDetail = detail !== '' && (f !== 'partition' || detail.includes('|') || detail.length <= 40);
   const name = displayText(f === 'partition' && hasDetail && !label.includes(' at ') ? f : label);

@@ -53,6 +53,8 @@ interface Candidate {
   readonly advice?: string;
   /** The history indexes of the evidence, ascending. */
   readonly lines: readonly number[];
+  /** The index at which the time window ends, if that is before the last of `lines`. */
+  readonly firstShown?: number | undefined;
   /** Overrides the nodes derived from `lines`. */
   readonly nodes?: readonly string[];
   /** Overrides the time derived from `lines`. Null if the violation has no single point in time. */
@@ -79,7 +81,7 @@ export function headlineOf(judged: CheckedResults, lines: Lines): Headline | und
     : '';
   // Include the Adya or Elle name of the anomaly for readers who know it.
   const named = code !== undefined && /^G/.test(code) ? ` (${code})` : '';
-  const [from, to] = [violation.isOld === true ? 0 : found.lines[0], found.lines.at(-1)];
+  const [from, to] = [violation.isOld === true ? 0 : found.lines[0], found.firstShown ?? found.lines.at(-1)];
   const { windows } = readFaults(lines, nodesIn(lines));
   const hasWindow = from !== undefined && to !== undefined;
   const context = hasWindow && windows.length > 0 && describeContext(faultsWithin(windows, from, to));
@@ -128,21 +130,26 @@ export function evidenceExtent(
 }
 
 /** Returns the time span of the evidence, or undefined if there is none or the history has no times. */
-function timeRangeOf({ timeNs, lines: shown }: Candidate, lines: Lines): TimeRange | undefined {
+function timeRangeOf(
+  { timeNs, lines: shown, firstShown = Number.POSITIVE_INFINITY }: Candidate,
+  lines: Lines,
+): TimeRange | undefined {
   if (timeNs !== undefined) return timeNs === null ? undefined : { fromNs: timeNs, toNs: timeNs };
-  const known = shown.filter((line) => line >= 0 && line < lines.length);
+  const known = shown.filter((line) => line >= 0 && line < lines.length && line <= firstShown);
   const [fromNs, toNs] = [known[0], known.at(-1)].map((line) => (line === undefined ? 0 : lines.op(line).time));
   return fromNs === undefined || !toNs ? undefined : { fromNs, toNs };
 }
 
 /** Returns the paragraphs that follow the headline. */
-export const sentencesOf = ({ evidence, context = '', before = '', advice }: Headline): readonly string[] =>
-  [evidence, context, before, advice].filter((sentence) => sentence !== '');
+export const sentencesOf = ({ evidence, cause, context, onDisk, before, advice }: Headline): readonly string[] =>
+  [evidence, cause ?? context, onDisk, before, advice].filter((sentence): sentence is string => Boolean(sentence));
 
-/** Adds a headline to invalid results. It replaces any headline that an earlier version stored. */
+/** Adds a headline to invalid results. It replaces a stored headline, except for what only shrinking could find. */
 export function withHeadline(results: Results, lines: Lines): Results {
   const headline = results.valid === false ? headlineOf(results, lines) : undefined;
-  return headline === undefined ? results : { ...results, headline };
+  if (headline === undefined) return results;
+  const { cause, onDisk } = results.headline?.line === headline.line ? results.headline : headline;
+  return { ...results, headline: { ...headline, ...(cause && { cause }), ...(onDisk && { onDisk }) } };
 }
 
 /** The headline omits the nodes if there are more than this. */
@@ -227,8 +234,8 @@ function fromFindings(checker: string, verdict: Verdict): Candidate | undefined 
   const told = Array.isArray(findings) ? (findings as readonly Finding[]) : [];
   const found = first(wrong, (kind) => told.find((one) => one.kind === kind));
   if (found !== undefined) {
-    const { kind, variant = kind, sentence, lines } = found;
-    return { violationKind: violationKindOf(checker, variant), checker, code: kind, evidence: sentence, lines };
+    const { kind, variant = kind, sentence: evidence, lines, firstShown } = found;
+    return { violationKind: violationKindOf(checker, variant), checker, code: kind, evidence, lines, firstShown };
   }
   if (!Array.isArray(results)) return undefined;
   return first(results as readonly { readonly key: unknown; readonly verdict?: Verdict }[], ({ key, verdict: own }) => {

@@ -1,12 +1,15 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { checkLinearizable } from '../../checkers/linearizable/linearizable.ts';
 import { register } from '../../checkers/models/register.ts';
-import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
+import { unrecorded } from '../../harness/memory-journal.ts';
+import type { NodeChange } from '../../harness/ports.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import type { CheckedResults } from './headline.ts';
+import { causalPastOf } from './causal-past.ts';
 import { traceOfRun } from './run-trace.ts';
+import { describeStates } from './state-table.ts';
+import { StepLog } from './step-log.ts';
 
 type Line = Omit<Op, 'index'>;
 
@@ -31,74 +34,142 @@ const change = (ms: number, role: string) => ({
   primary: role === 'keeper',
 });
 
-function traceOf(lines: readonly Line[][], judged: Partial<CheckedResults> = {}, steps: readonly string[] = []) {
+/** Records the lines and the changes in order of time. A change follows the lines of its millisecond's fault. */
+function traceOf(lines: readonly Line[][], changes: readonly NodeChange[] = [], eventsMax = 40) {
   const ops = lines.flat().sort((a, b) => a.time - b.time);
   const history = History.from(ops.map((line, index) => ({ index, ...line })));
-  const results = { checkers: { linearizable: checkLinearizable(history, { model: register() }) }, ...judged };
-  return traceOfRun({ history, results, nodeIds, steps: steps.map((text) => readTimedStep(text, nodeIds)) });
+  const log = new StepLog();
+  const journal = log.watching(unrecorded);
+  const pending = [...changes];
+  for (const op of history.ops()) {
+    while (pending[0] !== undefined && pending[0].time < op.time) journal.nodeChanged(pending.shift());
+    journal.record(op);
+  }
+  const results = { checkers: { linearizable: checkLinearizable(history, { model: register() }) } };
+  const past = causalPastOf(results, history, log.entries);
+  return traceOfRun({ history, log: log.entries, past, nodeIds }, eventsMax);
 }
 
 test('lists causes before their effects and ends at the violation', () => {
   const lines = [op(1, 'write', 3, 7), fault(5, 'kill', ['n1']), fault(8, 'start', ['n1']), op(9, 'read', 3, null)];
-  const nodeChanges = [change(0, 'keeper'), change(5, 'down'), change(8, 'keeper')];
-  expect(traceOf([...lines, op(20, 'read', 4, null), fault(30, 'kill', ['n2'])], { nodeChanges })).toMatchSnapshot();
-});
-
-test('includes the final heal only if an op follows it', () => {
-  const heal = [...nemesis(8e6, 'phase', 'heal'), ...nemesis(8e6 + 2, 'start', { f: 'start', nodes: ['n1'] } as never)];
-  const lines = [fault(5, 'kill', ['n1']), heal];
-  const nodeChanges = [change(5, 'down'), change(8, 'keeper')];
-  expect(traceOf(lines, { nodeChanges })).toEqual(['0.005 s  Fault: kill n1.']);
-  expect(traceOf([...lines, op(9, 'read', 3, null)], { nodeChanges }).slice(1, 3)).toEqual([
+  const changes = [change(0, 'keeper'), change(5, 'down'), change(8, 'keeper')];
+  expect(traceOf([...lines, op(20, 'read', 4, null), fault(30, 'kill', ['n2'])], changes).lines).toEqual([
+    '0.000 s  n1 starts as keeper.',
+    '0.001 s  Process 0 → n1: write 7 on key 3. It returns ok.',
+    '0.005 s  Fault: kill n1.',
+    '0.005 s  n1 crashes.',
     '0.008 s  n1 restarts.',
     '0.008 s  n1 becomes keeper.',
+    '0.009 s  Process 0 → n1: read of key 3. It returns nil.',
   ]);
 });
 
-test('lists timers, crashes, restarts, and lost responses in any-order mode', () => {
-  const lines = [fault(0, 'any-order'), op(4, 'write', 3, 7, 7, { type: 'info', error: 'connection-reset' })];
-  const steps = ['at 0.001 s fire n1 tick', 'at 0.002 s fire n1 tick', 'at 0.005 s crash n1 keeping 0'];
-  const brokenInvariants = [{ name: 'kept', node: 'n1', time: 8e6, reason: 'n1 has forgotten' }];
-  const nodeChanges = [change(5, 'down'), change(8, 'idle'), change(9, 'keeper')];
-  expect(traceOf(lines, { nodeChanges, brokenInvariants }, steps)).toMatchSnapshot();
+test('leaves out the probes of recovery, unless they are evidence', () => {
+  const lines = [
+    op(1, 'write', 3, 7),
+    nemesis(8e6, 'phase', 'heal'),
+    op(9, 'read', 3, null, 7),
+    op(12, 'read', 3, null),
+  ];
+  expect(traceOf(lines).lines.map((line) => line.slice(0, 5))).toEqual(['0.001', '0.012']);
 });
 
 test('names each key of a transaction and the values read', () => {
   const [append, read] = [['append', 1, 6], (value: Value): Value => ['r', 2, value]] as const;
   const lines = op(1, 'txn', 0, [append, read(null)], [append, read([5])]).map(({ key: _, ...line }) => line);
   const history = History.from(lines.map((line, index) => ({ index, ...line })));
-  expect(traceOfRun({ history, results: { checkers: {} }, nodeIds })).toMatchSnapshot();
+  const past = causalPastOf({ checkers: {} }, history, []);
+  expect(traceOfRun({ history, log: [], past, nodeIds }, 40).lines).toEqual([
+    '0.001 s  Process 0 → n1: txn (append 6 on key 1, read of key 2). It returns [5] for key 2.',
+  ]);
 });
 
-test('keeps the faults and conflicting ops of a long run and counts the rest', () => {
+test('keeps the faults, the terms, and the evidence of a long run, and counts the rest', () => {
   const others = Array.from({ length: 200 }, (_, i) => op(10 + 2 * i, 'read', 3 + (i % 2), null, i % 2 ? null : 7));
-  const story = traceOf([op(1, 'write', 3, 7), fault(5, 'pause', ['n2']), ...others, op(500, 'read', 3, null)]);
-  expect(story).toEqual(
-    expect.arrayContaining(['0.005 s  Fault: pause n2.', expect.stringMatching(/… {2}\d+ more events/)]),
-  );
-  expect(story.length).toBeLessThan(45);
-  expect(story.slice(-2)).toEqual([
-    expect.stringMatching(/^0\.500 s .*read of key 3.*nil/),
-    expect.stringMatching(/^Omitted: 100 /),
-  ]);
+  const terms = [1, 2, 3].map((term) => ({ ...change(10 * term, 'candidate'), term }));
+  const all = [op(1, 'write', 3, 7), fault(5, 'pause', ['n2']), ...others, op(500, 'read', 3, null)];
+  const { lines, omitted } = traceOf(all, terms, 20);
+  expect(lines).toEqual(expect.arrayContaining(['0.005 s  Fault: pause n2.', expect.stringMatching(/Terms 1 to 3/)]));
+  expect(lines.length).toBeLessThanOrEqual(20);
+  expect(lines.at(-1)).toMatch(/^0\.500 s .*read of key 3.*nil/);
+  expect(omitted).toBeGreaterThan(360);
 });
 
-test('lists a crash before the restart in the same instant', () => {
-  const lines = [op(1, 'write', 3, 7), fault(5, 'kill', ['n1']), fault(8, 'start', ['n1']), op(9, 'read', 3, null)];
-  const nodeChanges = [change(0, 'keeper'), change(8, 'down'), change(8, 'keeper')];
-  expect(traceOf(lines, { nodeChanges }).slice(2, 6)).toEqual([
-    '0.005 s  Fault: kill n1.',
-    '0.008 s  n1 crashes.',
-    '0.008 s  n1 restarts.',
-    '0.008 s  n1 becomes keeper.',
-  ]);
-});
+describe('the steps of nodes', () => {
+  /** Returns a log, and a function that lets a node handle a message and send others. */
+  function cluster() {
+    const log = new StepLog();
+    const journal = log.watching(unrecorded);
+    let atNs = 0;
+    const step = (node, message, sends = [], state = {}, effects = []) => {
+      const event = message ? { type: 'message', nowMs: 0, message } : { type: 'timer', nowMs: 0, name: 'tick' };
+      const sent = sends.map(([dest, type]) => ({ src: node, dest, body: { type } }));
+      const all = [...effects, ...sent.map(({ dest, body }) => ({ type: 'send', to: dest, body }))];
+      atNs += 1e6;
+      log.stepped(atNs, node, event, all, { role: 'peer', primary: false, term: 1, ...state });
+      for (const each of sent) log.left(atNs, each);
+      return sent;
+    };
+    for (const node of nodeIds) step(node);
+    const finish = (node, reason) => {
+      const broken = { name: 'rule', node, time: atNs, reason };
+      journal.invariantBroken(broken);
+      const history = History.from([]);
+      const results = { checkers: { invariants: { valid: false } }, brokenInvariants: [broken] };
+      const past = causalPastOf(results, history, log.entries);
+      const { lines } = traceOfRun({ history, log: log.entries, past, nodeIds }, 40);
+      return { text: lines.join('\n'), states: describeStates(log.entries, past).join('\n') };
+    };
+    return { log, journal, step, finish };
+  }
 
-test('includes the restart that caused an error during healing', () => {
-  const lines = [...fault(5, 'kill', ['n1']), ...nemesis(6e6, 'phase', 'heal'), fault(7, 'start', nodeIds)[0]];
-  const history = History.from(lines.map((line, index) => ({ index, ...line })));
-  expect(traceOfRun({ history, results: { checkers: {} }, nodeIds, isCutShort: true })).toEqual([
-    '0.005 s  Fault: kill n1.',
-    expect.stringMatching(/^0\.007 s .*restart/),
-  ]);
+  test('shows only the causal past, and marks duplicates and messages of earlier terms', () => {
+    const { step, finish } = cluster();
+    const [ask, aside] = step('n1', undefined, [
+      ['n2', 'ask'],
+      ['n3', 'aside'],
+    ]);
+    step('n3', aside);
+    step('n2', ask, [], { term: 2, count: 1 });
+    step('n2', ask, [], { term: 2, count: 2 });
+    const { text } = finish('n2', 'n2 counted more than n1 asked for');
+    expect(text).not.toContain('n3 receives');
+    expect(text).toMatch(/n2 receives ask from n1 \(a duplicate, sent at 0\.004 s in term 1\)\n +count 1 → 2\n.*rule/);
+  });
+
+  test('lists the writes that a crash lost, and no others', () => {
+    const { log, journal, step, finish } = cluster();
+    const [kept, lost] = ['kept', 'lost'].map((key) => ({ type: 'put', key, value: 1 }));
+    step('n1', undefined, [], {}, [kept, lost]);
+    log.stored(4e6, 'n1', kept);
+    journal.nodeChanged(change(5, 'down'));
+    expect(finish('n1', 'n1 forgot').text).toContain('n1 crashes. These writes were not durable: put lost 1.');
+  });
+
+  test('shows the difference between states with the same progress', () => {
+    const { step, finish } = cluster();
+    const applied = (digest, x) => ({ progress: 4, digest, appliedState: () => ({ x, same: 1 }) });
+    step('n1', undefined, [], applied(1, 'old'));
+    step('n1', undefined, [], { ...applied(3, 'later'), progress: 5 });
+    step('n2', undefined, [], applied(2, 'new'));
+    const { states } = finish('n2', 'n1 and n2 differ');
+    expect(states).toMatch(/applied\.x +old +new$/);
+    expect(states).not.toContain('same');
+  });
+
+  test('survives descriptions with cycles, large collections, and getters that throw', () => {
+    const { step, finish } = cluster();
+    const inner = {
+      many: new Set(Array(100).keys()),
+      get broken() {
+        throw new Error('not yet');
+      },
+    };
+    inner.self = inner;
+    const outer = Object.defineProperty({ inner }, 'text', { value: '\x1b[2J', enumerable: true });
+    step('n1', undefined, [], { many: inner.many, list: [outer] });
+    const { text } = finish('n1', 'n1 is odd');
+    expect(text).toContain('many = 100 items');
+    expect(text).not.toContain('\x1b');
+  });
 });

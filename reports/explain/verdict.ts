@@ -176,14 +176,17 @@ const faultNouns: Readonly<Record<string, string>> = {
   'lose-response': 'lost-response fault',
   'reset-connection': 'reset fault',
   operate: 'operation fault',
+  'any-order': 'any-order period',
 };
+
+/** Returns a phrase such as `6 partitions` for each kind of fault that was injected. */
+export const faultCounts = (faults: Results['faults']): readonly string[] =>
+  Object.entries(faults).flatMap(([f, count]) => (count > 0 ? plural(count, faultNouns[f] ?? f) : []));
 
 /** Formats fault counts, as in `6 partitions and 2 kills` or `no faults`. */
 export function describeFaults(faults: Results['faults']): string {
-  const happened = Object.entries(faults).filter(([, count]) => count > 0);
-  return happened.length === 0
-    ? 'no faults'
-    : displayList(happened.map(([f, count]) => plural(count, faultNouns[f] ?? f)));
+  const counts = faultCounts(faults);
+  return counts.length === 0 ? 'no faults' : displayList(counts);
 }
 
 /** Summarizes the run's coverage: the situations that it exercised and the coverage points that it missed. */

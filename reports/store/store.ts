@@ -245,6 +245,10 @@ export class StoredRun implements Journal {
     return this.#replace('index.html', html);
   }
 
+  writeTrace(text: string): string {
+    return this.#replace('trace.txt', text);
+  }
+
   writeJunit(xml: string): string {
     return this.#replace('junit.xml', xml);
   }

@@ -11,7 +11,8 @@ describe('renderSummary', () => {
   test('renders a valid run', () => {
     expect(renderSummary(sampleRun(), plain)).toMatchInlineSnapshot(`
       "valid ✓
-        3 checks passed: linearizable, recovery, and stats.
+        Linearizable across 4 partitions, 2 kills, and 8 leader changes, 600 ops.
+        Not tested: packet faults, pauses, clock faults, and disk faults.
 
         test      raft, register, nemesis partition, kill, 5 nodes, 10 clients, seed 7
         time      60 s simulated in 700 ms

@@ -13,6 +13,7 @@ import { readFaults } from '../explain/fault-windows.ts';
 import { nodesIn, traceOfFinding } from '../explain/finding-trace.ts';
 import { sentencesOf } from '../explain/headline.ts';
 import { describeOutcome, describeSpan, describeWhen, type Lines, readSpans, type Span } from '../explain/spans.ts';
+import { describeValidRun } from '../explain/valid-run.ts';
 import {
   casesOf,
   checkerSummary,
@@ -190,7 +191,7 @@ function writeTrace(writer: SummaryWriter, { results, history }: Summary): void 
   });
 }
 
-/** Renders the summary, with a trailing newline. It reads the history, in linear time, only if there is a violation. */
+/** Renders the summary, with a trailing newline. */
 export function renderSummary(summary: Summary, terminal: Terminal): string {
   const { results, spec } = summary;
   const writer = new SummaryWriter(terminal);
@@ -199,10 +200,9 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
     writer.styled([style, 'bold'].flat() as Style, `${verdictWord(results.valid)} ${verdictSign(results.valid)}`),
   );
   const { headline } = results;
-  writer.paragraph(`${describeVerdict(results)}.`, '  ', '  ', headline === undefined ? undefined : 'bold');
-  if (headline !== undefined) {
-    for (const sentence of sentencesOf(headline)) writer.paragraph(sentence, '  ');
-  }
+  const valid = results.valid === true ? describeValidRun(results, summary.history) : undefined;
+  writer.paragraph(`${valid?.line ?? describeVerdict(results)}.`, '  ', '  ', (headline ?? valid) && 'bold');
+  for (const sentence of valid?.untested ?? (headline ? sentencesOf(headline) : [])) writer.paragraph(sentence, '  ');
   for (const warning of results.warnings ?? []) writer.paragraph(`Warning: ${warning}`, '  ', '  ', 'yellow');
   const expected = describeExpected(results);
   if (expected !== undefined) writer.paragraph(expected, '  ', '  ', 'yellow');

@@ -44,6 +44,13 @@ export class Disk {
   #ignoresSyncs = false;
   /** The factor by which syncs are slowed. */
   slowness = 1;
+  /** Called for each write that becomes durable. */
+  onStored: ((write: Write) => void) | undefined;
+
+  #store(write: Write): void {
+    this.#synced.apply(write);
+    this.onStored?.(write);
+  }
 
   write(write: Write): void {
     this.#unsynced.push(write);
@@ -60,7 +67,7 @@ export class Disk {
     if (this.#misdirectsNext && count > 0) this.#misdirect();
     if (this.#ignoresSyncs) this.#cached.push(...unsynced.slice(0, count));
     else if (this.#gap !== undefined) this.#writeBehindGap(count);
-    else for (let i = 0; i < count; i++) this.#synced.apply(unsynced[i] as Write);
+    else for (let i = 0; i < count; i++) this.#store(unsynced[i] as Write);
     dropFirst(unsynced, count);
   }
 
@@ -101,13 +108,13 @@ export class Disk {
       this.#writeBehindGap(kept);
       return;
     }
-    for (let i = 0; i < kept - 1; i++) this.#synced.apply(unsynced[i] as Write);
+    for (let i = 0; i < kept - 1; i++) this.#store(unsynced[i] as Write);
     const last = kept > 0 ? unsynced[kept - 1] : undefined;
     if (last?.type === 'append') {
-      const entries = last.entries.length + (how === 'torn-write' ? 0 : 1);
-      this.#synced.apply({ ...last, entries: last.entries.slice(0, random.below(entries)) });
+      const entries = random.below(last.entries.length + (how === 'torn-write' ? 0 : 1));
+      this.#store(entries === last.entries.length ? last : { ...last, entries: last.entries.slice(0, entries) });
     } else if (last !== undefined && how === 'usual') {
-      this.#synced.apply(last);
+      this.#store(last);
     }
   }
 
@@ -154,7 +161,7 @@ export class Disk {
     const cached = this.#cached;
     this.#cached = [];
     if (this.#gap !== undefined) this.#writeBehindGap(cached.length);
-    else for (const write of cached) this.#synced.apply(write);
+    else for (const write of cached) this.#store(write);
     this.#failingPercent = 0;
     this.#isFull = false;
     this.#failsNextSync = false;

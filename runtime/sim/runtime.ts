@@ -249,6 +249,10 @@ class Simulation implements SimulationCallbacks {
           paranoid: options.paranoid === 'true',
         }),
     );
+    const { trace } = this;
+    if (trace?.stored !== undefined) {
+      for (const { id, disk } of this.#nodes) disk.onStored = (write) => trace.stored?.(this.now, id, write);
+    }
     this.#lastRole = test.nodeIds.map(() => 'down');
     this.#lastTerm = test.nodeIds.map(() => 0);
     this.#descriptions = test.nodeIds.map(() => undefined);

@@ -163,6 +163,7 @@ class AnyOrderRun {
           : undefined,
       onDecided:
         trace && ((node, event, effects, description) => trace.stepped(this.#now, node, event, effects, description)),
+      onStored: trace && ((node, write) => trace.stored?.(this.#now, node, write)),
       onLog: (node, text) => session.journal.log(node, this.#now, text),
       onTimer: (index, timer) => {
         if (this.#isTimed || this.#steps === undefined) this.#setDeadline(index, timer);
@@ -171,6 +172,7 @@ class AnyOrderRun {
       onBroken: (name, node, reason) => {
         const broken = brokenInvariant(nodeSystemOf(session.test), { name, time: this.#now, node, reason });
         this.#brokenInvariants.push(broken);
+        session.journal.invariantBroken?.(broken);
       },
     });
   }

@@ -4,12 +4,11 @@
  */
 import type { MessageAt, Step } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf } from '../../harness/spec.ts';
+import type { Write } from '../../harness/trace.ts';
 import { type Body, isClientId, type Json, type Message } from '../../protocol/message.ts';
 import type { Description, Durable, Effect, Event } from '../../protocol/node.ts';
 import type { ServiceName } from '../../protocol/service.ts';
 import type { InvariantMonitor, NodeSystem } from '../../protocol/system.ts';
-
-type Write = Extract<Effect, { readonly type: 'put' | 'append' | 'truncate' | 'compact' }>;
 
 export type Timer = Extract<Effect, { readonly type: 'set-timer' }>;
 
@@ -70,6 +69,8 @@ export interface Options<Config, B extends Body> {
   readonly onDecided?:
     | ((node: string, event: Event<B>, effects: readonly Effect<B>[], description: Description) => void)
     | undefined;
+  /** Called for each write that becomes durable. */
+  readonly onStored?: ((node: string, write: Write) => void) | undefined;
   /** Called after each step, with the node's index. */
   readonly onStep?: (index: number, description: Description) => void;
   /** Called once for each violated invariant. */
@@ -95,6 +96,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   readonly #onArrive: ((message: Message<B>) => void) | undefined;
   readonly #onAct: ((act: Act<B>) => void) | undefined;
   readonly #onDecided: Options<Config, B>['onDecided'];
+  readonly #onStored: Options<Config, B>['onStored'];
   readonly #onStep: ((index: number, description: Description) => void) | undefined;
   readonly #onBroken: ((name: string, node: string, reason: string) => void) | undefined;
   /** An entry is undefined while its node is down. */
@@ -115,6 +117,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     this.#onArrive = options.onArrive;
     this.#onAct = options.onAct;
     this.#onDecided = options.onDecided;
+    this.#onStored = options.onStored;
     this.#onStep = options.onStep;
     this.#onBroken = options.onBroken;
     this.nodeIds = nodeIdsOf({ nodes });
@@ -170,7 +173,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   crash(id: string, kept = 0): void {
     const node = this.node(id);
     this.#onAct?.({ does: 'crash', node: id, kept });
-    for (const write of node.unsynced.slice(0, kept)) apply(node, write);
+    for (const write of node.unsynced.slice(0, kept)) this.#store(node, write);
     node.state = undefined;
     this.#descriptions[node.index] = undefined;
     node.unsynced = [];
@@ -199,11 +202,16 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     return false;
   }
 
+  #store(node: Node<State, B>, write: Write): void {
+    apply(node, write);
+    this.#onStored?.(node.id, write);
+  }
+
   #sync(node: Node<State, B>): boolean {
     if (node.syncs.length === 0) return false;
     const writes = node.syncs.shift() as number;
     this.#onAct?.({ does: 'sync', node: node.id });
-    for (let i = 0; i < writes; i++) apply(node, node.unsynced[i] as Write);
+    for (let i = 0; i < writes; i++) this.#store(node, node.unsynced[i] as Write);
     node.unsynced = without(node.unsynced, writes);
     for (let i = 0; i < node.syncs.length; i++) node.syncs[i] = (node.syncs[i] as number) - writes;
     const done = node.syncsRequested - node.syncs.length;

@@ -110,6 +110,13 @@ export class Sessions {
     return this.#machine.query(this.#state, request);
   }
 
+  /** Like `snapshot`, but for people to read. */
+  appliedState(): { readonly [part: string]: Json } {
+    const sessions = [...this.#sessions].map(([client, { id, index }]) => [client, `request ${id} at ${index}`]);
+    const machine = this.#machine.snapshot(this.#state);
+    return { machine, sessions: Object.fromEntries(sessions), forgottenUpTo: this.#forgottenUpTo };
+  }
+
   snapshot(): Json {
     const state: State = {
       machine: this.#machine.snapshot(this.#state),

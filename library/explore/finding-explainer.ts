@@ -1,0 +1,81 @@
+/** Records the steps of a shrunk run, and derives its trace and the additions to its headline. */
+import type { Journal } from '../../harness/ports.ts';
+import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
+import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
+import { plural } from '../../history/display.ts';
+import { causalPastOf } from '../../reports/explain/causal-past.ts';
+import type { CheckedResults } from '../../reports/explain/headline.ts';
+import { traceOfRun } from '../../reports/explain/run-trace.ts';
+import { shrunkFacts } from '../../reports/explain/shrunk-headline.ts';
+import type { Lines } from '../../reports/explain/spans.ts';
+import { describeStates } from '../../reports/explain/state-table.ts';
+import { StepLog } from '../../reports/explain/step-log.ts';
+import type { TracedRun } from '../../reports/explain/trace-events.ts';
+import type { StoredRun } from '../../reports/store/store.ts';
+import type { TestedRun } from '../runs/perform.ts';
+import type { Explainer } from '../runs/stored-run.ts';
+
+const eventsInTerminal = 70;
+/** For a symptom of a broken invariant, which is a finding with a trace of its own. */
+const eventsOfSymptom = 20;
+const eventsInFile = 5000;
+
+export interface Explanation {
+  /** The events that led to the violation. */
+  readonly trace: readonly string[];
+  /** A table of the differences between the nodes. */
+  readonly states: readonly string[];
+}
+
+export interface Circumstances {
+  /** Whether shrinking finished. */
+  readonly isSmallest?: boolean;
+  /** Whether the search has already explained a broken invariant. */
+  readonly followsInvariant?: boolean;
+}
+
+export class FindingExplainer implements Explainer {
+  /** Empty until `explain` or `explainError` has been called. */
+  explanation: Explanation = { trace: [], states: [] };
+  readonly #log = new StepLog();
+  readonly #spec: TestSpec;
+  readonly #isMinimal: boolean;
+  readonly #followsInvariant: boolean;
+
+  constructor(spec: TestSpec, { isSmallest = false, followsInvariant = false }: Circumstances) {
+    this.#followsInvariant = followsInvariant;
+    this.#spec = spec;
+    this.#isMinimal = isSmallest && spec.nemesis.length === 0;
+  }
+
+  watching(journal: Journal): Journal {
+    return this.#log.watching(journal);
+  }
+
+  explain(outcome: TestedRun, stored: StoredRun): TestedRun {
+    const { results, history } = outcome;
+    if (results.headline === undefined) return outcome;
+    const run = this.#traced(results, history);
+    const isSymptom = this.#followsInvariant && results.brokenInvariants.length > 0;
+    const { lines, omitted } = traceOfRun(run, isSymptom ? eventsOfSymptom : eventsInTerminal);
+    const states = describeStates(run.log, run.past);
+    const file = stored.writeTrace(`${[...traceOfRun(run, eventsInFile).lines, '', ...states].join('\n').trimEnd()}\n`);
+    const rest = omitted === 0 ? [] : [`This omits ${plural(omitted, 'event')}. A longer trace is in ${file}`];
+    this.explanation = { trace: [...lines, ...rest], states };
+    const headline = { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };
+    return { ...outcome, results: { ...results, headline } };
+  }
+
+  /** Explains a run that ended in an error instead of a verdict. */
+  explainError(history: Lines): void {
+    const run = this.#traced({ checkers: {} }, history);
+    this.explanation = { trace: traceOfRun(run, eventsInTerminal).lines, states: describeStates(run.log, run.past) };
+  }
+
+  #traced(results: CheckedResults, history: Lines): TracedRun {
+    const nodeIds = nodeIdsOf(this.#spec);
+    const steps = (this.#spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
+    const log = this.#log.entries;
+    return { history, log, past: causalPastOf(results, history, log), nodeIds, steps };
+  }
+}

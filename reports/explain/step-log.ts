@@ -1,0 +1,160 @@
+/** Records a simulated run in the order of its events, with each node's steps, for the trace of a shrunk finding. */
+import type { BrokenInvariant, Journal, NodeChange } from '../../harness/ports.ts';
+import type { Fate, Trace, Write } from '../../harness/trace.ts';
+import type { Message } from '../../protocol/message.ts';
+import type { Description, Effect, Event } from '../../protocol/node.ts';
+import { changesBetween, type FieldChange, type NodeState, StateReader } from './node-state.ts';
+
+interface Position {
+  /** The entry's index in the log. */
+  readonly place: number;
+  /** The number of history lines before it. */
+  readonly lines: number;
+  readonly atNs: number;
+}
+
+/** A node handled an event. */
+export interface NodeStep extends Position {
+  readonly is: 'step';
+  readonly node: string;
+  readonly event: Event;
+  readonly effects: readonly Effect[];
+  /** The changes since the node's previous step, which for a restart is the last one before the crash. */
+  readonly changes: readonly FieldChange[];
+  /** The node's role and term after the step. */
+  readonly role: string;
+  readonly term: number;
+  readonly previous: NodeStep | undefined;
+  /** The step that sent the message, unless it came from a client. */
+  readonly sentBy: NodeStep | undefined;
+  /** Whether the node had received this message before, or a newer one from the same sender. */
+  readonly arrival: 'first' | 'duplicate' | 'late';
+}
+
+export type LogEntry =
+  | NodeStep
+  | (Position &
+      (
+        | { readonly is: 'change'; readonly change: NodeChange; readonly unsynced: readonly Write[] }
+        | { readonly is: 'broken'; readonly broken: BrokenInvariant }
+        | { readonly is: 'stored'; readonly node: string; readonly write: Write }
+        | { readonly is: 'loss'; readonly message: Message; readonly fate: Fate; readonly sentBy: NodeStep | undefined }
+      ));
+
+/** Later steps are not recorded. This is about ten simulated minutes of five nodes. */
+const stepsMax = 200_000;
+
+export const isWrite = (effect: Effect): effect is Write =>
+  effect.type === 'put' || effect.type === 'append' || effect.type === 'truncate' || effect.type === 'compact';
+
+export class StepLog implements Trace {
+  readonly #entries: LogEntry[] = [];
+  readonly #reader = new StateReader();
+  readonly #nodes = new Map<string, { step: NodeStep; state: NodeState; unsynced: Write[] }>();
+  readonly #senders = new WeakMap<object, NodeStep>();
+  readonly #received = new WeakSet<Message>();
+  /** For each link, the place of the newest step whose message has arrived. */
+  readonly #newest = new Map<string, number>();
+  #lines = 0;
+  #steps = 0;
+
+  /** The entries. If the run had too many steps, only its role changes and broken invariants. */
+  get entries(): readonly LogEntry[] {
+    return this.#isFull ? this.#entries.filter(({ is }) => is === 'change' || is === 'broken') : this.#entries;
+  }
+
+  /** Returns a journal that records into both `journal` and this log. */
+  watching(journal: Journal): Journal {
+    return {
+      record: (op) => {
+        this.#lines++;
+        journal.record(op);
+      },
+      log: (node, time, text) => journal.log(node, time, text),
+      flush: () => journal.flush(),
+      ...(journal.digest && { digest: () => journal.digest!() }),
+      messagesFromMs: journal.messagesFromMs,
+      trace: this,
+      nodeChanged: (change) => {
+        const unsynced = change.role === 'down' ? (this.#nodes.get(change.node)?.unsynced.splice(0) ?? []) : [];
+        this.#entries.push({ is: 'change', ...this.#at(change.time), change, unsynced: this.#isFull ? [] : unsynced });
+      },
+      invariantBroken: (broken) => void this.#entries.push({ is: 'broken', ...this.#at(broken.time), broken }),
+    };
+  }
+
+  stepped(atNs: number, node: string, event: Event, effects: readonly Effect[], description: Description): void {
+    if (++this.#steps > stepsMax) return;
+    const { step: previous, state: before = new Map(), unsynced = [] } = this.#nodes.get(node) ?? {};
+    const state = this.#reader.read(description);
+    const sentBy = event.type === 'message' ? this.#senders.get(event.message) : undefined;
+    const step: NodeStep = {
+      ...{ is: 'step', ...this.#at(atNs), node, event, effects: [...effects], previous, sentBy },
+      ...{ changes: changesBetween(before, state), role: description.role, term: description.term },
+      arrival: event.type === 'message' && sentBy !== undefined ? this.#arrival(event.message, sentBy) : 'first',
+    };
+    for (const effect of effects) {
+      if (effect.type === 'send') this.#bodies(node).set(effect.body, step);
+      else if (isWrite(effect)) unsynced.push(effect);
+    }
+    this.#nodes.set(node, { step, state, unsynced });
+    this.#entries.push(step);
+  }
+
+  left(_atNs: number, message: Message): void {
+    const step = this.#bodies(message.src).get(message.body);
+    if (step !== undefined && !this.#senders.has(message)) this.#senders.set(message, step);
+  }
+
+  ended(atNs: number, message: Message, _dueNs: number, fate: Fate): void {
+    if (fate === 'arrived' || this.#isFull) return;
+    this.#entries.push({ is: 'loss', ...this.#at(atNs), message, fate, sentBy: this.#senders.get(message) });
+  }
+
+  stored(atNs: number, node: string, write: Write): void {
+    if (this.#isFull) return;
+    const unsynced = this.#nodes.get(node)?.unsynced ?? [];
+    const place = unsynced.indexOf(write);
+    if (place >= 0) unsynced.splice(place, 1);
+    this.#entries.push({ is: 'stored', ...this.#at(atNs), node, write });
+  }
+
+  get #isFull(): boolean {
+    return this.#steps > stepsMax;
+  }
+
+  #at(atNs: number): Position {
+    return { place: this.#entries.length, lines: this.#lines, atNs };
+  }
+
+  /** For each node, the last step that sent each body. Nodes may share a constant body. */
+  readonly #sent = new Map<string, WeakMap<object, NodeStep>>();
+
+  #bodies(node: string): WeakMap<object, NodeStep> {
+    if (!this.#sent.has(node)) this.#sent.set(node, new WeakMap());
+    return this.#sent.get(node)!;
+  }
+
+  #arrival(message: Message, { place }: NodeStep): NodeStep['arrival'] {
+    if (this.#received.has(message)) return 'duplicate';
+    this.#received.add(message);
+    const link = `${message.src} ${message.dest}`;
+    if (place < (this.#newest.get(link) ?? 0)) return 'late';
+    this.#newest.set(link, place);
+    return 'first';
+  }
+}
+
+/** Returns a node's state after a step, from the changes of all its steps. */
+export function stateAfter(step: NodeStep): NodeState {
+  const steps: NodeStep[] = [];
+  for (let each: NodeStep | undefined = step; each !== undefined; each = each.previous) steps.push(each);
+  const state = new Map<string, string>();
+  for (const { changes } of steps.reverse()) {
+    for (const { path, to } of changes) {
+      if (to === undefined) state.delete(path);
+      else state.set(path, to);
+    }
+  }
+  return state;
+}

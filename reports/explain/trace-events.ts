@@ -1,0 +1,212 @@
+/** Lists the events of a run that a trace may show, each with its priority. */
+import { beginsFault, type Fault } from '../../harness/fault.ts';
+import type { NodeChange } from '../../harness/ports.ts';
+import { writeFault } from '../../harness/schedule/fault-syntax.ts';
+import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
+import { cut, displayTime } from '../../history/display.ts';
+import type { Op } from '../../history/op.ts';
+import { valuesEqual } from '../../history/value.ts';
+import { type CausalPast, clientOf, isDuring, positionOf } from './causal-past.ts';
+import { describeRequest, describeResponse } from './op-text.ts';
+import { type Lines, readSpans, type Span } from './spans.ts';
+import { isWrite, type LogEntry, type NodeStep } from './step-log.ts';
+import { describeChanges, describeEffects, describeEvent, describeWrite, isFromEarlierTerm } from './step-text.ts';
+
+export interface TracedRun {
+  readonly history: Lines;
+  readonly log: readonly LogEntry[];
+  readonly past: CausalPast;
+  readonly nodeIds: readonly string[];
+  /** The steps of the run's schedule. */
+  readonly steps?: readonly TimedStep[];
+}
+
+/** Event priorities. The lowest are dropped first. */
+export const weights = { routine: 0, change: 1, typical: 2, notable: 3, near: 4, always: 5 } as const;
+
+export interface TraceEvent {
+  /** See `positionOf`. */
+  readonly position: number;
+  readonly atNs: number;
+  /** Returns the event's sentence, followed by its details. Most events are never shown. */
+  lines(): readonly string[];
+  readonly weight: number;
+  /** Only the last few events of a kind keep their priority. */
+  readonly kind?: string;
+  /** The op, if this event is its request or its response. */
+  readonly span?: Span;
+  /** The node's step, if this event is one. */
+  readonly step?: NodeStep;
+  /** A step that tells this event in more detail, and so replaces it if both are shown. */
+  readonly toldBy?: LogEntry | undefined;
+  /** The term, if this event only says that it began. */
+  readonly term?: number;
+}
+
+/** Returns the events in order, up to the end of the evidence. */
+export function eventsOf(run: TracedRun): readonly TraceEvent[] {
+  const { history, past } = run;
+  const nemesis = [...(history.nemesisLines?.() ?? Array(history.length).keys())]
+    .map((line) => history.op(line))
+    .filter(({ process }) => process === 'nemesis');
+  const lineOf = (phase: string): number =>
+    nemesis.find(({ f, value }) => f === 'phase' && value === phase)?.index ?? history.length;
+  const [heal, finalReads] = [lineOf('heal'), lineOf('final-reads')];
+  const evidence = new Set(past.ops.map(({ index }) => index));
+  // The ops between these phases are probes of recovery.
+  const spans = readSpans(history).filter(({ index }) => evidence.has(index) || index < heal || index > finalReads);
+  const causes = [...opEvents(spans, past.ops), ...stepEvents(past)];
+  // Every run ends with a heal. Omit it unless something relevant follows.
+  const needed = causes.reduce((last, { position }) => Math.max(last, position), heal - 1);
+  const end = past.end < Number.POSITIVE_INFINITY || past.ops.length === 0 ? past.end : needed;
+  return [...causes, ...faultEvents(nemesis, run.nodeIds), ...clusterEvents(run), ...clockEvents(run)]
+    .filter(({ position }) => position <= end)
+    .sort((a, b) => a.position - b.position);
+}
+
+const nodesOf = ({ value }: Op): readonly string[] | undefined =>
+  (value as { readonly nodes?: readonly string[] } | null)?.nodes;
+
+/** A fault is placed at its invocation, but only its completion lists the nodes that it affected. */
+function faultEvents(nemesis: readonly Op[], nodeIds: readonly string[]): readonly TraceEvent[] {
+  return nemesis.flatMap((begun, i) => {
+    const op = nemesis[i + 1] ?? begun;
+    if (i % 2 === 1 || op.f === 'phase' || op.f === 'settle' || op.f === 'start') return [];
+    if (op.error !== undefined || nodesOf(op)?.length === 0) return [];
+    return {
+      position: begun.index,
+      atNs: begun.time,
+      lines: () => [describeFault(op, nodeIds)],
+      weight: weights.always,
+    };
+  });
+}
+
+function describeFault({ f, value }: Op, nodeIds: readonly string[]): string {
+  if (f === 'any-order')
+    return 'Any-order mode starts: messages, timers, and syncs may be delayed, duplicated, or lost.';
+  if (f === 'in-order') return 'Any-order mode ends.';
+  if (f === 'heal') return 'The partition heals.';
+  return `${beginsFault(f) ? 'Fault' : 'Fault ends'}: ${writeFault(value as unknown as Fault, nodeIds)}.`;
+}
+
+/** Clock jumps are the only scheduled steps that leave no entry in the log. */
+function clockEvents({ steps = [], log }: TracedRun): readonly TraceEvent[] {
+  return steps.flatMap(({ at, step }) => {
+    const next = step.does === 'bump' ? log.find(({ atNs }) => atNs >= at) : undefined;
+    if (step.does !== 'bump' || next === undefined) return [];
+    const lines = (): string[] => [`${step.node}'s clock jumps by ${step.ms} ms.`];
+    return { position: positionOf({ ...next, place: next.place - 0.5 }), atNs: at, lines, weight: weights.always };
+  });
+}
+
+/** Crashes, restarts, leaders, terms, lost messages, and broken invariants. */
+function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
+  const events: TraceEvent[] = [];
+  const last = new Map<string, NodeChange>();
+  let highestTerm = 0;
+  for (const entry of log) {
+    const tell = (sentence: string, more: Partial<TraceEvent> = {}): void =>
+      void events.push({
+        position: positionOf(entry),
+        atNs: entry.atNs,
+        lines: () => [sentence],
+        weight: weights.always,
+        ...more,
+      });
+    if (entry.is === 'broken') {
+      tell(`The invariant ${entry.broken.name} is violated: ${entry.broken.reason.replace(/\.$/, '')}.`);
+    } else if (entry.is === 'loss' && entry.sentBy !== undefined && past.steps.has(entry.sentBy)) {
+      const { message, fate } = entry;
+      // A fault explains why messages are cut off or find their receiver down.
+      if (fate !== 'lost' && fate !== 'delayed') continue;
+      const kind = `${fate} ${message.body.type}`;
+      tell(`The ${message.body.type} from ${message.src} to ${message.dest} is ${fate}.`, {
+        weight: weights.notable,
+        kind,
+      });
+    }
+    // A pause does not change the role that a node believes it has.
+    if (entry.is !== 'change' || entry.change.role === 'paused') continue;
+    const { node, role, term, primary } = entry.change;
+    const before = last.get(node);
+    last.set(node, entry.change);
+    if (role === 'down') {
+      const lost = cut(entry.unsynced.map(describeWrite).join('; '), 400);
+      const previous = log[entry.place - 1];
+      const isInStep = previous?.is === 'step' && previous.node === node && previous.atNs === entry.atNs;
+      const crashes = `${node} crashes${isInStep ? ', possibly before the last effects of that step' : ''}`;
+      tell(lost === '' ? `${crashes}.` : `${crashes}. These writes were not durable: ${lost}.`);
+      continue;
+    }
+    const toldBy = log[entry.place - 1];
+    if (before?.role === 'down') tell(`${node} restarts.`, { toldBy });
+    if (primary && before === undefined) tell(`${node} starts as ${role}.`);
+    else if (primary && (!before?.primary || term > highestTerm))
+      tell(`${node} ${before?.primary ? 'is' : 'becomes'} ${role}${term > 0 ? ` in term ${term}` : ''}.`);
+    else if (term > highestTerm) tell(`Term ${term} begins on ${node}.`, { term, toldBy });
+    highestTerm = Math.max(highestTerm, term);
+  }
+  return events;
+}
+
+/** How many messages to follow back from a step at which the violation shows. */
+const chainMax = 5;
+
+function stepEvents({ steps, anchors, ops }: CausalPast): readonly TraceEvent[] {
+  const near = new Set<NodeStep>();
+  for (const anchor of anchors) {
+    for (let [step, i] = [anchor.sentBy, 0]; step !== undefined && i < chainMax; step = step.sentBy, i++)
+      near.add(step);
+  }
+  const receivesEvidence = (step: NodeStep): boolean =>
+    ops.some((op) => step.event.type === 'message' && step.event.message.src === clientOf(op) && isDuring(op, step));
+  return [...steps].flatMap((step) => {
+    // The first start of a node is the same in every run.
+    if (step.previous === undefined && !anchors.includes(step)) return [];
+    const common = { position: positionOf(step), atNs: step.atNs, lines: () => describeStep(step), step };
+    if (anchors.includes(step)) return { ...common, weight: weights.always };
+    if (step.event.type === 'start') return { ...common, weight: weights.notable, kind: 'start' };
+    if (near.has(step) || receivesEvidence(step)) return { ...common, weight: weights.near };
+    return { ...common, ...classify(step) };
+  });
+}
+
+function describeStep(step: NodeStep): readonly string[] {
+  const changes = step.previous === undefined ? '' : describeChanges(step.changes);
+  const since = step.event.type === 'start' && changes !== '' ? 'since the crash: ' : '';
+  return [describeEvent(step), `${since}${changes}`, describeEffects(step.effects)].filter((line) => line !== '');
+}
+
+/** Steps are of one kind if nodes in one role handle the same type of event in the same way. */
+function classify(step: NodeStep): Pick<TraceEvent, 'weight' | 'kind'> {
+  const { event, effects, changes, role, arrival } = step;
+  const hasEffect = changes.length > 0 || effects.some(isWrite);
+  const oddity = arrival === 'duplicate' || isFromEarlierTerm(step) || (arrival === 'late' && hasEffect);
+  const marks = effects.flatMap((effect) => (effect.type === 'mark' ? effect.name : []));
+  const name = event.type === 'message' ? event.message.body.type : event.type === 'timer' ? event.name : '';
+  const acts = effects.flatMap((effect) =>
+    effect.type === 'send' ? effect.body.type : isWrite(effect) ? effect.type : [],
+  );
+  return {
+    weight: marks.length > 0 || (oddity && hasEffect) ? weights.notable : weights.typical,
+    kind: JSON.stringify([role, name, oddity, hasEffect, marks, [...new Set(acts)]]),
+  };
+}
+
+function opEvents(spans: readonly Span[], evidence: readonly Span[]): readonly TraceEvent[] {
+  return spans.flatMap((span) => {
+    const { index, completion, process, node = 'a node', key = null, startNs, endNs } = span;
+    const isOnKey = evidence.length === 0 || evidence.some((op) => valuesEqual(op.key ?? null, key));
+    const priority = evidence.some((op) => op.index === index)
+      ? { weight: weights.always }
+      : { weight: isOnKey ? weights.notable : weights.routine, kind: `${span.f} ${span.type} ${isOnKey}` };
+    const asked = (): string[] => [`Process ${process} → ${node}: ${describeRequest(span)}.`];
+    const question = { position: index, atNs: startNs, lines: asked, span, ...priority };
+    if (completion === undefined || endNs === undefined) return [question];
+    const answered = (): string[] => [
+      `Process ${process}'s request to ${node} from ${displayTime(startNs)} ${describeResponse(span)}.`,
+    ];
+    return [question, { ...question, position: completion, atNs: endNs, lines: answered }];
+  });
+}

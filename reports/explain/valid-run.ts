@@ -1,0 +1,96 @@
+/** The headline of a valid run: which property held under which faults, and what the run did not test. */
+import type { Verdict } from '../../checkers/checker.ts';
+import { inverses } from '../../harness/fault.ts';
+import type { Results } from '../../harness/results.ts';
+import { displayList, displayText, plural } from '../../history/display.ts';
+import { readFaults } from './fault-windows.ts';
+import type { Lines } from './spans.ts';
+import { faultCounts, isTransactional } from './verdict.ts';
+
+export interface ValidRun {
+  /** One line without a final period, such as `Linearizable across 4 partitions and 2 leader changes, 6,117 ops`. */
+  readonly line: string;
+  /** What the verdict does not cover, one sentence each. */
+  readonly untested: readonly string[];
+}
+
+/** Checkers that every run has. They examine the run and not the workload's property. */
+const generalCheckers: ReadonlySet<string> = new Set([
+  ...['availability', 'convergence', 'determinism', 'faults', 'final-reads', 'invariants'],
+  ...['nodes', 'perf', 'recovery', 'stats', 'strict', 'thresholds'],
+]);
+
+/** What a valid verdict of each checker means, whatever its options. */
+const properties: Readonly<Record<string, string>> = {
+  linearizable: 'linearizable',
+  set: 'no acknowledged element lost',
+  'set-full': 'no acknowledged element lost',
+  'total-queue': 'no acknowledged message lost',
+  counter: 'counts within bounds',
+  bank: 'balances correct',
+  'unique-ids': 'all IDs unique',
+  'bounded-staleness': 'reads within the staleness bound',
+};
+
+const faultFamilies: readonly (readonly [name: string, faults: readonly string[]])[] = [
+  ['partitions', ['partition', 'hold', 'any-order']],
+  ['packet faults', [...inverses['restore-packets']!, 'any-order']],
+  ['crashes', [...inverses.start!, 'kill-process', 'any-order']],
+  ['pauses', ['pause', 'pause-process', 'any-order']],
+  ['clock faults', [...inverses['reset-clock']!, 'any-order']],
+  ['disk faults', [...inverses['restore-disks']!, 'lose-unfsynced', 'torn-write', 'truncate', 'bitflip']],
+];
+
+const marksMax = 6;
+
+/** Describes a run whose verdict is valid. */
+export function describeValidRun(results: Results, lines: Lines): ValidRun {
+  const changes = leaderChanges(results, lines);
+  const events = [...faultCounts(results.faults), ...(changes === 0 ? [] : [plural(changes, 'leader change')])];
+  const held = displayText(describeProperties(results.checkers));
+  const under = events.length === 0 ? 'without faults' : `across ${displayList(events)}`;
+  return {
+    line: `${held.charAt(0).toUpperCase()}${held.slice(1)} ${under}, ${plural(results.stats.invoke, 'op')}`,
+    untested: untestedBy(results),
+  };
+}
+
+function describeProperties(checkers: Results['checkers']): string {
+  const own = Object.entries(checkers).filter(([name]) => !generalCheckers.has(name));
+  const known = [...new Set(own.flatMap(([name, verdict]) => propertyOf(name, verdict) ?? []))];
+  if (known.length > 0) return displayList(known);
+  const names = own.length > 0 ? own.map(([name]) => name) : Object.keys(checkers);
+  return `the ${displayList(names)} ${names.length === 1 ? 'check' : 'checks'} passed`;
+}
+
+function propertyOf(name: string, verdict: Verdict): string | undefined {
+  if (isTransactional(verdict)) return `no violation of ${displayList(verdict.models)}`;
+  // A workload may permit the losses that its target documents.
+  const hasLosses = typeof verdict.lostCount === 'number' && verdict.lostCount > 0;
+  return !hasLosses && Object.hasOwn(properties, name) ? properties[name] : undefined;
+}
+
+/** Counts how often another node took over as a leader once the faults had begun. */
+function leaderChanges({ nodeChanges }: Results, lines: Lines): number {
+  const fromNs = readFaults(lines, []).windows[0]?.startNs ?? Number.POSITIVE_INFINITY;
+  const followers = new Set<string>();
+  let [leader, changes]: [string | undefined, number] = [undefined, 0];
+  for (const { time, node, role, primary } of nodeChanges) {
+    if (role === 'paused') continue;
+    if (primary && followers.has(node) && leader !== undefined && leader !== node && time >= fromNs) changes++;
+    if (primary && (followers.has(node) || leader === undefined)) leader = node;
+    if (primary || role === 'down') followers.delete(node);
+    else followers.add(node);
+  }
+  return changes;
+}
+
+function untestedBy({ faults, tested }: Results): readonly string[] {
+  const missed = faultFamilies.filter(([, kinds]) => !kinds.some((kind) => (faults[kind] ?? 0) > 0));
+  const marks = tested?.marksNotReached ?? [];
+  const listed = marks.length > marksMax ? [...marks.slice(0, marksMax), `${marks.length - marksMax} more`] : marks;
+  return [
+    ...(missed.length === 0 ? [] : [`Not tested: ${displayList(missed.map(([name]) => name))}.`]),
+    ...(marks.length === 0 ? [] : [displayText(`Coverage points not reached: ${displayList(listed)}.`)]),
+  ];
+}
