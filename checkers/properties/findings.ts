@@ -1,4 +1,5 @@
 /** Findings: the violations that a checker reports, each with an explanation and the history lines that prove it. */
+import type { Json } from '../../history/value.ts';
 
 export interface Finding {
   /** A checker-specific name, such as `lost` or `wrong-total`. */
@@ -12,6 +13,19 @@ export interface Finding {
   readonly sentence: string;
   /** The trace of events that led to the violation, if known. */
   readonly story?: readonly TraceEvent[];
+  /** The part of the ops' values that the finding is about, if the ops carry much else. */
+  readonly focus?: Focus;
+}
+
+/** The values to mark in the picture of a finding. */
+export interface Focus {
+  /** The name of the key that has the values. */
+  readonly key: string;
+  readonly values: readonly Json[];
+  /** The invocation line of the op that shows the violation. Absent if no single op does. */
+  readonly op?: number;
+  /** What is wrong with that op, such as `skips 20`. */
+  readonly note?: string;
 }
 
 /** One event in a finding's trace. */

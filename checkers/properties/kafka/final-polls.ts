@@ -217,6 +217,7 @@ class FinalPolls {
     const { op, from, offset } = lateStart;
     this.#findings.add('lost-beginning', () => ({
       lines: [...linesOf(first.op), ...linesOf(op)],
+      focus: this.#logOps.messages.focusOn([first.message], op, `begins after offset ${first.offset}`),
       sentence: `${this.#describe(first)}, but when process ${op.process} polled from offset ${from} ${formatWhen(this.#history, op.completion)}, the log began at ${offset}.`,
     }));
   }
@@ -240,6 +241,7 @@ class FinalPolls {
           : `No final poll returned ${lost.length === 1 ? 'it' : `it or ${plural(lost.length - 1, 'other message')} of this key`}.`;
       this.#findings.add('lost-end', () => ({
         lines: [...linesOf(witness.op), ...linesOf(empty.last)],
+        focus: this.#logOps.messages.focusOn([witness.message], empty.last, 'the message is missing'),
         sentence: `${this.#describe(witness)}, but process ${process} polled for it ${waited} and got nothing, last ${formatWhen(this.#history, empty.last.completion)}. ${scope}`,
       }));
       return true;

@@ -349,6 +349,23 @@ describe('the kafka checker', () => {
     expect([afterFinalPoll([1, 'b']), afterFinalPoll([1, 'b'], [2, 'c'])]).toEqual(['unknown', true]);
   });
 
+  test('a recovery probe that nobody polled is not a finding', () => {
+    const recovery = [0, 1].map((): Line => ['nemesis' as never, 'info', 'phase', 'recovery']);
+    const lines = [...did(0, 'ok', 'send', send('x', 1, 0)), ...recovery, ...did(0, 'ok', 'send', send('probe', 2, 0))];
+    expect(check(lines).unseen.map(({ key }) => key)).toEqual(['x']);
+    expect(check(lines, { finalPolls: true }).counts).toEqual({ unseen: 2 });
+  });
+
+  test('the evidence of a conflicting offset is one op for each message', () => {
+    const polls = [2, 3, 4].flatMap((process) => did(process, 'ok', 'poll', poll('x', [0, 'b'])));
+    const lines = [...did(0, 'ok', 'send', send('x', 'a', 0)), ...did(1, 'ok', 'send', send('x', 'b', 0)), ...polls];
+    expect(check(lines).findings[0]).toMatchObject({
+      kind: 'inconsistent-offsets',
+      lines: [0, 1, 2, 3],
+      focus: { key: 'x', values: ['a', 'b'] },
+    });
+  });
+
   test('final polls must cover every log of the load, but not that of the recovery probes', () => {
     const phase = (name: string): Line[] => [0, 1].map(() => ['nemesis' as never, 'info', 'phase', name]);
     const [x, y] = [did(0, 'ok', 'send', send('x', 1, 0)), did(0, 'ok', 'send', send('y', 2, 0))];

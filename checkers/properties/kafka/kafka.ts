@@ -122,9 +122,8 @@ const alwaysWrong = [
 const neverWrong = ['int-send-skip', 'subscribed-poll-skip', 'subscribed-nonmonotonic-poll'];
 
 const unseenMax = 32;
-/** The maximum number of messages in a sentence and of ops in a finding. */
+/** The maximum number of messages or offsets in a finding. */
 const namedMax = 8;
-const shownOpsMax = 20;
 /** The index before a log's first message. */
 const BEGINNING = -1;
 /** An unknown index. */
@@ -205,7 +204,7 @@ class Judge {
     const possiblyLostCount = this.#checkLost();
     const begin = lineOfFinalPolls(this.#history, this.#logOps);
     const unfinished = begin === undefined ? undefined : this.#checkFinalPolls(begin, oneReaderIsEnough);
-    const unseen = this.#judgeUnseen();
+    const unseen = this.#judgeUnseen(finalPolls);
     const wrong = finalPolls ? [...alwaysWrong, 'unseen'] : alwaysWrong;
     const found = [...alwaysWrong, ...neverWrong, 'unseen'].filter((kind) => this.#findings.count(kind) > 0);
     const unknown =
@@ -258,15 +257,18 @@ class Judge {
         }
         if (standing.length < 2) return;
         this.#findings.add('inconsistent-offsets', () => ({
-          lines: this.#linesWith(
-            (message, slot) => standing.includes(message) && this.#logs.indexOfSlot[slot] === index,
-          ),
+          lines: standing.slice(0, namedMax).flatMap((message) => this.#witnessOf(message, index)),
+          focus: this.#messages.focusOn(standing.slice(0, namedMax)),
           sentence: `Offset ${offset} of key ${name} held ${this.#values(standing, ' and also ')}.`,
         }));
       });
       for (const [message, at] of places) {
         this.#findings.add('duplicate', () => ({
-          lines: this.#linesWith((other) => other === message),
+          lines: [
+            ...this.#linesOfWriter(message),
+            ...at.slice(0, namedMax).flatMap((offset) => this.#witnessOf(message, offsets.indexOf(offset))),
+          ],
+          focus: this.#messages.focusOn([message]),
           sentence: `${this.#value(message)} was at the offsets ${at.join(' and ')} of key ${name}.`,
         }));
       }
@@ -286,23 +288,27 @@ class Judge {
         if (writer === number) {
           this.#findings.add('precommitted-read', () => ({
             lines: linesOf(op),
+            focus: this.#messages.focusOn([message]),
             sentence: `${what()}, in the transaction that sent it.`,
           }));
         } else if (writer === NONE) {
           this.#findings.add('unexpected', () => ({
             lines: linesOf(op),
+            focus: this.#messages.focusOn([message], op, `no client sent ${this.#value(message)}`),
             sentence: `${what()}, but no client sent it.`,
           }));
         } else if (isTooLate(writer)) {
           const sender = this.#ops[writer]!;
           this.#findings.add('polled-before-sent', () => ({
             lines: [...linesOf(op), ...linesOf(sender)],
+            focus: this.#messages.focusOn([message], op, `${this.#value(message)} had not been sent yet`),
             sentence: `${what()}, before process ${sender.process} began to send it ${formatWhen(this.#history, sender.invocation)}.`,
           }));
         } else if (this.#ops[writer]!.ends === FAIL && op.ends === OK) {
           const failed = this.#ops[writer]!;
           this.#findings.add('G1a', () => ({
             lines: [...linesOf(failed), ...linesOf(op)],
+            focus: this.#messages.focusOn([message], op, `the send of ${this.#value(message)} failed`),
             sentence: `${what()}, but the op of process ${failed.process} that sent it failed ${this.#ended(failed)}.`,
           }));
         }
@@ -376,12 +382,14 @@ class Judge {
       }
       this.#findings.add(`${prefix}poll-skip`, () => ({
         lines: lines(),
+        focus: this.#messages.focusOn([message, before.message], op, `skips ${this.#between(message, from, index)}`),
         sentence: `${this.#describeAccess(op, message, 'polled', before)}, skipping ${this.#between(message, from, index)}.`,
       }));
       return;
     }
     this.#findings.add(`${prefix}nonmonotonic-poll`, () => ({
       lines: lines(),
+      focus: this.#messages.focusOn([message, before.message], op, 'does not move forward'),
       sentence: `${this.#describeAccess(op, message, 'polled', before)}, which comes ${index === before.index ? 'at the same place' : 'later'} in the log.`,
     }));
   }
@@ -410,6 +418,7 @@ class Judge {
     if (index < from) {
       this.#findings.add(`${prefix}nonmonotonic-send`, () => ({
         lines: lines(),
+        focus: this.#messages.focusOn([message, before.message], op, 'is earlier in the log'),
         sentence: `${this.#describeAccess(op, message, 'sent', before)}, which comes later in the log.`,
       }));
     } else if (prefix === 'int-') {
@@ -454,23 +463,27 @@ class Judge {
       const [op, reader] = [this.#ops[writer]!, furthest[key]!];
       this.#findings.add('lost-write', () => ({
         lines: [...linesOf(op), ...linesOf(reader)],
+        focus: this.#messages.focusOn([message], reader, `is past ${this.#value(message)}, which no poll returned`),
         sentence: `Process ${op.process} sent ${this.#messages.describe(message)} ${this.#ended(op)}, and it was never polled, although process ${reader.process} polled a later message of that key ${this.#ended(reader)}.`,
       }));
     }
     return possiblyLostCount;
   }
 
-  #judgeUnseen(): KafkaVerdict['unseen'] {
+  /** Unless `isStrict`, it skips ftest's recovery probes, which only test that a send succeeds. Final polls report their loss. */
+  #judgeUnseen(isStrict: boolean): KafkaVerdict['unseen'] {
+    const probesFrom = (isStrict ? undefined : lineOfPhase(this.#history, 'recovery')) ?? this.#history.length;
     const unseen = new Map<number, number[]>();
     for (let message = 0; message < this.#messages.count; message++) {
       const op = this.#ops[this.#writer[message]!];
-      if (this.#isPolled[message] === 1 || op?.ends !== OK) continue;
+      if (this.#isPolled[message] === 1 || op?.ends !== OK || op.invocation > probesFrom) continue;
       const key = this.#messages.keyOf[message]!;
       const others = unseen.get(key);
       if (others === undefined) unseen.set(key, [message]);
       else others.push(message);
       this.#findings.add('unseen', () => ({
         lines: linesOf(op),
+        focus: this.#messages.focusOn([message], op, 'never polled'),
         sentence: `Process ${op.process} sent ${this.#messages.describe(message)} ${this.#ended(op)}, and it was never polled.`,
       }));
     }
@@ -538,18 +551,22 @@ class Judge {
     return formatWhen(this.#history, lastLineOf(op));
   }
 
-  /** Returns the lines of the first ops with a matching send or poll. Takes linear time. */
-  #linesWith(matches: (message: number, slot: number) => boolean): number[] {
+  /** Returns the lines of the first op that showed a message at an index of its log, if possible an ok op. Takes linear time. */
+  #witnessOf(wanted: number, index: number): readonly number[] {
     const isAmong = ({ message, slot }: Accesses, from: number, to: number): boolean => {
-      for (let access = from; access < to; access++) if (matches(message[access]!, slot[access]!)) return true;
+      for (let at = from; at < to; at++)
+        if (message[at] === wanted && this.#logs.indexOfSlot[slot[at]!] === index) return true;
       return false;
     };
-    return this.#ops
-      .filter(({ sendsFrom, sendsTo, pollsFrom, pollsTo }) => {
-        return isAmong(this.#sends, sendsFrom, sendsTo) || isAmong(this.#polls, pollsFrom, pollsTo);
-      })
-      .slice(0, shownOpsMax)
-      .flatMap(linesOf);
+    const shows = ({ sendsFrom, sendsTo, pollsFrom, pollsTo }: LogOp): boolean =>
+      isAmong(this.#sends, sendsFrom, sendsTo) || isAmong(this.#polls, pollsFrom, pollsTo);
+    const op = this.#ops.find((one) => one.ends === OK && shows(one)) ?? this.#ops.find(shows);
+    return op === undefined ? [] : linesOf(op);
+  }
+
+  #linesOfWriter(message: number): readonly number[] {
+    const writer = this.#ops[this.#writer[message]!];
+    return writer === undefined ? [] : linesOf(writer);
   }
 }
 

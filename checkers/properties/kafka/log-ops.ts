@@ -1,7 +1,17 @@
 /** Decodes the sends and polls of a Kafka-style history into columns. */
 import { failCode, type History, okCode } from '../../../history/history.ts';
-import { entriesOf, fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../../history/value.ts';
+import {
+  entriesOf,
+  fieldOf,
+  formatValue,
+  isArray,
+  nameOf,
+  toJson,
+  type Value,
+  valueKey,
+} from '../../../history/value.ts';
 import { ValueNumbers } from '../../models/value-numbers.ts';
+import type { Focus } from '../findings.ts';
 import { UncheckableOp, unknownCall } from '../object-checker.ts';
 import { isOffset, type Offset } from './offsets.ts';
 
@@ -114,6 +124,15 @@ export class Messages {
 
   describe(message: number): string {
     return `${formatValue(this.values[message]!)} of key ${this.keys[this.keyOf[message]!]}`;
+  }
+
+  /** Returns the focus of a finding on messages of one log. The first must not be NONE. */
+  focusOn(messages: readonly number[], op?: LogOp, note?: string): Focus {
+    return {
+      key: this.keys[this.keyOf[messages[0]!]!]!,
+      values: messages.filter((message) => message !== NONE).map((message) => toJson(this.values[message]!)),
+      ...(op === undefined || note === undefined ? {} : { op: op.invocation, note }),
+    };
   }
 }
 
