@@ -2,6 +2,7 @@
 import type { Link } from '../../harness/fault.ts';
 import { cut as shortened } from '../../history/display.ts';
 import type { Message } from '../../protocol/message.ts';
+import { type Box, LabelSpace } from '../../reports/client/label-space.ts';
 import type { InFlightMessage, NodeView } from '../cluster.ts';
 import { formatMessage, formatRequest, formatResponse } from '../event-text.ts';
 import type { Play } from '../play.ts';
@@ -30,15 +31,18 @@ function placeOf(index: number, count: number): Point {
   return { x: width / 2 + radius * Math.cos(angle), y: height / 2 + 6 + radius * Math.sin(angle) };
 }
 
+/** Returns the factor by which nodes shrink so that they fit on the circle. */
+const scaleOf = (count: number): number => Math.min(1, (0.9 * Math.PI * radius) / count / nodeRadius);
+
 /** Returns a lane's endpoints. Messages keep to the right, so the two directions do not overlap. */
-function laneOf(from: Point, to: Point): readonly [Point, Point] {
+function laneOf(from: Point, to: Point, scale: number): readonly [Point, Point] {
   const length = Math.hypot(to.x - from.x, to.y - from.y) || 1;
   const [x, y] = [(to.x - from.x) / length, (to.y - from.y) / length];
   const at = (point: Point, along: number): Point => ({
     x: point.x + x * along - y * laneOffset,
     y: point.y + y * along + x * laneOffset,
   });
-  return [at(from, nodeRadius + 2), at(to, -nodeRadius - 4)];
+  return [at(from, nodeRadius * scale + 2), at(to, -nodeRadius * scale - 4)];
 }
 
 export function picture(play: Play): SVGSVGElement {
@@ -46,21 +50,41 @@ export function picture(play: Play): SVGSVGElement {
   const { nodeIds } = play.tape.test;
   const places = new Map(nodeIds.map((id, i) => [id, placeOf(i, nodeIds.length)]));
   const lane = ({ from, to }: Link): readonly [Point, Point] =>
-    laneOf(places.get(from) as Point, places.get(to) as Point);
+    laneOf(places.get(from) as Point, places.get(to) as Point, scaleOf(nodeIds.length));
   const isCut = (link: Link): boolean => cut.some(({ from, to }) => from === link.from && to === link.to);
   const links = nodeIds.length > lanesMax ? cut : nodeIds.flatMap((from) => nodeIds.map((to) => ({ from, to })));
+  const labels = new LabelSpace();
+  const scale = scaleOf(nodeIds.length);
+  const members = nodes.map((node) =>
+    drawNode(node, places.get(node.id) as Point, { isActor: node.id === actor(play), scale }, labels),
+  );
+  // The current event is labeled first, because a label is left out if its place is taken.
+  const current = [clientCaption(play, places, labels), drawCurrentMessage(play, lane, labels)];
   return svgElement(
     'svg',
     { viewBox: `0 0 ${width} ${height}`, class: 'cluster', role: 'img', 'aria-label': summary(play) },
     ...links.filter(({ from, to }) => from !== to).map((link) => drawLane(lane(link), isCut(link))),
-    ...nodes.map((node) => drawNode(node, places.get(node.id) as Point, node.id === actor(play))),
+    ...members,
     ...oldest(inFlight).map(({ flight, more, ...link }) =>
-      drawMessage(flight.message, lane(link), { part: progressOf(flight, play.atNs), more }),
+      drawMessage(flight.message, lane(link), { part: progressOf(flight, play.atNs), more }, labels),
     ),
-    drawCurrentMessage(play, lane),
-    clientCaption(play, places),
+    ...current,
   );
 }
+
+/** The style sheet enlarges the labels on narrow screens, where the whole picture is scaled down. */
+const narrow = matchMedia('(max-width: 520px)');
+
+/** Returns the box of a centered label whose baseline is at `y`. */
+function boxOf(text: string, x: number, y: number, letterWidth = 7): Box {
+  const zoom = narrow.matches ? 1.6 : 1;
+  const [textWidth, textHeight] = [text.length * letterWidth * zoom + 4, 15 * zoom];
+  const left = Math.max(0, Math.min(width - textWidth, x - textWidth / 2));
+  return { x: left, y: y - 0.8 * textHeight, width: textWidth, height: textHeight };
+}
+
+const label = (text: string, box: Box, look?: string): SVGElement =>
+  svgElement('text', { x: box.x + box.width / 2, y: box.y + 0.8 * box.height, class: look }, text);
 
 /** Describes the picture for screen readers. */
 function summary(play: Play): string {
@@ -85,16 +109,29 @@ function actor({ happenings, cursor }: Play): string | undefined {
   return event?.is === 'change' ? event.change.node : undefined;
 }
 
-function drawNode({ id, condition, now }: NodeView, { x, y }: Point, isActor: boolean): SVGElement {
+function drawNode(
+  { id, condition, now }: NodeView,
+  { x, y }: Point,
+  { isActor, scale }: { readonly isActor: boolean; readonly scale: number },
+  labels: LabelSpace,
+): SVGElement {
   const isRunning = condition === 'running' && now !== undefined;
   const look = !isRunning ? 'stopped' : now.primary ? 'primary' : /candidate/.test(now.role) ? 'candidate' : 'follower';
+  const r = nodeRadius * scale;
+  // Crowded nodes have room only for their names. Their colors and their cards tell the rest.
+  const isCrowded = scale < 0.85;
+  const role = isRunning && scale === 1 ? now.role : '';
+  // The role goes on the side that faces away from the other nodes.
+  const roleBox = boxOf(role, x, y < height / 2 - radius / 2 ? y - r - 6 : y + r + (narrow.matches ? 20 : 14));
+  const free = role === '' ? undefined : labels.claim(roleBox);
+  labels.reserve({ x: x - r, y: y - r, width: 2 * r, height: 2 * r });
   return svgElement(
     'g',
     { class: `member ${look}${isActor ? ' actor' : ''}` },
-    svgElement('circle', { cx: x, cy: y, r: nodeRadius }),
-    svgElement('text', { x, y: y - 2, class: 'name' }, id),
-    svgElement('text', { x, y: y + 14 }, isRunning ? `term ${now.term}` : condition),
-    svgElement('text', { x, y: y + nodeRadius + 14, class: 'role' }, isRunning ? now.role : ''),
+    svgElement('circle', { cx: x, cy: y, r }),
+    svgElement('text', { x, y: isCrowded ? y + 5 : y - 2, class: 'name' }, id),
+    isCrowded ? undefined : svgElement('text', { x, y: y + 14 }, isRunning ? `term ${now.term}` : condition),
+    free && label(role, free, 'role'),
   );
 }
 
@@ -117,6 +154,7 @@ const progressOf = ({ leftNs, dueNs }: Flight, atNs: number): number =>
 function drawCurrentMessage(
   { happenings, cursor, tape }: Play,
   lane: (link: Link) => readonly [Point, Point],
+  labels: LabelSpace,
 ): SVGElement | undefined {
   const happening = happenings[cursor];
   const isLoss = happening?.is === 'loss';
@@ -125,30 +163,40 @@ function drawCurrentMessage(
   if (message === undefined || message.src === message.dest || !tape.test.nodeIds.includes(message.src))
     return undefined;
   const link = { from: message.src, to: message.dest };
-  return drawMessage(message, lane(link), isLoss ? { part: 0.85, isLost: true } : { part: 1 });
+  return drawMessage(message, lane(link), isLoss ? { part: 0.85, isLost: true } : { part: 1 }, labels);
 }
 
 function drawMessage(
   message: Message,
   [from, to]: readonly [Point, Point],
   { part, isLost = false, more = 0 }: { readonly part: number; readonly isLost?: boolean; readonly more?: number },
+  labels: LabelSpace,
 ): SVGElement {
   const [x, y] = [from.x + (to.x - from.x) * part, from.y + (to.y - from.y) * part];
   const angle = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
+  const text = `${isLost ? '✗ ' : ''}${formatMessage(message.body)}${more === 0 ? '' : ` +${more}`}`;
+  const sideways = boxOf(text, x, y).width / 2 + 8;
+  const offsets = [
+    [0, -9],
+    [0, 19],
+    [sideways, 4],
+    [-sideways, 4],
+    [sideways, -11],
+    [-sideways, -11],
+    [sideways, 19],
+    [-sideways, 19],
+  ] as const;
+  const free = labels.claim(...offsets.map(([dx, dy]) => boxOf(text, x + dx, y + dy)));
   return svgElement(
     'g',
     { class: isLost ? 'message lost' : 'message' },
     svgElement('path', { d: 'M-7,-5 L6,0 L-7,5 Z', transform: `translate(${x} ${y}) rotate(${angle})` }),
-    svgElement(
-      'text',
-      { x, y: y - 9 },
-      `${isLost ? '✗ ' : ''}${formatMessage(message.body)}${more === 0 ? '' : ` +${more}`}`,
-    ),
+    free && label(text, free),
   );
 }
 
 /** Draws the current client request or response next to its node. */
-function clientCaption(play: Play, places: ReadonlyMap<string, Point>): SVGElement | undefined {
+function clientCaption(play: Play, places: ReadonlyMap<string, Point>, labels: LabelSpace): SVGElement | undefined {
   const event = play.happenings[play.cursor];
   if (event?.is !== 'line' || event.op.node === undefined) return undefined;
   const { op } = event;
@@ -159,10 +207,12 @@ function clientCaption(play: Play, places: ReadonlyMap<string, Point>): SVGEleme
   const isTransaction = op.f === 'txn' && op.type === 'ok';
   const answer = op === asked ? '?' : `${isTransaction ? '' : ': '}${formatResponse(op, asked.value, test)}`;
   const words = shortened(`${isTransaction ? '' : formatRequest(asked)}${answer}`, captionMax);
-  const isBelow = y > height / 2;
-  return svgElement(
-    'text',
-    { x, y: isBelow ? y + nodeRadius + 32 : y - nodeRadius - 10, class: isWrong ? 'speech wrong' : 'speech' },
-    `${isWrong ? '✗ ' : ''}${words}`,
-  );
+  const text = `${isWrong ? '✗ ' : ''}${words}`;
+  const outward = y > height / 2 ? 1 : -1;
+  const boxes = [0, 1, 2, 3].map((step) => boxOf(text, x, y + outward * (nodeRadius + 16 + 16 * step) + 4, 8));
+  // The edges of the picture are always free.
+  const box =
+    labels.claim(...boxes.filter((one) => one.y >= 0 && one.y + one.height <= height)) ??
+    boxOf(text, x, outward > 0 ? height - 4 : 13, 8);
+  return label(text, box, isWrong ? 'speech wrong' : 'speech');
 }

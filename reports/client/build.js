@@ -12,7 +12,7 @@ const here = fileURLToPath(new URL('.', import.meta.url));
 export async function bundleClient() {
   const { outputFiles } = await build({
     absWorkingDir: here,
-    entryPoints: ['main.ts', 'style.css'],
+    entryPoints: ['main.ts', 'report.css'],
     bundle: true,
     minify: true,
     format: 'iife',
@@ -23,7 +23,7 @@ export async function bundleClient() {
     write: false,
   });
   const text = (ending) => outputFiles.find(({ path }) => path.endsWith(ending)).text;
-  return { script: text('main.js'), style: text('style.css') };
+  return { script: text('main.js'), style: text('report.css') };
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

@@ -47,9 +47,17 @@ function shadeFaults(run: Run, palette: () => Palette, labelled: boolean): uPlot
           }
         }
         ctx.fillStyle = colours.invalid;
-        for (const { atMs } of run.head.problems) {
-          ctx.fillRect(plot.valToPos(atMs, 'x', true), bbox.top, 1.5 * devicePixelRatio, bbox.height);
-        }
+        // The headline's problem gets a band over its evidence and a solid line. The others get a faint line.
+        run.head.problems.forEach(({ startMs, endMs, atMs }, place) => {
+          const [left, right, at] = [startMs, endMs, atMs].map((ms) => plot.valToPos(ms, 'x', true)) as [
+            number,
+            number,
+            number,
+          ];
+          ctx.globalAlpha = place === 0 ? 1 : 0.3;
+          ctx.fillRect(at, bbox.top, 1.5 * devicePixelRatio, bbox.height);
+          if (place === 0) ctx.fillRect(left, bbox.top, right - left, 3 * devicePixelRatio);
+        });
         ctx.restore();
       },
     },

@@ -3,6 +3,7 @@
  * each candidate order is a path through the bars.
  */
 import type { Drawing, DrawnOp, DrawnOrder } from '../html/drawing-data.ts';
+import { button, svg } from './elements.ts';
 import { hideTip, showTip } from './tip.ts';
 
 const laneHeight = 40;
@@ -11,23 +12,6 @@ const axisHeight = 22;
 const faultsHeight = 22;
 const letterWidth = 7.3;
 const reasonWidth = 240;
-
-type Attributes = Readonly<Record<string, string | number>>;
-
-function svg(name: string, attributes: Attributes, ...children: readonly (Element | string)[]): SVGElement {
-  const element = document.createElementNS('http://www.w3.org/2000/svg', name);
-  for (const [attribute, value] of Object.entries(attributes)) element.setAttribute(attribute, String(value));
-  element.append(...children);
-  return element;
-}
-
-function button(label: string, press: () => void): HTMLButtonElement {
-  const element = document.createElement('button');
-  element.type = 'button';
-  element.textContent = label;
-  element.addEventListener('click', press);
-  return element;
-}
 
 /** Draws a number in a pill that is wide enough for its digits. */
 function numbered(number: string, x: number, y: number): SVGElement[] {

@@ -1,21 +1,10 @@
 /** Adds mouse and keyboard behavior to the static counterexample figures and the Copy button. */
-import { hideTip, showTip } from './tip.ts';
-
-function showTipFor(element: Element): void {
-  const { left, bottom } = element.getBoundingClientRect();
-  showTip((element as SVGElement).dataset.tip ?? '', left, bottom - 8);
-}
 
 export function enableFigureInteraction(): void {
-  for (const op of document.querySelectorAll<SVGElement>('.figure .op')) {
-    op.addEventListener('pointermove', ({ clientX, clientY }) => showTip(op.dataset.tip ?? '', clientX, clientY));
-    op.addEventListener('pointerleave', hideTip);
-    op.addEventListener('focus', () => showTipFor(op));
-    op.addEventListener('blur', hideTip);
-  }
-  for (const op of document.querySelectorAll<SVGGraphicsElement>('.figure .op.impossible')) {
-    const box = op.closest<HTMLElement>('.scroll');
-    if (box !== null) box.scrollLeft = op.getBBox().x - box.clientWidth / 2;
+  for (const box of document.querySelectorAll('.picture .scroll')) {
+    const wrong = [...box.querySelectorAll('.wrong')].at(-1);
+    if (wrong !== undefined)
+      box.scrollLeft = wrong.getBoundingClientRect().right - box.getBoundingClientRect().right + 24;
   }
   for (const configuration of document.querySelectorAll<HTMLElement>('[data-pending]')) {
     const pending = new Set((configuration.dataset.pending ?? '').split(' '));

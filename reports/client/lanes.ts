@@ -1,5 +1,5 @@
 /** Draws rows of intervals on a canvas, along a shared time axis. */
-import type { PageFault } from '../html/page-data.ts';
+import type { PageHead } from '../html/page-data.ts';
 import { font, onThemeChange, type Palette, readPalette } from './palette.ts';
 import type { Range } from './range.ts';
 import { secondsText } from './run.ts';
@@ -116,29 +116,25 @@ function tickMs(spanMs: number, wanted: number): number {
   return power * ([1, 2, 5, 10].find((step) => power * step >= rough) ?? 10);
 }
 
+type Behind = Pick<PageHead, 'faults' | 'problems'>;
+
 export class Lanes {
   readonly #host: HTMLElement;
   readonly #canvas = document.createElement('canvas');
   readonly #range: Range;
   readonly #lanes: readonly Lane[];
   readonly #drag: 'zoom' | 'move';
-  readonly #faults: readonly PageFault[];
+  readonly #behind: Behind;
   #palette = readPalette();
   #isRedrawPending = false;
   #selection: { fromPx: number; toPx: number } | undefined;
 
   /**
-   * @param faults Shaded behind all lanes.
+   * @param behind The faults and the evidence, which are marked behind all lanes.
    * @param drag Whether dragging zooms into the selected range or pans.
    */
-  constructor(
-    host: HTMLElement,
-    range: Range,
-    lanes: readonly Lane[],
-    faults: readonly PageFault[],
-    drag: 'zoom' | 'move',
-  ) {
-    this.#faults = faults;
+  constructor(host: HTMLElement, range: Range, lanes: readonly Lane[], behind: Behind, drag: 'zoom' | 'move') {
+    this.#behind = behind;
     this.#host = host;
     this.#range = range;
     this.#lanes = lanes;
@@ -191,6 +187,7 @@ export class Lanes {
     const pen: Pen = { context, palette: this.#palette, range: this.#range, rightPx, x };
     this.#shadeFaults(pen, height - axisPx);
     this.#drawAxis(pen, height);
+    this.#markEvidence(pen, height - axisPx);
     this.#eachLane((lane, y) => {
       context.fillStyle = this.#palette.muted;
       context.textAlign = 'right';
@@ -209,13 +206,27 @@ export class Lanes {
 
   #shadeFaults({ context, palette, rightPx, x }: Pen, height: number): void {
     context.globalAlpha = 0.22;
-    for (const { f, startMs, endMs } of this.#faults) {
+    for (const { f, startMs, endMs } of this.#behind.faults) {
       const left = Math.max(gutterPx, x(startMs));
       const right = Math.min(rightPx, x(endMs));
       context.fillStyle = palette.fault(f);
       if (right > left) context.fillRect(left, 0, right - left, height);
     }
     context.globalAlpha = 1;
+  }
+
+  /** Draws a line at the time of the headline's violation, and underlines the time that its evidence covers. */
+  #markEvidence({ context, palette, rightPx, x }: Pen, height: number): void {
+    const [problem] = this.#behind.problems;
+    if (problem === undefined) return;
+    const [left, right, at] = [
+      Math.max(gutterPx, x(problem.startMs)),
+      Math.min(rightPx, x(problem.endMs)),
+      x(problem.atMs),
+    ];
+    context.fillStyle = palette.invalid;
+    if (right > left && problem.ops.length > 0) context.fillRect(left, height, right - left, 3);
+    if (gutterPx <= at && at <= rightPx) context.fillRect(at, 0, 1, height);
   }
 
   #drawAxis({ context, palette, range, rightPx, x }: Pen, height: number): void {

@@ -9,15 +9,17 @@ import { Lanes } from './lanes.ts';
 import { mountNodeLogs } from './node-logs.ts';
 import { mountOpSearch } from './op-search.ts';
 import { Range } from './range.ts';
+import { numberIn, onRoute, record, startRouter } from './router.ts';
 import { inflate, Run, secondsText } from './run.ts';
+import { mountSequence } from './sequence.ts';
 import { followOps } from './server-queries.ts';
-import { mountTimeline } from './timeline.ts';
+import { mountTimeline, routeTimeline } from './timeline.ts';
 
 function legend(run: Run): HTMLElement {
   const list = document.createElement('ul');
   list.className = 'legend';
   list.append(
-    ...run.head.opTypes.map((type) => {
+    ...[...run.head.opTypes, ...(run.head.problems.length > 0 ? ['evidence'] : [])].map((type) => {
       const item = document.createElement('li');
       const swatch = document.createElement('span');
       swatch.className = `mark ${type}`;
@@ -39,12 +41,17 @@ function mountOverview(run: Run): Range | undefined {
   });
   host.append(legend(run));
   mountCharts(host, run, range);
+  range.onChange(() => {
+    const [from, to] = [range.min, range.max].map((ms) => Number(ms.toFixed(4)));
+    record('over-time', range.span === range.fullMs ? {} : { from, to }, 'replace');
+  });
+  onRoute('over-time', (params) => range.set(numberIn(params, 'from') ?? 0, numberIn(params, 'to') ?? range.fullMs));
   const lanes = clusterLanes(run.head);
   if (lanes.length > 0) {
     const title = document.createElement('h3');
     title.textContent = 'Faults and nodes';
     host.append(title);
-    new Lanes(host, range, lanes, run.head.faults, 'zoom').redraw();
+    new Lanes(host, range, lanes, run.head, 'zoom').redraw();
   }
   return range;
 }
@@ -64,7 +71,7 @@ function showRangeText(id: string, range: Range | undefined): void {
   say();
 }
 
-/** Returns the data embedded under `id`. A report on a history file has no chart data. */
+/** Returns the data embedded under `id`. A scorecard has none, and a report on several histories has no ops. */
 const packed = (id: string): string | undefined => document.getElementById(id)?.textContent ?? undefined;
 
 /** Under `ftest serve` the playground is available at a URL, so the command is replaced with a link. */
@@ -76,10 +83,12 @@ function linkPlayground(): void {
 }
 
 async function start(): Promise<void> {
+  startRouter();
   enableCopy();
   linkPlayground();
   enableFigureInteraction();
-  mountDrawings(JSON.parse(new TextDecoder().decode(await inflate(packed('drawings') ?? ''))) as Drawing[]);
+  const drawings = packed('drawings');
+  if (drawings !== undefined) mountDrawings(JSON.parse(new TextDecoder().decode(await inflate(drawings))) as Drawing[]);
   const data = packed('data');
   if (data !== undefined) {
     const run = new Run(await inflate(data));
@@ -88,11 +97,11 @@ async function start(): Promise<void> {
     showRangeText('overview-time', overview);
     showRangeText('ops-time', timeline?.range);
     mountNodeLogs(timeline?.range);
-    // The two ranges start out different: the charts show the whole run, and the timeline shows the violation.
+    mountSequence(run);
     if (timeline !== undefined) {
-      overview?.follow(timeline.range);
-      followOps(run, timeline.range);
+      followOps(run, timeline.range, ...(overview === undefined ? [] : [overview]));
       mountOpSearch(run, (op) => timeline.find(op));
+      routeTimeline(timeline);
     }
   }
   document.documentElement.dataset.ready = 'true';

@@ -1,15 +1,14 @@
 /** A space-time diagram with one row per node and an arrow for each message. */
 import type { RecordedMessages } from '../../harness/message-log.ts';
+import { LabelSpace } from './label-space.ts';
 import { gutterPx, type Lane, type Pen } from './lanes.ts';
 import type { Palette } from './palette.ts';
 import { secondsText } from './run.ts';
 import { type CausalSelection, relationText } from './selection.ts';
 
-const rowPx = 26;
 /** Arrows get labels if their average spacing exceeds this. */
-const labelledPx = 60;
-
-const middleOf = (place: number): number => (place + 0.5) * rowPx;
+const labelledPx = 30;
+const labelHeightPx = 13;
 
 export function messageDetails(messages: RecordedMessages, row: number): string {
   const { places, types, from, to, type, sentUs, tookUs } = messages;
@@ -30,13 +29,14 @@ export function messageLane(
 ): Lane {
   const { places, types, from, to, type, sentUs, tookUs } = messages;
   const shown = [...places.keys()].filter((place) => from.includes(place) || to.includes(place));
+  const rowPx = shown.length > 12 ? 14 : 26;
   const rowOf = new Map(shown.map((place, row) => [place, row]));
-  const yOf = (place: number | undefined): number => middleOf(rowOf.get(place ?? 0) ?? 0);
+  const yOf = (place: number | undefined): number => ((rowOf.get(place ?? 0) ?? 0) + 0.5) * rowPx;
   const sentMs = (row: number): number => (sentUs[row] ?? 0) / 1000;
   const isLost = (row: number): boolean => tookUs[row] === -1;
   const endMs = (row: number): number => sentMs(row) + Math.max(0, tookUs[row] ?? 0) / 1000;
 
-  const arrow = ({ context, x }: Pen, row: number, y: number, named: boolean): void => {
+  const arrow = ({ context, x }: Pen, row: number, y: number, labels: LabelSpace | undefined): void => {
     const [left, top] = [x(sentMs(row)), y + yOf(from[row])];
     const [right, bottom] = [x(endMs(row)), y + yOf(to[row])];
     // A lost message ends halfway, in a cross.
@@ -57,7 +57,12 @@ export function messageLane(
       }
     }
     context.stroke();
-    if (named) context.fillText(types[type[row] ?? 0] ?? '', (left + endX) / 2 + 4, (top + endY) / 2);
+    if (labels === undefined) return;
+    const name = types[type[row] ?? 0] ?? '';
+    const size = { width: context.measureText(name).width + 6, height: labelHeightPx };
+    const along = (part: number) => ({ ...size, x: left + (endX - left) * part + 4, y: top + (endY - top) * part });
+    const free = labels.claim(along(0.5), along(0.25), along(0.75));
+    if (free !== undefined) context.fillText(name, free.x, free.y);
   };
 
   /** Returns the row of the message nearest to a point, or -1 if none is close. */
@@ -109,7 +114,7 @@ export function messageLane(
         context.fillStyle = palette.muted;
         context.fillText('no messages were kept for this time range', gutterPx + 8, y + yOf(shown[0]) + rowPx / 2);
       }
-      const named = rows.length * labelledPx < rightPx - gutterPx;
+      const labels = rows.length * labelledPx < rightPx - gutterPx ? new LabelSpace() : undefined;
       context.save();
       context.beginPath();
       context.rect(gutterPx, y, rightPx - gutterPx, shown.length * rowPx);
@@ -118,7 +123,7 @@ export function messageLane(
       context.fillStyle = palette.text;
       for (const row of rows) {
         styled(context, palette, row, opacity);
-        arrow(pen, row, y, named);
+        arrow(pen, row, y, labels);
       }
       context.restore();
     },

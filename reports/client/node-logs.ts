@@ -1,8 +1,9 @@
 /** Makes the node logs searchable and keeps them in sync with the timeline. */
 import type { Range } from './range.ts';
+import { onRoute, record } from './router.ts';
 import { canFetch, DebouncedFetcher } from './server-queries.ts';
 
-/** How much time to show on each side of a clicked log line. */
+/** How much time to show on each side of a log line's link. */
 const aroundMs = 250;
 
 interface Line {
@@ -15,7 +16,8 @@ export function mountNodeLogs(range: Range | undefined): void {
   const search = document.querySelector<HTMLInputElement>('#log-search');
   const found = document.querySelector('#log-found');
   const body = document.querySelector<HTMLElement>('#log-lines tbody');
-  if (search === null || found === null || body === null) return;
+  const choice = document.querySelector<HTMLSelectElement>('#log-node');
+  if (search === null || choice === null || found === null || body === null) return;
   let rows = [...body.querySelectorAll<HTMLElement>('tr')];
   const box = body.closest<HTMLElement>('.scroll');
 
@@ -24,7 +26,8 @@ export function mountNodeLogs(range: Range | undefined): void {
     let count = 0;
     for (const row of rows) {
       const text = (row.textContent ?? '').toLowerCase();
-      row.hidden = !words.every((word) => text.includes(word));
+      const isOfOther = choice.value !== '' && row.children[1]?.textContent !== choice.value;
+      row.hidden = isOfOther || !words.every((word) => text.includes(word));
       if (!row.hidden) count++;
     }
     found.textContent = count === 1 ? '1 line' : `${count} lines`;
@@ -47,26 +50,33 @@ export function mountNodeLogs(range: Range | undefined): void {
   const follow = (): void => {
     mark();
     if (!canFetch() || range === undefined) return;
-    asker.request({ at: (range.min + range.max) / 2, words: search.value }, async (answer) => {
-      const { lines } = (await answer.json()) as { readonly lines: readonly Line[] };
-      rows = lines.map(rowOf);
-      body.replaceChildren(...rows);
-      filter();
-      mark();
-    });
+    asker.request(
+      { at: (range.min + range.max) / 2, words: `${choice.value} ${search.value}`.trim() },
+      async (answer) => {
+        const { lines } = (await answer.json()) as { readonly lines: readonly Line[] };
+        rows = lines.map(rowOf);
+        body.replaceChildren(...rows);
+        filter();
+        mark();
+      },
+    );
   };
 
-  search.addEventListener('input', () => {
+  const update = (): void => {
     filter();
     follow();
-  });
+  };
+  const recordAs = (step: 'push' | 'replace') => (): void => {
+    update();
+    record('node-logs', { node: choice.value, search: search.value }, step);
+  };
+  search.addEventListener('input', recordAs('replace'));
+  choice.addEventListener('change', recordAs('push'));
   range?.onChange(follow);
-  mark();
-  body.addEventListener('click', (event) => {
-    const row = (event.target as Element).closest('.moment')?.closest('tr');
-    if (row === null || row === undefined || range === undefined) return;
-    range.set(timeOf(row) - aroundMs, timeOf(row) + aroundMs);
-    document.querySelector<HTMLElement>('#ops')?.focus();
+  onRoute('node-logs', (params) => {
+    choice.value = params.get('node') ?? '';
+    search.value = params.get('search') ?? '';
+    update();
   });
 }
 
@@ -77,9 +87,12 @@ function rowOf({ timeNs, node, text }: Line): HTMLElement {
   const row = document.createElement('tr');
   const head = document.createElement('th');
   head.scope = 'row';
-  const moment = document.createElement('button');
-  Object.assign(moment, { type: 'button', className: 'moment', textContent: `${(timeNs / 1e9).toFixed(3)} s` });
-  moment.dataset.ms = String(timeNs / 1e6);
+  const moment = document.createElement('a');
+  const ms = timeNs / 1e6;
+  moment.className = 'moment';
+  moment.href = `#op-timeline?from=${Math.max(0, ms - aroundMs)}&to=${ms + aroundMs}`;
+  moment.textContent = `${(ms / 1e3).toFixed(3)} s`;
+  moment.dataset.ms = String(ms);
   head.append(moment);
   row.append(head, ...[node, text].map((said) => Object.assign(document.createElement('td'), { textContent: said })));
   return row;

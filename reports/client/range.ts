@@ -26,20 +26,6 @@ export class Range {
     this.#listeners.push(listener);
   }
 
-  /** Links two ranges in both directions. Each keeps its current bounds until either one changes. */
-  follow(other: Range): void {
-    let isFollowing = false;
-    const link = (one: Range, next: Range): void =>
-      one.onChange(() => {
-        if (isFollowing) return;
-        isFollowing = true;
-        next.set(one.min, one.max);
-        isFollowing = false;
-      });
-    link(this, other);
-    link(other, this);
-  }
-
   /** Sets the range, clamped to the run and to a minimum span of 10 µs. */
   set(min: number, max: number): void {
     const span = Math.min(this.fullMs, Math.max(0.01, max - min));

@@ -1,29 +1,25 @@
-/** The op timeline. It opens at the first counterexample, if there is one. */
+/** The op timeline. It opens at the headline's evidence, if there is any. */
 
 import type { FoundOps } from '../html/page-data.ts';
 import { clusterLanes } from './cluster-lanes.ts';
+import { button } from './elements.ts';
 import { Lanes } from './lanes.ts';
 import { messageDetails, messageLane } from './message-lane.ts';
 import { type Emphasis, opLanes } from './op-lanes.ts';
 import { Range } from './range.ts';
+import { numberIn, onRoute, record } from './router.ts';
 import { opDetails, opLabel, type Run } from './run.ts';
 import { CausalSelection } from './selection.ts';
 
-function button(label: string, press: () => void): HTMLButtonElement {
-  const element = document.createElement('button');
-  element.type = 'button';
-  element.textContent = label;
-  element.addEventListener('click', press);
-  return element;
-}
-
-/** Only the first counterexample's button has a full label; the others show just their number. */
+/** Labels the first problem, which is the headline's, in full, and further counterexamples with just their number. */
 function problemButton(label: string, place: number, press: () => void): HTMLButtonElement {
   const [, number] = /^Counterexample (\d+)$/.exec(label) ?? [];
-  const element = button(place > 0 && number !== undefined ? number : label, press);
+  const element = button(place > 1 && number !== undefined ? number : label, press);
   element.ariaLabel = label;
   return element;
 }
+
+const id = 'op-timeline';
 
 /** The approximate number of ops to show on each side of a search result. */
 const opsAround = 200;
@@ -48,6 +44,12 @@ export class Timeline {
   #track = 0;
   /** The row of the selected message, or -1. */
   #message = -1;
+  /** The place of the highlighted problem, or -1. */
+  #problem = -1;
+  /** Whether the state is being read from the address, which must then stay as it is. */
+  #isRestoring = false;
+  /** Whether a key is moving the selection. Such steps are too many for the browser's history. */
+  #isStepping = false;
 
   constructor(host: HTMLElement, said: HTMLElement, run: Run) {
     this.#run = run;
@@ -67,13 +69,41 @@ export class Timeline {
       ...(messages === undefined ? [] : [messageLane(messages, this.#chosen, (row) => this.#chooseMessage(row))]),
       ...opLanes(run, { emphasis: this.#emphasis, chosen: this.#chosen }, (line) => this.#focus(line)),
     ];
-    this.#lanes = new Lanes(host, this.range, lanes, run.head.faults, 'move');
+    this.#lanes = new Lanes(host, this.range, lanes, run.head, 'move');
+    this.range.onChange(() => this.#record('replace'));
     run.onOps(() => this.#lanes.redraw());
     host.addEventListener('keydown', (event) => {
       if (event.ctrlKey || event.metaKey || event.altKey) return;
       if (event.key === 'Escape') this.#focus(-1);
-      else if (this.#onArrow(event.key) || this.range.onKey(event.key)) event.preventDefault();
+      this.#isStepping = true;
+      if (this.#onArrow(event.key) || this.range.onKey(event.key)) event.preventDefault();
+      this.#isStepping = false;
     });
+  }
+
+  /** Shows the state that a link describes. Without parameters, that is the opening position. */
+  restore(params: URLSearchParams): void {
+    const [problem = 0, from, to, op, message] = ['problem', 'from', 'to', 'op', 'message'].map((name) =>
+      numberIn(params, name),
+    );
+    const { problems, messages, opsTotal, faults } = this.#run.head;
+    this.#isRestoring = true;
+    this.showAll();
+    if (problems[problem] !== undefined) this.showProblem(problem);
+    else if ((messages?.sentUs.length ?? 0) > 0) this.#showMessages();
+    else if (this.#run.rows < opsTotal) this.showMoment(faults[0]?.startMs ?? 0);
+    if (from !== undefined && to !== undefined) this.range.set(from, to);
+    if (op !== undefined) this.#focus(op);
+    else if (message !== undefined && messages?.from[message] !== undefined) this.#chooseMessage(message);
+    this.#isRestoring = false;
+  }
+
+  #record(step: 'push' | 'replace'): void {
+    if (this.#isRestoring) return;
+    const [op, message] = [this.#emphasis.focused, this.#message].map((at) => (at < 0 ? undefined : at));
+    const [from, to] = [this.range.min, this.range.max].map((ms) => Number(ms.toFixed(4)));
+    const problem = this.#problem === 0 || this.#run.head.problems.length === 0 ? undefined : this.#problem;
+    record(id, { problem, from, to, op, message }, step);
   }
 
   zoom(factor: number): void {
@@ -83,8 +113,11 @@ export class Timeline {
   showAll(): void {
     Object.assign(this.#emphasis, { key: undefined, focused: -1 });
     this.#message = -1;
+    this.#problem = -1;
     this.#chosen.clear();
+    this.#status.textContent = '';
     this.range.reset();
+    this.#record('push');
     this.#lanes.redraw();
   }
 
@@ -92,6 +125,7 @@ export class Timeline {
     const problem = this.#run.head.problems[number];
     if (problem === undefined) return;
     const run = this.#run;
+    this.#problem = number;
     // The ops of every problem are embedded in the page, so switch back to those.
     run.show();
     const contradiction = run.rowOf(problem.contradiction);
@@ -113,11 +147,12 @@ export class Timeline {
       node === undefined || other < 0
         ? ''
         : `${node} could not have known about ${opLabel(run, other)} when it returned ${opLabel(run, contradiction)}, because no chain of messages connects the two.`;
+    this.#record('push');
     this.#lanes.redraw();
   }
 
   /** Zooms to the middle of the message log, close enough to distinguish individual messages. */
-  showMessages(): void {
+  #showMessages(): void {
     const { sentUs = [] } = this.#run.head.messages ?? {};
     const middle = Math.floor(sentUs.length / 2);
     const first = sentUs[Math.max(0, middle - messagesShown / 2)] ?? 0;
@@ -210,9 +245,13 @@ export class Timeline {
     if (atMs !== undefined && (atMs < this.range.min || atMs > this.range.max)) {
       this.range.set(atMs - this.range.span / 2, atMs + this.range.span / 2);
     }
+    this.#record(this.#isStepping ? 'replace' : 'push');
     this.#lanes.redraw();
   }
 }
+
+/** Lets the address control the timeline. */
+export const routeTimeline = (timeline: Timeline): void => onRoute(id, (params) => timeline.restore(params));
 
 /** Mounts the timeline, or returns undefined if the page has none. */
 export function mountTimeline(run: Run): Timeline | undefined {
@@ -221,17 +260,13 @@ export function mountTimeline(run: Run): Timeline | undefined {
   const said = document.querySelector<HTMLElement>('#ops-said');
   if (host === null || tools === null || said === null) return undefined;
   const timeline = new Timeline(host, said, run);
-  const { problems, messages } = run.head;
-  const hasMessages = (messages?.sentUs.length ?? 0) > 0;
+  const { problems } = run.head;
   tools.append(
     ...problems.map(({ label }, i) => problemButton(label, i, () => timeline.showProblem(i))),
-    ...(hasMessages ? [button('Messages', () => timeline.showMessages())] : []),
     button('Whole run', () => timeline.showAll()),
     button('Zoom in', () => timeline.zoom(0.6)),
     button('Zoom out', () => timeline.zoom(1 / 0.6)),
   );
-  if (problems.length > 0) timeline.showProblem(0);
-  else if (hasMessages) timeline.showMessages();
-  else if (run.rows < run.head.opsTotal) timeline.showMoment(run.head.faults[0]?.startMs ?? 0);
+  timeline.restore(new URLSearchParams());
   return timeline;
 }

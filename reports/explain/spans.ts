@@ -105,6 +105,26 @@ export function readSpans(lines: Lines, keep: (invocation: Op, ordinal: number) 
   return spans;
 }
 
+/**
+ * Returns the spans of the client ops that have an entry at one of the indexes, in invocation order. Other indexes are
+ * ignored. Reads only the entries within those ops.
+ */
+export function spansOf(lines: Lines, indexes: readonly number[]): Span[] {
+  const invocations = indexes.flatMap((index) => {
+    if (!Number.isInteger(index) || index < 0 || index >= lines.length) return [];
+    const { process, type } = lines.op(index);
+    return process === 'nemesis' ? [] : type === 'invoke' ? index : (invocationOf(lines, index) ?? []);
+  });
+  return [...new Set(invocations)]
+    .sort((a, b) => a - b)
+    .map((index) => {
+      const invocation = lines.op(index);
+      let next = index + 1;
+      while (next < lines.length && lines.op(next).process !== invocation.process) next++;
+      return span(invocation, next < lines.length && lines.op(next).type !== 'invoke' ? lines.op(next) : undefined);
+    });
+}
+
 /** Returns the index of the invocation that matches a completion, or undefined if there is none. */
 export function invocationOf(lines: Lines, completion: number): number | undefined {
   if (completion < 0 || completion >= lines.length) return undefined;

@@ -49,11 +49,11 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  const open = async ({ results, spec, history, logs }: Sample & Pick<ReportInput, 'logs'>) =>
-    openPage(await renderHtml({ results, spec, history, ...(logs === undefined ? {} : { logs }) }, assets));
+  const open = async ({ results, spec, history, logs }: Sample & Pick<ReportInput, 'logs'>, link = '') =>
+    openPage(await renderHtml({ results, spec, history, ...(logs === undefined ? {} : { logs }) }, assets), link);
 
   /** Opens a page and collects its console errors, warnings, exceptions, and dialogs in `complaints`. */
-  async function openPage(html: string): Promise<{ page: Page; complaints: string[] }> {
+  async function openPage(html: string, link = ''): Promise<{ page: Page; complaints: string[] }> {
     const file = join(folder, `${Math.random()}.html`);
     writeFileSync(file, html);
     const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, colorScheme: 'light' });
@@ -66,7 +66,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
       complaints.push(`dialog: ${dialog.message()}`);
       dialog.dismiss().catch(() => {});
     });
-    await page.goto(pathToFileURL(file).href);
+    await page.goto(pathToFileURL(file).href + link);
     await page.waitForSelector('html[data-ready]');
     return { page, complaints };
   }
@@ -85,7 +85,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     ['unknown', 'unknown'],
   ] as const;
   test.each(sampled(verdicts, 1))(
-    'a report with the verdict %s opens without errors and is accessible',
+    'a report with the verdict %s opens without errors, copies its command, and is accessible',
     async (word, valid) => {
       const { page, complaints } = await open(sampleRun({ valid }));
       const verdict = page.locator('h1');
@@ -93,6 +93,13 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
       expect((await verdict.textContent())?.toLowerCase()).toContain(word);
       for (const canvas of ['#overview .uplot canvas', '#overview > canvas', '#ops > canvas']) {
         expect(await colours(page, canvas), canvas).toBeGreaterThan(10);
+      }
+      await page.locator('#copy').click();
+      await expect.poll(() => page.locator('#copy').textContent()).not.toBe('Copy');
+      expect(await page.evaluate('getSelection().toString()')).toContain('ftest raft');
+      if (valid === false) {
+        const { y, height } = (await page.locator('#summary .picture').boundingBox())!;
+        expect(y + height).toBeLessThan(800);
       }
       await expectAccessible(page);
       expect(complaints).toEqual([]);
@@ -114,8 +121,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
       process: [-1, -1, -1],
       total: 3,
     };
-    const { page, complaints } = await openPage(await renderHtml({ ...sampleRun({}), messages }, assets));
-    await page.getByRole('button', { name: 'Messages' }).click();
+    const { page, complaints } = await openPage(await renderHtml({ ...sampleRun({}), messages }, assets), '#timeline');
     // Hover over the whole canvas and collect the tooltips.
     const texts = await page.evaluate<string>(`{
       const canvas = document.querySelector('#ops > canvas');
@@ -141,11 +147,19 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     expect(await said.textContent()).toMatch(/1 before.*0 after.*1 concurrent/);
     await page.keyboard.press('Escape');
     expect(await said.textContent()).toBe('');
+    // The diagram has a row for each message, and its selection has a link.
+    await page.getByRole('link', { name: 'Messages' }).click();
+    await page.locator('.sent .label').last().click();
+    expect(await page.locator('.sent .label').allTextContents()).toEqual(['<b>ask</b>', 'answer', '<b>ask</b>']);
+    expect(await page.locator('.sent.before').count()).toBe(1);
+    expect(page.url()).toMatch(/#message-diagram\?message=2$/);
     expect(complaints).toEqual([]);
     await page.close();
   });
 
+  /** Checks all panes at once. */
   async function expectAccessible(page: Page): Promise<void> {
+    await page.evaluate(`document.querySelectorAll('[inert]').forEach((pane) => { pane.inert = false; })`);
     await page.evaluate(readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8'));
     const { violations } = await page.evaluate<{ violations: unknown[] }>('axe.run()');
     expect(violations).toEqual([]);
@@ -166,7 +180,10 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
   });
 
   test('an invalid history shows the counterexample and its faults', async () => {
-    const { page, complaints } = await openPage(await historyReport([checked(longHistory({ stale: true }))], assets));
+    const { page, complaints } = await openPage(
+      await historyReport([checked(longHistory({ stale: true }))], assets),
+      '#violation-1-1',
+    );
     await page.locator('.drawing').scrollIntoViewIfNeeded();
     await page.waitForSelector('.frame svg .op.impossible');
     expect(await page.locator('.frame .op.told').count()).toBeGreaterThan(1);
@@ -176,13 +193,29 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const { x, width } = (await first!.boundingBox())!;
     expect((await second!.boundingBox())!.x).toBeGreaterThanOrEqual(x + width);
     expect(await page.locator('.frame .dead').count()).toBe(1);
+    // An op shows its state transition on hover and with the keyboard.
+    await page.locator('.frame .op.impossible').hover();
+    expect(await page.locator('#tip').textContent()).toContain('No valid order');
+    await page.getByRole('button', { name: 'Next step' }).click();
+    expect(await page.locator('.drawing .said').textContent()).toMatch(/Step \d+ .*state (changes|stays) /);
+    await page.locator('.frame').focus();
+    await page.keyboard.press('ArrowRight');
+    const said = await page.locator('.drawing .said').textContent();
+    expect(said).toMatch(/process \d+/);
+    await page.keyboard.press('ArrowUp');
+    expect(await page.locator('.drawing .said').textContent()).not.toBe(said);
+    expect(await page.locator('.frame .op.focused').count()).toBe(1);
+    await page.mouse.move(0, 0);
     await expectAccessible(page);
     expect(complaints).toEqual([]);
     await page.close();
   });
 
   test('a valid history shows its linearization', async () => {
-    const { page, complaints } = await openPage(await historyReport([checked(longHistory({}), true)], assets));
+    const { page, complaints } = await openPage(
+      await historyReport([checked(longHistory({}), true)], assets),
+      '#file-1',
+    );
     await page.waitForSelector('.frame svg .op');
     expect(await page.locator('.frame .op').count()).toBe(1000);
     expect(await page.locator('.frame .point').count()).toBe(1000);
@@ -255,26 +288,8 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     await page.close();
   });
 
-  test('an op shows its state transition on hover and with the keyboard', async () => {
-    const { page } = await openPage(await historyReport([checked(longHistory({ stale: true }))], assets));
-    await page.locator('.drawing').scrollIntoViewIfNeeded();
-    await page.waitForSelector('.frame svg .op.impossible');
-    await page.locator('.frame .op.impossible').hover();
-    expect(await page.locator('#tip').textContent()).toContain('No valid order');
-    await page.getByRole('button', { name: 'Next step' }).click();
-    expect(await page.locator('.drawing .said').textContent()).toMatch(/Step \d+ .*state (changes|stays) /);
-    await page.locator('.frame').focus();
-    await page.keyboard.press('ArrowRight');
-    const first = await page.locator('.drawing .said').textContent();
-    expect(first).toMatch(/process \d+/);
-    await page.keyboard.press('ArrowUp');
-    expect(await page.locator('.drawing .said').textContent()).not.toBe(first);
-    expect(await page.locator('.frame .op.focused').count()).toBe(1);
-    await page.close();
-  });
-
-  test('the Next order button cycles through the candidate orders', async () => {
-    const { page } = await open(sampleRun({ valid: false }));
+  test('the Next order button cycles through the candidate orders, and a configuration highlights its ops', async () => {
+    const { page } = await open(sampleRun({ valid: false }), '#violations');
     await page.locator('.drawing').scrollIntoViewIfNeeded();
     await page.waitForSelector('.frame svg .point');
     expect(await page.locator('.frame .point').count()).toBe(4);
@@ -283,12 +298,14 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     expect(await page.locator('.chosen').textContent()).toMatch(/2 of 2.*3 ops.*dead end/);
     await page.getByRole('button', { name: 'Next order' }).click();
     expect(await page.locator('.frame .point').count()).toBe(4);
+    await page.locator('.configurations li').first().hover();
+    expect(await page.locator('.figure .op.pending').count()).toBeGreaterThan(0);
     await page.close();
   });
 
   test('hostile values are rendered as text', async () => {
     const hostile = '</script><img src=x onerror="alert(1)">';
-    const { page, complaints } = await open(sampleRun({ valid: false, hostile }));
+    const { page, complaints } = await open(sampleRun({ valid: false, hostile }), '#violations');
     expect(await page.locator('img').count()).toBe(0);
     await page.locator('.figure .op').first().hover();
     expect(await page.locator('#tip').textContent()).toContain('process');
@@ -298,20 +315,14 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     await page.close();
   });
 
-  test('hovering over a configuration highlights its pending ops', async () => {
-    const { page } = await open(sampleRun({ valid: false }));
-    await page.locator('.configurations li').first().hover();
-    expect(await page.locator('.figure .op.pending').count()).toBeGreaterThan(0);
-    await page.close();
-  });
-
-  test('the timeline supports keyboard navigation and search', async () => {
+  test('the timeline supports keyboard navigation, search, and links', async () => {
     const lines = ['starts', 'leads', 'follows'].map((text, i) => ({ timeNs: (i + 1) * 1e10, node: `n${i}`, text }));
     const sample = sampleRun();
-    const { page } = await open({ ...sample, logs: { near: () => ({ lines, isAll: true }) } });
+    const { page } = await open({ ...sample, logs: { near: () => ({ lines, isAll: true }) } }, '#node-logs');
     await page.locator('#log-search').fill('n1 lea');
     expect(await page.locator('#log-found').textContent()).toBe('1 line');
     await page.locator('.moment:visible').click();
+    await page.locator('#ops').waitFor();
     expect(await page.locator('#ops-time').textContent()).toContain('19.75 s to 20.25 s of 61.8 s');
     await page.locator('#ops').focus();
     await page.keyboard.press('ArrowRight');
@@ -319,26 +330,25 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     expect(first).toMatch(/process \d+/);
     await page.keyboard.press('ArrowRight');
     expect(await page.locator('#ops-said').textContent()).not.toBe(first);
-    // The charts follow the timeline's zoom.
-    const whole = await page.locator('#overview-time').textContent();
+    const whole = await page.locator('#ops-time').textContent();
     await page.keyboard.press('+');
     const zoomed = await page.locator('#ops-time').textContent();
     expect(zoomed).toMatch(/\d s to \d/);
     expect(zoomed).not.toBe(whole);
-    expect(await page.locator('#overview-time').textContent()).toBe(zoomed);
     // Clicking a search result selects the op.
     const write = `write ${sample.history.ops.find(({ f }) => f === 'write')!.value}`;
     await page.locator('#op-search').fill(write);
     await page.locator('#op-hits .moment').first().click();
     expect(await page.locator('#ops-said').textContent()).toContain(`${write} · `);
-    await page.close();
-  });
-
-  test('the reproduce command can be copied', async () => {
-    const { page } = await open(sampleRun());
-    await page.locator('#copy').click();
-    await expect.poll(() => page.locator('#copy').textContent()).not.toBe('Copy');
-    expect(await page.evaluate('getSelection().toString()')).toContain('ftest raft');
+    // The selection is an entry in the browser's history.
+    const said = () => page.locator('#ops-said').textContent();
+    await page.getByRole('link', { name: 'Setup' }).click();
+    await page.locator('#ops').waitFor({ state: 'hidden' });
+    await page.evaluate('history.go(-2)');
+    await expect.poll(said).not.toContain(`${write} · `);
+    await page.goForward();
+    await expect.poll(said).toContain(`${write} · `);
+    expect(page.url()).toMatch(/#op-timeline\?from=[\d.]+&to=[\d.]+&op=\d+$/);
     await page.close();
   });
 
@@ -347,7 +357,8 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const page = await (await browser.newContext({ javaScriptEnabled: false })).newPage();
     await page.setContent(await renderHtml(sample, assets));
     expect(await page.locator('.story').textContent()).toContain('no order of these ops explains it');
-    expect(await page.locator('.figure').count()).toBe(1);
+    for (const id of ['#headline', '#violations', '#faults', '#statistics', '#test'])
+      expect(await page.locator(id).isVisible(), id).toBe(true);
     await page.close();
   });
 
@@ -358,7 +369,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const logs = { near: (timeNs: number) => ({ lines: [{ ...line, timeNs }], isAll: false }) };
     const html = await renderHtml({ ...sample, history, logs }, assets);
     const { page, complaints } = await openPage(html);
-    const held = /([\d,]+) of 200,000 ops/.exec((await page.locator('footer').textContent())!)![1]!;
+    const held = /([\d,]+) of 200,000 ops/.exec((await page.locator('#setup').textContent())!)![1]!;
     expect(Number(held.replaceAll(',', ''))).toBeLessThan(100_000);
     expect(await colours(page, '#overview .uplot canvas')).toBeGreaterThan(10);
     expect(complaints).toEqual([]);
@@ -374,7 +385,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
       } else if (pathname === '/logs') await route.fulfill({ json: logs.near(ms('at')) });
       else await route.fulfill({ body: Buffer.from(encodePart(history, ms('from'), ms('to'), 10)) });
     });
-    await page.goto('http://store/index.html');
+    await page.goto('http://store/index.html#timeline');
     await page.waitForSelector('html[data-ready]', { state: 'attached' });
     // Search for an op that is not embedded in the page.
     const inside = unheld(history, html);
@@ -440,11 +451,14 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
   test('opens a run with an empty history', async () => {
     const sample = sampleRun({ valid: 'unknown' });
     const stats = { invoke: 0, ok: 0, fail: 0, info: 0 };
-    const { page, complaints } = await open({
-      ...sample,
-      results: { ...sample.results, stats, faults: {}, nodeChanges: [], marks: {} },
-      history: linesOf([]),
-    });
+    const { page, complaints } = await open(
+      {
+        ...sample,
+        results: { ...sample.results, stats, faults: {}, nodeChanges: [], marks: {} },
+        history: linesOf([]),
+      },
+      '#timeline',
+    );
     await page.locator('#ops').focus();
     await page.keyboard.press('ArrowRight');
     expect(complaints).toEqual([]);

@@ -9,9 +9,10 @@ import { numRuns } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
 import { sampleRun } from '../testing/sample.ts';
 import { hasDetails, renderDetails } from './details.ts';
+import { bareBackdrop } from './evidence-picture.ts';
 
 const none = History.from([]);
-const render = (verdict: Verdict, history = none): string => renderDetails('d', verdict, history).text;
+const render = (verdict: Verdict, history = none): string => renderDetails('d', verdict, bareBackdrop(history)).text;
 const textOf = (html: string): string => html.replace(/<[^>]*>/g, ' ').replace(/\s+/g, ' ');
 
 describe('renderDetails', () => {
@@ -60,10 +61,14 @@ describe('renderDetails', () => {
     expect(text).toContain('Errors Name Count First wrong-total 2 kind x, total 95');
   });
 
-  test('lists findings with their line numbers', () => {
+  test('draws the first finding of each violated kind, and lists other kinds after those', () => {
     const history = historyOf('0 invoke write 4\n0 ok write 4');
-    const findings = [{ kind: 'lost', lines: [0, 1], sentence: 'It was lost.' }];
-    expect(textOf(render({ valid: false, findings }, history))).toContain('lost It was lost. 1, 2');
+    const findings = ['unseen', 'lost', 'lost'].map((kind) => ({ kind, lines: [0, 1], sentence: `It was ${kind}.` }));
+    const html = render({ valid: false, reason: 'lost (12): It was lost.', findings }, history);
+    expect(html.match(/class="picture"/g)).toHaveLength(1);
+    expect(textOf(html)).toMatch(
+      /^ lost 12 unseen note .* write 4 .* 2 It was lost\. 1, 2 .* first 2 of 12.* It was unseen/,
+    );
   });
 
   test('renders the first keys separately and counts the rest', () => {
@@ -115,8 +120,10 @@ describe('renderDetails', () => {
 
   test('derives line numbers from indexes if the history has none', () => {
     const { history } = sampleRun();
-    expect(textOf(renderDetails('d', { valid: true, read: 4 }, history).text)).toContain('read line 5');
-    expect(textOf(renderDetails('d', { valid: true, read: 1e9 }, history).text)).toContain('read line 1000000000');
+    expect(textOf(renderDetails('d', { valid: true, read: 4 }, bareBackdrop(history)).text)).toContain('read line 5');
+    expect(textOf(renderDetails('d', { valid: true, read: 1e9 }, bareBackdrop(history)).text)).toContain(
+      'read line 1000000000',
+    );
   });
 
   test('accepts the verdict of every property checker', () => {

@@ -1,6 +1,6 @@
 /**
  * Renders the fields of any verdict generically: scalars as a list, arrays and records as tables, and findings as
- * sentences. Formatting follows the field names (see explain/field-text.ts); for example, `lostCount` is the total for
+ * pictures and sentences. Formatting follows the field names (see explain/field-text.ts); for example, `lostCount` is the total for
  * the list `lost`. The output's size is bounded for any verdict.
  */
 import type { Verdict } from '../../checkers/checker.ts';
@@ -9,12 +9,16 @@ import { cut, displayCount, displayMs, displayText, plural } from '../../history
 import { fromJson, type Json } from '../../history/value.ts';
 import { isScalar, labelOf, lineFields, type Scalar, scalarText } from '../explain/field-text.ts';
 import { hasTrace, traceOfFinding } from '../explain/finding-trace.ts';
-import type { Lines } from '../explain/spans.ts';
+import { type Lines, spansOf } from '../explain/spans.ts';
 import { displayJson } from '../explain/transaction-text.ts';
 import { renderPhases } from './availability-phases.ts';
+import { annotate } from './evidence-notes.ts';
+import { type Backdrop, renderOps } from './evidence-picture.ts';
+import { groupBy } from './group-by.ts';
 import { renderWindows } from './latency-charts.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { classOf, table, wordOf } from './page.ts';
+import { counted, panes } from './shell.ts';
 
 /** Limits on the size of the output. */
 const factsMax = 40;
@@ -22,7 +26,8 @@ const elementsMax = 24;
 const tablesMax = 12;
 const rowsMax = 30;
 const columnsMax = 10;
-const findingsMax = 40;
+const kindsMax = 12;
+const findingsMax = 10;
 const keysMax = 6;
 const longestElement = 40;
 const longestText = 300;
@@ -54,19 +59,25 @@ export const hasFindings = (verdict: Verdict): boolean =>
   ['findings', 'results', 'phases', 'windows'].some((name) => Array.isArray(verdict[name]));
 
 /** Renders the details without a heading. `id` is a prefix for element IDs. */
-export function renderDetails(id: string, verdict: Verdict, lines: Lines): Markup {
-  const { findings, results, phases, windows, windowNs } = verdict;
-  const facts = factsOf(verdict, lines);
+export function renderDetails(id: string, verdict: Verdict, backdrop: Backdrop): Markup {
+  const { lines } = backdrop;
+  const { results, phases, windows, windowNs } = verdict;
   const tables = Object.entries(verdict)
     .filter(([name]) => !specialFields.has(name))
     .flatMap(([name, field]) => renderField(name, field, lines) ?? []);
-  return markup`${renderFacts(facts)}${latencies(verdict)}${tables.slice(0, tablesMax)}${
+  const fields = markup`${renderFacts(factsOf(verdict, lines))}${latencies(verdict)}${tables.slice(0, tablesMax)}${
     tables.length > tablesMax ? hint(tables.length - tablesMax, 'more table') : null
+  }`;
+  const findings = renderFindings(id, verdict, backdrop);
+  return markup`${findings}${
+    findings === null || fields.text === ''
+      ? fields
+      : markup`<details><summary>Counts and other fields</summary>${fields}</details>`
   }${
     Array.isArray(phases) ? renderPhases(phases, verdict.longestOutage, lines) : null
   }${Array.isArray(windows) ? renderWindows(id, windows, typeof windowNs === 'number' ? windowNs : 0) : null}${
-    Array.isArray(findings) ? renderFindings(findings, lines) : null
-  }${Array.isArray(results) ? renderKeys(id, results, lines) : null}`;
+    Array.isArray(results) ? renderKeys(id, results, backdrop) : null
+  }`;
 }
 
 function factsOf(verdict: Verdict, lines: Lines): [string, Part][] {
@@ -184,23 +195,59 @@ function cellText(name: string, field: unknown, lines: Lines): Part {
   return cut(displayText(told.join(', ')), longestText);
 }
 
-function renderFindings(findings: readonly unknown[], lines: Lines): Part {
-  const told = findings.filter(
+/** Renders a pane for each kind of finding. The kinds that the verdict's reason counts as violations come first. */
+function renderFindings(id: string, verdict: Verdict, backdrop: Backdrop): Part {
+  const told = (Array.isArray(verdict.findings) ? verdict.findings : []).filter(
     (finding): finding is Fields => isRecord(finding) && typeof finding.sentence === 'string',
   );
   if (told.length === 0) return null;
-  const rows = told
+  const reason = verdict.valid === false && typeof verdict.reason === 'string' ? verdict.reason : '';
+  const counts = /^(?:[\w-]+ \(\d+\)(?:, )?)+/.exec(reason)?.[0].matchAll(/([\w-]+) \((\d+)\)/g) ?? [];
+  const wrong = new Map([...counts].map(([, kind, count]) => [kind!, Number(count)]));
+  const groups = groupBy(told, ({ kind }) => (typeof kind === 'string' ? kind : ''));
+  const kinds = [...new Set([...wrong.keys(), ...groups.keys()])].filter((kind) => groups.has(kind));
+  const shown = kinds.slice(0, kindsMax).map((kind, i) => {
+    const findings = groups.get(kind)!;
+    const name = displayText(cut(kind, longestElement));
+    const isWrong = wrong.has(kind) || (wrong.size === 0 && verdict.valid === false);
+    const total = wrong.get(kind) ?? findings.length;
+    return {
+      id: `${id}-kind-${i + 1}`,
+      label: counted(name, isWrong ? displayCount(total) : 'note'),
+      content: [
+        markup`<h3>${name}${isWrong ? null : ' (not a violation by itself)'}</h3>`,
+        isWrong ? renderFirst(findings[0]!, verdict, backdrop) : null,
+        isWrong && total === 1 ? null : findingList(findings, total, backdrop.lines),
+        renderTrace(findings.find(hasTrace), backdrop.lines),
+      ],
+    };
+  });
+  return [
+    panes(`Kinds of ${id}`, 'row', shown),
+    kinds.length > kindsMax ? hint(kinds.length - kindsMax, 'more kind') : null,
+  ];
+}
+
+const sentenceOf = ({ sentence }: Fields): string => cut(displayText(String(sentence)), 2 * longestText);
+
+function renderFirst(finding: Fields, verdict: Verdict, backdrop: Backdrop): Markup {
+  const { kind, lines, focus } = finding as Partial<Finding>;
+  const spans = spansOf(backdrop.lines, Array.isArray(lines) ? lines : []);
+  const picture = renderOps(annotate(spans, { code: String(kind), verdict, focus }), backdrop);
+  return markup`<p class="meaning">${sentenceOf(finding)}</p>${picture}`;
+}
+
+function findingList(findings: readonly Fields[], total: number, lines: Lines): Markup {
+  const rows = findings
     .slice(0, findingsMax)
-    .map(({ kind, sentence, lines: at }) => [
-      displayText(cut(typeof kind === 'string' ? kind : '', longestElement)),
-      cut(displayText(String(sentence)), 2 * longestText),
-      Array.isArray(at) && isListOfScalars(at) ? listText('lines', at, lines) : '',
+    .map((finding, i) => [
+      i + 1,
+      sentenceOf(finding),
+      isListOfScalars(finding.lines) ? listText('lines', finding.lines, lines) : '',
     ]);
-  return markup`<h3>Findings</h3>${table('Findings', ['Kind', 'Description', 'Lines'], rows)}${
-    told.length > rows.length
-      ? markup`<p class="hint">Showing the first ${rows.length} of ${displayCount(told.length)}.</p>`
-      : null
-  }${renderTrace(told.find(hasTrace), lines)}`;
+  return markup`${table('Findings', ['#', 'Description', 'Lines'], rows)}${
+    total > rows.length ? markup`<p class="hint">Showing the first ${rows.length} of ${displayCount(total)}.</p>` : null
+  }`;
 }
 
 function renderTrace(finding: Fields | undefined, lines: Lines): Part {
@@ -212,7 +259,7 @@ function renderTrace(finding: Fields | undefined, lines: Lines): Part {
   )}</ol>`;
 }
 
-function renderKeys(id: string, results: readonly unknown[], lines: Lines): Markup {
+function renderKeys(id: string, results: readonly unknown[], backdrop: Backdrop): Markup {
   const keyed = results.filter(
     (result): result is { readonly key: Json; readonly verdict: Verdict } =>
       isRecord(result) && isRecord(result.verdict),
@@ -222,7 +269,7 @@ function renderKeys(id: string, results: readonly unknown[], lines: Lines): Mark
     const reason = typeof verdict.reason === 'string' ? verdict.reason : '';
     return markup`<details${i === 0 ? markup` open` : null}><summary>Key ${displayJson(key)}: <span class="verdict ${classOf[known]}">${wordOf[known].toLowerCase()}</span></summary>${
       reason === '' ? null : markup`<p>${cut(displayText(reason), longestText)}</p>`
-    }${renderDetails(`${id}-${i + 1}`, { ...verdict, results: undefined }, lines)}</details>`;
+    }${renderDetails(`${id}-${i + 1}`, { ...verdict, results: undefined }, backdrop)}</details>`;
   });
   return markup`${shown}${keyed.length > shown.length ? hint(keyed.length - shown.length, 'more key') : null}`;
 }

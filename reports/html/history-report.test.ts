@@ -47,7 +47,7 @@ describe('historyReport', () => {
     expect(textOf(html)).toContain('Invalid');
     expect(textOf(html)).toContain('Conflicting ops');
     for (const text of [...story, configurations[0].whyDead]) expect(html).toContain(escapeHtml(text));
-    expect(html.match(/class="op ok impossible"/g)).toHaveLength(1);
+    expect(html.match(/class="call ok wrong"/g)).toHaveLength(1);
   });
 
   test('draws the surrounding ops and the dead end of each order', async () => {
@@ -98,7 +98,7 @@ describe('historyReport', () => {
       checked(historyOf('0 invoke write 1\n0 ok write 1'), { name: 'good.edn' }),
     ];
     const text = textOf(await historyReport(files, assets));
-    expect(text).toContain('2 histories: 1 valid, 1 invalid, 0 unknown.');
+    expect(text).toContain('2 histories: 1 valid, 1 invalid, 0 unknown');
     expect(text).toContain('good.edn');
     expect(text.indexOf('Invalid')).toBeLessThan(text.indexOf('good.edn'));
   });
@@ -106,8 +106,8 @@ describe('historyReport', () => {
   test('counts the invalid histories that are not drawn', async () => {
     const files = Array.from({ length: 11 }, () => checked(historyOf(staleRead)));
     const text = textOf(await historyReport(files, assets));
-    expect(text).toMatch(/drawn below.* 3 more/);
-    expect(textOf(await historyReport(files.slice(0, 8), assets))).not.toContain('drawn below');
+    expect(text).toMatch(/are drawn.* 3 more/);
+    expect(textOf(await historyReport(files.slice(0, 8), assets))).not.toContain('are drawn');
   });
 
   test('shows a counterexample from another checker that has a story', async () => {
@@ -140,7 +140,7 @@ describe('historyReport', () => {
   test('shows transactional anomalies', async () => {
     const html = await historyReport([checkedTransactions(skewed)], assets);
     const text = textOf(html);
-    expect(text).toContain('Not strict-serializable: G2-item, G-single-item-realtime, and G2-item-realtime.');
+    expect(text).toContain('Not strict-serializable: G2-item, G-single-item-realtime, and G2-item-realtime');
     expect(text).toMatch(/ops 3 transactions? 3|3 transactions|transactions 3/);
     expect(text).toContain('Requested models strict-serializable');
     expect(html.match(/<svg class="figure graph"/g)).toHaveLength(3);
@@ -161,7 +161,7 @@ describe('historyReport', () => {
     const file = { name: 'a', history, verdict, model: 'set', workload: 'set', checkMs: 1 };
     const text = textOf(await historyReport([file], assets));
     expect(text).toContain('lost 1: 1');
-    expect(text).toContain('lost 1 was lost. 1, 4');
+    expect(text).toContain('1 was lost.');
   });
 
   test('shows a section per checker for a stored run', async () => {

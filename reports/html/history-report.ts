@@ -3,28 +3,27 @@
  * with its cycle, and the linearization of a valid history. The page stays under about 2 MB for any input.
  */
 
-import { type Validity, type Verdict, worst } from '../../checkers/checker.ts';
+import { type Verdict, worst } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict, Linearization } from '../../checkers/linearizable/evidence.ts';
 import type { Headline } from '../../harness/results.ts';
 import { cut, displayCount, displayMs, displayText, displayValue, plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { readFaults } from '../explain/fault-windows.ts';
-import { sentencesOf } from '../explain/headline.ts';
-import { readSpans } from '../explain/spans.ts';
-import { isTransactional, summarizeVerdict, verdictSign } from '../explain/verdict.ts';
-import {
-  type Counterexample,
-  drawingFrame,
-  drawingHint,
-  drawingId,
-  renderCounterexample,
-  titleOf,
-} from './counterexample.ts';
+import { nodesIn } from '../explain/finding-trace.ts';
+import { isTransactional, summarizeVerdict } from '../explain/verdict.ts';
+import { type Counterexample, drawingFrame, drawingId, renderCounterexamples, titleOf } from './counterexample.ts';
+import { statistics } from './coverage-view.ts';
 import { hasDetails, hasFindings, renderDetails } from './details.ts';
 import { type Drawn, drawAll, drawnMax, encodeDrawings, subjectOf, subjectOfOrder, withinBudget } from './drawing.ts';
+import type { Backdrop } from './evidence-picture.ts';
+import { timelineOf } from './history-timeline.ts';
 import { type Markup, markup, type Part } from './markup.ts';
-import { builtAssets, classOf, type PageAssets, renderPage, section, table, wordOf } from './page.ts';
+import { builtAssets, type PageAssets, renderPage, section, table, wordOf } from './page.ts';
+import type { Explained } from './problems.ts';
+import { facts, type Pane, panes, renderShell, signed, verdictLabel } from './shell.ts';
+import { actions, asSentence, figures, renderEvidence, renderHeadline } from './summary.ts';
+import { embeddedOps, encodeTimeline, timelineView } from './timeline-view.ts';
 import { ByteBudget, renderTransactional } from './transactional.ts';
 
 /** A history and the result of checking it. */
@@ -57,6 +56,7 @@ const reasonMax = 200;
 /** A file and the parts of its verdict that fit on the page. */
 interface Shown {
   readonly file: CheckedFile;
+  readonly backdrop: Backdrop;
   readonly failures: readonly KeyFailure[];
   readonly examples: readonly Counterexample[];
   readonly linearizations: readonly Linearization[];
@@ -70,6 +70,8 @@ export async function historyReport(
   files: readonly CheckedFile[],
   assets: PageAssets = builtAssets(),
 ): Promise<string> {
+  const only = files.length === 1 ? files[0] : undefined;
+  const timeline = only && timelineOf(only.history, explained(only));
   let examplesLeft = counterexamplesMax;
   let ordersLeft = ordersMax;
   let undecidedLeft = undecidedFilesMax;
@@ -80,11 +82,13 @@ export async function historyReport(
     const shownOrders = linearizations.slice(0, ordersLeft);
     examplesLeft -= shownFailures.length;
     ordersLeft -= shownOrders.length;
+    const backdrop = timeline ?? backdropOf(file);
     return {
       file,
+      backdrop,
       failures,
       linearizations,
-      drawn: drawnOf(file.history, `${number + 1}`, shownFailures, shownOrders),
+      drawn: drawnOf(backdrop, `${number + 1}`, shownFailures, shownOrders),
     };
   });
   const drawings = withinBudget(prepared.flatMap(({ drawn }) => drawn.map((one) => one.drawn)));
@@ -92,43 +96,92 @@ export async function historyReport(
   const budget = new ByteBudget();
   let findingsLeft = findingsFilesMax;
   const shown: Shown[] = [];
-  for (const [number, { file, failures, linearizations, drawn }] of prepared.entries()) {
+  for (const [number, { file, backdrop, failures, linearizations, drawn }] of prepared.entries()) {
     const examples: Counterexample[] = [];
     const orders: { name: string; of: Linearization; drawn: Drawn | undefined }[] = [];
     for (const { name, failure, linearization } of drawn) {
       const fits = drawings[at++];
       if (linearization !== undefined) orders.push({ name, of: linearization, drawn: fits });
       if (failure === undefined) continue;
-      const lines = new Set(failure.conflict ?? failure.minimal);
-      const conflictingOps = readSpans(file.history, ({ index }) => lines.has(index));
-      examples.push({ name, title: titleOf(file.model, failure), failure, conflictingOps, drawn: fits });
+      examples.push({ name, title: titleOf(file.model, failure), failure, drawn: fits });
     }
     const undecided = undecidedLeft > 0 ? undecidedOf(file.verdict) : [];
     if (undecided.length > 0) undecidedLeft--;
-    const findings = findingsLeft > 0 ? await findingsOf(number + 1, file, budget) : noFindings;
+    const findings = findingsLeft > 0 ? await findingsOf(number + 1, file, backdrop, budget) : noFindings;
     if (findings.found !== null || findings.sections.length > 0) findingsLeft--;
-    shown.push({ file, failures, examples, linearizations, orders, undecided, findings });
+    shown.push({ file, backdrop, failures, examples, linearizations, orders, undecided, findings });
   }
   const valid = worst(files.map(({ verdict }) => verdict.valid));
   const undrawn = shown.filter(({ failures, examples }) => failures.length > 0 && examples.length === 0).length;
-  const withDrawings = shown.find(({ examples, orders }) => examples.length + orders.length > 0);
-  return renderPage(
-    {
-      title: `${wordOf[`${valid}`]}: ${files.length === 1 ? nameOf(files[0]!) : `${displayCount(files.length)} histories`}`,
-      body: [
-        heading(files, valid),
-        files.length > 1 ? fileList(files) : null,
-        undrawn > 0
-          ? markup`<p class="hint">Only the first invalid histories are drawn below. The table lists ${displayCount(undrawn)} more; check one on its own to see its counterexample.</p>`
-          : null,
-        shown.map((one, number) =>
-          renderFile(one, number + 1, files.length === 1, one === withDrawings ? drawingHint : null),
-        ),
-      ],
-      data: new Map([['drawings', encodeDrawings(drawings)]]),
-    },
-    assets,
-  );
+  const details = new Map<CheckedFile, Pane>();
+  for (const [number, one] of shown.entries()) {
+    const { file, backdrop } = one;
+    const id = `history-${number + 1}`;
+    const content = renderFile(one, number + 1, only !== undefined);
+    if (content === null) continue;
+    const isExplained = only === undefined && file.headline !== undefined;
+    const top = isExplained ? budget.fit(await renderTop(id, file, backdrop)) : null;
+    const label = signed(file.verdict.valid, only === undefined ? nameOf(file) : 'Details');
+    details.set(file, { id, label, content: [top, content] });
+  }
+  const summary =
+    only === undefined
+      ? [renderHeadline('headline', countVerdicts(files), {}), totals(files), fileList(files, details, undrawn)]
+      : [
+          await renderTop('summary', only, shown[0]!.backdrop),
+          actions([
+            [details.get(only)?.id, valid === true ? 'Details' : 'Full explanation'],
+            [timeline && 'op-timeline', valid === false ? 'Show in the timeline' : 'Open the timeline'],
+          ]),
+          totals(files),
+        ];
+  const findings = panes('Findings', 'side', [
+    { id: 'summary', label: 'Summary', content: summary },
+    ...details.values(),
+  ]);
+  const name = only === undefined ? `${displayCount(files.length)} histories` : nameOf(only);
+  const [workloads, models] = [distinct(files, 'workload'), distinct(files, 'model')];
+  const setup = facts([
+    ['history', name],
+    ['workload', workloads],
+    ['model', models],
+  ]);
+  const views: Pane[] = [
+    { id: 'findings', label: 'Findings', content: findings },
+    ...(timeline === undefined
+      ? []
+      : [timelineView(timeline, false), { id: 'coverage', label: 'Coverage', content: statistics(timeline.measured) }]),
+    { id: 'setup', label: 'Setup', content: section('check', 'Check', setup) },
+  ];
+  const data = new Map([['drawings', encodeDrawings(drawings)]]);
+  if (timeline !== undefined) data.set('data', encodeTimeline(timeline, embeddedOps(timeline)));
+  const shell = renderShell({ valid, identity: [name, workloads, models], views });
+  return renderPage({ title: `${wordOf[`${valid}`]}: ${name}`, ...shell, data }, assets);
+}
+
+const distinct = (files: readonly CheckedFile[], field: 'workload' | 'model'): string =>
+  [...new Set(files.map((file) => file[field]))].join(', ');
+
+/** Returns a file's verdicts under the names that its headline uses. */
+const explained = ({ verdict, workload, headline }: CheckedFile): Explained => ({
+  checkers: (verdict.checkers ?? { [workload]: verdict }) as Explained['checkers'],
+  headline,
+});
+
+const backdropOf = ({ history, verdict }: CheckedFile): Backdrop => ({
+  lines: history,
+  faults: readFaults(history, verdict.valid === false ? nodesIn(history) : []).windows,
+  nodeChanges: [],
+  hasTimeline: false,
+});
+
+/** Renders a file's headline and the picture of its evidence. */
+async function renderTop(id: string, file: CheckedFile, backdrop: Backdrop): Promise<Markup> {
+  const { headline, verdict } = file;
+  const why = summarizeVerdict(verdict);
+  const line = headline?.line ?? (verdict.valid === true ? `No violation found${why && `: ${why}`}` : why);
+  const picture = headline === undefined ? null : await renderEvidence(id, explained(file), backdrop);
+  return markup`${renderHeadline(`${id}-headline`, line, file)}${picture}`;
 }
 
 interface Named {
@@ -139,7 +192,7 @@ interface Named {
 }
 
 function drawnOf(
-  history: History,
+  { lines: history, faults }: Backdrop,
   number: string,
   failures: readonly KeyFailure[],
   linearizations: readonly Linearization[],
@@ -154,7 +207,6 @@ function drawnOf(
       ? subjectOf(drawingId(one.name), history, one.failure)
       : subjectOfOrder(drawingId(one.name), one.linearization),
   );
-  const faults = readFaults(history, []).windows;
   return drawAll(history, subjects, faults).map((drawn, i) => ({ ...named[i]!, drawn }));
 }
 
@@ -185,22 +237,19 @@ function failuresOf(verdict: Verdict): KeyFailure[] {
     });
 }
 
-function heading(files: readonly CheckedFile[], valid: Validity): Markup {
-  const [first] = files;
-  const models = [...new Set(files.map(({ model }) => model))];
-  const workloads = [...new Set(files.map(({ workload }) => workload))];
-  const invalid = files.filter(({ verdict }) => verdict.valid === false).length;
-  const unknown = files.filter(({ verdict }) => verdict.valid === 'unknown').length;
-  const why =
-    files.length === 1
-      ? (first!.headline?.line ?? summarizeVerdict(first!.verdict))
-      : `${displayCount(files.length)} histories: ${displayCount(files.length - invalid - unknown)} valid, ${displayCount(invalid)} invalid, ${displayCount(unknown)} unknown`;
+function countVerdicts(files: readonly CheckedFile[]): string {
+  const count = (valid: Verdict['valid']): string =>
+    displayCount(files.filter(({ verdict }) => verdict.valid === valid).length);
+  return `${displayCount(files.length)} histories: ${count(true)} valid, ${count(false)} invalid, ${count('unknown')} unknown`;
+}
+
+function totals(files: readonly CheckedFile[]): Markup {
   const sum = (field: string): number =>
     files.reduce(
       (total, { verdict }) => total + (typeof verdict[field] === 'number' ? (verdict[field] as number) : 0),
       0,
     );
-  const figures: [string, string][] = [
+  return figures([
     [displayCount(sum('ops')), 'ops'],
     ...(['key', 'transaction'] as const).flatMap((noun): [string, string][] => {
       const count = sum(`${noun}s`);
@@ -208,33 +257,25 @@ function heading(files: readonly CheckedFile[], valid: Validity): Markup {
       return isCounted ? [[displayCount(count), count === 1 ? noun : `${noun}s`]] : [];
     }),
     [displayMs(files.reduce((total, { checkMs }) => total + checkMs, 0)), 'check time'],
-  ];
-  return markup`<header class="${classOf[`${valid}`]}"><p class="identity">${
-    files.length === 1 ? nameOf(first!) : `${displayCount(files.length)} histories`
-  }<span>${workloads.join(', ')}</span><span>${models.join(', ')}</span></p><h1><span class="sign" aria-hidden="true">${verdictSign(valid)}</span>${wordOf[`${valid}`]}</h1><p class="why">${asSentence(displayText(why))}</p>${
-    files.length === 1 && first!.headline !== undefined
-      ? markup`<p class="shown">${sentencesOf(first!.headline).join(' ')}</p>`
-      : null
-  }<dl class="figures">${figures.map(
-    ([number, name]) => markup`<div><dt>${name}</dt><dd>${number}</dd></div>`,
-  )}</dl></header>`;
+  ]);
 }
 
 const nameOf = ({ name }: Pick<CheckedFile, 'name'>): string => cut(displayText(name), nameMax);
 
-const asSentence = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.$/, '')}.`;
-
-function fileList(files: readonly CheckedFile[]): Markup {
-  const rows = files
-    .slice(0, filesMax)
-    .map(({ name, verdict, model, workload, checkMs }) => [
-      markup`<code>${nameOf({ name })}</code>`,
-      markup`<span class="verdict ${classOf[`${verdict.valid}`]}"><span aria-hidden="true">${verdictSign(verdict.valid)}</span> ${wordOf[`${verdict.valid}`].toLowerCase()}</span>`,
+/** @param undrawn The number of invalid histories whose counterexamples did not fit. */
+function fileList(files: readonly CheckedFile[], details: ReadonlyMap<CheckedFile, Pane>, undrawn: number): Markup {
+  const rows = files.slice(0, filesMax).map((file) => {
+    const { verdict, model, workload, checkMs, headline } = file;
+    const name = markup`<code>${nameOf(file)}</code>`;
+    return [
+      details.has(file) ? markup`<a href="#${details.get(file)!.id}">${name}</a>` : name,
+      verdictLabel(verdict.valid),
       workload,
       model,
-      asSentence(cut(displayText(summarizeVerdict(verdict)), reasonMax)),
+      asSentence(cut(displayText(headline?.line ?? summarizeVerdict(verdict)), reasonMax)),
       displayMs(checkMs),
-    ]);
+    ];
+  });
   return section(
     'files',
     'Histories',
@@ -242,23 +283,25 @@ function fileList(files: readonly CheckedFile[]): Markup {
     files.length > filesMax
       ? markup`<p class="hint">Showing the first ${filesMax} of ${displayCount(files.length)}.</p>`
       : null,
+    undrawn > 0
+      ? markup`<p class="hint">Only the first invalid histories are drawn. The table lists ${displayCount(undrawn)} more; check one on its own to see its counterexample.</p>`
+      : null,
   );
 }
 
-/** Renders the findings for one file. `only` is true if the report has no other files. */
+/** Renders the findings for one file, or returns null if it has none. `only` is true if the report has no other files. */
 function renderFile(
-  { file, failures, examples, linearizations, orders, undecided, findings }: Shown,
+  { file, backdrop, failures, examples, linearizations, orders, undecided, findings }: Shown,
   number: number,
   only: boolean,
-  hint: Part,
 ): Part {
   const { found, sections } = findings;
-  if (examples.length + orders.length + undecided.length === 0 && found === null) return sections;
+  if (examples.length + orders.length + undecided.length === 0 && found === null)
+    return sections.length === 0 ? null : sections;
   const own = section(
     `file-${number}`,
     only ? describeFound(failures.length, orders.length, found !== null) : nameOf(file),
-    hint,
-    ...examples.map((example) => renderCounterexample(example, file.history)),
+    renderCounterexamples(examples, backdrop),
     failures.length > examples.length
       ? markup`<p class="hint">${plural(failures.length - examples.length, 'more counterexample')} omitted.</p>`
       : null,
@@ -299,22 +342,23 @@ function renderOrder(name: string, { key, order }: Linearization, drawn: Drawn |
  */
 async function findingsOf(
   number: number,
-  { name, verdict, history }: CheckedFile,
+  { name, verdict, history, headline }: CheckedFile,
+  backdrop: Backdrop,
   budget: ByteBudget,
 ): Promise<Findings> {
   const id = `found-${number}`;
   if (isTransactional(verdict)) {
-    return { found: await renderTransactional(id, verdict, history, budget), sections: [] };
+    return { found: await renderTransactional(id, verdict, history, budget, headline?.code), sections: [] };
   }
-  if (hasFindings(verdict)) return { found: budget.fit(renderDetails(id, verdict, history)), sections: [] };
+  if (hasFindings(verdict)) return { found: budget.fit(renderDetails(id, verdict, backdrop)), sections: [] };
   const sections: Markup[] = [];
   for (const [place, [checker, one]] of Object.entries(verdict.checkers ?? {}).entries()) {
     const part = `${id}-${place + 1}`;
     const title = `${displayText(checker)}: ${nameOf({ name })}`;
     if (isTransactional(one)) {
-      sections.push(section(part, title, await renderTransactional(part, one, history, budget)));
+      sections.push(section(part, title, await renderTransactional(part, one, history, budget, headline?.code)));
     } else if (hasDetails(one)) {
-      const fits = budget.fit(section(part, title, renderDetails(part, one, history)));
+      const fits = budget.fit(section(part, title, renderDetails(part, one, backdrop)));
       if (fits !== null) sections.push(fits);
     }
   }

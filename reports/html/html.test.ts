@@ -6,6 +6,7 @@ import { historyOfText } from '../../checkers/transactional/testing/transactions
 import { isThorough } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
 import { decodePage } from '../client/decode.ts';
+import { withHeadline } from '../explain/headline.ts';
 import { readSpans } from '../explain/spans.ts';
 import { type Sample, sampleRun } from '../testing/sample.ts';
 import { renderHtml } from './html.ts';
@@ -28,7 +29,7 @@ const textOf = (html: string): string =>
 describe('the run report', () => {
   test('starts with the verdict, the reason, and the reproduce command', async () => {
     const text = textOf(await render(sampleRun({ valid: false })));
-    const places = ['Invalid', '1 of 5 keys is not linearizable', 'Reproduce', 'Counterexample', 'Checkers', 'Charts'];
+    const places = ['Invalid', '1 of 5 keys is not linearizable', 'write 42', 'Reproduce', 'Checkers', 'Charts'];
     expect(places.map((place) => text.indexOf(place))).toEqual(
       places.map((place) => text.indexOf(place)).sort((a, b) => a - b),
     );
@@ -48,9 +49,41 @@ describe('the run report', () => {
 
   test('draws the conflicting ops and marks the impossible one', async () => {
     const html = await render(sampleRun({ valid: false }));
-    expect(html.match(/class="op ok impossible"/g)).toHaveLength(1);
+    const [picture = ''] = html.match(/<figure.*?<\/figure>/) ?? [];
+    expect(picture.match(/class="call [^"]*/g)?.map((look) => look.endsWith('wrong'))).toEqual([false, false, true]);
     expect(html).toContain('write 42');
     expect(html).toContain('id="drawing-1"');
+  });
+
+  test('takes the first problem of the timeline from the headline, and says the headline once', async () => {
+    const sample = sampleRun({ valid: false });
+    const results = withHeadline(sample.results, sample.history);
+    const { line, ops, window } = results.headline!;
+    const html = await render({ ...sample, results });
+    expect(textOf(html).split(line)).toHaveLength(2);
+    expect(unpack(html).head.problems[0]).toMatchObject({
+      ops: expect.arrayContaining([...ops!]),
+      atMs: window!.toNs / 1e6,
+    });
+  });
+
+  test('every link leads to an element, and the anchors of earlier versions remain', async () => {
+    const html = await render(sampleRun({ valid: false }));
+    const ids = [...html.matchAll(/ id="([^"]*)"/g)].map(([, id]) => id);
+    const links = [...html.matchAll(/ href="#([^"?]*)/g)].map(([, id]) => id);
+    const earlier = [
+      'violations',
+      'violation-1',
+      'checkers',
+      'invariants',
+      'over-time',
+      'timeline',
+      'faults',
+      'statistics',
+      'marks',
+    ];
+    expect(new Set(ids).size).toBe(ids.length);
+    expect([...links, ...earlier].filter((id) => !ids.includes(id))).toEqual([]);
   });
 
   test('draws transaction cycles as static SVG', async () => {
@@ -65,21 +98,19 @@ describe('the run report', () => {
       results: { ...sample.results, valid: false, checkers },
     });
     const text = textOf(html);
-    expect(text).toContain(
-      'list-append: not strict-serializable: G2-item, G-single-item-realtime, and G2-item-realtime.',
-    );
+    expect(text).toContain('not strict-serializable: G2-item, G-single-item-realtime, and G2-item-realtime');
     expect(text).toContain('Transactions: list-append');
     expect(html.match(/<svg class="figure graph"/g)).toHaveLength(3);
     expect(html).not.toMatch(/ style="/);
     expect(text.indexOf('Transactions: list-append')).toBeLessThan(text.indexOf('Charts'));
     expect(unpack(html).head.problems.map(({ label, ops, startMs, endMs }) => [label, ops, startMs, endMs])).toEqual([
       ['G2-item', [0, 1], 0, 300],
-      ['G-single-item-realtime', [4, 0], 0, 500],
+      ['G-single-item-realtime', [0, 4], 0, 500],
       ['G2-item-realtime', expect.any(Array), 0, 500],
     ]);
   });
 
-  test('puts the details of failed checks before the charts, and those of passed checks after them', async () => {
+  test('puts the details of failed checks before those of passed checks', async () => {
     const sample = sampleRun();
     const read = (value: { [account: string]: number }) => [
       { process: 0, type: 'invoke', f: 'read', value: null },
@@ -94,12 +125,12 @@ describe('the run report', () => {
     const broken = bank().check(history);
     expect(broken.valid).toBe(false);
     const checkers = {
-      bank: broken,
       other: { valid: true as const, seen: [1, 2] },
+      bank: broken,
       stats: { valid: true as const, byF: { read: {} } },
     };
     const text = textOf(await render({ ...sample, results: { ...sample.results, valid: false, checkers } }));
-    const places = ['Details: bank', 'Kind Description', 'Charts', 'Statistics', 'Details: other'];
+    const places = ['Details: bank', 'Details: other'];
     expect(places.map((place) => text.indexOf(place))).toEqual(
       places.map((place) => text.indexOf(place)).sort((a, b) => a - b),
     );

@@ -4,6 +4,7 @@ import { basename, join } from 'node:path';
 import { cut, displayText, displayTime, plural } from '../../history/display.ts';
 import { markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';
+import { timelineLink } from './timeline-view.ts';
 
 export interface LogLine {
   readonly timeNs: number;
@@ -136,18 +137,14 @@ export const shownLines = ({ lines, isAll }: Near): Near => ({
   isAll,
 });
 
-export function renderNodeLogs(near: Near): Part {
+export function renderNodeLogs(near: Near, nodes: readonly string[] = []): Part {
   const { lines, isAll } = shownLines(near);
   if (lines.length === 0) return null;
-  const rows = lines.map(({ timeNs, node, text }) => [
-    markup`<button type="button" class="moment" data-ms="${timeNs / 1e6}">${displayTime(timeNs)}</button>`,
-    node,
-    text,
-  ]);
+  const rows = lines.map(({ timeNs, node, text }) => [timelineLink(displayTime(timeNs), timeNs), node, text]);
   return section(
     'node-logs',
     'Node logs',
-    markup`<p class="search"><label>Search <input class="field" type="search" id="log-search"></label><span id="log-found" role="status">${plural(lines.length, 'line')}</span></p><p class="hint">Click a timestamp to jump to it in the charts and the op timeline. Lines in the visible time range are highlighted.${
+    markup`<p class="search"><label>Node <select class="field" id="log-node"><option value="">all</option>${[...new Set([...nodes.map(displayText), ...lines.map(({ node }) => node)])].map((node) => markup`<option>${node}</option>`)}</select></label><label>Search <input class="field" type="search" id="log-search"></label><span id="log-found" role="status">${plural(lines.length, 'line')}</span></p><p class="hint">Each timestamp links to the timeline. Lines in the timeline's visible range are highlighted.${
       isAll
         ? null
         : markup` <span class="unserved">Only the lines nearest to the first violation or fault are included. Use <code>ftest serve</code> to see all of them.</span><span class="served">Only the lines nearest to the visible time range are listed. A search covers the complete logs.</span>`

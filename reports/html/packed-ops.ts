@@ -39,7 +39,9 @@ export function packOps(spans: readonly Span[]): { readonly texts: readonly stri
     if (span.f === 'txn') columns.input[row] = texts.place(describeTransaction(span));
     else {
       columns.input[row] = span.input === null ? 0 : texts.place(displayValue(span.input));
-      columns.output[row] = span.type !== 'ok' || span.output === null ? 0 : texts.place(displayValue(span.output));
+      // A read that returned nil says so.
+      const hasOutput = span.type === 'ok' && (span.output !== null || span.f === 'read');
+      columns.output[row] = hasOutput ? texts.place(displayValue(span.output)) : 0;
     }
     columns.error[row] = span.error === undefined ? 0 : texts.place(displayValue(span.error));
     columns.f[row] = texts.place(span.f);

@@ -29,6 +29,8 @@ export const builtAssets = (name = 'client'): PageAssets => ({
 
 export interface Page {
   readonly title: string;
+  /** The header above the `main` element. */
+  readonly banner?: Part;
   /** The contents of the `main` element. */
   readonly body: Part;
   /** Data to compress and embed for the script, by element ID. */
@@ -49,7 +51,7 @@ export function asServed(html: string): string {
 
 const sha256 = (text: string): string => `'sha256-${createHash('sha256').update(text, 'utf8').digest('base64')}'`;
 
-export function renderPage({ title, body, data, isPart = false }: Page, assets: PageAssets): string {
+export function renderPage({ title, banner = null, body, data, isPart = false }: Page, assets: PageAssets): string {
   // An inline script ends at the first `</script`, even inside a string literal.
   const script = assets.script.replaceAll('</script', '<\\/script').replaceAll('<!--', '<\\!--');
   const { style } = assets;
@@ -60,7 +62,7 @@ export function renderPage({ title, body, data, isPart = false }: Page, assets: 
     `<meta http-equiv="Content-Security-Policy" content="${policy}">`,
     '<meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">',
     `${markup`<title>${title}</title>`}<style>${style}</style></head>`,
-    `<body>${markup`<main>${body}</main>`}<div id="tip" role="tooltip" hidden></div>`,
+    `<body>${markup`${banner}<main>${body}</main>`}<div id="tip" role="tooltip" hidden></div>`,
     ...[...data].map(
       ([id, bytes]) =>
         `<script type="application/octet-stream" id="${id}">${gzipSync(bytes, { level: 6 }).toString('base64')}</script>`,

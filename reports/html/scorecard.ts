@@ -128,11 +128,11 @@ export function scorecardPage(card: Scorecard, linkTo: (report: string) => strin
   const body = markup`<header><p class="identity">${card.workload}<span>${card.runtime}</span></p><h1>${titleOf(card)}</h1><p class="why">${explained(card)}.</p></header>${section(
     'scorecard',
     'Consistency by nemesis',
-    table(
+    markup`<div class="scorecard">${table(
       'Consistency by nemesis',
       ['Nemesis', 'Strongest model that held', ...card.models, ...(hasOthers ? ['Also failed'] : [])],
       rows,
-    ),
+    )}</div>`,
     markup`<p class="hint">Each ✗ links to the report of a run that violated the model.</p>`,
   )}`;
   return renderPage({ title: `Scorecard: ${titleOf(card)}`, body, data: new Map() }, assets);

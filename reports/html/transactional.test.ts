@@ -131,16 +131,20 @@ describe('renderTransactional', () => {
     expect(new Set(html.match(/ id="[^"]*"/g)).size).toBe(count(html, / id="[^"]*"/g));
   });
 
-  test('shows the worst anomalies and collapses the rest', async () => {
+  test("shows the headline's anomaly first, and then the worst ones", async () => {
     const history = historyOfText(longFork);
     const verdict = checkListAppend(history);
     const [only] = verdict.evidence['G-nonadjacent-item']!;
-    const anomalies = ['G-single', 'G0', 'G1a', 'G1b', 'G1c', 'G2', 'G2-item-realtime', 'internal'];
+    const anomalies = ['G-single', 'G0', 'G1a', 'G2'];
     const evidence = Object.fromEntries(anomalies.map((name) => [name, [only!]]));
-    const text = textOf(await render(history, { ...verdict, anomalies, evidence }));
-    expect(text).toMatch(
-      / G0 Dirty.* G1a .* G1b .* G1c .* internal .* G-single Read skew.* 2 more kinds of anomaly G2 Anti.* G2-item-realtime /,
+    const { text } = await renderTransactional(
+      'a',
+      { ...verdict, anomalies, evidence },
+      history,
+      new ByteBudget(),
+      'G2',
     );
+    expect([...text.matchAll(/<h3 [^>]*>([^<]*)/g)].map(([, name]) => name)).toEqual(['G2', 'G0', 'G1a', 'G-single']);
   });
 
   test('lists allowed anomalies separately', async () => {
@@ -148,7 +152,7 @@ describe('renderTransactional', () => {
     const verdict = checkListAppend(history, { consistencyModels: ['read-committed'] });
     expect(verdict.valid).toBe(true);
     const text = textOf(await render(history, verdict));
-    expect(text).toMatch(/1 kind of anomaly allowed/);
+    expect(text).toMatch(/models allow the following\. G-nonadjacent-item/);
     expect(text).toContain('Ruled out none');
   });
 

@@ -12,9 +12,7 @@ import { canBeDrawn, drawnTransactionsMax, renderCycle } from './cycle-graph.ts'
 import { type Markup, markup, type Part } from './markup.ts';
 import { table } from './page.ts';
 import { renderReads } from './read-matrix.ts';
-
-/** Further anomalies are collapsed. */
-const openMax = 6;
+import { counted, facts, panes } from './shell.ts';
 
 /** Limits on examples per anomaly, sentences and transactions per example, and micro-ops per transaction. */
 const casesMax = 3;
@@ -54,14 +52,21 @@ interface Case {
   readonly evidence: Evidence;
 }
 
-/** Renders the verdict without a heading, in one pass over the history. `id` is a prefix for element IDs. */
+/**
+ * Renders the verdict without a heading, with a pane for each anomaly. `id` is a prefix for element IDs.
+ *
+ * @param named The anomaly to show first. By default that is the worst one.
+ */
 export async function renderTransactional(
   id: string,
   verdict: TransactionalVerdict,
   lines: Lines,
   budget: ByteBudget,
+  named?: string,
 ): Promise<Markup> {
-  const prohibited = worstFirst(verdict.anomalies).filter((anomaly) => casesOf(verdict, anomaly).length > 0);
+  const prohibited = worstFirst(verdict.anomalies)
+    .filter((anomaly) => casesOf(verdict, anomaly).length > 0)
+    .sort((a, b) => Number(b === named) - Number(a === named));
   const allowed = worstFirst(verdict.otherAnomalies).filter((anomaly) => casesOf(verdict, anomaly).length > 0);
   const cases = [...prohibited, ...allowed].map((anomaly, number) =>
     casesOf(verdict, anomaly)
@@ -79,21 +84,16 @@ export async function renderTransactional(
       if (one !== undefined) rendered[number]!.push(budget.fit(await renderCase(one, spans, lines)));
     }
   }
-  const articles = cases.map((ofOne, number) =>
-    renderAnomaly(`${id}-${number + 1}`, verdict, ofOne[0]!.anomaly, rendered[number]!),
-  );
-  const bad = articles.slice(0, prohibited.length);
-  const others = articles.slice(prohibited.length);
-  const more = bad.splice(openMax);
-  return markup`${renderModels(verdict)}${bad}${
-    more.length === 0
-      ? null
-      : markup`<details><summary>${plural(more.length, 'more kind')} of anomaly</summary>${more}</details>`
-  }${
-    others.length === 0
-      ? null
-      : markup`<details><summary>${plural(others.length, 'kind')} of anomaly allowed by the requested models</summary>${others}</details>`
-  }`;
+  const anomalies = [...prohibited, ...allowed].map((anomaly, number) => ({
+    id: `${id}-anomaly-${number + 1}`,
+    label: number < prohibited.length ? displayText(anomaly) : counted(displayText(anomaly), 'allowed'),
+    content: renderAnomaly(`${id}-${number + 1}`, verdict, anomaly, rendered[number]!),
+  }));
+  // A single pane has no link, which would say that its anomaly is allowed.
+  const allAllowed = prohibited.length === 0 && allowed.length > 0;
+  return markup`${renderModels(verdict)}${
+    allAllowed ? markup`<p>The requested models allow the following.</p>` : null
+  }${panes(`Anomalies of ${id}`, 'row', anomalies)}`;
 }
 
 const linesShown = ({ minimal, steps = [] }: Evidence): number[] => [
@@ -109,7 +109,7 @@ function renderModels({ models, not, alsoNot, undecided, transactions }: Transac
     ...(undecided.length === 0 ? [] : [['Undecided', nameList(undecided)] as [string, Part]]),
     ['Transactions', displayCount(transactions)],
   ];
-  return markup`<dl class="facts">${rows.map(([name, text]) => markup`<div><dt>${name}</dt><dd>${text}</dd></div>`)}</dl>`;
+  return facts(rows);
 }
 
 function nameList(names: readonly string[]): string {

@@ -52,7 +52,7 @@ describe('runs stored by an earlier version', () => {
   test('get a report rendered on demand, and have their files served', async () => {
     const { status, body } = await get(`${at}/invalid/index.html`);
     expect(status).toBe(200);
-    expect(/<p class="why">([^<]*)/.exec(body)![1]).toContain(' on n2.');
+    expect(/id="headline">([^<]*)/.exec(body)![1]).toContain(' on n2');
     expect(body).toContain('in that time: partition (n1 | n2 n3)');
     const history = readFileSync(join(recorded, 'valid/history.jsonl'), 'utf8');
     expect((await get(`${at}/valid/history.jsonl`)).body).toBe(history);

@@ -1,0 +1,32 @@
+/** Finds messages in the log by their order, which is known even if they all have the same timestamp. */
+import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { PageProblem } from '../html/page-data.ts';
+
+/**
+ * Returns the row of the message at which a problem became visible: the last message of its impossible op or of its last
+ * op, or otherwise the last that arrived by its time. Returns -1 if the log has none of these.
+ */
+export function messageOfProblem(
+  { op, sentUs, tookUs }: RecordedMessages,
+  { ops, contradiction, atMs }: PageProblem,
+): number {
+  const atUs = Math.ceil(atMs * 1000);
+  const isOwn = (line: number): boolean => (contradiction >= 0 ? line === contradiction : ops.includes(line));
+  const own = op.findLastIndex((line, row) => isOwn(line) && (sentUs[row] as number) <= atUs);
+  if (own >= 0) return own;
+  let found = -1;
+  let latestUs = -1;
+  sentUs.forEach((us, row) => {
+    const arrivedUs = us + (tookUs[row] as number);
+    if (tookUs[row] !== -1 && latestUs <= arrivedUs && arrivedUs <= atUs) [found, latestUs] = [row, arrivedUs];
+  });
+  return found;
+}
+
+/** Returns the place in `rows`, which is ascending, of the last message that was sent before `rows[place]` arrived. */
+export function arrivalOf({ sentMeanwhile }: RecordedMessages, rows: readonly number[], place: number): number {
+  const last = (rows[place] as number) + (sentMeanwhile[rows[place] as number] as number);
+  let at = place;
+  while ((rows[at + 1] ?? Number.POSITIVE_INFINITY) <= last) at++;
+  return at;
+}

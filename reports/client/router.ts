@@ -1,0 +1,111 @@
+/**
+ * Keeps the page in step with the fragment of its address, which is `#id` or `#id?name=value&…`. Any element's ID is a
+ * link: the router shows the panes that contain the element. A hidden pane is inert and keeps its width, so that its
+ * drawings stay laid out for printing.
+ */
+export type Params = Readonly<Record<string, string | number | undefined>>;
+
+type Listener = (params: URLSearchParams) => void;
+
+/** The stateful parts, by the ID that their links use. */
+const listeners = new Map<string, Listener>();
+/** Replacing the address is rate-limited in browsers, so it waits until a drag pauses. */
+const replaceAfterMs = 120;
+let pending: (() => void) | undefined;
+let timer: ReturnType<typeof setTimeout> | undefined;
+
+function flush(): void {
+  pending?.();
+  pending = undefined;
+}
+
+const linksTo = (pane: Element): NodeListOf<HTMLAnchorElement> =>
+  document.querySelectorAll(`a[data-pane="${pane.id}"]`);
+
+function reveal(pane: Element): void {
+  for (const sibling of pane.parentElement?.children ?? []) {
+    sibling.toggleAttribute('inert', sibling !== pane);
+    for (const link of linksTo(sibling)) link.ariaCurrent = sibling === pane ? 'page' : null;
+  }
+}
+
+function current(): { target: HTMLElement | null; params: URLSearchParams } {
+  const [id = '', query = ''] = location.hash.slice(1).split('?');
+  return { target: document.getElementById(id), params: new URLSearchParams(query) };
+}
+
+const panesAround = (element: Element | null): Element[] => {
+  const pane = element?.closest('.pane');
+  return pane ? [pane, ...panesAround(pane.parentElement)] : [];
+};
+
+/** Points the links of the outer panes at the current address, so that a reader returns to where they left. */
+function remember(target: Element | null): void {
+  for (const pane of panesAround(target)) {
+    for (const link of linksTo(pane)) link.hash = location.hash;
+  }
+}
+
+const isShown = (id: string): boolean => document.getElementById(id)?.closest('[inert]') === null;
+
+function route(): void {
+  pending = undefined;
+  const { target, params } = current();
+  for (const first of document.querySelectorAll('.stack > :first-child')) reveal(first);
+  const panes = panesAround(target);
+  for (const pane of panes) reveal(pane);
+  remember(target);
+  for (let at = target?.closest('details'); at; at = at.parentElement?.closest('details')) at.open = true;
+  for (const [id, listener] of listeners) if (isShown(id)) listener(params);
+  const isAtTop = target === null || target === panes[0] || target === panes[0]?.querySelector('h2, h3');
+  if (isAtTop) scrollTo(0, 0);
+  else target.scrollIntoView();
+}
+
+export function startRouter(): void {
+  document.documentElement.classList.add('routed');
+  addEventListener('hashchange', route);
+  // A click may lead elsewhere, so the current entry must be complete first.
+  addEventListener('click', flush, { capture: true });
+  const help = document.querySelector<HTMLDetailsElement>('.help');
+  addEventListener('keydown', ({ key, target, ctrlKey, metaKey, altKey }) => {
+    if (ctrlKey || metaKey || altKey || (target as Element).matches('input, select')) return;
+    if (help !== null && (key === '?' || key === 'Escape')) help.open = key === '?' && !help.open;
+    if (/^[1-9]$/.test(key)) document.querySelectorAll<HTMLElement>('.top nav a')[Number(key) - 1]?.click();
+  });
+  route();
+}
+
+/** Calls `listener` with the address's parameters whenever the address leads to the pane of element `id`. */
+export function onRoute(id: string, listener: Listener): void {
+  listeners.set(id, listener);
+  if (isShown(id)) listener(current().params);
+}
+
+/**
+ * Writes the state of element `id` to the address, unless its pane is hidden.
+ *
+ * @param step `push` adds an entry to the browser's history, as for a selection. `replace` does not, as for a zoom.
+ */
+export function record(id: string, params: Params, step: 'push' | 'replace'): void {
+  if (!isShown(id)) return;
+  const given = Object.entries(params).filter(([, value]) => value !== undefined && value !== '');
+  const query = String(new URLSearchParams(given.map(([name, value]) => [name, String(value)])));
+  const hash = `#${id}${query === '' ? '' : `?${query}`}`;
+  const before = location.hash;
+  pending = (): void => {
+    // The reader has gone elsewhere, and the event that says so is still queued.
+    if (location.hash !== before) return;
+    if (hash !== location.hash) history[`${step}State`](null, '', hash);
+    remember(document.getElementById(id));
+  };
+  clearTimeout(timer);
+  if (step === 'push') flush();
+  else timer = setTimeout(flush, replaceAfterMs);
+}
+
+/** Returns a numeric parameter, or undefined if it is absent or not a number. */
+export function numberIn(params: URLSearchParams, name: string): number | undefined {
+  const number = Number.parseFloat(params.get(name) ?? '');
+  return Number.isFinite(number) ? number : undefined;
+}

@@ -1,0 +1,92 @@
+/** The coverage view: what the run did and did not exercise, which qualifies its verdict. */
+import { describeLoad } from '../../harness/load.ts';
+import type { Results } from '../../harness/results.ts';
+import { displayCount, displayText, plural } from '../../history/display.ts';
+import type { Measurements } from '../explain/throughput.ts';
+import { describeCost, describeCoverage, describeFaults } from '../explain/verdict.ts';
+import { type Markup, markup, type Part } from './markup.ts';
+import { section, table } from './page.ts';
+import { facts, type Pane } from './shell.ts';
+import { asSentence, outcomeMeanings } from './summary.ts';
+import type { Timeline } from './timeline-view.ts';
+
+export const coverageView = (results: Results, timeline: Timeline): Pane => ({
+  id: 'coverage',
+  label: 'Coverage',
+  content: [
+    exercised(results, timeline),
+    statistics(timeline.measured),
+    markup`<div class="columns">${marks(results)}${messageTypes(results)}</div>`,
+  ],
+});
+
+const spaced = (name: string): string => name.replaceAll('-', ' ');
+
+function exercised(results: Results, { concurrency, nodes }: Timeline): Part {
+  const { tested, faults, marks, warnings = [], checkers, stats, load } = results;
+  if (tested === undefined) return null;
+  const hasFaults = Object.values(faults).some((count) => count > 0);
+  const done = [
+    `${plural(stats.ok, 'successful op')} from ${plural(concurrency, 'client')} on ${plural(nodes.length, 'node')}`,
+    ...(hasFaults ? [describeFaults(faults)] : []),
+    ...Object.keys(marks)
+      .filter((name) => (marks[name] ?? 0) > 0 && !tested.marksNotReached.includes(name))
+      .map(spaced),
+  ];
+  const left = [
+    ...warnings,
+    ...Object.keys(checkers).flatMap((name) => (checkers[name]?.valid === 'unknown' ? [`${name}: undecided`] : [])),
+    ...(hasFaults ? [] : ['faults of any kind']),
+    ...tested.marksNotReached.map(spaced),
+  ];
+  const list = (look: string, items: readonly string[]): Markup =>
+    markup`<ul class="tags ${look}">${items.map((item) => markup`<li>${displayText(item)}</li>`)}</ul>`;
+  const cost = describeCost(results);
+  return section(
+    'exercised',
+    'Coverage',
+    markup`<p>${asSentence(describeCoverage(results))}${cost === '' ? null : ` Cost: ${cost}.`}${load === undefined ? null : ` Load: ${describeLoad(load)}.`}</p><h3>Not exercised, so not covered by the verdict</h3>${
+      left.length === 0
+        ? markup`<p>Nothing: the run reached all of the target's coverage points.</p>`
+        : list('missed', left)
+    }<h3>Exercised in this run</h3>${list('reached', done)}`,
+  );
+}
+
+export function statistics({ latencies }: Measurements): Markup {
+  const rows = latencies.map(({ f, invoke, ok, refused, fail, info, p50, p95, p99, highest }) => [
+    markup`<code>${f}</code>`,
+    ...[invoke, ok, refused, fail, info].map(displayCount),
+    ...[p50, p95, p99, highest],
+  ]);
+  const head = ['Op', 'Invoked', 'Ok', 'Refused', 'Fail', 'Info', 'Median', 'p95', 'p99', 'Max'];
+  return section(
+    'statistics',
+    'Statistics',
+    table('Statistics', head, rows, 1),
+    markup`<div class="key">${facts([...Object.entries(outcomeMeanings), ['latencies', 'Cover only ok ops.']])}</div>`,
+  );
+}
+
+/** Renders message counts by type, in total and per op. The per-op figure is the one to compare designs by. */
+function messageTypes({ messages }: Results): Part {
+  if (messages === undefined || messages.count === 0) return null;
+  const rows = [['all', messages.count] as const, ...Object.entries(messages.byType)].map(([type, count]) => [
+    markup`<code>${type}</code>`,
+    displayCount(count),
+    (count / Math.max(1, messages.ops)).toFixed(2),
+  ]);
+  return section(
+    'messages',
+    'Messages',
+    table('Messages', ['Type', 'Messages', 'Per op'], rows, 1),
+    markup`<p class="hint">Counts messages between nodes, and between nodes and services. Client messages are excluded.</p>`,
+  );
+}
+
+function marks({ marks }: Results): Part {
+  const rows = Object.entries(marks).map(([name, count]) => [spaced(name), displayCount(count)]);
+  return rows.length === 0
+    ? null
+    : section('marks', 'Coverage points', table('Coverage points', ['Coverage point', 'Count'], rows, 1));
+}

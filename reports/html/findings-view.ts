@@ -1,0 +1,193 @@
+/** The findings view of a run: the summary, and a pane for each checker that has more to show than one line. */
+import type { Verdict } from '../../checkers/checker.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import type { Results } from '../../harness/results.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { displayCount, displayList, displayText, displayTime } from '../../history/display.ts';
+import { eventsBetween } from '../explain/events-between.ts';
+import { describeValidRun } from '../explain/valid-run.ts';
+import {
+  checkerSummary,
+  describeExpected,
+  describeFaults,
+  describeVerdict,
+  isTransactional,
+  violationsOf,
+} from '../explain/verdict.ts';
+import { renderCounterexamples, titleOf } from './counterexample.ts';
+import { hasDetails, renderDetails } from './details.ts';
+import type { Drawn } from './drawing.ts';
+import { renderMoment } from './evidence-picture.ts';
+import { type Markup, markup, type Part } from './markup.ts';
+import { section, table } from './page.ts';
+import { counted, type Pane, panes, signed, verdictLabel } from './shell.ts';
+import { actions, figures, outcomeMeanings, renderEvidence, renderHeadline } from './summary.ts';
+import { hasMessages, type Timeline, timelineLink } from './timeline-view.ts';
+import { ByteBudget, renderTransactional } from './transactional.ts';
+
+/** @param drawn The drawing for each of the run's counterexamples, if it fits on the page. */
+export async function findingsView(
+  results: Results,
+  spec: TestSpec,
+  timeline: Timeline,
+  drawn: readonly (Drawn | undefined)[],
+): Promise<Pane> {
+  const budget = new ByteBudget();
+  const details = new Map<string, Pane>();
+  const names = Object.keys(results.checkers);
+  for (const [name, verdict] of worstCheckersFirst(results)) {
+    const number = names.indexOf(name) + 1;
+    const content =
+      counterexamples(name, results, timeline, drawn) ??
+      (await checkerDetails(`findings-${number}`, name, results, timeline, budget));
+    if (content !== null) details.set(name, { id: `check-${number}`, label: signed(verdict.valid, name), content });
+  }
+  const broken = invariants(results, timeline);
+  if (broken !== null)
+    details.set('invariants', { id: 'check-invariants', label: signed(false, 'invariants'), content: broken });
+  const failed = Object.values(results.checkers).filter(({ valid }) => valid === false).length;
+  return {
+    id: 'findings',
+    label: failed === 0 ? 'Findings' : counted('Findings', displayCount(failed)),
+    content: panes('Findings', 'side', [
+      { id: 'summary', label: 'Summary', content: await summary(results, spec, timeline, details) },
+      ...[...details].sort(([a], [b]) => rankOf(a, results) - rankOf(b, results)).map(([, pane]) => pane),
+    ]),
+  };
+}
+
+/** Ranks the headline's checker first, followed by the other invalid, the unknown, and the valid ones. */
+function rankOf(name: string, { checkers, headline }: Results): number {
+  const valid = checkers[name]?.valid ?? false;
+  return name === headline?.checker ? 0 : valid === false ? 1 : valid === true ? 3 : 2;
+}
+
+const worstCheckersFirst = (results: Results): [string, Verdict][] =>
+  Object.entries(results.checkers).sort(([a], [b]) => rankOf(a, results) - rankOf(b, results));
+
+async function summary(
+  results: Results,
+  spec: TestSpec,
+  timeline: Timeline,
+  details: ReadonlyMap<string, Pane>,
+): Promise<Markup> {
+  const { valid, warnings = [] } = results;
+  const held = valid === true ? describeValidRun(results, timeline.lines) : undefined;
+  const expected = describeExpected(results);
+  const [worst] = worstCheckersFirst(results);
+  const isLocated = timeline.problems.length > 0;
+  const untested = held?.untested ?? [];
+  const caveats = warnings
+    .filter((warning) => !untested.includes(warning))
+    .map((warning) => markup`<p class="warning">Warning: ${warning}</p>`);
+  return markup`${renderHeadline('headline', held?.line ?? describeVerdict(results), results)}${valid === false ? null : caveats}${
+    untested.length === 0
+      ? null
+      : markup`<div class="untested"><h3>Limits of this verdict</h3><ul>${untested.map((gap) => markup`<li>${displayText(gap)}</li>`)}</ul></div>`
+  }${valid === false ? await renderEvidence('summary', results, timeline) : null}${actions([
+    [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
+    ['op-timeline', isLocated ? 'Show in the timeline' : 'Open the timeline'],
+    [isLocated && hasMessages(timeline) && 'message-diagram', 'Show the messages'],
+    [valid === true && 'coverage', 'See the coverage'],
+  ])}${valid === false ? caveats : null}${expected === undefined ? null : markup`<p class="expected">${expected}</p>`}<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>${playground(results, spec)}${section(
+    'outcomes',
+    'Ops',
+    outcomes(results.stats),
+  )}${checkers(results, details)}`;
+}
+
+/** Points to the playground, which is generated on demand. The script reveals the link under `ftest serve`. */
+function playground({ store }: Results, { runtime, config, simulator }: TestSpec): Part {
+  if (store === null || simulator !== undefined || !capabilitiesOf(runtime).deterministic) return null;
+  const link = config === undefined ? markup`<a href="playground.html" hidden>the playground</a>` : null;
+  return markup`<p class="playground">Step through this run, or change it: ${link}<code>${asTyped(`ftest playground ${shellWord(store)}`)}</code></p>`;
+}
+
+function outcomes({ invoke, ok, fail, info, refused = 0 }: Results['stats']): Markup {
+  const counts = { ok, refused, fail: fail - refused, info };
+  const share = (count: number): string =>
+    count < invoke / 1000 || count === 0 ? '' : `, ${((100 * count) / invoke).toFixed(1)} %`;
+  return figures(
+    (['ok', 'refused', 'fail', 'info'] as const).map((outcome) => [
+      displayCount(counts[outcome]),
+      `${outcome}${share(counts[outcome])}`,
+      outcomeMeanings[outcome],
+    ]),
+  );
+}
+
+function checkers(results: Results, details: ReadonlyMap<string, Pane>): Markup {
+  const rows = worstCheckersFirst(results).map(([name, verdict]) => [
+    details.has(name) ? markup`<a href="#${details.get(name)!.id}">${name}</a>` : name,
+    verdictLabel(verdict.valid),
+    checkerSummary(name, verdict, results) || summaryWithoutCounts(name, results),
+  ]);
+  return section('checkers', 'Checkers', table('Checkers', ['Checker', 'Verdict', 'Findings'], rows));
+}
+
+/** Summarizes the `faults` and `invariants` checkers, whose verdicts have no counts. */
+function summaryWithoutCounts(name: string, { faults, checkers }: Results): string {
+  if (name === 'faults') return `${describeFaults(faults)} injected`;
+  const watched = checkers[name]?.watched;
+  return Array.isArray(watched) && watched.length > 0 ? `${displayText(displayList(watched.map(String)))} held` : '';
+}
+
+function counterexamples(
+  name: string,
+  results: Results,
+  timeline: Timeline,
+  drawn: readonly (Drawn | undefined)[],
+): Markup | undefined {
+  const examples = violationsOf(results).flatMap(({ checker, failure }, i) => {
+    if (checker !== name) return [];
+    const between = eventsBetween(failure, timeline.faults, results.nodeChanges, timeline.lines);
+    return [{ name: `${i + 1}`, title: titleOf(checker, failure), failure, between, drawn: drawn[i] }];
+  });
+  const [first] = examples;
+  if (first === undefined) return undefined;
+  return section(
+    first.name === '1' ? 'violations' : `violations-${first.name}`,
+    examples.length === 1 ? 'Counterexample' : `${examples.length} counterexamples`,
+    renderCounterexamples(examples, timeline),
+  );
+}
+
+/** Checkers whose results are rendered separately. */
+const shownElsewhere: ReadonlySet<string> = new Set(['stats', 'faults', 'invariants']);
+
+const tooLarge = markup`<p class="hint">The details are too large for this page. See results.json.</p>`;
+
+async function checkerDetails(
+  id: string,
+  name: string,
+  { checkers, headline }: Results,
+  timeline: Timeline,
+  budget: ByteBudget,
+): Promise<Markup | null> {
+  const verdict = checkers[name]!;
+  if (isTransactional(verdict)) {
+    const anomalies = await renderTransactional(id, verdict, timeline.lines, budget, headline?.code);
+    return section(id, `Transactions: ${name}`, anomalies);
+  }
+  if (shownElsewhere.has(name) || !hasDetails(verdict)) return null;
+  return section(id, `Details: ${name}`, budget.fit(renderDetails(id, verdict, timeline)) ?? tooLarge);
+}
+
+function invariants({ brokenInvariants }: Results, timeline: Timeline): Part {
+  const [first] = brokenInvariants;
+  if (first === undefined) return null;
+  const rows = brokenInvariants.map(({ name, time, node, reason }) => [
+    name,
+    timelineLink(displayTime(time), time),
+    node,
+    reason,
+  ]);
+  return section(
+    'invariants',
+    'Invariant violations',
+    table('Invariant violations', ['Invariant', 'First violated', 'Node', 'Reason'], rows),
+    renderMoment(first.time, [first.node], first.name, timeline),
+  );
+}

@@ -1,0 +1,79 @@
+/** The view of the nodes: what each one served, what happened to it, and its log. */
+import { displayCount, displayText, displayTime, plural } from '../../history/display.ts';
+import type { Span } from '../explain/spans.ts';
+import { groupBy } from './group-by.ts';
+import { markup, type Part } from './markup.ts';
+import { type Near, renderNodeLogs } from './node-logs.ts';
+import { section, table } from './page.ts';
+import { counted, type Pane, panes } from './shell.ts';
+import { type Timeline, timelineLink } from './timeline-view.ts';
+
+const changesMax = 500;
+
+interface Nodes {
+  /** The nodes that the headline mentions. */
+  readonly named: readonly string[];
+  /** All ops of the run, or undefined if there are too many to embed. */
+  readonly spans: readonly Span[] | undefined;
+  readonly logs: Near | undefined;
+}
+
+export function nodesView(timeline: Timeline, nodes: Nodes): Pane {
+  const { nodeChanges } = timeline;
+  const logs = nodes.logs === undefined ? null : renderNodeLogs(nodes.logs, timeline.nodes);
+  const noLogs = section('node-logs', 'Node logs', markup`<p>The nodes wrote no logs.</p>`);
+  const label = counted('Role changes', displayCount(nodeChanges.length));
+  return {
+    id: 'nodes',
+    label: 'Nodes and logs',
+    content: panes('Nodes and logs', 'row', [
+      { id: 'nodes-pane', label: 'Nodes', content: nodeTable(timeline, nodes) },
+      { id: 'logs-pane', label: 'Logs', content: logs ?? noLogs },
+      ...(nodeChanges.length === 0 ? [] : [{ id: 'roles-pane', label, content: roleChanges(timeline) }]),
+    ]),
+  };
+}
+
+function nodeTable({ nodes, nodeChanges, faults }: Timeline, { named, spans, logs }: Nodes): Part {
+  const served = groupBy(spans ?? [], ({ node }) => node);
+  const outcomes = spans === undefined ? [] : (['ok', 'refused', 'fail', 'info'] as const);
+  const hasRoles = nodeChanges.length > 0;
+  const rows = nodes.map((id) => {
+    const changes = nodeChanges.filter(({ node }) => node === id);
+    const led = new Set(changes.filter(({ primary }) => primary).map(({ term }) => term));
+    const hits = groupBy(
+      faults.filter((fault) => fault.nodes.includes(id)),
+      ({ f }) => f,
+    );
+    const hasLog = logs?.lines.some(({ node }) => node === id) === true;
+    return [
+      markup`${displayText(id)}${named.includes(id) ? markup` <span class="count wrong">in the headline</span>` : null}`,
+      ...(hasRoles ? [displayText(changes.at(-1)?.role ?? ''), led.size === 0 ? '' : plural(led.size, 'term')] : []),
+      [...hits].map(([f, { length }]) => `${length} × ${displayText(f)}`).join(', '),
+      hasLog ? markup`<a href="#node-logs?node=${encodeURIComponent(id)}">log</a>` : '',
+      ...outcomes.map((outcome) => displayCount(served.get(id)?.filter(({ type }) => type === outcome).length ?? 0)),
+    ];
+  });
+  const head = ['Node', ...(hasRoles ? ['Last role', 'Leader in'] : []), 'Faults on the node', 'Log'];
+  const counts = outcomes.map((outcome) => `Ops ${outcome}`);
+  return section('node-list', 'Nodes', table('Nodes', [...head, ...counts], rows, head.length));
+}
+
+function roleChanges({ nodeChanges }: Timeline): Part {
+  const rows = nodeChanges
+    .slice(0, changesMax)
+    .map(({ time, node, role, term }) => [
+      timelineLink(displayTime(time), time),
+      displayText(node),
+      displayText(role),
+      term,
+    ]);
+  return section(
+    'role-changes',
+    'Role changes',
+    table('Role changes', ['Time', 'Node', 'New role', 'Term'], rows),
+    nodeChanges.length > rows.length
+      ? markup`<p class="hint">Showing the first ${rows.length} of ${displayCount(nodeChanges.length)}.</p>`
+      : null,
+  );
+}

@@ -1,0 +1,92 @@
+/** The first screen of a report: the headline, its sentences, and the picture of its evidence. */
+import type { Verdict } from '../../checkers/checker.ts';
+import type { Finding } from '../../checkers/properties/findings.ts';
+import { displayText } from '../../history/display.ts';
+import { sentencesOf } from '../explain/headline.ts';
+import { type Lines, type Span, spansOf } from '../explain/spans.ts';
+import { casesOf, isTransactional } from '../explain/verdict.ts';
+import { canBeDrawn, renderCycle } from './cycle-graph.ts';
+import { annotate } from './evidence-notes.ts';
+import { type Backdrop, renderMoment, renderOps } from './evidence-picture.ts';
+import { type Markup, markup, type Part } from './markup.ts';
+import { type Explained, evidenceOps, headlineFailure } from './problems.ts';
+
+export const asSentence = (text: string): string =>
+  text === '' ? '' : `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.$/, '')}.`;
+
+/** Renders `line` as the headline. The evidence and its context follow. */
+export function renderHeadline(id: string, line: string, { headline }: Pick<Explained, 'headline'>): Markup {
+  const { evidence = '' } = headline ?? {};
+  const rest = headline === undefined ? [] : sentencesOf(headline).filter((sentence) => sentence !== evidence);
+  return markup`<h2 class="headline" id="${id}">${displayText(asSentence(line).slice(0, -1))}</h2>${
+    evidence === '' ? null : markup`<p class="lead">${evidence}</p>`
+  }${rest.length === 0 ? null : markup`<p class="context">${rest.join(' ')}</p>`}`;
+}
+
+/** Draws the headline's evidence, and the cycle of the anomaly that it names. `id` is a prefix for element IDs. */
+export async function renderEvidence(id: string, results: Explained, backdrop: Backdrop): Promise<Part> {
+  const { headline, checkers } = results;
+  const { code, checker = '', window, nodes = [] } = headline ?? {};
+  const spans = evidenceOps(results, backdrop.lines);
+  if (spans.length === 0)
+    return window === undefined ? null : renderMoment(window.toNs, nodes, code ?? checker, backdrop);
+  const verdict = checkers[checker];
+  const reported = { code, ...findingIn(verdict, code), impossible: headlineFailure(results)?.completion };
+  const shown = code === 'wrong-total' ? withConcurrentWrites(spans, backdrop.lines) : spans;
+  const picture = renderOps(annotate(shown, reported), backdrop, window?.fromNs);
+  const [example] = verdict !== undefined && isTransactional(verdict) ? casesOf(verdict, code ?? '') : [];
+  if (code === undefined || example?.steps === undefined || !canBeDrawn(example)) return picture;
+  const cycle = new Map(spansOf(backdrop.lines, example.ops).map((span) => [span.index, span]));
+  return markup`${picture}<div class="case">${await renderCycle(`${id}-cycle`, code, example.steps, cycle, backdrop.lines)}</div>`;
+}
+
+/** How many entries before a read are searched for concurrent ops, and how many such ops are drawn. */
+const linesBack = 500;
+const concurrentMax = 5;
+
+/** Adds the writes that overlap a single read and may have taken effect, unless they are too many to draw. */
+function withConcurrentWrites(spans: readonly Span[], lines: Lines): readonly Span[] {
+  const [read] = spans;
+  if (spans.length > 1 || read?.completion === undefined) return spans;
+  const from = Math.max(0, read.index - linesBack);
+  const near = Array.from({ length: read.completion - from }, (_, i) => from + i).filter(
+    (line) => lines.op(line).type === 'invoke',
+  );
+  const all = spansOf(lines, near).filter(
+    ({ index, input, type, completion = Number.POSITIVE_INFINITY }) =>
+      index === read.index || (input !== null && (type === 'ok' || type === 'info') && completion > read.index),
+  );
+  return all.length > concurrentMax + 1 ? spans : all;
+}
+
+/** Returns the first finding of a kind, and the verdict that has it, which may be that of one key. */
+function findingIn(
+  verdict: Verdict | undefined,
+  kind: string | undefined,
+): { verdict?: Verdict; focus?: Finding['focus'] } {
+  const ofKeys = Array.isArray(verdict?.results) ? verdict.results.map((result) => result?.verdict) : [];
+  for (const one of [verdict, ...ofKeys] as (Verdict | undefined)[]) {
+    const finding = Array.isArray(one?.findings) ? one.findings.find((each) => each?.kind === kind) : undefined;
+    if (one?.valid === false && finding !== undefined) return { verdict: one, focus: finding.focus };
+  }
+  return {};
+}
+
+/** Renders links as buttons. An entry without a target is skipped. */
+export const actions = (links: readonly (readonly [target: string | false | undefined, text: string])[]): Markup =>
+  markup`<p class="actions">${links.map(([target, text]) => (target ? markup`<a href="#${target}">${text}</a>` : null))}</p>`;
+
+/** Renders figures, each with its name and an optional explanation. */
+export const figures = (rows: readonly (readonly [number: string, name: string, meaning?: string])[]): Markup =>
+  markup`<dl class="figures">${rows.map(
+    ([number, name, meaning]) =>
+      markup`<div><dt>${name}</dt><dd>${number}</dd>${meaning === undefined ? null : markup`<dd class="meaning">${meaning}</dd>`}</div>`,
+  )}</dl>`;
+
+/** The meaning of each outcome of an op. */
+export const outcomeMeanings = {
+  ok: 'Took effect, and returned a result.',
+  refused: 'The precondition was not met, as when a compare-and-set finds another value. This is a normal answer.',
+  fail: 'Certainly did not take effect, as when no leader is known. This is not a violation by itself.',
+  info: 'Indeterminate, as after a timeout. It may have taken effect or not, and the checkers allow both.',
+} as const;
