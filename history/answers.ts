@@ -51,6 +51,7 @@ const refusedCas = 'precondition-failed';
  * plain acknowledgements, and turns a cas that returned false into a failure. Any other response to a write is a gap.
  */
 export function withNormalizedResponses(history: History): History {
+  if (history.packed !== undefined) return history;
   const edits = new Edits(history);
   const gaps = new Gaps();
   const hasExtras = history.hasExtras;

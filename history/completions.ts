@@ -17,6 +17,7 @@ const observingMicroOps = new Set(['r', 'read', 'rp', 'send', 'delete']);
  * `validatePairing`) and takes linear time.
  */
 export function validateCompletions(history: History, file = 'history'): void {
+  if (history.packed !== undefined) return;
   for (const invocation of history.clientInvocations()) {
     const completion = history.completionOf(invocation);
     if (completion < 0) continue;

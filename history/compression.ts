@@ -1,7 +1,6 @@
 /** Decompresses gzip input, and zstd input if Node supports it. */
 import { Buffer } from 'node:buffer';
-import { pipeline, Readable, type Transform } from 'node:stream';
-import * as zlib from 'node:zlib';
+import type { Transform } from 'node:stream';
 
 const chunkLength = 256 * 1024;
 
@@ -13,21 +12,17 @@ export interface Decompression {
 }
 
 /** Node supports zstd from version 22.15, which its type declarations may lack. */
-const { createZstdDecompress } = zlib as { createZstdDecompress?: (options: { chunkSize: number }) => Transform };
+type Zlib = Partial<Record<Codec['factory'], (options: { chunkSize: number }) => Transform>>;
 
 interface Codec {
   readonly name: string;
   readonly magic: readonly number[];
-  readonly unpack: (() => Transform) | undefined;
+  readonly factory: 'createGunzip' | 'createZstdDecompress';
 }
 
 const codecs: readonly Codec[] = [
-  { name: 'gzip', magic: [0x1f, 0x8b], unpack: () => zlib.createGunzip({ chunkSize: chunkLength }) },
-  {
-    name: 'zstd',
-    magic: [0x28, 0xb5, 0x2f, 0xfd],
-    unpack: createZstdDecompress && (() => createZstdDecompress({ chunkSize: chunkLength })),
-  },
+  { name: 'gzip', magic: [0x1f, 0x8b], factory: 'createGunzip' },
+  { name: 'zstd', magic: [0x28, 0xb5, 0x2f, 0xfd], factory: 'createZstdDecompress' },
 ];
 
 const headLength = 4;
@@ -49,12 +44,14 @@ export async function* decompressed(
     yield* chunks;
     return;
   }
-  const { name, unpack } = packing;
+  const { name, factory } = packing;
+  const [zlib, { pipeline, Readable }] = await Promise.all([import('node:zlib'), import('node:stream')]);
+  const unpack = (zlib as Zlib)[factory];
   if (unpack === undefined) {
     return refuse('a history', `${name} data, which requires Node 22.15 or later: unpack it first (${name} -d)`);
   }
   const whole = Readable.from(startingWith(head, chunks));
-  const stream = unpack();
+  const stream = unpack({ chunkSize: chunkLength });
   pipeline(whole, stream, () => {});
   try {
     yield* stream as AsyncIterable<Uint8Array>;

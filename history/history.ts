@@ -7,6 +7,7 @@ import { type Gap, Gaps } from './gaps.ts';
 import { HistoryError } from './malformed.ts';
 import type { Op, OpType, Process } from './op.ts';
 import { OpenCalls } from './open-calls.ts';
+import { type PackedTransactions, unpackLine } from './packed-transactions.ts';
 import { exactInteger, Keyword, type Value, valueKey } from './value.ts';
 
 /** `History.types` holds indexes into this list. */
@@ -49,7 +50,7 @@ interface Columns {
   readonly extras: readonly Extra[];
   readonly cutAtLine: number | undefined;
   /** Explicit pairing, if it cannot be derived from processes and line order. See `History.reordered`. */
-  readonly pairs?: Int32Array;
+  readonly pairs?: Int32Array | undefined;
   readonly clientNames?: ReadonlyMap<number, string>;
   readonly realTime?: boolean;
   readonly notes?: readonly string[];
@@ -57,6 +58,9 @@ interface Columns {
   readonly gaps?: readonly Gap[];
   readonly lacksExtras?: boolean;
   readonly nilWasZero?: boolean;
+  /** Computes an entry of `values` that is missing. */
+  readonly valueOfId?: (id: number) => Value;
+  readonly packed?: PackedTransactions | undefined;
 }
 
 const noNames: ReadonlyMap<number, string> = new Map();
@@ -104,6 +108,8 @@ export class History {
   readonly lacksExtras: boolean;
   /** Whether the format writes the initial value as 0, and the reader replaced it with nil. */
   readonly nilWasZero: boolean;
+  /** The transactions in columns, if the reader stored them that way. They need no normalization or validation. */
+  readonly packed: PackedTransactions | undefined;
   readonly #columns: Columns;
   #pairs: Int32Array | undefined;
   #hasCompounds: boolean | undefined;
@@ -130,7 +136,9 @@ export class History {
     this.gaps = columns.gaps ?? [];
     this.lacksExtras = columns.lacksExtras ?? false;
     this.nilWasZero = columns.nilWasZero ?? false;
+    this.packed = columns.packed;
     this.#pairs = columns.pairs;
+    this.#isPaired = columns.packed !== undefined;
   }
 
   /** Quickly tests whether two lines have the same value. May return false for equal compound values. */
@@ -146,6 +154,7 @@ export class History {
 
   /** Whether any value is an object other than a keyword, such as a list or map. */
   get hasCompounds(): boolean {
+    if (this.#columns.valueOfId !== undefined) return this.length > 0;
     this.#hasCompounds ??= this.#columns.values.some(
       (value) => typeof value === 'object' && value !== null && !(value instanceof Keyword),
     );
@@ -200,7 +209,9 @@ export class History {
 
   /** Returns a copy with some columns replaced. */
   revised(changes: Partial<Columns>): History {
-    return new History({ ...this.#columns, ...changes });
+    const changesOps = Object.values(changes).some((column) => ArrayBuffer.isView(column));
+    const unpacked = changesOps && this.packed !== undefined ? { packed: undefined, pairs: undefined } : {};
+    return new History({ ...this.#columns, ...unpacked, ...changes });
   }
 
   /** Builds a history from ops. Throws a RangeError for a process number that is not an integer in [0, 2^31). */
@@ -247,7 +258,10 @@ export class History {
   /** Returns the line's value, or null if it has none. */
   value(i: number): Value {
     const code = this.#columns.valueCodes[i]!;
-    return code < firstTableCode ? code : this.#columns.values[code - firstTableCode]!;
+    if (code < firstTableCode) return code;
+    const { values, valueOfId } = this.#columns;
+    const value = values[code - firstTableCode];
+    return value === undefined && valueOfId !== undefined ? valueOfId(code - firstTableCode) : value!;
   }
 
   /** Returns the line's error, if any. */
@@ -367,6 +381,7 @@ export class History {
       extraIds: columns.extraIds && permuted(columns.extraIds, order, new Int32Array(length)),
       lines,
       pairs,
+      packed: undefined,
     });
   }
 
@@ -377,6 +392,41 @@ export class History {
     for (let i = 0, at = 0; i < this.length; i++) if (matches(i)) lines[at++] = i;
     return lines;
   }
+}
+
+/** The process, the one-based file line, and the type code of the completion of each transaction. */
+type TransactionColumns = Readonly<Record<'process' | 'line' | 'type', ArrayLike<number>>>;
+
+/** Builds a history of `txn` ops without times. The value of a line is unpacked when it is first read. */
+export function packedHistory(packed: PackedTransactions, { process, line, type }: TransactionColumns): History {
+  const length = 2 * process.length;
+  const column = (): Int32Array => new Int32Array(length);
+  const [processes, lines, valueCodes, pairs] = [column(), column(), column(), column()];
+  const types = new Uint8Array(length);
+  for (let i = 0; i < length; i++) {
+    processes[i] = process[i >>> 1]!;
+    lines[i] = line[i >>> 1]!;
+    types[i] = (i & 1) === 0 ? invokeCode : type[i >>> 1]!;
+    valueCodes[i] = nullValueCode + 1 + i;
+    pairs[i] = i ^ 1;
+  }
+  const values = new Array<Value>(1 + length);
+  values[0] = null;
+  return new HistoryBuilder().build().revised({
+    length,
+    times: new Float64Array(length).fill(Number.NaN),
+    processes,
+    types,
+    fIds: column(),
+    keyIds: column().fill(-1),
+    valueCodes,
+    lines,
+    pairs,
+    fNames: length > 0 ? ['txn'] : [],
+    values,
+    valueOfId: (id) => (values[id] ??= unpackLine(packed, id - 1)),
+    packed,
+  });
 }
 
 function permuted<Column extends Float64Array | Int32Array | Uint8Array>(
@@ -707,7 +757,8 @@ export class HistoryBuilder {
   }
 }
 
-function moved<Column extends Float64Array | Int32Array | Uint8Array>(from: Column, to: Column): Column {
+/** Copies a column into a longer one. */
+export function moved<Column extends Float64Array | Int32Array | Uint8Array>(from: Column, to: Column): Column {
   to.set(from);
   return to;
 }

@@ -14,7 +14,7 @@ const valueNames = ['value', 'v', 'val', 'result', 'element'];
  * is a transaction, renames them all to `txn`. Takes linear time.
  */
 export function withMicroOps(history: History): History {
-  if (!history.hasCompounds) return history;
+  if (!history.hasCompounds || history.packed !== undefined) return history;
   const values = new Map<number, Value>();
   let transactions = 0;
   const invocations = history.clientInvocations();

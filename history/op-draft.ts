@@ -139,7 +139,7 @@ function typeOf(value: Value): OpType | undefined {
   return isType(word) ? word : undefined;
 }
 
-const isType = (name: string | undefined): name is OpType =>
+export const isType = (name: string | undefined): name is OpType =>
   name === 'invoke' || name === 'ok' || name === 'fail' || name === 'info';
 
 /** Parses a time in nanoseconds. Dates are relative to 1970. */

@@ -1,6 +1,6 @@
 /** Reads histories, detecting their format, encoding, and compression. */
 import { Buffer } from 'node:buffer';
-import { createReadStream, statSync } from 'node:fs';
+import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:fs';
 import { withNumberedClients } from './clients.ts';
 import { decompressed } from './compression.ts';
 import { type Decode, decoderOf, encodingHeadLength } from './encoding.ts';
@@ -51,7 +51,7 @@ export async function readHistory(
 ): Promise<History> {
   if (typeof input !== 'string') return readChunks(input, options);
   const clients = statSync(input).isDirectory() ? operationFilesIn(input) : [];
-  const chunks = clients.length > 0 ? joined(clients) : createReadStream(input, { highWaterMark: chunkLength });
+  const chunks = clients.length > 0 ? joined(clients) : chunksOf(input);
   const history = await readChunks(chunks, { file: input, ...options });
   if (clients.length > 0) {
     const watches = watchFilesIn(input);
@@ -61,10 +61,31 @@ export async function readHistory(
   return report === undefined ? history : history.withGaps(unreadFilesIn(report, [input]));
 }
 
+/** Reads a regular file synchronously, because a stream costs more than parsing a short history. A pipe could block. */
+async function* chunksOf(path: string): AsyncGenerator<Uint8Array, void, void> {
+  const stats = statSync(path);
+  if (!stats.isFile()) return yield* createReadStream(path, { highWaterMark: chunkLength }) as AsyncIterable<Buffer>;
+  const file = openSync(path, 'r');
+  try {
+    for (let left = stats.size; ; ) {
+      // The file may have grown, so only an empty read ends it.
+      const chunk = Buffer.allocUnsafe(left > 0 ? Math.min(left, chunkLength) : 1 << 16);
+      const length = readSync(file, chunk);
+      if (length === 0) return;
+      left -= length;
+      // Let timers and signal handlers run.
+      await new Promise(setImmediate);
+      yield chunk.subarray(0, length);
+    }
+  } finally {
+    closeSync(file);
+  }
+}
+
 /** Concatenates the files, with a newline after each. */
 async function* joined(files: readonly string[]): AsyncGenerator<Uint8Array, void, void> {
   for (const file of files) {
-    yield* createReadStream(file, { highWaterMark: chunkLength }) as AsyncIterable<Uint8Array>;
+    yield* chunksOf(file);
     yield Uint8Array.of(0x0a);
   }
 }

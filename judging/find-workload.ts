@@ -125,6 +125,8 @@ const readsAndWrites = ['r', 'read', 'w', 'write'];
 /** Returns the sorted names of the micro-ops in values such as `[["r", 1, null], ["append", 2, 5]]`. */
 function microFsOf(history: History): readonly string[] {
   if (!history.hasCompounds) return [];
+  const { packed } = history;
+  if (packed !== undefined) return ['r', 'w'].filter((_, isWrite) => packed.isWrite.includes(isWrite));
   const names = new Set<string>();
   for (const line of history.clientInvocations()) {
     const value = history.value(line);

@@ -4,8 +4,12 @@ import { entriesOf, fieldOf } from '../history/value.ts';
 
 /** Returns the distinct names of the ops that clients invoked, sorted. */
 export function fsOf(history: History): readonly string[] {
-  const isUsed = new Uint8Array(history.fNames.length);
-  for (const line of history.clientInvocations()) isUsed[history.fIds[line]!] = 1;
+  const [lines, isUsed] = [history.clientInvocations(), new Uint8Array(history.fNames.length)];
+  for (let i = 0, unseen = isUsed.length; i < lines.length && unseen > 0; i++) {
+    const id = history.fIds[lines[i]!]!;
+    unseen -= 1 - isUsed[id]!;
+    isUsed[id] = 1;
+  }
   return history.fNames.filter((_, id) => isUsed[id] === 1).sort();
 }
 

@@ -5,7 +5,7 @@ import { isArray, nameOf } from '../history/value.ts';
 
 /** Throws a HistoryError at the first predicate read `[:rp predicate result]`. Linear. */
 export function refusePredicateReads(history: History, file: string): void {
-  if (!history.hasCompounds) return;
+  if (!history.hasCompounds || history.packed !== undefined) return;
   for (const line of history.clientInvocations()) {
     const value = history.value(line);
     if (isArray(value) && value.some((micro) => isArray(micro) && nameOf(micro[0]) === 'rp')) {

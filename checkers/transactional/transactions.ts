@@ -4,10 +4,11 @@
  */
 
 import { failCode, type History, okCode } from '../../history/history.ts';
+import { Numbering } from '../../history/numbering.ts';
+import type { PackedTransactions } from '../../history/packed-transactions.ts';
 import { formatValue, isArray, nameOf, type Value } from '../../history/value.ts';
 import { ModelMismatch } from '../models/model.ts';
 import { int32Column, uint8Column } from './columns.ts';
-import { Numbering } from './numbering.ts';
 
 /** The transaction completed with `ok`. */
 export const COMMITTED = 0;
@@ -88,6 +89,7 @@ export function transactionsOf(
   initial: Value = null,
 ): Transactions {
   const timeline = timelineOf(history);
+  if (history.packed !== undefined && shape === 'registers' && initial === null) return adopt(timeline, history.packed);
   const { length, invocation, completion, fate } = timeline;
   const start = int32Column(length + 1);
   for (let t = 0; t < length; t++) {
@@ -135,6 +137,25 @@ export function transactionsOf(
   return {
     ...timeline,
     microOps: { length: count, start, transaction, kind, key, value, size },
+    keys: keys.values,
+    values: values.values,
+    numberOf: (given) => values.find(given),
+  };
+}
+
+/** Shares the columns of a packed history, whose ids for nil and for an unread value are NIL and UNKNOWN. */
+function adopt(timeline: Timeline, packed: PackedTransactions): Transactions {
+  const { start, transaction, isWrite, key, value, keys, values } = packed;
+  const { length } = key;
+  const kind = uint8Column(length);
+  const size = int32Column(length);
+  for (let m = 0; m < length; m++) {
+    kind[m] = isWrite[m] === 1 ? WRITE : READ;
+    if (value[m] === UNKNOWN) size[m] = UNKNOWN;
+  }
+  return {
+    ...timeline,
+    microOps: { length, start, transaction, kind, key, value, size },
     keys: keys.values,
     values: values.values,
     numberOf: (given) => values.find(given),

@@ -3,14 +3,26 @@
  * and a line of `=` separates sessions.
  */
 import type { History } from '../history.ts';
+import type { Value } from '../value.ts';
 import { LineReader } from './line-reader.ts';
+import type { PlainText } from './plain-text.ts';
 import { parseIntegerOrNull } from './session-text.ts';
-import { historyOfSessions, type SessionTransaction } from './sessions.ts';
+import { Sessions } from './sessions.ts';
 
 export class AwditTestReader extends LineReader {
-  readonly #transactions: SessionTransaction[] = [];
+  readonly #sessions = new Sessions();
   #session = 0;
-  #open: SessionTransaction | undefined;
+  #open: number | undefined;
+
+  protected override readPlainLine(text: PlainText): boolean {
+    const isWrite = text.skip(0x77);
+    if (!(isWrite || text.skip(0x72)) || !text.skip(0x20)) return false;
+    const key = text.integerBefore(0x20);
+    const value = key < 0 ? -1 : text.integer();
+    if (value < 0 || !text.endLine()) return false;
+    this.#add(isWrite, key, value);
+    return true;
+  }
 
   protected override readLine(text: string): void {
     const line = text.trim();
@@ -25,14 +37,15 @@ export class AwditTestReader extends LineReader {
     if ((f !== 'r' && f !== 'w') || ofKey === undefined || found === undefined || more !== undefined) {
       this.malformed(1, 'r key value, w key value, or a line of - or =', line.slice(0, 40));
     }
-    if (this.#open === undefined) {
-      this.#open = { session: this.#session, line: this.line, committed: true, events: [] };
-      this.#transactions.push(this.#open);
-    }
-    this.#open.events.push({ isWrite: f === 'w', key: ofKey, value: found });
+    this.#add(f === 'w', ofKey, found);
+  }
+
+  #add(isWrite: boolean, key: Value, value: Value): void {
+    this.#open ??= this.#sessions.begin(this.#session, this.line, true);
+    this.#sessions.add(this.#open, isWrite, key, value);
   }
 
   protected override build(): History {
-    return historyOfSessions(this.#transactions);
+    return this.#sessions.build();
   }
 }

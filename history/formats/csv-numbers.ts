@@ -34,7 +34,7 @@ export class CsvNumbers {
     // A program that prints three decimals does so for whole numbers too, and semicolons go with decimal commas.
     if (separator === ';') this.#mayGroupByPoints = true;
     if (/^-?\d+$/.test(text)) {
-      this.#mayGroupByPoints = true;
+      this.noteInteger();
       return exactInteger(BigInt(text));
     }
     const match = grouped.exec(text);
@@ -53,6 +53,11 @@ export class CsvNumbers {
     this.#mayGroupByPoints ||= mark === '.';
     const whole = (decimals === undefined ? text : text.slice(0, -decimals.length - 1)).replace(/[^\d-]/g, '');
     return decimals === undefined ? exactInteger(BigInt(whole)) : Number(`${whole}.${decimals}`);
+  }
+
+  /** Records that the table has a quantity without a point. */
+  noteInteger(): void {
+    this.#mayGroupByPoints = true;
   }
 
   /** A number that remains ambiguous given everything read so far. */

@@ -8,11 +8,12 @@ import { fieldOfName } from '../atoms.ts';
 import { type Extra, type History, HistoryBuilder } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { OpDraft, processNames, typeNames } from '../op-draft.ts';
-import { formatValue, setField, type Value } from '../value.ts';
+import { formatValue, isArray, setField, type Value } from '../value.ts';
 import { CsvNumbers, numberInName, Spellings } from './csv-numbers.ts';
 import { parseEdn } from './edn.ts';
 import { parseJson } from './json.ts';
 import { LineReader } from './line-reader.ts';
+import type { PlainText } from './plain-text.ts';
 
 interface Columns {
   readonly separator: string;
@@ -44,7 +45,11 @@ export function isOtherTable(text: string): boolean {
   });
 }
 
+/** A name of the type column, or a character that may hide one until the cells are normalized. */
+const mayBeHeader = new RegExp(`type|${typeNames.join('|')}|[^\\t -!#-~]`, 'i');
+
 function columnsIn(line: string): Columns | undefined {
+  if (!mayBeHeader.test(line)) return undefined;
   for (const separator of separators) {
     const names = (cellsOf(line, separator) ?? []).map(({ text }) => text.normalize('NFKC').trim().toLowerCase());
     const has = (...known: readonly string[]): boolean => names.some((name) => known.includes(name));
@@ -88,6 +93,20 @@ function cellsOf(line: string, separator: string): readonly Cell[] | undefined {
   return cells;
 }
 
+const quote = 0x22;
+
+/** Words that a cell does not hold as text. */
+const constant = /^(?:nil|null|true|false)$/i;
+
+/** Reads a cell that is a word or a plain value. A list may contain commas only if `mayHaveCommas` is set. */
+function plainCell(text: PlainText, mayHaveCommas: boolean): Value | undefined {
+  const start = text.pos;
+  const word = text.word()?.name;
+  if (word !== undefined) return word === 'nil' ? null : constant.test(word) ? undefined : word;
+  const value = text.value();
+  return isArray(value) && !mayHaveCommas && text.bytes.subarray(start, text.pos).includes(0x2c) ? undefined : value;
+}
+
 const lineLengthMax = 1 << 20;
 
 const isOpType = ({ text }: Cell): boolean => /^:?(?:invoke|ok|fail|info)$/i.test(text);
@@ -106,6 +125,35 @@ export class CsvReader extends LineReader {
   #columns: Columns | undefined;
   /** The partial row, if a quoted cell spans several lines. */
   #open = '';
+  readonly #plainCells: (Value | undefined)[] = [];
+
+  protected override readPlainLine(text: PlainText): boolean {
+    if (this.#columns === undefined || this.#open !== '') return false;
+    const { separator, names } = this.#columns;
+    const cells = this.#plainCells;
+    for (let i = 0; i < names.length; i++) {
+      if (i > 0 && !text.skip(separator.charCodeAt(0))) return false;
+      const isQuoted = text.skip(quote);
+      const start = text.pos;
+      cells[i] = plainCell(text, isQuoted || separator !== ',');
+      if (cells[i] === undefined && (isQuoted || text.pos > start)) return false;
+      if (isQuoted && !text.skip(quote)) return false;
+      // `readLine` does not parse a time as a value.
+      if (names[i] === 'time' && cells[i] !== undefined && typeof cells[i] !== 'number') return false;
+    }
+    if (!text.endLine()) return false;
+    const draft = this.#draft;
+    draft.clear();
+    for (let i = 0; i < names.length; i++) {
+      const [name, cell] = [names[i]!, cells[i]];
+      if (cell === undefined) continue;
+      this.#assign(name, cell);
+      if (typeof cell === 'number' && quantities.has(name)) this.#numbers.noteInteger();
+    }
+    if (draft.resolve() !== undefined) return false;
+    this.#pushDraft();
+    return true;
+  }
 
   protected override readLine(text: string): void {
     if (this.#columns === undefined) {
@@ -164,6 +212,11 @@ export class CsvReader extends LineReader {
       this.#times.read(textOf('time'), ';', this.line);
       if (/^[1-9]\d{0,2}\.\d{3}$/.test(textOf('time'))) this.#pointedTimes.push(this.#builder.length);
     }
+    this.#pushDraft();
+  }
+
+  #pushDraft(): void {
+    const draft = this.#draft;
     this.#builder.push(draft);
     this.#builder.setLine(this.line);
     if (draft.extra !== undefined) this.#builder.setExtra(draft.extra as Extra);

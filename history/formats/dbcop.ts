@@ -10,7 +10,7 @@ import { MalformedHistory } from '../malformed.ts';
 import type { FormatReader, ReadOptions } from '../op-reader.ts';
 import { entriesOf, fieldOf, formatValue, isArray, nameOf, type Value } from '../value.ts';
 import { JsonReader } from './json.ts';
-import { historyOfSessions, type SessionEvent, type SessionTransaction } from './sessions.ts';
+import { Sessions } from './sessions.ts';
 
 /** The file is a single value, so it must fit in memory. */
 const lengthMax = 256 * 1024 * 1024;
@@ -20,6 +20,7 @@ export class DbcopReader implements FormatReader {
   readonly #options: ReadOptions;
   readonly #chunks: Uint8Array[] = [];
   readonly #gaps = new Gaps();
+  readonly #sessions = new Sessions();
   #length = 0;
 
   constructor(options: ReadOptions) {
@@ -38,10 +39,10 @@ export class DbcopReader implements FormatReader {
     const whole = new JsonReader(this.#options).single(Buffer.concat(this.#chunks).toString('utf8'));
     this.#expectFields(whole, ['params', 'info', 'start', 'end', 'data']);
     const sessions = fieldOf(whole, 'data') ?? whole;
-    const transactions = this.#items(sessions, 'sessions').flatMap((session, number) =>
-      this.#items(session, 'a session: an array of transactions').map((one) => this.#transaction(one, number)),
-    );
-    return historyOfSessions(transactions).withGaps(this.#gaps.list);
+    for (const [number, session] of this.#items(sessions, 'sessions').entries()) {
+      for (const one of this.#items(session, 'a session: an array of transactions')) this.#transaction(one, number);
+    }
+    return this.#sessions.build().withGaps(this.#gaps.list);
   }
 
   refuse(expected: string, found: string): never {
@@ -65,18 +66,19 @@ export class DbcopReader implements FormatReader {
       : this.refuse(`true or false for "${name}"`, formatValue(flag, 40));
   }
 
-  #transaction(value: Value, session: number): SessionTransaction {
+  #transaction(value: Value, session: number): void {
     this.#expectFields(value, ['events', 'committed', 'success']);
     const events = this.#items(fieldOf(value, 'events') ?? value, 'a transaction with events');
     const committed = this.#flag(value, 'committed') ?? this.#flag(value, 'success') ?? true;
     const done = events.filter((event) => this.#flag(event, 'success') !== false);
-    return { session, line: 1, committed, events: done.map((event) => this.#event(event)) };
+    const transaction = this.#sessions.begin(session, 1, committed);
+    for (const event of done) this.#sessions.add(transaction, ...this.#event(event));
   }
 
-  #event(event: Value): SessionEvent {
+  #event(event: Value): [isWrite: boolean, key: Value, value: Value] {
     const f = isArray(event) && event.length === 3 ? nameOf(event[0])?.toLowerCase() : undefined;
     if (isArray(event) && ['r', 'read', 'w', 'write'].includes(f ?? '')) {
-      return { isWrite: f!.startsWith('w'), key: event[1]!, value: event[2]! };
+      return [f!.startsWith('w'), event[1]!, event[2]!];
     }
     const write = fieldOf(event, 'Write');
     const fields = write ?? fieldOf(event, 'Read') ?? event;
@@ -85,6 +87,6 @@ export class DbcopReader implements FormatReader {
     if (fields !== event) this.#expectFields(event, [write === undefined ? 'Read' : 'Write', 'success']);
     this.#expectFields(fields, ['variable', 'version', 'value', ...(fields === event ? ['write', 'success'] : [])]);
     const isWrite = write !== undefined || this.#flag(event, 'write') === true;
-    return { isWrite, key, value: fieldOf(fields, 'version') ?? fieldOf(fields, 'value') ?? null };
+    return [isWrite, key, fieldOf(fields, 'version') ?? fieldOf(fields, 'value') ?? null];
   }
 }

@@ -5,10 +5,15 @@
  */
 import { type History, HistoryBuilder } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
-import { OpDraft } from '../op-draft.ts';
+import { isType, OpDraft } from '../op-draft.ts';
 import { Literal, type Value } from '../value.ts';
 import { parseEdn, parseFirstEdn } from './edn.ts';
 import { LineReader } from './line-reader.ts';
+import type { PlainText } from './plain-text.ts';
+
+const tab = 0x09;
+const space = 0x20;
+const colon = 0x3a;
 
 /** Editors replace tabs with spaces. The `:type :ok :f` in a printed map is not an op. */
 export const jepsenLine =
@@ -28,6 +33,35 @@ export class JepsenTextReader extends LineReader {
   /** Whether the text is a log, which has other lines between the ops. Undefined before the first line. */
   #isLog: boolean | undefined;
 
+  protected override readPlainLine(text: PlainText): boolean {
+    const { bytes, pos: start } = text;
+    if (this.#isLog === undefined || !findProcess(text)) return false;
+    const process = text.integer();
+    const type = keywordColumn(text);
+    const f = keywordColumn(text);
+    const value = text.skip(tab) ? text.value() : undefined;
+    const hasError = text.skip(tab);
+    const error = hasError ? text.value() : undefined;
+    if (process < 0 || !isType(type) || f === undefined || value === undefined) return false;
+    if ((hasError && error === undefined) || !text.endLine()) return false;
+    const draft = this.#draft;
+    draft.clear();
+    if (!draft.setProcess(process)) return false;
+    draft.type = type;
+    draft.f = f;
+    draft.value = value;
+    draft.error = error;
+    if (this.#isLog && isDigit(bytes[start]!)) this.#readTime(bytes.toString('latin1', start, text.pos));
+    this.#builder.push(draft);
+    this.#builder.setLine(this.line);
+    return true;
+  }
+
+  #readTime(text: string): void {
+    const time = stamp.exec(text)?.[0];
+    if (time !== undefined) this.#draft.setTime(time);
+  }
+
   protected override readLine(text: string): void {
     const match = jepsenLine.exec(text);
     if (match === null) {
@@ -41,8 +75,7 @@ export class JepsenTextReader extends LineReader {
     draft.setProcess(process.replace(/^:/, ''));
     draft.setType(type);
     draft.setF(f === 'nil' ? null : f.slice(1));
-    const time = this.#isLog ? stamp.exec(text)?.[0] : undefined;
-    if (time !== undefined) draft.setTime(time);
+    if (this.#isLog) this.#readTime(text);
     this.#readColumns(rest, text.length - rest.length + 1);
     if (draft.resolve() !== undefined) this.malformed(match.index + 1, 'an op with an f', 'an op without it');
     this.#builder.push(draft);
@@ -96,6 +129,26 @@ export class JepsenTextReader extends LineReader {
     return builder.build(cutAtLine).revised({ lacksExtras: true });
   }
 }
+
+const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;
+
+/**
+ * Moves to the digits before the line's first keyword, which is where `jepsenLine` matches if that keyword is a type.
+ * Returns false if they are not a whole word, or if anything before them is not printable ASCII.
+ */
+function findProcess(text: PlainText): boolean {
+  const { bytes, pos: start } = text;
+  let at = start;
+  for (; bytes[at + 1] !== colon || (bytes[at] !== tab && bytes[at] !== space); at++) {
+    if ((bytes[at]! < space && bytes[at] !== tab) || bytes[at]! > 0x7e) return false;
+  }
+  while (at > start && isDigit(bytes[at - 1]!)) at--;
+  text.pos = at;
+  return at === start || bytes[at - 1] === space || bytes[at - 1] === tab;
+}
+
+const keywordColumn = (text: PlainText): string | undefined =>
+  text.skip(tab) && text.skip(colon) ? text.word()?.name : undefined;
 
 /** Returns the error as a value if it is one EDN form other than a bare word, and otherwise as text. */
 function errorOf(text: string): Value {

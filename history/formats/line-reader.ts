@@ -3,8 +3,11 @@ import { Buffer } from 'node:buffer';
 import type { History } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
 import type { FormatReader, ReadOptions } from '../op-reader.ts';
+import { PlainText } from './plain-text.ts';
 
 const newline = 0x0a;
+
+const portionStep = 16;
 
 const escapeCode = '\u001b';
 const colour = new RegExp(`${escapeCode}\\[[\\d;]*m`, 'g');
@@ -21,6 +24,7 @@ export abstract class LineReader implements FormatReader {
   readonly #tolerateTruncatedTail: boolean;
   #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
+  readonly #plain = new PlainText();
   readonly #decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: false });
 
   constructor(options: ReadOptions) {
@@ -28,6 +32,12 @@ export abstract class LineReader implements FormatReader {
     this.#lineLengthMax = options.formLengthMax ?? 64 * 1024 * 1024;
     this.#tolerateTruncatedTail = options.tolerateTruncatedTail ?? false;
   }
+
+  /**
+   * The fast path. Handles the line at `text.pos` and consumes its terminator. Returns false, without having added
+   * anything, to leave the line to `readLine`. Both must give the same result.
+   */
+  protected abstract readPlainLine(text: PlainText): boolean;
 
   /** Handles one line, without its terminator. */
   protected abstract readLine(text: string): void;
@@ -38,7 +48,9 @@ export abstract class LineReader implements FormatReader {
   feed(chunk: Uint8Array): void {
     const end = chunk.lastIndexOf(newline) + 1;
     if (end > 0) {
-      this.#readLines(Buffer.concat([...this.#waiting, chunk.subarray(0, end)]), false);
+      const start = this.#waiting.length === 0 ? 0 : chunk.indexOf(newline) + 1;
+      if (start > 0) this.#readWholeLines(Buffer.concat([...this.#waiting, chunk.subarray(0, start)]));
+      this.#readWholeLines(Buffer.from(chunk.buffer, chunk.byteOffset + start, end - start));
       this.#waiting = [];
       this.#waitingBytes = 0;
     }
@@ -64,6 +76,25 @@ export abstract class LineReader implements FormatReader {
   /** Throws MalformedHistory at a one-based column of the current line. */
   protected malformed(column: number, expected: string, found: string): never {
     throw new MalformedHistory(this.#file, Math.max(this.line, 1), column, expected, found);
+  }
+
+  /** Reads bytes that end with a line feed. */
+  #readWholeLines(bytes: Buffer): void {
+    const plain = this.#plain;
+    plain.bytes = bytes;
+    plain.pos = 0;
+    for (let misses = 0; plain.pos < bytes.length; ) {
+      const start = plain.pos;
+      this.line++;
+      if (this.readPlainLine(plain)) {
+        misses = 0;
+        continue;
+      }
+      this.line--;
+      // Decoding many lines at once is cheaper, so the portions grow while no line is plain.
+      plain.pos = bytes.indexOf(newline, Math.min(start + portionStep * misses++, bytes.length - 1)) + 1;
+      this.#readLines(bytes.subarray(start, plain.pos), false);
+    }
   }
 
   #readLines(bytes: Buffer, isLast: boolean): void {

@@ -4,16 +4,43 @@
  * aborted transactions the number -1. The initial value of every key is 0.
  */
 import type { History } from '../history.ts';
+import { Numbering } from '../numbering.ts';
 import { exactInteger, type Value } from '../value.ts';
 import { LineReader } from './line-reader.ts';
-import { historyOfSessions, type SessionTransaction } from './sessions.ts';
+import type { PlainText } from './plain-text.ts';
+import { Sessions } from './sessions.ts';
 
 const event = /^\s*([rw])\s*\(\s*([^,()]+?)\s*,\s*([^,()]+?)\s*,\s*(-?\d{1,15})\s*,\s*(-?\d{1,15})\s*\)[\s,;]*$/;
 
+const comma = 0x2c;
+
 export class SessionTextReader extends LineReader {
-  readonly #transactions: SessionTransaction[] = [];
-  /** Indexed by transaction number. */
-  readonly #open = new Map<number, SessionTransaction>();
+  readonly #sessions = new Sessions();
+  /** The numbers of the committed transactions, and the id of each in `#sessions`. */
+  readonly #numbers = new Numbering();
+  readonly #ids: number[] = [];
+  /** The transaction of the last plain line, which the next line usually continues. */
+  readonly #last = { number: -1, session: -1, transaction: -1 };
+
+  protected override readPlainLine(text: PlainText): boolean {
+    const isWrite = text.skip(0x77);
+    if (!(isWrite || text.skip(0x72)) || !text.skip(0x28)) return false;
+    const key = text.integerBefore(comma);
+    const value = key < 0 ? -1 : text.integerBefore(comma);
+    const session = value < 0 ? -1 : text.integerBefore(comma);
+    const number = session < 0 ? -1 : text.integerBefore(0x29);
+    if (number < 0 || !text.endLine()) return false;
+    const last = this.#last;
+    if (number !== last.number || session !== last.session) {
+      const transaction = this.#transactionOf(number, session);
+      if (this.#sessions.sessionOf(transaction) !== session) return false;
+      last.number = number;
+      last.session = session;
+      last.transaction = transaction;
+    }
+    this.#sessions.add(last.transaction, isWrite, key, value);
+    return true;
+  }
 
   protected override readLine(text: string): void {
     const match = event.exec(text);
@@ -23,10 +50,11 @@ export class SessionTextReader extends LineReader {
     }
     const [, f, key, value, session, number] = match as unknown as [string, string, string, string, string, string];
     const transaction = this.#transactionOf(Number(number), Number(session));
-    if (transaction.session !== Number(session)) {
-      this.malformed(1, `transaction ${number} in one session`, `sessions ${transaction.session} and ${session}`);
+    const first = this.#sessions.sessionOf(transaction);
+    if (first !== Number(session)) {
+      this.malformed(1, `transaction ${number} in one session`, `sessions ${first} and ${session}`);
     }
-    transaction.events.push({ isWrite: f === 'w', key: this.#number(key), value: this.#number(value) });
+    this.#sessions.add(transaction, f === 'w', this.#number(key), this.#number(value));
   }
 
   #number(text: string): Value {
@@ -34,17 +62,15 @@ export class SessionTextReader extends LineReader {
     return value === undefined ? this.malformed(1, 'integers for key and value', text.slice(0, 40)) : value;
   }
 
-  #transactionOf(number: number, session: number): SessionTransaction {
-    const known = number < 0 ? undefined : this.#open.get(number);
-    if (known !== undefined) return known;
-    const transaction = { session, line: this.line, committed: number >= 0, events: [] };
-    this.#transactions.push(transaction);
-    if (number >= 0) this.#open.set(number, transaction);
-    return transaction;
+  #transactionOf(number: number, session: number): number {
+    if (number < 0) return this.#sessions.begin(session, this.line, false);
+    const rank = this.#numbers.of(number);
+    if (rank === this.#ids.length) this.#ids.push(this.#sessions.begin(session, this.line, true));
+    return this.#ids[rank]!;
   }
 
   protected override build(): History {
-    return historyOfSessions(this.#transactions);
+    return this.#sessions.build();
   }
 }
 

@@ -1,50 +1,103 @@
 /** Builds histories from transactions that are grouped by session and have no timestamps. */
-import { type History, HistoryBuilder, okCode } from '../history.ts';
+import { failCode, type History, moved, okCode, packedHistory } from '../history.ts';
+import { Numbering } from '../numbering.ts';
+import { unreadId } from '../packed-transactions.ts';
 import type { Value } from '../value.ts';
 
-export interface SessionTransaction {
-  readonly session: number;
-  /** The one-based file line on which it starts. */
-  readonly line: number;
-  readonly committed: boolean;
-  readonly events: SessionEvent[];
-}
+/** Collects transactions of reads and writes. The events of different transactions may be interleaved. */
+export class Sessions {
+  readonly #sessions = new Numbering();
+  /** One entry per transaction. */
+  readonly #process: number[] = [];
+  readonly #line: number[] = [];
+  readonly #type: number[] = [];
+  /** One entry per event. */
+  #transaction = new Int32Array(64);
+  #isWrite = new Uint8Array(64);
+  #key = new Int32Array(64);
+  #value = new Int32Array(64);
+  #events = 0;
+  #isInterleaved = false;
+  readonly #keys = new Numbering();
+  readonly #values = new Numbering();
+  /** The ids of the keys to which a transaction committed 0. */
+  readonly #zeros = new Set<number>();
 
-export interface SessionEvent {
-  readonly isWrite: boolean;
-  readonly key: Value;
-  /** Null if a read found nothing. */
-  readonly value: Value;
-}
-
-/**
- * Converts transactions to `txn` ops of `r` and `w` micro-ops. Order is meaningful only within a session, so `realTime`
- * is false. A read of 0 becomes a read of nil, the initial value, unless a transaction committed 0 to that key.
- */
-export function historyOfSessions(transactions: readonly SessionTransaction[]): History {
-  const builder = new HistoryBuilder();
-  builder.realTime = false;
-  const zeros = new Set<Value>();
-  for (const { committed, events } of transactions)
-    for (const { isWrite, key, value } of events) if (committed && isWrite && value === 0) zeros.add(key);
-  const numbers = new Map<number, number>();
-  for (const { session, line, committed, events } of transactions) {
-    let process = numbers.get(session);
-    if (process === undefined) {
-      process = numbers.size;
-      numbers.set(session, process);
-    }
-    const asked = events.map(({ isWrite, key, value }) => (isWrite ? ['w', key, value] : ['r', key, null]));
-    const done = events.map(({ isWrite, key, value }) =>
-      isWrite ? ['w', key, value] : ['r', key, value === 0 && !zeros.has(key) ? null : value],
-    );
-    const op = { time: Number.NaN, process, f: 'txn' } as const;
-    builder.push({ ...op, type: 'invoke', value: asked });
-    builder.setLine(line);
-    builder.push({ ...op, type: committed ? 'ok' : 'fail', value: committed ? done : asked });
-    builder.setLine(line);
+  constructor() {
+    this.#values.of(null);
   }
-  return builder.build().revised({ nilWasZero: true });
+
+  /** Adds a transaction that starts on the one-based file line `line`. Returns its id. */
+  begin(session: number, line: number, isCommitted: boolean): number {
+    this.#line.push(line);
+    this.#type.push(isCommitted ? okCode : failCode);
+    return this.#process.push(this.#sessions.of(session)) - 1;
+  }
+
+  sessionOf(transaction: number): number {
+    return this.#sessions.values[this.#process[transaction]!] as number;
+  }
+
+  /** Appends an event to a transaction. `value` is null if a read found nothing. */
+  add(transaction: number, isWrite: boolean, key: Value, value: Value): void {
+    const m = this.#events++;
+    if (m === this.#key.length) this.#grow();
+    if (m > 0 && transaction < this.#transaction[m - 1]!) this.#isInterleaved = true;
+    const isCommitted = this.#type[transaction] === okCode;
+    this.#transaction[m] = transaction;
+    this.#isWrite[m] = isWrite ? 1 : 0;
+    this.#key[m] = this.#keys.of(key);
+    this.#value[m] = isWrite || isCommitted ? this.#values.of(value) : unreadId;
+    if (value === 0 && isWrite && isCommitted) this.#zeros.add(this.#key[m]!);
+  }
+
+  /**
+   * Returns `txn` ops of `r` and `w` micro-ops. Order is meaningful only within a session, so `realTime` is false. A read
+   * of 0 becomes a read of nil, the initial value, unless a transaction committed 0 to that key.
+   */
+  build(): History {
+    if (this.#isInterleaved) return this.#grouped().build();
+    const [events, keys, values] = [this.#events, this.#keys, this.#values];
+    const [transaction, key] = [this.#transaction.subarray(0, events), this.#key.subarray(0, events)];
+    const [isWrite, value] = [this.#isWrite.subarray(0, events), this.#value.subarray(0, events)];
+    const zero = values.find(0);
+    for (let m = zero < 0 ? -1 : value.indexOf(zero); m >= 0; m = value.indexOf(zero, m + 1)) {
+      if (isWrite[m] === 0 && !this.#zeros.has(key[m]!)) value[m] = values.find(null);
+    }
+    const packed = { start: this.#starts(), transaction, isWrite, key, value, keys, values };
+    const history = packedHistory(packed, { process: this.#process, line: this.#line, type: this.#type });
+    return history.revised({ realTime: false, nilWasZero: true });
+  }
+
+  /** Returns the number of events of all earlier transactions, for each transaction and for the end. */
+  #starts(): Int32Array {
+    const start = new Int32Array(this.#process.length + 1);
+    for (let m = 0; m < this.#events; m++) start[this.#transaction[m]! + 1]!++;
+    for (let t = 1; t < start.length; t++) start[t]! += start[t - 1]!;
+    return start;
+  }
+
+  /** Returns a copy in which the events of each transaction are consecutive. */
+  #grouped(): Sessions {
+    const free = this.#starts();
+    const order = new Int32Array(this.#events);
+    for (let m = 0; m < order.length; m++) order[free[this.#transaction[m]!]!++] = m;
+    const copy = new Sessions();
+    for (const [t, line] of this.#line.entries()) copy.begin(this.sessionOf(t), line, this.#type[t] === okCode);
+    for (const m of order) {
+      const [key, value = null] = [this.#keys.values[this.#key[m]!]!, this.#values.values[this.#value[m]!]];
+      copy.add(this.#transaction[m]!, this.#isWrite[m] === 1, key, value);
+    }
+    return copy;
+  }
+
+  #grow(): void {
+    const capacity = 2 * this.#key.length;
+    this.#transaction = moved(this.#transaction, new Int32Array(capacity));
+    this.#isWrite = moved(this.#isWrite, new Uint8Array(capacity));
+    this.#key = moved(this.#key, new Int32Array(capacity));
+    this.#value = moved(this.#value, new Int32Array(capacity));
+  }
 }
 
 /** Reverses the replacement of 0 with nil, for a caller who names the initial value. Linear. */

@@ -3,9 +3,10 @@
  * A `txn` has the micro-ops `[r k v]`, `[w k v]`, `[insert k v]`, `[delete k]`, and `[rp predicate rows]`. A predicate is
  * `true`, `[= v]`, or `[mod divisor remainder]`.
  */
+
+import { Numbering } from '../../../history/numbering.ts';
 import { entriesOf, formatValue, isArray, nameOf, type Value, valuesEqual } from '../../../history/value.ts';
 import { ModelMismatch } from '../../models/model.ts';
-import { Numbering } from '../numbering.ts';
 import { COMMITTED, type Timeline } from '../transactions.ts';
 
 /** The value of a row that does not exist. */

@@ -1,8 +1,8 @@
 /** Interns values as small integers, in order of first appearance. Values that are equal in EDN share an id. */
-import { exactInteger, Keyword, type Value, valueKey } from '../../history/value.ts';
+import { exactInteger, Keyword, type Value, valueKey } from './value.ts';
 
 /** Integers below this limit use an array instead of a map, because most keys and elements are small integers. */
-const smallMax = 1 << 20;
+const smallMax = 1 << 24;
 
 export class Numbering {
   /** The values, indexed by id. */
