@@ -14,3 +14,24 @@ export const int32Column = (length: number): Int32Array =>
 /** Allocates a zero-filled column. */
 export const uint8Column = (length: number): Uint8Array =>
   length < largeBytes ? new Uint8Array(length) : new Uint8Array(new SharedArrayBuffer(length));
+
+/** The members of group g are members[start[g]] to members[start[g + 1] - 1], in ascending order. */
+export interface Groups {
+  readonly start: Int32Array;
+  readonly members: Int32Array;
+}
+
+/** Groups the numbers below `length` on the first call, in linear time. A negative group omits the number. */
+export function lazyGroups(groups: number, length: number, groupOf: (member: number) => number): () => Groups {
+  let known: Groups | undefined;
+  const build = (): Groups => {
+    const start = int32Column(groups + 1);
+    for (let i = 0; i < length; i++) if (groupOf(i) >= 0) start[groupOf(i) + 1]!++;
+    for (let group = 0; group < groups; group++) start[group + 1]! += start[group]!;
+    const members = int32Column(start[groups]!);
+    const free = start.slice();
+    for (let i = 0; i < length; i++) if (groupOf(i) >= 0) members[free[groupOf(i)]!++] = i;
+    return { start, members };
+  };
+  return () => (known ??= build());
+}

@@ -35,6 +35,24 @@ describe.each([
   });
 });
 
+test('the weak levels, which are decided before any cycle search, agree with their definitions and with that search', () => {
+  const levels = ['monotonic-atomic-view', 'read-atomic'].flatMap((model) => [model, `strong-session-${model}`]);
+  const seen = new Set();
+  fc.assert(
+    fc.property(referenceTransactions({ lists: false, transactionsMin: 2, transactionsMax: 5 }), (transactions) => {
+      const history = historyOfReference(transactions, false);
+      for (const model of [...levels, 'causal-cerone', 'strong-session-causal']) {
+        const { valid } = checkRwRegister(history, { consistencyModels: [model] });
+        expect(valid !== false, model).toBe(satisfies(transactions, model));
+        // The shortcut applies only to a single model.
+        expect(checkRwRegister(history, { consistencyModels: [model, model] }).valid, model).toBe(valid);
+        seen.add(valid);
+      }
+    }),
+  );
+  expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+});
+
 describe('rw-register never gives a wrong verdict', () => {
   test.each([
     ['if values are written more than once', { repeats: true }],

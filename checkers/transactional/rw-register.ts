@@ -6,7 +6,7 @@ import { findCycles } from './cycles.ts';
 import type { TransactionalVerdict } from './evidence.ts';
 import { hasSteps, orderOf } from './order.ts';
 import type { Observed } from './proof/observed.ts';
-import { type Proof, prove } from './proof/prove.ts';
+import { orderByVisibility, type Proof, prove } from './proof/prove.ts';
 import { replayed } from './proof/replay.ts';
 import { cyclicVersions } from './rw-register/cyclic-versions.ts';
 import { registerAnomalies } from './rw-register/register-anomalies.ts';
@@ -18,6 +18,7 @@ import { READ, type Transactions, transactionsOf } from './transactions.ts';
 import {
   buildVerdict,
   defaultModels,
+  hasProhibited,
   type RequiredOrder,
   requiredOrder,
   type TransactionalOptions,
@@ -65,10 +66,15 @@ export function checkRwRegister(history: History, options: RwRegisterOptions = {
   const doubts = ambiguitiesOf(transactions, versions);
   const observed = observedRegisters(transactions, versions);
   const known = { models, transactions: transactions.length, evidence, doubts, linesOf };
-  // If a replay explains the history, it has no prohibited cycles, unless the user's assertions about keys add edges.
+  // If an order explains the history, it has no prohibited cycles, unless the user's assertions about keys add edges.
   const isAsserted = [sources.writesFollowReads, sources.process, sources.realTime].includes('asserted');
-  const mayReplay = !isAsserted && evidence.size === 0 && versions.ambiguous.size === 0 && isConnected(observed);
-  const order = mayReplay ? replayed(observed, models) : undefined;
+  const isDefinite = !isAsserted && versions.ambiguous.size === 0 && isConnected(observed);
+  const mayReplay = isDefinite && evidence.size === 0;
+  const mayDecide =
+    isDefinite && sources.byReads && !hasProhibited(evidence, models) && hasDependency(observed, versions);
+  const order =
+    (mayDecide ? orderByVisibility(observed, models) : undefined) ??
+    (mayReplay ? replayed(observed, models) : undefined);
   if (order !== undefined) {
     return buildVerdict({ ...known, undecided: [], isEmpty: false }, () => ({ order, openPairs: 0 }), options.order);
   }
@@ -94,6 +100,10 @@ export function checkRwRegister(history: History, options: RwRegisterOptions = {
 
 /** Whether any transaction read another's write. */
 const isConnected = ({ readOf, writes }: Observed): boolean => readOf.some((version) => version < writes);
+
+/** Whether any transaction read another's write in its first micro-op on a key. Otherwise the graph may be empty. */
+const hasDependency = ({ readOf, readOp, writes }: Observed, { previous }: RegisterVersions): boolean =>
+  readOf.some((version, read) => version < writes && previous[readOp[read]!]! < 0);
 
 /** Selects the sources of version order. An order is inferred only if a requested model guarantees it. */
 function sourcesOf(options: RwRegisterOptions, wanted: RequiredOrder): Sources {

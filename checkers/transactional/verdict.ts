@@ -51,6 +51,9 @@ export interface Findings {
   readonly doubts: readonly string[];
 }
 
+export const hasProhibited = (evidence: Findings['evidence'], models: readonly string[]): boolean =>
+  models.some((model) => prohibitedAnomalies(model).some((anomaly) => evidence.has(anomaly)));
+
 /** Searches for an order that explains the history. Called only if no prohibited anomaly was found. */
 export type Prover = () => Proof;
 
@@ -65,7 +68,7 @@ export function buildVerdict(findings: Findings, prove: Prover, showsOrder = fal
   const { models, transactions, isEmpty, doubts } = findings;
   const prohibited = new Set(models.flatMap((model) => prohibitedAnomalies(model)));
   const isBad = (anomaly: string): boolean => prohibited.has(anomaly);
-  const proof = [...findings.evidence.keys()].some(isBad) ? undefined : prove();
+  const proof = hasProhibited(findings.evidence, models) ? undefined : prove();
   const violation = proof?.breach;
   const evidence = new Map(findings.evidence);
   if (violation !== undefined) evidence.set(violation.anomaly, [violation.evidence]);

@@ -3,7 +3,7 @@
  * registers. Only a transaction's last write to a key counts. Version ids equal write ids, and a key's initial version
  * has the id `writes + key`.
  */
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column, lazyGroups, uint8Column } from '../columns.ts';
 import { COMMITTED, type Transactions } from '../transactions.ts';
 
 export interface Observed {
@@ -71,68 +71,27 @@ export interface Seen {
 /** Builds the columns, in linear time. */
 export function observedOf(transactions: Transactions, seen: Seen): Observed {
   const { length, microOps, keys, invocation, completion, fate, process } = transactions;
-  const { installs, found, happened } = seen;
   const { transaction, key } = microOps;
-  let writes = 0;
-  let reads = 0;
-  for (let m = 0; m < microOps.length; m++) {
-    if (happened[transaction[m]!] === 0) continue;
-    if (installs[m] === 1) writes++;
-    if (found[m] !== NOTHING) reads++;
-  }
-  const writeStart = int32Column(length + 1);
-  const writeKey = int32Column(writes);
-  const writeOp = int32Column(writes);
-  const writer = int32Column(writes);
-  const writeOf = int32Column(microOps.length).fill(-1);
-  const readStart = int32Column(length + 1);
-  const readKey = int32Column(reads);
-  const readOp = int32Column(reads);
-  const reader = int32Column(reads);
-  const readOf = int32Column(reads);
-  let write = 0;
-  let read = 0;
-  for (let t = 0; t < length; t++) {
-    if (happened[t] === 1) {
-      for (let m = microOps.start[t]!; m < microOps.start[t + 1]!; m++) {
-        if (installs[m] === 1) {
-          writeKey[write] = key[m]!;
-          writeOp[write] = m;
-          writer[write] = t;
-          writeOf[m] = write++;
-        }
-        if (found[m] !== NOTHING) {
-          readKey[read] = key[m]!;
-          readOp[read] = m;
-          reader[read++] = t;
-        }
-      }
-    }
-    writeStart[t + 1] = write;
-    readStart[t + 1] = read;
-  }
-  const isReread = uint8Column(reads);
+  const writeOf = int32Column(microOps.length);
+  const written = selected(transactions, seen.happened, seen.installs, 0);
+  const read = selected(transactions, seen.happened, seen.found, NOTHING);
+  const { start: writeStart, key: writeKey, op: writeOp, transaction: writer } = written;
+  const { start: readStart, key: readKey, op: readOp, transaction: reader } = read;
+  const writes = writeOp.length;
+  invert(writeOp, writeOf.fill(-1));
+  const readOf = versionsRead(read, seen.found, writeOf, writes);
+  const isReread = uint8Column(readOp.length);
   for (const m of seen.doubtful) {
     const t = transaction[m]!;
     if (!writesAfter(t, key[m]!, m, { writeStart, writeKey, writeOp })) continue;
     for (let r = readStart[t]!; r < readStart[t + 1]!; r++)
       if (readKey[r] === key[m] && readOp[r]! < m) isReread[r] = 1;
   }
-  const readerStart = int32Column(writes + keys.length + 1);
-  for (let r = 0; r < reads; r++) {
-    const from = found[readOp[r]!]!;
-    const version = from === INITIAL ? writes + readKey[r]! : writeOf[from]!;
-    readOf[r] = version;
-    readerStart[version + 1]!++;
-  }
-  for (let v = 0; v + 1 < readerStart.length; v++) readerStart[v + 1]! += readerStart[v]!;
-  const readers = int32Column(reads);
-  const free = readerStart.slice();
-  for (let r = 0; r < reads; r++) readers[free[readOf[r]!]!++] = r;
+  const reads = lazyGroups(writes + keys.length, readOf.length, (r) => readOf[r]!);
   return {
     isOfLists: seen.isOfLists,
     length,
-    happened,
+    happened: seen.happened,
     keys: keys.length,
     writes,
     writeStart,
@@ -145,14 +104,57 @@ export function observedOf(transactions: Transactions, seen: Seen): Observed {
     reader,
     readOf,
     isReread,
-    readerStart,
-    readers,
+    get readerStart() {
+      return reads().start;
+    },
+    get readers() {
+      return reads().members;
+    },
     successions: seen.successions.map((m) => writeOf[m]!),
     sureSuccessions: seen.sureSuccessions,
     invoked: invocation,
     returned: completion.map((line, t) => (fate[t] === COMMITTED ? line : NEVER)),
     process,
   };
+}
+
+type Selection = Readonly<Record<'start' | 'key' | 'op' | 'transaction', Int32Array>>;
+
+/** Selects the micro-ops of included transactions whose entry in `marks` is not `unmarked`. */
+function selected(
+  { length, microOps }: Transactions,
+  happened: Uint8Array,
+  marks: Int32Array | Uint8Array,
+  unmarked: number,
+): Selection {
+  const start = int32Column(length + 1);
+  // The system provides memory only for the part of a column that is written.
+  const [key, op, transaction] = [int32Column(marks.length), int32Column(marks.length), int32Column(marks.length)];
+  let count = 0;
+  for (let t = 0; t < length; t++) {
+    const end = happened[t] === 1 ? microOps.start[t + 1]! : 0;
+    for (let m = microOps.start[t]!; m < end; m++) {
+      if (marks[m] === unmarked) continue;
+      key[count] = microOps.key[m]!;
+      op[count] = m;
+      transaction[count++] = t;
+    }
+    start[t + 1] = count;
+  }
+  return { start, key: key.subarray(0, count), op: op.subarray(0, count), transaction: transaction.subarray(0, count) };
+}
+
+function invert(column: Int32Array, into: Int32Array): void {
+  for (let i = 0; i < column.length; i++) into[column[i]!] = i;
+}
+
+function versionsRead({ op, key }: Selection, found: Int32Array, writeOf: Int32Array, writes: number): Int32Array {
+  const readOf = int32Column(op.length);
+  for (let r = 0; r < op.length; r++) {
+    const from = found[op[r]!]!;
+    readOf[r] = from === INITIAL ? writes + key[r]! : writeOf[from]!;
+  }
+  return readOf;
 }
 
 /** Whether transaction `t` wrote `key` after `microOp`. */

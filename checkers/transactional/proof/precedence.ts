@@ -115,7 +115,8 @@ export class Precedence {
     const { state, cursor, stack, start, source, position, placed: order } = this;
     state.fill(NEW);
     let placed = 0;
-    for (const root of roots) {
+    for (let i = 0; i < roots.length; i++) {
+      const root = roots[i]!;
       if (state[root] !== NEW) continue;
       let depth = 0;
       this.open(root, 0, -1);

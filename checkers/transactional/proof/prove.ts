@@ -79,6 +79,13 @@ export function prove(
   return openPairs > 0 || order === undefined ? { openPairs } : { order, openPairs };
 }
 
+/** Returns a legal order if there is one model, `decideByVisibility` supports it, and the history satisfies it. */
+export function orderByVisibility(observed: Observed, models: readonly string[]): Int32Array | undefined {
+  const [model] = models.length === 1 ? supportedModels(models) : [];
+  const outcome = model === undefined ? undefined : decideByVisibility(observed, requirementsOf(model));
+  return outcome?.found === 'order' ? outcome.order : undefined;
+}
+
 /** Returns the distinct canonical names of the models that the order search supports. */
 function supportedModels(models: readonly string[]): string[] {
   const canonical = [...new Set(models.map((model) => canonicalModel(model)!))];

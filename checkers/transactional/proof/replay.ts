@@ -100,6 +100,8 @@ class Replay {
   private readonly waiting: number[] = [];
   private readonly because: Pairs[] = [];
   private readonly byReturn: Int32Array;
+  private readonly readers: Int32Array;
+  private readonly readerStart: Int32Array;
   private turn = 0;
   /** The current index in `byReturn`. `now` is the history index of that completion. */
   private at = 0;
@@ -111,6 +113,8 @@ class Replay {
     const moments = hasTwo ? 2 * length : length;
     const versions = writes + keys;
     this.observed = observed;
+    this.readers = observed.readers;
+    this.readerStart = observed.readerStart;
     this.hasTwo = hasTwo;
     this.keepsTime = keepsTime;
     this.before = beforeInProcess(observed);
@@ -260,7 +264,8 @@ class Replay {
   private neededToWrite(t: number): number {
     const { observed, current, readsAhead, readsSkipped, state } = this;
     if (this.hasTwo && state[t] !== DONE) return this.need(t, always);
-    const { writes, writer, writeStart, writeKey, reader, readers, readerStart } = observed;
+    const { writes, writer, writeStart, writeKey, reader } = observed;
+    const { readers, readerStart } = this;
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) {
       const version = current[writeKey[w]!]!;
       if (readsAhead[version] === 0) continue;

@@ -74,7 +74,8 @@ export function returnsOf({ length, invoked, returned: returns, happened }: Obse
   const byReturn = int32Column(counted);
   const returnedBefore = int32Column(length);
   let returned = 0;
-  for (const event of at) {
+  for (let line = 0; line < lines; line++) {
+    const event = at[line]!;
     if (event > 0) returnedBefore[event - 1] = returned;
     else if (event < 0) byReturn[returned++] = -event - 1;
   }

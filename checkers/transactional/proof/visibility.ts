@@ -24,17 +24,6 @@ export function decideByVisibility(observed: Observed, { promise: sees, kept }: 
   if (chains !== undefined && chains.count * observed.length > clockEntriesMax) return undefined;
 
   const { writer, writes, reader, readOf, successions } = observed;
-  const causality = causalityOf(observed, time).build();
-  const contradiction = (links: readonly Link[]): Outcome | undefined => {
-    if (isStricter) return undefined;
-    const justifications = links
-      .filter(({ kind }) => kind === FOLLOWS)
-      .map(({ from, reason }) => causality.path(from, reader[reason]!, -1, Number.POSITIVE_INFINITY)!);
-    return { found: 'contradiction', contradiction: { known: [links, ...justifications].map(withoutDetours) } };
-  };
-  const causalCycle = cycleIn(causality, time);
-  if (causalCycle !== undefined) return contradiction(causalCycle);
-
   const graph = causalityOf(observed, time);
   for (let i = 0; i < successions.length; i += 2) {
     graph.add(writer[successions[i]!]!, writer[successions[i + 1]!]!, SUCCEEDED, i);
@@ -44,13 +33,24 @@ export function decideByVisibility(observed: Observed, { promise: sees, kept }: 
     if (readOf[read]! < writes) graph.add(other, writer[readOf[read]!]!, FOLLOWS, read);
     else missed ??= { from: other, to: reader[read]!, kind: FOLLOWS, reason: read };
   };
-  if (chains !== undefined) causallyVisible(observed, time.before, chains, causality.order, onVisible);
-  else {
+  let causality = chains && causalityOf(observed, time).build();
+  let causalCycle = causality && cycleIn(causality, time);
+  if (chains === undefined) {
     directlyVisible(observed, sees, onVisible);
     if (sees.process) visibleInProcess(observed, time.before, onVisible);
-  }
-  const cycle = missed === undefined ? cycleIn(graph.build(), time) : [missed];
-  return cycle === undefined ? { found: 'order', order: graph.order } : contradiction(cycle);
+  } else if (causalCycle === undefined) causallyVisible(observed, time.before, chains, causality!.order, onVisible);
+  const cycle = causalCycle ?? (missed === undefined ? cycleIn(graph.build(), time) : [missed]);
+  if (cycle === undefined) return { found: 'order', order: graph.order };
+  if (isStricter) return undefined;
+
+  // A cycle of reads and process order alone is the simpler explanation.
+  causality ??= causalityOf(observed, time).build();
+  causalCycle ??= cycleIn(causality, time);
+  const links = causalCycle ?? cycle;
+  const justifications = links
+    .filter(({ kind }) => kind === FOLLOWS)
+    .map(({ from, reason }) => causality.path(from, reader[reason]!, -1, Number.POSITIVE_INFINITY)!);
+  return { found: 'contradiction', contradiction: { known: [links, ...justifications].map(withoutDetours) } };
 }
 
 /** The graph of reads-from and, if the model requires it, process order. It is not yet built. */

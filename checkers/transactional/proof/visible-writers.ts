@@ -20,7 +20,7 @@ interface WritesByKey {
 /** Groups the writes of `transactions` by key, and keeps their order within each key. */
 function writesByKey({ keys, writes, writeKey, writeStart }: Observed, transactions: Iterable<number>): WritesByKey {
   const start = int32Column(keys + 1);
-  for (const key of writeKey) start[key + 1]!++;
+  for (let w = 0; w < writes; w++) start[writeKey[w]! + 1]!++;
   for (let key = 0; key < keys; key++) start[key + 1]! += start[key]!;
   const free = start.slice();
   const grouped = int32Column(writes);
@@ -40,39 +40,45 @@ function lastUpTo(values: Int32Array, low: number, high: number, limit: number):
   return low - 1;
 }
 
+/** Going through this many writes costs less than indexing them. */
+const shortMax = 8;
+
 /**
  * Reports the writers that are visible because the reader read from them. O(n^1.5 log n) at worst, and linear if
  * transactions have bounded length.
  */
 export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuarantee, onVisible: OnVisible): void {
   const { length, keys, writes, writer, writeStart, writeKey, readStart, readKey, readOf } = observed;
-  const byKey = writesByKey(observed, observed.happened.keys());
-  const writers = byKey.writes.map((w) => writer[w]!);
+  let byKey: WritesByKey | undefined;
   const lastRead = int32Column(keys).fill(NONE);
   const previousRead = int32Column(readKey.length);
   const seenBy = int32Column(length).fill(NONE);
   for (let t = 0; t < length; t++) {
-    const [first, end] = [readStart[t]!, readStart[t + 1]!];
+    const first = readStart[t]!;
+    const end = readStart[t + 1]!;
     for (let r = first; r < end; r++) {
       previousRead[r] = lastRead[readKey[r]!]!;
       lastRead[readKey[r]!] = r;
     }
-    for (let r = first; r < end; r++) {
+    // A writer constrains only the other reads of the transaction, or only the later ones.
+    const last = inTurn || end - first === 1 ? end - 1 : end;
+    for (let r = first; r < last; r++) {
       const source = readOf[r]! < writes ? writer[readOf[r]!]! : t;
       if (source === t || seenBy[source] === t) continue;
       seenBy[source] = t;
-      const from = inTurn ? r : first;
+      const from = inTurn ? r + 1 : first;
       // Iterate over the smaller side, so that one transaction that loads all keys does not make this quadratic.
-      if (writeStart[source + 1]! - writeStart[source]! <= 4 * (end - from)) {
+      if (writeStart[source + 1]! - writeStart[source]! <= shortMax + 4 * (end - from)) {
         for (let w = writeStart[source]!; w < writeStart[source + 1]!; w++) {
           for (let read = lastRead[writeKey[w]!]!; read >= from; read = previousRead[read]!) onVisible(read, source);
         }
         continue;
       }
+      byKey ??= writesByKey(observed, observed.happened.keys());
       for (let read = from; read < end; read++) {
         const low = byKey.start[readKey[read]!]!;
-        const at = lastUpTo(writers, low, byKey.start[readKey[read]! + 1]!, source);
-        if (at >= low && writers[at] === source) onVisible(read, source);
+        const at = lastUpTo(byKey.writes, low, byKey.start[readKey[read]! + 1]!, writeStart[source + 1]! - 1);
+        if (at >= low && writer[byKey.writes[at]!] === source) onVisible(read, source);
       }
     }
   }

@@ -20,59 +20,67 @@ type Found = Map<string, Evidence[]>;
  */
 export function registerAnomalies(transactions: Transactions, versions: RegisterVersions, trustsNil: boolean): Found {
   const search = new Search(transactions, versions);
-  search.reads();
-  search.withinTransactions(trustsNil);
-  search.updates();
-  return search.found;
+  const { length, kind, value } = transactions.microOps;
+  for (let m = 0; m < length; m++) {
+    if (kind[m] === WRITE) search.checkUpdate(m);
+    else if (value[m] !== UNKNOWN) {
+      search.checkWriter(m);
+      search.checkWithinTransaction(m, trustsNil);
+    }
+  }
+  return new Map([...search.found].sort(([a], [b]) => rankOf(a) - rankOf(b)));
 }
+
+/** The evidence lists wrong writers first, then anomalies within a transaction, then those of updates. */
+const rankOf = (anomaly: string): number =>
+  anomaly.endsWith('-update') ? 2 : anomaly === 'internal' || anomaly === 'future-read' ? 1 : 0;
 
 class Search {
   readonly found: Found = new Map();
   private readonly transactions: Transactions;
   private readonly versions: RegisterVersions;
+  /** The last transaction with an internal anomaly. */
+  private broken = -1;
+  /** For each version, the first write that built on it, and whether a lost update has been reported. */
+  private readonly firstUpdate: Int32Array;
+  private readonly shown: Uint8Array;
 
   constructor(transactions: Transactions, versions: RegisterVersions) {
     this.transactions = transactions;
     this.versions = versions;
+    this.firstUpdate = int32Column(versions.length).fill(NO_WRITER);
+    this.shown = uint8Column(versions.length);
   }
 
   /** Finds G1a, G1b, and garbage-read. */
-  reads(): void {
+  checkWriter(m: number): void {
     const { transactions, versions } = this;
-    const { microOps } = transactions;
-    for (let m = 0; m < microOps.length; m++) {
-      const version = versions.of[m]!;
-      if (microOps.kind[m] !== READ || version === NO_VERSION || versions.installer[version] !== NO_WRITER) continue;
-      if (microOps.value[m] === NIL) continue;
-      const writer = versions.otherWriter[version]!;
-      if (writer === NO_WRITER) this.note('garbage-read', () => this.garbageRead(m));
-      else if (this.fateOf(writer) === ABORTED) this.note('G1a', () => this.abortedRead(m, writer));
-      else if (!this.isOwn(writer, m) && !versions.ambiguous.has(version))
-        this.note('G1b', () => this.intermediateRead(m, writer));
-    }
+    const version = versions.of[m]!;
+    if (versions.installer[version] !== NO_WRITER || transactions.microOps.value[m] === NIL) return;
+    const writer = versions.otherWriter[version]!;
+    if (writer === NO_WRITER) this.note('garbage-read', this.garbageRead, m);
+    else if (this.fateOf(writer) === ABORTED) this.note('G1a', this.abortedRead, m, writer);
+    else if (!this.isOwn(writer, m) && !versions.ambiguous.has(version))
+      this.note('G1b', this.intermediateRead, m, writer);
   }
 
   /** Finds future-read, and the first internal anomaly of each transaction. */
-  withinTransactions(trustsNil: boolean): void {
+  checkWithinTransaction(m: number, trustsNil: boolean): void {
     const { transactions, versions } = this;
     const { microOps } = transactions;
-    let broken = -1;
-    for (let m = 0; m < microOps.length; m++) {
-      const t = microOps.transaction[m]!;
-      if (microOps.kind[m] !== READ || microOps.value[m] === UNKNOWN) continue;
-      const version = versions.of[m]!;
-      const installer = versions.installer[version]!;
-      const writer = installer === NO_WRITER ? versions.otherWriter[version]! : installer;
-      if (writer > m && this.isOwn(writer, m) && !versions.ambiguous.has(version) && !this.wroteBefore(m)) {
-        this.note('future-read', () => this.futureRead(m));
-      }
-      let before = versions.previous[m]!;
-      while (before >= 0 && microOps.value[before] === UNKNOWN) before = versions.previous[before]!;
-      if (broken === t || before < 0 || microOps.value[before] === microOps.value[m]) continue;
-      if (!trustsNil && microOps.value[before] === NIL) continue;
-      broken = t;
-      this.note('internal', () => this.internal(m, before));
+    const t = microOps.transaction[m]!;
+    const version = versions.of[m]!;
+    const installer = versions.installer[version]!;
+    const writer = installer === NO_WRITER ? versions.otherWriter[version]! : installer;
+    if (writer > m && this.isOwn(writer, m) && !versions.ambiguous.has(version) && !this.wroteBefore(m)) {
+      this.note('future-read', this.futureRead, m);
     }
+    let before = versions.previous[m]!;
+    while (before >= 0 && microOps.value[before] === UNKNOWN) before = versions.previous[before]!;
+    if (this.broken === t || before < 0 || microOps.value[before] === microOps.value[m]) return;
+    if (!trustsNil && microOps.value[before] === NIL) return;
+    this.broken = t;
+    this.note('internal', this.internal, m, before);
   }
 
   /** Whether the transaction had already written what it read. */
@@ -88,30 +96,23 @@ class Search {
    * Finds dirty-update, a write by a transaction that had read aborted data, and lost-update, in which two transactions
    * read the same version and then write the key.
    */
-  updates(): void {
-    const { transactions, versions } = this;
-    const { kind } = transactions.microOps;
+  checkUpdate(m: number): void {
+    const { transactions, versions, firstUpdate, shown } = this;
     const { ambiguous, installer, of, otherWriter, previous } = versions;
-    const firstUpdate = int32Column(versions.length).fill(NO_WRITER);
-    const shown = uint8Column(versions.length);
-    for (let m = 0; m < kind.length; m++) {
-      if (kind[m] !== WRITE || this.fateOf(m) !== COMMITTED) continue;
-      const read = this.firstReadBefore(m);
-      if (read < 0 || of[read] === NO_VERSION) continue;
-      const version = of[read]!;
-      // If the transaction read the key again and saw another write, it built on that version instead.
-      if (ambiguous.has(version) || of[m] === version || of[previous[m]!] !== version) continue;
-      const other = otherWriter[version]!;
-      if (installer[version] === NO_WRITER && other !== NO_WRITER && this.fateOf(other) === ABORTED) {
-        if (transactions.microOps.value[read] !== NIL)
-          this.note('dirty-update', () => this.dirtyUpdate(other, read, m));
-      }
-      const first = firstUpdate[version]!;
-      if (first === NO_WRITER) firstUpdate[version] = m;
-      else if (shown[version] === 0) {
-        shown[version] = 1;
-        this.note('lost-update', () => this.lostUpdate(first, m, version));
-      }
+    const read = this.fateOf(m) === COMMITTED ? this.firstReadBefore(m) : -1;
+    if (read < 0 || of[read] === NO_VERSION) return;
+    const version = of[read]!;
+    // If the transaction read the key again and saw another write, it built on that version instead.
+    if (ambiguous.has(version) || of[m] === version || of[previous[m]!] !== version) return;
+    const other = otherWriter[version]!;
+    if (installer[version] === NO_WRITER && other !== NO_WRITER && this.fateOf(other) === ABORTED) {
+      if (transactions.microOps.value[read] !== NIL) this.note('dirty-update', this.dirtyUpdate, other, read, m);
+    }
+    const first = firstUpdate[version]!;
+    if (first === NO_WRITER) firstUpdate[version] = m;
+    else if (shown[version] === 0) {
+      shown[version] = 1;
+      this.note('lost-update', this.lostUpdate, first, m, version);
     }
   }
 
@@ -126,10 +127,11 @@ class Search {
     return first;
   }
 
-  private note(anomaly: string, evidence: () => Evidence): void {
+  /** Takes a method instead of a closure, because capturing `m` would allocate for every micro-op. */
+  private note<Ids extends number[]>(anomaly: string, describe: (...ids: Ids) => Evidence, ...ids: Ids): void {
     const cases = this.found.get(anomaly);
-    if (cases === undefined) this.found.set(anomaly, [evidence()]);
-    else if (cases.length < casesMax) cases.push(evidence());
+    if (cases === undefined) this.found.set(anomaly, [describe.apply(this, ids)]);
+    else if (cases.length < casesMax) cases.push(describe.apply(this, ids));
   }
 
   private fateOf(microOp: number): number {

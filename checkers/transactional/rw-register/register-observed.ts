@@ -1,7 +1,7 @@
 /** Converts an rw-register history to the input of the order search. */
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column } from '../columns.ts';
 import { INITIAL, NOTHING, type Observed, observedOf } from '../proof/observed.ts';
-import { COMMITTED, INDETERMINATE, READ, type Transactions, WRITE } from '../transactions.ts';
+import { COMMITTED, INDETERMINATE, READ, type Transactions } from '../transactions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
 
 /**
@@ -9,11 +9,10 @@ import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-version
  * order that is legal with them is also legal without them. Linear.
  */
 export function observedRegisters(transactions: Transactions, versions: RegisterVersions): Observed {
-  const { length, microOps, fate } = transactions;
+  const { microOps, fate } = transactions;
   const { kind, transaction } = microOps;
   const { ambiguous, initial, installer, isLast, key, of } = versions;
-  const happened = uint8Column(length);
-  for (let t = 0; t < length; t++) if (fate[t] === COMMITTED) happened[t] = 1;
+  const happened = fate.map((outcome) => (outcome === COMMITTED ? 1 : 0));
   const doubtful: number[] = [];
   const found = int32Column(microOps.length).fill(NOTHING);
   for (let m = 0; m < microOps.length; m++) {
@@ -30,12 +29,10 @@ export function observedRegisters(transactions: Transactions, versions: Register
       if (fate[transaction[writer]!] === INDETERMINATE) happened[transaction[writer]!] = 1;
     }
   }
-  const installs = uint8Column(microOps.length);
-  for (let m = 0; m < microOps.length; m++) if (kind[m] === WRITE) installs[m] = isLast[m]!;
   return observedOf(transactions, {
     isOfLists: false,
     happened,
-    installs,
+    installs: isLast,
     found,
     doubtful,
     successions: [],

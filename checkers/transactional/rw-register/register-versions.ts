@@ -2,7 +2,7 @@
  * Indexes register versions: the (key, value) pairs that were written, or read by a committed transaction. The columns
  * record each version's writer and readers, in about 20 bytes per version and 17 per micro-op.
  */
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column, lazyGroups, uint8Column } from '../columns.ts';
 import { ABORTED, NIL, READ, type Transactions, UNKNOWN, WRITE } from '../transactions.ts';
 
 export const NO_WRITER = -1;
@@ -41,113 +41,145 @@ export interface RegisterVersions {
 
 /** Builds the index, in linear time. */
 export function versionsOf(transactions: Transactions): RegisterVersions {
-  const { microOps, keys, fate } = transactions;
-  const { length, kind, key, value, transaction } = microOps;
-  const previous = int32Column(length).fill(-1);
-  const isLast = uint8Column(length);
-  const latest = new Int32Array(keys.length).fill(-1);
-  const latestWrite = new Int32Array(keys.length).fill(-1);
-  const counts = new Int32Array(keys.length);
-  for (let m = 0; m < length; m++) {
-    const k = key[m]!;
-    const before = latest[k]!;
-    if (before >= 0 && transaction[before] === transaction[m]) previous[m] = before;
-    latest[k] = m;
-    counts[k]!++;
-    if (kind[m] !== WRITE) continue;
-    const write = latestWrite[k]!;
-    if (write >= 0 && transaction[write] === transaction[m]) isLast[write] = 0;
-    latestWrite[k] = m;
-    isLast[m] = 1;
+  const { length, kind } = transactions.microOps;
+  const index = new VersionIndex(transactions);
+  for (let t = 0; t < transactions.length; t++) index.add(t);
+  const { of, initial, installer, otherWriter, ambiguous, previous, isLast, length: versions } = index;
+  const reads = lazyGroups(versions, length, (m) => (kind[m] === READ && previous[m]! < 0 ? of[m]! : NO_VERSION));
+  return {
+    length: versions,
+    key: index.key.subarray(0, versions),
+    value: index.value.subarray(0, versions),
+    of,
+    initial,
+    installer: installer.subarray(0, versions),
+    otherWriter: otherWriter.subarray(0, versions),
+    ambiguous,
+    get readerStart() {
+      return reads().start;
+    },
+    get readers() {
+      return reads().members;
+    },
+    previous,
+    isLast,
+  };
+}
+
+/** The columns of `RegisterVersions` while they are filled. Those of versions have room for one per micro-op. */
+class VersionIndex {
+  length = 0;
+  readonly key: Int32Array;
+  readonly value: Int32Array;
+  readonly installer: Int32Array;
+  readonly otherWriter: Int32Array;
+  readonly of: Int32Array;
+  readonly previous: Int32Array;
+  readonly isLast: Uint8Array;
+  readonly initial: Int32Array;
+  readonly ambiguous = new Map<number, readonly [number, number]>();
+  private readonly transactions: Transactions;
+  /** Each key's latest micro-op and latest write. */
+  private readonly latest: Int32Array;
+  private readonly latestWrite: Int32Array;
+  /** The first version with each value, which suffices if values are unique across keys. `table` has the others. */
+  private readonly byValue: Int32Array;
+  private table: HashTables | undefined;
+
+  constructor(transactions: Transactions) {
+    const { microOps, keys, values } = transactions;
+    this.transactions = transactions;
+    this.key = int32Column(microOps.length);
+    this.value = int32Column(microOps.length);
+    this.installer = int32Column(microOps.length);
+    this.otherWriter = int32Column(microOps.length);
+    this.of = int32Column(microOps.length);
+    this.previous = int32Column(microOps.length);
+    this.isLast = uint8Column(microOps.length);
+    this.initial = int32Column(keys.length).fill(NO_VERSION);
+    this.latest = int32Column(keys.length).fill(-1);
+    this.latestWrite = int32Column(keys.length).fill(-1);
+    this.byValue = int32Column(values.length).fill(NO_VERSION);
   }
 
-  const table = new VersionTable(counts);
-  const of = int32Column(length).fill(NO_VERSION);
-  for (let m = 0; m < length; m++) if (value[m] !== UNKNOWN) of[m] = table.of(key[m]!, value[m]!);
-  const versions = table.length;
-  const initial = new Int32Array(keys.length).fill(NO_VERSION);
-  for (let v = 0; v < versions; v++) if (table.value[v] === NIL) initial[table.key[v]!] = v;
-
-  const installer = int32Column(versions).fill(NO_WRITER);
-  const otherWriter = int32Column(versions).fill(NO_WRITER);
-  const ambiguous = new Map<number, readonly [number, number]>();
-  const readerStart = int32Column(versions + 1);
-  const isFirstRead = (m: number): boolean => kind[m] === READ && of[m] !== NO_VERSION && previous[m]! < 0;
-  for (let m = 0; m < length; m++) {
-    const v = of[m]!;
-    if (kind[m] === READ) {
-      if (isFirstRead(m)) readerStart[v + 1]!++;
-      continue;
+  /** Adds the next transaction. */
+  add(t: number): void {
+    const { of, previous, isLast, latest, latestWrite } = this;
+    const { start, kind, key, value } = this.transactions.microOps;
+    const first = start[t]!;
+    const end = start[t + 1]!;
+    for (let m = first; m < end; m++) {
+      const k = key[m]!;
+      of[m] = value[m] === UNKNOWN ? NO_VERSION : this.versionOf(k, value[m]!);
+      previous[m] = latest[k]! >= first ? latest[k]! : -1;
+      latest[k] = m;
+      if (kind[m] !== WRITE) continue;
+      if (latestWrite[k]! >= first) isLast[latestWrite[k]!] = 0;
+      latestWrite[k] = m;
+      isLast[m] = 1;
     }
-    const isAborted = fate[transaction[m]!] === ABORTED;
+    for (let m = first; m < end; m++) if (kind[m] === WRITE) this.addWrite(m);
+  }
+
+  private addWrite(m: number): void {
+    const { installer, otherWriter, ambiguous } = this;
+    const { fate, microOps } = this.transactions;
+    const { transaction, value } = microOps;
+    const v = this.of[m]!;
     const other = otherWriter[v]!;
-    if (isAborted) {
+    if (fate[transaction[m]!] === ABORTED) {
       if (other === NO_WRITER) otherWriter[v] = m;
-      continue;
+      return;
     }
     const known = installer[v]! !== NO_WRITER ? installer[v]! : other;
     if (value[m] === NIL) ambiguous.set(v, [m, m]);
     else if (known !== NO_WRITER && transaction[known] !== transaction[m] && fate[transaction[known]!] !== ABORTED) {
       if (!ambiguous.has(v)) ambiguous.set(v, [known, m]);
     }
-    if (isLast[m] === 1) installer[v] = m;
+    if (this.isLast[m] === 1) installer[v] = m;
     else if (other === NO_WRITER || fate[transaction[other]!] === ABORTED) otherWriter[v] = m;
   }
-  for (let v = 0; v < versions; v++) readerStart[v + 1]! += readerStart[v]!;
-  const readers = int32Column(readerStart[versions]!);
-  const free = readerStart.slice();
-  for (let m = 0; m < length; m++) if (isFirstRead(m)) readers[free[of[m]!]!++] = m;
 
-  return {
-    length: versions,
-    key: table.key.subarray(0, versions),
-    value: table.value.subarray(0, versions),
-    of,
-    initial,
-    installer,
-    otherWriter,
-    ambiguous,
-    readerStart,
-    readers,
-    previous,
-    isLast,
-  };
+  private versionOf(key: number, value: number): number {
+    let slots = value === NIL ? this.initial : this.byValue;
+    let slot = value === NIL ? key : value;
+    if (slots[slot] !== NO_VERSION && this.key[slots[slot]!] !== key) {
+      this.table ??= new HashTables(this.transactions);
+      slots = this.table.slots;
+      slot = this.table.slotOf(key, value, this.value);
+    }
+    if (slots[slot] !== NO_VERSION) return slots[slot]!;
+    const version = this.length++;
+    this.key[version] = key;
+    this.value[version] = value;
+    this.installer[version] = this.otherWriter[version] = NO_WRITER;
+    slots[slot] = version;
+    return version;
+  }
 }
 
-/** One open-addressing hash table per key, stored contiguously because consecutive lookups usually share a key. */
-class VersionTable {
-  length = 0;
-  readonly key: Int32Array;
-  readonly value: Int32Array;
+/** One open-addressing table of versions per key, stored contiguously because consecutive lookups usually share a key. */
+class HashTables {
+  readonly slots: Int32Array;
   private readonly start: Int32Array;
-  private readonly table: Int32Array;
 
-  /** `counts` holds the maximum number of versions for each key. */
-  constructor(counts: Int32Array) {
-    this.start = new Int32Array(counts.length + 1);
-    let total = 0;
-    for (let k = 0; k < counts.length; k++) {
-      total += counts[k]!;
+  constructor({ microOps, keys }: Transactions) {
+    const counts = new Int32Array(keys.length);
+    for (let m = 0; m < microOps.length; m++) counts[microOps.key[m]!]!++;
+    this.start = new Int32Array(keys.length + 1);
+    for (let k = 0; k < keys.length; k++) {
       this.start[k + 1] = this.start[k]! + (counts[k] === 0 ? 0 : 4 << (31 - Math.clz32(counts[k]!)));
     }
-    this.key = int32Column(total);
-    this.value = int32Column(total);
-    this.table = int32Column(this.start[counts.length]!).fill(NO_VERSION);
+    this.slots = int32Column(this.start[keys.length]!).fill(NO_VERSION);
   }
 
-  of(key: number, value: number): number {
+  /** Returns the slot that holds the version, or the empty one in which it belongs. */
+  slotOf(key: number, value: number, valueOfVersion: Int32Array): number {
     const start = this.start[key]!;
     const mask = this.start[key + 1]! - start - 1;
     for (let probe = Math.imul(value, 0x9e3779b1) >>> 7; ; probe++) {
       const slot = start + (probe & mask);
-      const there = this.table[slot]!;
-      if (there === NO_VERSION) {
-        this.key[this.length] = key;
-        this.value[this.length] = value;
-        this.table[slot] = this.length;
-        return this.length++;
-      }
-      if (this.value[there] === value) return there;
+      if (this.slots[slot] === NO_VERSION || valueOfVersion[this.slots[slot]!] === value) return slot;
     }
   }
 }
