@@ -1,6 +1,6 @@
 /** Tests how the CLI process exits and which modules it loads. */
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
@@ -30,15 +30,22 @@ test('ftest --help loads neither Ink nor any target', () => {
   for (const module of modules) expect(module).not.toMatch(/^\/\/ (?:targets|runtime|checkers|reports)\//);
 });
 
-test('ftest check of a short history loads no package, no target, and little code', () => {
-  const { files, modules, bytes } = loadedBy(['check', stale]);
-  expect(files).toContain('dist/cli/commands/check/check.js');
-  for (const file of files) expect(file).toMatch(/^dist\/cli\//);
-  for (const module of modules) expect(module).not.toMatch(/^\/\/ (?:targets|runtime|workloads)\//);
-  expect(bytes).toBeLessThan(1.5 * 2 ** 20);
+test.each([
+  ['a short history', [stale], 1],
+  ['several histories', [stale, stale, '--quiet'], 1],
+])('ftest check of %s loads no ES module but the entry point', (_, args, code) => {
+  expect(loadedBy(['check', ...args]).files).toEqual(['dist/cli/main.js']);
+  const { status, stdout } = spawnSync(process.execPath, [join(root, 'dist/cli/main.cjs'), 'check', ...args]);
+  expect([status, `${stdout}`]).toEqual([code, expect.stringContaining('INVALID')]);
 });
 
-/** Returns the files that a command loads, the modules that were bundled into them, and their total size. */
+test('the script of ftest check is small, and hands over to the library for a report', async () => {
+  expect(statSync(join(root, 'dist/cli/check.cjs')).size).toBeLessThan(2 ** 20);
+  const { code } = await ftest(['check', stale, '--html', 'stale.html'], { cwd });
+  expect([code, statSync(join(cwd, 'stale.html')).isFile()]).toEqual([1, true]);
+});
+
+/** Returns the files that a command loads and the modules that were bundled into them. */
 function loadedBy(args: readonly string[]) {
   const trace = join(cwd, 'loaded.mjs');
   writeFileSync(
@@ -58,6 +65,5 @@ register('data:text/javascript,' + encodeURIComponent(\`export async function lo
     files: urls.map((url) => relative(root, fileURLToPath(url))),
     // esbuild precedes each bundled module with a comment that names it.
     modules: texts.flatMap((text) => text.match(/^\/\/ \S+\.[jt]sx?$/gm) ?? []),
-    bytes: texts.reduce((sum, text) => sum + text.length, 0),
   };
 }

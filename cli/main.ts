@@ -1,7 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of the `ftest` program. */
-import { readFileSync, writeSync } from 'node:fs';
-import { fileURLToPath } from 'node:url';
+import { loadScript } from './cached-script.ts';
 import type { ExitCode } from './exit.ts';
 import { tolerateClosedPipes } from './terminal/output.ts';
 
@@ -20,31 +19,41 @@ function exit(code: ExitCode): void {
 function refuseVerdict(code: number): void {
   if (hasResult || Number(process.exitCode ?? code) > 2) return;
   process.exitCode = failed;
-  writeSync(2, `ftest: the process ended before there was a verdict (Node ${process.versions.node})\n`);
+  process.stderr.write(`ftest: the process ended before there was a verdict (Node ${process.versions.node})\n`);
 }
 
-/**
- * Enables Node's compile cache (Node 22 and later), which speeds up short commands by a fifth. The cache is stored
- * inside the package, so uninstalling removes it.
- */
-function keepCompiledCode(): void {
-  if (Number.parseInt(process.versions.node, 10) < 22) return;
-  // Node has had getBuiltinModule since 22.3, and the cache since 22.8.
-  const { enableCompileCache } = (process.getBuiltinModule?.('node:module') ?? {}) as {
-    enableCompileCache?(folder: string): void;
-  };
-  enableCompileCache?.(fileURLToPath(new URL('../compiled', import.meta.url)));
+type Program = typeof import('./execute.ts');
+
+async function load(command: string | undefined): Promise<Program> {
+  const { fileURLToPath } = process.getBuiltinModule('node:url');
+  const folder = fileURLToPath(new URL('../compiled', import.meta.url));
+  // The script is minified, so its stack traces are of no use.
+  if (command === 'check' && process.env.FTEST_DEBUG !== '1') {
+    const script = loadScript<Program>(fileURLToPath(new URL('check.cjs', import.meta.url)), folder, {
+      './commands/check/check.js': () => import('./commands/check/check.ts'),
+    });
+    process.on('exit', script.save);
+    return script.exports;
+  }
+  // The other commands are ES modules, which Node can cache since 22.8.
+  (process.getBuiltinModule('node:module') as { enableCompileCache?(at: string): void }).enableCompileCache?.(folder);
+  return import('./execute.ts');
+}
+
+async function run({ codeOfFailure, execute }: Program): Promise<void> {
+  process.on('uncaughtException', (error) => process.exit(codeOfFailure(error)));
+  process.on('unhandledRejection', (error) => process.exit(codeOfFailure(error)));
+  exit(await execute(process.argv.slice(2)));
+}
+
+async function refuseToStart(error: Error): Promise<void> {
+  const { readFileSync, writeSync } = await import('node:fs');
+  const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
+  const supported = `It needs Node ${engines.node}, and this is ${process.versions.node}`;
+  writeSync(2, `ftest: could not be loaded: ${error.message}. ${supported}.\n`);
+  process.exit(failed);
 }
 
 process.on('exit', refuseVerdict);
 tolerateClosedPipes();
-keepCompiledCode();
-const { codeOfFailure, execute } = await import('./execute.ts').catch((error: Error) => {
-  const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
-  const supported = `It needs Node ${engines.node}, and this is ${process.versions.node}`;
-  writeSync(2, `ftest: could not be loaded: ${error.message}. ${supported}.\n`);
-  return process.exit(failed);
-});
-process.on('uncaughtException', (error) => process.exit(codeOfFailure(error)));
-process.on('unhandledRejection', (error) => process.exit(codeOfFailure(error)));
-exit(await execute(process.argv.slice(2)));
+void load(process.argv[2]).then(run, refuseToStart);

@@ -26,7 +26,12 @@ export function assertHeapBelow(shareMax: number, what: string, counted: 'all' |
 /** V8's limit includes the young generation, which long-lived objects cannot use. This is its default size. */
 const youngBytes = 48 * 2 ** 20;
 
+let isHeapSmall = true;
+
 function isHeapAbove(share: number): boolean {
+  // Loading node:v8 takes longer than a short check. No limit is low enough for so small a heap.
+  isHeapSmall &&= process.memoryUsage().heapUsed < youngBytes / 6;
+  if (isHeapSmall) return false;
   const { used_heap_size: used, heap_size_limit: limit } = getHeapStatistics();
   return used >= Math.max(limit / 2, limit - youngBytes) * share;
 }

@@ -16,7 +16,7 @@ interface Seen {
 
 /** Returns a note about the first value that was read but never written, if a similar value was written. Linear. */
 export function lookalikeIn(history: History): string | undefined {
-  if (history.length > linesMax) return undefined;
+  if (history.length > linesMax || hasOnlyIntegers(history)) return undefined;
   const written = new Map<string, Seen>();
   const alike = new Map<string, Seen>();
   const read: (Seen & { readonly key: Value })[] = [];
@@ -43,6 +43,16 @@ export function lookalikeIn(history: History): string | undefined {
   if (other === undefined) return undefined;
   const places = `${displayValue(other.value, 40)} was written on line ${other.line}, and ${displayValue(strange.value, 40)} was read on line ${strange.line}`;
   return `${places}: ${differenceOf(other.value, strange.value)}`;
+}
+
+/** Whether every op's argument and result consists of integers and nil, no two of which look alike. */
+function hasOnlyIntegers(history: History): boolean {
+  const isPlain = (value: Value): boolean =>
+    value === null || Number.isSafeInteger(value) || (isArray(value) && value.every(isPlain));
+  for (let line = 0; line < history.length; line++) {
+    if (history.types[line]! <= okCode && history.isClient(line) && !isPlain(history.value(line))) return false;
+  }
+  return true;
 }
 
 /** Returns the f, key, and value of an op, or of each micro-op in a transaction. */

@@ -99,8 +99,13 @@ export const consistencyModels: readonly ConsistencyModel[] = [
     breach: 'is not sequentially consistent',
     stronger: ['linearizable', 'strict-serializable'],
     realTime: false,
-    check: (history, { linearization, ...task }) =>
-      checkSequential(history, { ...task, linearizer: linearizer(), order: linearization }),
+    check: (history, { linearization, evidence, ...task }) =>
+      checkSequential(history, {
+        ...task,
+        evidence: evidence !== false,
+        linearizer: linearizer(),
+        order: linearization,
+      }),
   },
   {
     name: 'causal',

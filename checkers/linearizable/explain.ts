@@ -58,9 +58,9 @@ export interface FailingObject {
 /**
  * Builds as much evidence as the budget allows, and always identifies the impossible op. Takes linear time with a small
  * constant, except for objects other than registers that have many calls, many distinct ops, and no core. Those need a
- * search of the whole history.
+ * search of the whole history. If `isStoryEnough` is set, `minimal` is empty unless the story depends on it.
  */
-export function explain(search: BoundedSearch, failing: FailingObject): KeyFailure {
+export function explain(search: BoundedSearch, failing: FailingObject, isStoryEnough = false): KeyFailure {
   const { history, key, calls, model, core } = failing;
   const { until, known, call } = deadEnd(search, failing);
   const questions = new Queries(search, model);
@@ -77,7 +77,8 @@ export function explain(search: BoundedSearch, failing: FailingObject): KeyFailu
   const story = new Explanation({ history, calls, key, model, call, initial: initialOf(model) });
   const contradicting =
     conflict !== undefined && conflict.length <= conflictSizeMax ? withOrigins(story, conflict) : undefined;
-  const minimal = minimalAmong(questions, calls, until, call, contradicting ?? core);
+  const needsMinimal = !isStoryEnough || contradicting === undefined || contradicting.length === 1;
+  const minimal = needsMinimal ? minimalAmong(questions, calls, until, call, contradicting ?? core) : [];
   // A single call contradicts something before the window, usually the initial value, so add the minimal subset.
   const told =
     contradicting?.length === 1 ? [...new Set([...minimal, ...contradicting])].sort((a, b) => a - b) : contradicting;

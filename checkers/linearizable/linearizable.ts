@@ -33,9 +33,9 @@ export interface LinearizableOptions {
   readonly linearization?: boolean;
   /**
    * Whether to search for counterexamples. If false, each failure names only the object and its impossible op. Either
-   * way, at most ten failures are listed. Default: true.
+   * way, at most ten failures are listed. With `story`, a failure that has a `conflict` may have an empty `minimal`. Default: true.
    */
-  readonly evidence?: boolean;
+  readonly evidence?: boolean | 'story';
   /** Called periodically with the number of events (invocations and returns) checked so far, and the total. */
   readonly onProgress?: (done: number, total: number) => void;
   /** Polled periodically. Once it returns true, searches stop and their objects are reported as undecided. */
@@ -176,7 +176,11 @@ export class Findings {
       const failing = { ...piece, history, call, core };
       if (options.evidence === false) return unexplained(failing);
       const explained = (): KeyFailure =>
-        explain(new BoundedSearch(search, evidenceBudget / 2 ** (index + 1), options.isOverdue), failing);
+        explain(
+          new BoundedSearch(search, evidenceBudget / 2 ** (index + 1), options.isOverdue),
+          failing,
+          options.evidence === 'story',
+        );
       // The verdict's reason quotes the first failure, so that one is computed eagerly.
       return index === 0 ? explained() : lazyFailure(explained);
     });

@@ -523,14 +523,18 @@ export class Search {
     const base = index * stride;
     const state = found.data[base + stateAt]!;
     if ((found.flags[index]! & UNREAD) !== 0 && automaton.overwrites(op)) return;
-    const nexts = automaton.branching?.(op) === true ? automaton.branches!(state, op) : [automaton.step(state, op)];
-    for (const next of nexts) {
-      if (next === ILLEGAL || (next === state && !this.settles(op))) continue;
-      const child = found.copyToEnd(found.data, base);
-      found.data[child + stateAt] = next;
-      const flags = this.settle(base, child, op);
-      if (this.admit(flags) && this.trace !== undefined) this.traceChild(base, child, call, -1);
-    }
+    if (automaton.branching?.(op) !== true) this.repeatTo(base, automaton.step(state, op), op, call);
+    else for (const next of automaton.branches!(state, op)) this.repeatTo(base, next, op, call);
+  }
+
+  private repeatTo(base: number, next: number, op: number, call: number): void {
+    const { found } = this;
+    const { stateAt } = this.layout;
+    if (next === ILLEGAL || (next === found.data[base + stateAt] && !this.settles(op))) return;
+    const child = found.copyToEnd(found.data, base);
+    found.data[child + stateAt] = next;
+    const flags = this.settle(base, child, op);
+    if (this.admit(flags) && this.trace !== undefined) this.traceChild(base, child, call, -1);
   }
 
   /** Queues the successor that uses a crashed op of class `of`, to be explored after those that use fewer. */

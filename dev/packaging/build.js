@@ -6,6 +6,7 @@
  * and templates.
  */
 import { spawnSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -23,10 +24,10 @@ const dist = join(root, 'dist');
 const bundles = [
   ['cli/main.ts'],
   ['cli/execute.ts'],
-  ['cli/commands/check/check.ts'],
   [
     ...['node', 'proxy', 'disks'].map((name) => `cli/${name}.ts`),
     'cli/commands/init/init.ts',
+    'cli/commands/check/check.ts',
     ...'run explore shrink replay merge report scorecard open playground serve worker list doctor clean'
       .split(' ')
       .map((name) => `cli/commands/${name}.ts`),
@@ -127,6 +128,61 @@ async function bundle(entryPoints) {
   }
 }
 
+/** Limits the script to the static imports of check-script.ts. cli/main.ts provides the dynamic imports that it needs. */
+const onlyCheck = {
+  name: 'only-check',
+  setup({ onResolve }) {
+    onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
+      // The job summary is needed in every check on GitHub, and is small.
+      if (kind !== 'dynamic-import' || path.endsWith('/github-summary.ts')) return undefined;
+      if (path === './commands/check/check.ts') return { path: join(root, 'cli/commands/check/check-script.ts') };
+      const fromScript = relative(join(root, 'cli'), join(resolveDir, path)).replaceAll(sep, '/');
+      return { path: `./${fromScript.replace(/ts$/, 'js')}`, external: true };
+    });
+  },
+};
+
+/** Builds the `ftest` command as CommonJS too, because Node then starts without its loader of ES modules. */
+async function buildLauncher() {
+  await build({
+    absWorkingDir: root,
+    entryPoints: ['cli/main.ts'],
+    outfile: 'dist/cli/main.cjs',
+    bundle: true,
+    platform: 'node',
+    target: 'node20.20',
+    define: { 'import.meta.url': 'scriptUrl' },
+    banner: { js: `'use strict';\nconst scriptUrl = require('node:url').pathToFileURL(__filename).href;` },
+    plugins: [commands],
+  });
+}
+
+/** Builds `ftest check` as one script in the form that cli/cached-script.ts loads. */
+async function buildCheckScript() {
+  const { outputFiles } = await build({
+    absWorkingDir: root,
+    entryPoints: ['cli/execute.ts'],
+    bundle: true,
+    format: 'cjs',
+    platform: 'node',
+    target: 'node20.20',
+    minify: true,
+    lineLimit: 200,
+    define: { 'import.meta.url': 'scriptUrl' },
+    external: [...installed, 'ftest'],
+    plugins: [onlyCheck, ownPlace, commander],
+    write: false,
+  });
+  const body = outputFiles[0].text
+    .replaceAll(distMark, '../')
+    .replace(/(?<![\w.$'"`])import\((?=\s*")/g, 'importExternal(')
+    // The script is read as Latin-1. esbuild escapes other characters, except in regular expressions.
+    .replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
+  const hash = createHash('sha256').update(body).digest('hex');
+  const script = `//${hash}\n(function(module,require,importExternal,scriptUrl){${body}})`;
+  writeFileSync(join(dist, 'cli/check.cjs'), script);
+}
+
 /** `ftest/assert` runs in users' programs, which may be CommonJS and may use an older Node than ftest does. */
 async function buildAssertions() {
   const common = { absWorkingDir: root, entryPoints: ['assert.ts'], platform: 'node', target: 'node16' };
@@ -147,6 +203,8 @@ const isProgramsOnly = process.argv.includes('--programs');
 rmSync(dist, { recursive: true, force: true });
 if (!isProgramsOnly) declareTypes();
 for (const entryPoints of bundles) await bundle(entryPoints);
+await buildLauncher();
+await buildCheckScript();
 await buildAssertions();
 for (const path of started)
   if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
@@ -166,4 +224,4 @@ for (const [name, { script, style }] of [
   writeFileSync(join(dist, `reports/${name}.css`), style);
 }
 cpSync(join(root, 'cli/templates'), join(dist, 'cli/templates'), { recursive: true });
-chmodSync(join(dist, 'cli/main.js'), 0o755);
+for (const name of ['main.js', 'main.cjs']) chmodSync(join(dist, 'cli', name), 0o755);

@@ -25,7 +25,7 @@ export function startedAs({ script = '', environment, folder }: Start): string {
     const isFound = PATH.split(delimiter).some((each) => resolve(folder, each) === dirname(script));
     return isFound ? 'ftest' : shellWord(fromHere(folder, script));
   }
-  if (/[\\/]cli[\\/]main\.js$/.test(script)) return `node ${shellWord(fromHere(folder, script))}`;
+  if (/[\\/]cli[\\/]main\.c?js$/.test(script)) return `node ${shellWord(fromHere(folder, script))}`;
   // ftest is running as a library, so the caller's project has it installed.
   return 'npx ftest';
 }

@@ -19,8 +19,8 @@ import { mergedSource, namesOf, type Source, sourcesOf } from './sources.ts';
 export interface CheckFilesOptions extends LibraryOptions<'check'>, Controls {
   /** Histories, folders of runs, or folders that contain either. `-` is standard input. */
   readonly files: readonly string[];
-  /** Whether to compute the evidence for a violation. Default: true. */
-  readonly evidence?: boolean | undefined;
+  /** Whether to compute the evidence for a violation. `story` omits what the explanation does not use. Default: true. */
+  readonly evidence?: boolean | 'story' | undefined;
 }
 
 /** The result if there are several histories. */
@@ -47,7 +47,7 @@ export async function checkFiles(input: CheckFilesOptions): Promise<CheckedHisto
   // Reject misspelt names before reading anything large.
   if (options.workload !== undefined) judgeOf(options.workload, models, given, own);
   const each = paths.flatMap(sourcesOf);
-  if (each.filter(({ input }) => input === process.stdin).length > 1)
+  if (paths.filter((path) => path === '-').length > 1)
     throw new BadInput('stdin (-) can be given only once', { code: 'conflict' });
   const sources = options.merge ? [mergedSource(paths, each)] : each;
   const plan = { ...session, options, evidence, models, given, own, warned: new Set<string>() };

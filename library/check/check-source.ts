@@ -1,5 +1,4 @@
 /** Reads and checks one file, stream, or stored run. */
-import { performance } from 'node:perf_hooks';
 import type { Verdict } from '../../checkers/checker.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { TimeOrder } from '../../history/by-time.ts';
@@ -22,7 +21,7 @@ import type { Source } from './sources.ts';
 export interface CheckPlan extends Session {
   readonly options: GivenOptions<'check'>;
   /** Whether to compute the evidence for a violation. */
-  readonly evidence: boolean;
+  readonly evidence: boolean | 'story';
   readonly models: readonly string[];
   readonly given: SuppliedFacts;
   readonly own: CustomWorkloads;
@@ -38,6 +37,9 @@ export interface JudgedHistory {
   readonly judge?: Judge;
 }
 
+/** `performance` would add a millisecond to the start of every check. */
+const nowMs = (): number => process.uptime() * 1000;
+
 /** A placeholder for a history that could not be read completely. */
 export const noLines = History.from([]);
 
@@ -50,8 +52,8 @@ export async function checkSource(source: Source, plan: CheckPlan): Promise<Judg
 async function examine(source: Source, plan: CheckPlan): Promise<Found> {
   const { options, emit } = plan;
   const deadline = new Deadline(options.timeoutMs, plan.signal);
-  const beganMs = performance.now();
-  const elapsedMs = (): number => Math.round(performance.now() - beganMs);
+  const beganMs = nowMs();
+  const elapsedMs = (): number => Math.round(nowMs() - beganMs);
   emit({ type: 'reading', file: source.name, bytes: 0 });
   try {
     const lines = await readChecked(source, {
@@ -161,7 +163,7 @@ function reportIdleOptions({ workload, model, fs }: Judge, { options, warned, em
 class Deadline {
   readonly #timeoutMs: number;
   readonly #signal: AbortSignal;
-  readonly #beganMs = performance.now();
+  readonly #beganMs = nowMs();
 
   constructor(timeoutMs: number | undefined, signal: AbortSignal) {
     this.#timeoutMs = timeoutMs ?? Number.POSITIVE_INFINITY;
@@ -169,7 +171,7 @@ class Deadline {
   }
 
   isOver(): boolean {
-    return this.#signal.aborted || performance.now() - this.#beganMs > this.#timeoutMs;
+    return this.#signal.aborted || nowMs() - this.#beganMs > this.#timeoutMs;
   }
 
   cause(): string {

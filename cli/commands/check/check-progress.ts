@@ -23,7 +23,7 @@ export class ProgressLine {
   #drawnMs = Number.NEGATIVE_INFINITY;
   #shown = false;
 
-  constructor(stream: TerminalStream | undefined, now: () => number = () => performance.now()) {
+  constructor(stream: TerminalStream | undefined, now: () => number = () => process.uptime() * 1000) {
     this.#stream = stream?.isTTY === true ? stream : undefined;
     this.#now = now;
     // A busy checker blocks this timer, so it calls `update` itself. The timer covers waits for worker threads.

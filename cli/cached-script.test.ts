@@ -1,0 +1,58 @@
+import { createHash } from 'node:crypto';
+import { chmodSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import { loadScript } from './cached-script.ts';
+import { temporaryFolder } from './testing/ftest.ts';
+
+const root = temporaryFolder();
+
+/** Writes a script in the form that the build does, runs it once, and saves its cache. */
+function saved() {
+  const base = mkdtempSync(join(root, 'script-'));
+  const [file, folder] = [join(base, 'script.cjs'), join(base, 'compiled')];
+  const write = (answer) => {
+    const hash = createHash('sha256').update(`${base}${answer}`).digest('hex');
+    writeFileSync(file, `//${hash}\n(function(module,require){module.exports=${answer}+require("node:os").EOL})`);
+  };
+  const load = () => loadScript(file, folder);
+  write(1);
+  expect(load()).toMatchObject({ exports: '1\n', isCached: false });
+  load().save();
+  return { write, load, folder, file, cache: join(folder, readdirSync(folder)[0]) };
+}
+
+describe.skipIf(process.platform === 'win32')('the code cache', () => {
+  test('is used by the next run, and is named after the version of Node', () => {
+    const { load, cache } = saved();
+    expect(load()).toMatchObject({ exports: '1\n', isCached: true });
+    expect(cache).toContain(process.version);
+  });
+
+  test('is replaced if the script changes, even if its length does not', () => {
+    const { write, load } = saved();
+    write(2);
+    expect(load()).toMatchObject({ exports: '2\n', isCached: false });
+    load().save();
+    expect(load()).toMatchObject({ exports: '2\n', isCached: true });
+  });
+
+  test.each([0, 66, 80])('is ignored if it ends after %i bytes', (length) => {
+    const { load, cache } = saved();
+    writeFileSync(cache, readFileSync(cache).subarray(0, length));
+    expect(load().exports).toBe('1\n');
+  });
+
+  test.each(['folder', 'cache'])('is ignored if others can write the %s', (part) => {
+    const script = saved();
+    chmodSync(script[part], 0o777);
+    expect(script.load()).toMatchObject({ exports: '1\n', isCached: false });
+  });
+
+  test('is optional if its folder cannot be created', () => {
+    const { file } = saved();
+    const script = loadScript(file, join(file, 'compiled'));
+    script.save();
+    expect(script.exports).toBe('1\n');
+  });
+});

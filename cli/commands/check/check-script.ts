@@ -1,0 +1,46 @@
+/**
+ * `ftest check` as the cached script runs it. The script contains only the readers and the checkers, because its size
+ * decides how long it takes to load. Objects must not cross between bundles, so a check that needs more of the library
+ * runs entirely in the library's bundle.
+ */
+import { statSync } from 'node:fs';
+import { setFlagsFromString } from 'node:v8';
+import { judgedWorkloads } from '../../../judging/workloads.ts';
+import { type Source, sourcesOf } from '../../../library/check/sources.ts';
+import { checkCommand as checkHere } from './check.ts';
+
+export const checkCommand: typeof checkHere = async (files, options) => {
+  const { follow, html, config, workload } = options;
+  const isCustom = config !== undefined || (workload !== undefined && !judgedWorkloads.has(workload));
+  const sources = follow || html !== undefined || isCustom ? undefined : listed(files);
+  if (sources === undefined || sources.some(({ run }) => run !== undefined)) {
+    return (await import('./check.ts')).checkCommand(files, options);
+  }
+  const isDelayed = process.versions.v8.startsWith('11.') && sources.length > 1 && sources.every(isShort);
+  if (isDelayed) setFlagsFromString(`--interrupt-budget=${delayedBudget}`);
+  // The default is restored because V8 rejects a code cache that was written under other flags.
+  return checkHere(files, options).finally(
+    () => isDelayed && setFlagsFromString(`--interrupt-budget=${defaultBudget}`),
+  );
+};
+
+/**
+ * V8 11 (Node 20) optimizes a function after a few times this many bytes of its bytecode have run. Many short histories
+ * make hundreds of functions that warm, and optimizing them takes longer than the checks do.
+ */
+const defaultBudget = 67_584;
+const delayedBudget = 2_000_000;
+
+const shortBytes = 1 << 18;
+
+const isShort = ({ input }: Source): boolean =>
+  typeof input !== 'string' || (statSync(input, { throwIfNoEntry: false })?.size ?? 0) < shortBytes;
+
+function listed(paths: readonly string[]): readonly Source[] {
+  try {
+    return paths.flatMap(sourcesOf);
+  } catch {
+    // The command reports the error, after those in its options.
+    return [];
+  }
+}
