@@ -12,19 +12,24 @@ export interface SerialShape {
   readonly keys: number;
   /** With real time, the ops of up to ten sessions overlap. Without it, the sessions are listed one after another. */
   readonly realTime: boolean;
+  /** Whether the micro-ops of a transaction are all on different keys. */
+  readonly distinctKeys?: boolean;
 }
 
 const listLengthMax = 16;
 const overlapMax = 10;
 
 /** Executes random ops one at a time. */
-export function serialHistory({ workload, ops, sessions, keys, realTime }: SerialShape): History {
+export function serialHistory({ workload, ops, sessions, keys, realTime, distinctKeys }: SerialShape): History {
   const random = randomStream(1, 'serial');
   const held = new Map<number, Value>();
   const retired = new Int32Array(keys);
+  const used = new Set<number>();
   let written = 0;
   const microOp = (): readonly [f: string, key: number, value: Value] => {
-    const slot = random.below(keys);
+    let slot = random.below(keys);
+    while (distinctKeys && used.has(slot)) slot = random.below(keys);
+    used.add(slot);
     const key = slot + keys * retired[slot]!;
     if (random.chance(1, 2)) return ['r', key, held.get(key) ?? null];
     if (workload !== 'list-append') {
@@ -38,6 +43,7 @@ export function serialHistory({ workload, ops, sessions, keys, realTime }: Seria
   };
   const executed = Array.from({ length: ops }, () => {
     const process = random.below(sessions);
+    used.clear();
     if (workload !== 'register') return { process, f: 'txn', value: Array.from({ length: 5 }, microOp) };
     const [f, key, value] = microOp();
     return { process, f: f === 'r' ? 'read' : 'write', key, value };

@@ -1,25 +1,27 @@
-/** `npm run bench -- NAME`: runs one benchmark. */
+/** `npm run bench -- NAME`: runs one benchmark, by default `commands`. */
+import { benchCommands } from './commands.ts';
 import { benchDisks } from './disks.ts';
 import { benchExploring } from './exploring.ts';
 import { benchHarness } from './harness.ts';
 import { benchLinearizability } from './linearizability.ts';
 import { benchMessages } from './messages.ts';
 import { benchPrograms } from './programs.ts';
+import { benchScaling } from './scaling.ts';
 import { benchSimulator } from './sim.ts';
-import { benchTransactions } from './transactions.ts';
 
 const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void>>> = {
+  commands: benchCommands,
+  scaling: benchScaling,
   sim: benchSimulator,
   programs: benchPrograms,
   exploring: benchExploring,
   harness: benchHarness,
   linearizability: benchLinearizability,
-  transactions: benchTransactions,
   messages: benchMessages,
   disks: benchDisks,
 };
 
-const name = process.argv[2] ?? '';
+const name = process.argv[2] ?? 'commands';
 const bench = benches[name];
 if (bench === undefined) {
   console.error(`expected a benchmark name (${Object.keys(benches).join(', ')}), got "${name}"`);

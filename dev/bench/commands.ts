@@ -1,0 +1,126 @@
+/**
+ * `npm run bench -- commands [WORD…]`: compares whole ftest commands with their peers, in CPU time and peak memory.
+ * Words select the rows whose job or peer contains one of them. docs/performance.md lists the environment variables.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { markdownTable } from '../docs/markdown.ts';
+import type { ResourceUsage } from './cpu-time.ts';
+import { jsonLines, plumeText, register } from './history-files.ts';
+import { alternate, type MeasuredCommand, measure } from './whole-process.ts';
+
+interface Comparison {
+  readonly job: string;
+  readonly peer: string;
+  /** The environment variables that name the peer and its data. */
+  readonly needs: readonly string[];
+  /** The highest ratios of ftest to the peer that meet the aim. */
+  readonly aim: { readonly time: number; readonly memory?: number };
+  readonly rounds: number;
+  /** Returns ftest's command and the peer's. Inputs go into `folder`. */
+  commands(folder: string): readonly [MeasuredCommand, MeasuredCommand];
+}
+
+const { env, execPath: node } = process;
+const ftest = [node, join(import.meta.dirname, '../../cli/main.cjs')];
+
+function written(folder: string, name: string, text: string): string {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+}
+
+let sessionsFile = env.FTEST_BENCH_SESSIONS;
+
+const isolation = (level: string, model: string, aim: Comparison['aim']): Comparison => ({
+  job: `100,000 transactions, ${level.replace('-', ' ')}`,
+  peer: 'AWDIT',
+  needs: ['FTEST_BENCH_AWDIT'],
+  aim,
+  rounds: 5,
+  commands(folder) {
+    sessionsFile ??= written(folder, 'sessions.txt', plumeText(100_000));
+    return [
+      { words: [...ftest, 'check', sessionsFile, '--model', `strong-session-${model}`] },
+      { words: [env.FTEST_BENCH_AWDIT!, 'check', '-i', level, sessionsFile] },
+    ];
+  },
+});
+
+const raft = (more: readonly string[], time: number, rounds: number): Comparison => ({
+  job: ['raft', '--nemesis', 'partition', ...more].join(' '),
+  peer: 'ftest at e79df0d',
+  needs: ['FTEST_BENCH_BASELINE'],
+  aim: { time },
+  rounds,
+  commands(cwd) {
+    const args = ['raft', '--nemesis', 'partition', '--seed', '1', ...more];
+    return [
+      { words: [...ftest, ...args], cwd },
+      { words: [node, env.FTEST_BENCH_BASELINE!, ...args], cwd },
+    ];
+  },
+});
+
+const comparisons: readonly Comparison[] = [
+  {
+    job: "Porcupine's etcd logs",
+    peer: 'Porcupine',
+    needs: ['FTEST_BENCH_PORCUPINE', 'FTEST_BENCH_PORCUPINE_SOURCE'],
+    aim: { time: 0.8 },
+    rounds: 7,
+    commands() {
+      const cwd = env.FTEST_BENCH_PORCUPINE_SOURCE;
+      return [
+        { words: [...ftest, 'check', 'test_data/jepsen', '--observe-failed-cas'], cwd, exitCode: 1 },
+        { words: [env.FTEST_BENCH_PORCUPINE!, '-test.run', 'TestEtcdJepsen'], cwd },
+      ];
+    },
+  },
+  isolation('read-committed', 'monotonic-atomic-view', { time: 1.5, memory: 2 }),
+  isolation('read-atomic', 'read-atomic', { time: 1 }),
+  isolation('causal', 'causal', { time: 0.6 }),
+  raft([], 0.7, 5),
+  raft(['--runs', '60', '--no-report'], 0.6, 3),
+  {
+    job: 'a tiny history',
+    peer: 'node -e 0',
+    needs: [],
+    aim: { time: 1.8 },
+    rounds: 41,
+    commands: (folder) => [
+      { words: [...ftest, 'check', written(folder, 'tiny.jsonl', jsonLines(register(3)))] },
+      { words: [node, '-e', '0'] },
+    ],
+  },
+];
+
+const usageText = ({ cpuS, peakMb }: ResourceUsage): string => `${cpuS.toFixed(3)} s, ${Math.round(peakMb)} MB`;
+
+async function compare({ job, peer, aim, rounds, commands }: Comparison, folder: string): Promise<string[]> {
+  const pair = commands(folder);
+  // The first run writes the code cache.
+  if (pair[0].words.includes('check')) await measure(pair[0]);
+  const [own, other] = (await alternate(pair, rounds)) as [ResourceUsage, ResourceUsage];
+  const [time, memory] = [own.cpuS / other.cpuS, own.peakMb / other.peakMb];
+  const isMet = time <= aim.time && memory <= (aim.memory ?? memory);
+  const aimed = `${aim.time}${aim.memory === undefined ? '' : `, memory ${aim.memory}`}: ${isMet ? 'met' : 'missed'}`;
+  return [job, peer, usageText(own), usageText(other), time.toFixed(2), memory.toFixed(2), aimed];
+}
+
+export async function benchCommands(words: readonly string[]): Promise<void> {
+  const folder = mkdtempSync(join(tmpdir(), 'ftest-bench-'));
+  const rows = [['job', 'peer', 'ftest takes', 'the peer takes', 'time ratio', 'memory ratio', 'aim']];
+  try {
+    for (const comparison of comparisons) {
+      const { job, peer, needs } = comparison;
+      if (words.length > 0 && !words.some((word) => `${job} ${peer}`.includes(word))) continue;
+      const missing = needs.find((name) => !env[name]);
+      console.error(missing === undefined ? `Measuring ${job}` : `Skipping ${job}, because ${missing} is not set`);
+      if (missing === undefined) rows.push(await compare(comparison, folder));
+    }
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+  console.log(markdownTable(rows));
+}

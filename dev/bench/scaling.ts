@@ -1,0 +1,167 @@
+/**
+ * `npm run bench -- scaling [WORD…] [OPS]`: checks a history and one of ten times its length, for every reader, model,
+ * and workload, and reports how time and memory grow. Words select the cases whose name contains one of them.
+ */
+import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { serialHistory } from '../../checkers/testing/serial-history.ts';
+import { History } from '../../history/history.ts';
+import type { Op } from '../../history/op.ts';
+import type { Value } from '../../history/value.ts';
+import { consistencyModels } from '../../judging/object-workloads.ts';
+import type { CheckFilesOptions } from '../../library/check/check-files.ts';
+import { run } from '../../library/runs/run.ts';
+import { targets } from '../../targets/index.ts';
+import { workloads } from '../../workloads/index.ts';
+import { markdownTable } from '../docs/markdown.ts';
+import { generateHistory } from './histories.ts';
+import { formats, jsonLines, plumeText, register, strings } from './history-files.ts';
+import type { ScalingResult } from './scaling-case.ts';
+import { generateTransactions, type TransactionShape } from './transaction-histories.ts';
+
+interface Case {
+  readonly name: string;
+  readonly options?: Omit<CheckFilesOptions, 'files'>;
+  /** Writes about `ops` ops into `folder`. Returns the path to check, and the size of the history in bytes. */
+  write(ops: number, folder: string): Promise<readonly [path: string, bytes: number] | undefined>;
+}
+
+const generated = (name: string, text: (ops: number) => string, options: Case['options'] = {}): Case => ({
+  name,
+  options,
+  async write(ops, folder) {
+    const path = join(folder, 'history');
+    writeFileSync(path, text(ops));
+    return [path, statSync(path).size];
+  },
+});
+
+/** A run of the first built-in target that supports the workload. Simulating is slow, so it has a fifth of the ops. */
+const simulated = (workload: string): Case => ({
+  name: `a run of ${workload}`,
+  async write(ops, store) {
+    for (const target of targets.keys()) {
+      const options = { target, workload, nodes: 3, seed: 1, rate: 200, timeLimitMs: ops, store, report: false };
+      const isDone = await run(options).then(
+        () => true,
+        (error: Error) => error.name !== 'SpecError' && Promise.reject(error),
+      );
+      if (isDone) return [join(store, 'latest'), statSync(join(store, 'latest/history.jsonl')).size];
+    }
+    return undefined;
+  },
+});
+
+/** Five clients take turns, and the ops of each round overlap. `step` returns the nth op's name, argument, and result. */
+function inTurns(ops: number, step: (n: number) => readonly [f: string, input: Value, output: Value]): string {
+  const lines: Op[] = [];
+  for (let first = 0; first < ops; first += 5) {
+    for (const type of ['invoke', 'ok'] as const) {
+      for (let process = 0; process < 5; process++) {
+        const [f, input, output] = step(first + process);
+        lines.push({
+          index: lines.length,
+          time: lines.length,
+          process,
+          type,
+          f,
+          value: type === 'ok' ? output : input,
+        });
+      }
+    }
+  }
+  return jsonLines(History.from(lines));
+}
+
+const container = (workload: string, put: string, take: string): Case =>
+  generated(workload, (ops) => inTurns(ops, (n) => (n % 2 === 0 ? [put, n, n] : [take, null, n - 1])), { workload });
+
+const database = (shape: Pick<TransactionShape, 'workload' | 'isolation' | 'flaw'>, model: string): Case =>
+  generated(
+    `${shape.workload}, ${model}${shape.flaw === 'none' ? '' : `, ${shape.flaw}`}`,
+    (transactions) =>
+      jsonLines(generateTransactions({ ...shape, transactions, concurrency: 20, crashedPerMille: 10, seed: 1 })),
+    { model },
+  );
+
+const manyRegisters = (ops: number): string =>
+  jsonLines(serialHistory({ workload: 'register', ops, sessions: 20, keys: 10, realTime: true }));
+
+const oneRegister = (invocations: number, stale: boolean, crashedPerMille: number): string =>
+  jsonLines(generateHistory({ family: 'distinct', concurrency: 10, crashedPerMille, invocations, stale, seed: 1 }));
+
+const weakLevels = ['monotonic-atomic-view', 'read-atomic', 'causal'].map((level) => `strong-session-${level}`);
+
+const cases: readonly Case[] = [
+  ...Object.entries(formats).map(([name, text]) =>
+    generated(`the format ${name}`, text, ['Plume', 'AWDIT', 'dbcop'].includes(name) ? { model: weakLevels[0] } : {}),
+  ),
+  ...consistencyModels.flatMap(({ name: model }) => [
+    generated(`ten registers, ${model}`, manyRegisters, { model }),
+    generated(`one register with timeouts, ${model}`, (ops) => jsonLines(register(ops, 10)), { model }),
+  ]),
+  generated('one register, linearizable, a stale read', (ops) => oneRegister(ops, true, 0)),
+  generated('one register with many timeouts, causal', (ops) => oneRegister(ops, false, 200), { workload: 'causal' }),
+  generated('kv', (ops) => jsonLines(strings(ops))),
+  generated('counter', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', 1, 1] : ['read', null, (n + 1) / 2]))),
+  generated('set', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', n, n] : ['contains', n - 1, [n - 1, true]]))),
+  container('queue', 'enqueue', 'dequeue'),
+  container('unordered-queue', 'enqueue', 'dequeue'),
+  container('stack', 'push', 'pop'),
+  ...weakLevels.map((model) => generated(`sessions, ${model}`, plumeText, { model })),
+  ...(['list-append', 'rw-register'] as const).flatMap((workload) => [
+    database({ workload, isolation: 'strict-serializable', flaw: 'none' }, 'strict-serializable'),
+    database({ workload, isolation: 'strict-serializable', flaw: 'stale-reads' }, 'strict-serializable'),
+    ...['snapshot-isolation', 'read-committed', 'strong-session-causal'].map((model) =>
+      database({ workload, isolation: 'snapshot-isolation', flaw: 'none' }, model),
+    ),
+  ]),
+  ...[...workloads.keys()].map(simulated),
+];
+
+/** Time or memory that grows this much faster than the file counts as superlinear. */
+const excessMax = 1.2;
+
+/** Smaller figures are mostly the granularity of the heap. */
+const memoryMinMb = 10;
+
+async function measured(
+  { write, options }: Case,
+  ops: number,
+): Promise<(ScalingResult & { bytes: number }) | undefined> {
+  const folder = mkdtempSync(join(tmpdir(), 'ftest-bench-'));
+  try {
+    const [path, bytes = 0] = (await write(ops, folder)) ?? [];
+    if (path === undefined) return undefined;
+    const program = join(import.meta.dirname, 'scaling-case.js');
+    const { stdout } = await execa(process.execPath, [program, JSON.stringify({ ...options, files: [path] })]);
+    return { ...JSON.parse(stdout), bytes };
+  } finally {
+    rmSync(folder, { recursive: true });
+  }
+}
+
+export async function benchScaling(args: readonly string[]): Promise<void> {
+  const words = args.filter((word) => !Number.isFinite(Number(word)));
+  const ops = args.map(Number).find(Number.isFinite) ?? 20_000;
+  const rows = [['case', 'verdict', 'the long history takes', 'read at', 'file', 'time', 'memory', 'growth']];
+  for (const one of cases.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))) {
+    const [short, long] = [await measured(one, ops), await measured(one, 10 * ops)];
+    if (short === undefined || long === undefined) continue;
+    const [file, time] = [long.bytes / short.bytes, long.cpuS / short.cpuS];
+    const memory = long.peakMb / Math.max(short.peakMb, memoryMinMb);
+    const row = [
+      one.name,
+      long.valid === true ? 'valid' : long.valid || 'invalid',
+      `${long.cpuS.toFixed(2)} s, ${Math.round(long.peakMb)} MB`,
+      `${Math.round(long.bytes / 1e6 / long.readS)} MB/s`,
+      ...[file, time, memory].map((ratio) => `× ${ratio.toFixed(1)}`),
+      Math.max(time, memory) > excessMax * Math.max(10, file) ? 'superlinear' : 'linear',
+    ];
+    rows.push(row);
+    console.error(row.join(' | '));
+  }
+  console.log(markdownTable(rows));
+}
