@@ -33,6 +33,10 @@ export interface Node<State, B extends Body> {
   state: State | undefined;
   incarnation: number;
   nowMs: number;
+  /** From the node's description after its latest step. The role is empty while it is down, and only a primary has progress. */
+  role: string;
+  term: number;
+  progress: number | undefined;
   readonly values: Map<string, Json>;
   readonly logs: Map<string, DurableLog>;
   unsynced: Write[];
@@ -47,6 +51,18 @@ export interface Node<State, B extends Body> {
 export type Act<B extends Body = Body> =
   | { readonly does: 'deliver' | 'lose'; readonly message: Message<B> }
   | Exclude<Step, { readonly message: MessageAt }>;
+
+/** Follows a cluster in order to choose its next steps. */
+export interface Observer<B extends Body> {
+  /** Called when a message leaves for another node. */
+  sent(message: Message<B>): void;
+  /**
+   * Called when a node takes a role or reaches a coverage point, with its name. The other triggers are `commit`, and
+   * `unsynced send` if a node has sent a message while some of its writes are not yet durable.
+   */
+  reached(node: string, trigger: string): void;
+  timerSet(index: number, timer: Timer): void;
+}
 
 export interface Options<Config, B extends Body> {
   readonly nodes?: number;
@@ -88,6 +104,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   readonly marks = new Map<string, number>();
   /** The first violation of each invariant, by name. */
   readonly broken = new Map<string, string>();
+  observer: Observer<B> | undefined;
   readonly #system: NodeSystem<State, Config, B, D>;
   readonly #onEffect: Options<Config, B>['onEffect'];
   readonly #onLog: Options<Config, B>['onLog'];
@@ -129,6 +146,9 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
       state: undefined,
       incarnation: 0,
       nowMs: startMs,
+      role: '',
+      term: 0,
+      progress: 0,
       values: new Map(),
       logs: new Map(),
       unsynced: [],
@@ -175,6 +195,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     this.#onAct?.({ does: 'crash', node: id, kept });
     for (const write of node.unsynced.slice(0, kept)) this.#store(node, write);
     node.state = undefined;
+    node.role = '';
     this.#descriptions[node.index] = undefined;
     node.unsynced = [];
     node.syncs = [];
@@ -315,6 +336,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   }
 
   #perform(node: Node<State, B>, effects: readonly Effect<B>[]): void {
+    const inFlight = this.network.length;
     for (const effect of effects) {
       this.#onEffect?.(node.id, effect);
       switch (effect.type) {
@@ -330,6 +352,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
           break;
         case 'set-timer':
           this.#onTimer?.(node.index, effect);
+          this.observer?.timerSet(node.index, effect);
           node.timers.set(effect.name, effect);
           break;
         case 'clear-timer':
@@ -337,6 +360,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
           break;
         case 'mark':
           this.marks.set(effect.name, (this.marks.get(effect.name) ?? 0) + 1);
+          this.observer?.reached(node.id, effect.name);
           break;
         case 'log':
           this.#onLog?.(node.id, effect.text);
@@ -345,19 +369,29 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
           node.unsynced.push(effect);
       }
     }
-    this.#observe(node.index);
+    if (node.unsynced.length > 0 && this.network.length > inFlight) this.observer?.reached(node.id, 'unsynced send');
+    this.#observe(node);
   }
 
   #leave(message: Message<B>): void {
     if (isClientId(message.dest)) this.replies.push(message);
     else {
       this.#onLeave?.(message);
+      if (message.src !== message.dest) this.observer?.sent(message);
       this.network.push(message);
     }
   }
 
-  #observe(changed: number): void {
-    const description = this.#system.describe(this.nodes[changed]?.state as State);
+  #observe(node: Node<State, B>): void {
+    const changed = node.index;
+    const description = this.#system.describe(node.state as State);
+    const { role, term, primary } = description;
+    const progress = primary ? description.progress : undefined;
+    const trigger = role !== node.role ? role : progress !== node.progress ? 'commit' : undefined;
+    node.role = role;
+    node.term = term;
+    node.progress = progress;
+    if (trigger !== undefined) this.observer?.reached(node.id, trigger);
     this.#descriptions[changed] = description;
     this.#onStep?.(changed, description);
     for (const { name, monitor } of this.#monitors) {

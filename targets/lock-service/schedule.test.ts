@@ -118,7 +118,7 @@ describe('when time advances uniformly', () => {
 
   test.each(['fencing', 'register'])('clients of %s can trust leases', async (workload) => {
     const marks = new Set<string>();
-    for (const seed of seeds(2)) {
+    for (const seed of seeds(3)) {
       const { results } = await runOnRaft({ ...timed, workload, seed });
       expect([seed, results.valid === false]).toEqual([seed, false]);
       for (const mark of Object.keys(results.marks)) marks.add(mark);
