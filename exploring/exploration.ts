@@ -5,7 +5,7 @@
  *
  * Half of a round has fresh random settings. The other half mutates runs that reached new coverage: a cluster state, a
  * coverage point, or a combination of faults. Once there is a violation that no client has observed, a third of the
- * runs repeat its settings with other seeds.
+ * runs repeat its settings with other seeds. Settings that often end as unknown become rarer.
  *
  * Runs in real time follow the same scheme, but their results and therefore the later rounds vary.
  */
@@ -13,14 +13,19 @@ import { type Random, randomStream } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasMark, phrasePrefix } from './coverage-features.ts';
+import { InconclusiveSettings } from './inconclusive-settings.ts';
 import { addInconclusiveRun, type Finding, type InconclusiveRun, isShorter, type Job, type JobReport } from './job.ts';
 import { drawProgramRun, scenarioOf } from './program-settings.ts';
 import { drawRealRun, type RealSpace, realRunsPerRound } from './real-settings.ts';
 import { crossover, drawLongRun, drawShortRun, type SearchSpace } from './settings.ts';
 
 const longRunsPerRound = 12;
-const shortJobsPerRound = 16;
-const runsPerShortJob = 50;
+const shortJobsPerLongRun = 2;
+/** The total duration of the runs of a short job, so that all jobs cost about the same. */
+const shortJobMs = 24_000;
+
+/** Short runs rarely reveal anything one by one, so a search that includes them needs more runs to be meaningful. */
+const runsMinWithShort = 100;
 
 /** The size of the corpus of runs that reached new coverage. The oldest are dropped first. */
 const corpusSizeMax = 200;
@@ -71,6 +76,7 @@ export class Exploration {
   readonly #marks: Set<string>;
   readonly #lines = new CoveredLines();
   readonly #corpus: TestSpec[] = [];
+  readonly #inconclusive = new InconclusiveSettings();
   readonly #findings = new Map<string, Finding>();
   /** The first inconclusive run of each kind and checker. */
   readonly doubts: InconclusiveRun[] = [];
@@ -91,26 +97,29 @@ export class Exploration {
     return 'base' in this.#space && this.#space.base.simulator !== undefined;
   }
 
-  /** Returns the jobs of the next round, the slow ones first. */
+  /** The number of runs below which finding nothing means nothing. It is enough to try each scenario once. */
+  get runsMin(): number {
+    if ('test' in this.#space) return realRunsPerRound;
+    return includesShortRuns(this.#space) ? runsMinWithShort : longRunsPerRound;
+  }
+
+  /** Returns the jobs of the next round. Long and short runs alternate, so that even part of a round has both. */
   plan(): readonly Job[] {
     const space = this.#space;
     if ('test' in space) return this.#realJobs(space);
-    const { anyOrder, fixed } = space;
-    // Short runs choose their own duration and faults, so they are skipped if the user fixed either.
-    const includesShortRuns = anyOrder && !fixed.has('nemesis') && !fixed.has('timeLimitMs');
-    const breadth = this.#breadth;
-    const long = Array.from({ length: breadth * longRunsPerRound }, () =>
-      this.isOfPrograms ? this.#programJob(space) : this.#job(drawLongRun(this.#random, space), 1, false),
-    );
-    const short = Array.from({ length: includesShortRuns ? breadth * shortJobsPerRound : 0 }, () =>
-      this.#job(drawShortRun(this.#random, space), runsPerShortJob, true),
-    );
-    return [...long, ...short];
+    const random = this.#random;
+    return Array.from({ length: this.#breadth * longRunsPerRound }).flatMap(() => [
+      this.isOfPrograms ? this.#programJob(space) : this.#job(() => drawLongRun(random, space), false),
+      ...Array.from({ length: includesShortRuns(space) ? shortJobsPerLongRun : 0 }, () =>
+        this.#job(() => drawShortRun(random, space), true),
+      ),
+    ]);
   }
 
-  #job(fresh: TestSpec, runs: number, isShort: boolean): Job {
+  #job(draw: () => TestSpec, isShort: boolean): Job {
     const random = this.#random;
-    const spec = this.#chooseSpec(fresh, isShort);
+    const spec = this.#inconclusive.draw(random, () => this.#chooseSpec(draw(), isShort));
+    const runs = isShort ? Math.ceil(shortJobMs / spec.timeLimitMs) : 1;
     const before = this.#planned;
     this.#planned += runs;
     return { spec: { ...spec, seed: random.below(2 ** 31) }, runs, before };
@@ -119,9 +128,9 @@ export class Exploration {
   /** Only the runs with random faults may be derived from earlier ones. */
   #programJob(space: SearchSpace): Job {
     const scenario = scenarioOf(this.#planned);
-    const fresh = drawProgramRun(this.#random, space, scenario);
-    if (scenario.faults === undefined) return this.#job(fresh, 1, false);
-    return { spec: { ...fresh, seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
+    const draw = (): TestSpec => drawProgramRun(this.#random, space, scenario);
+    if (scenario.faults === undefined) return this.#job(draw, false);
+    return { spec: { ...draw(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
   }
 
   /** The first round has one run, so that a target that cannot start is reported at once. */
@@ -154,6 +163,7 @@ export class Exploration {
       if (report === undefined) return;
       const { spec } = jobs[i] as Job;
       this.#lines.add(report.lines);
+      this.#inconclusive.add(spec, report.runs, report.unknown);
       const isNovel = report.traits.some((trait) => !this.#features.has(trait));
       for (const trait of report.traits) this.#features.add(trait);
       for (const mark of report.missedMarks) this.#marks.add(mark);
@@ -191,6 +201,10 @@ export class Exploration {
     return addReports(this.progress, jobs, reports);
   }
 }
+
+/** Short runs choose their own duration and faults, so they are skipped if the user fixed either. */
+const includesShortRuns = ({ anyOrder, fixed }: SearchSpace): boolean =>
+  anyOrder && !fixed.has('nemesis') && !fixed.has('timeLimitMs');
 
 /** Findings with the same name count as one. */
 function nameOf({ spec, violation: { checker, kind } }: Finding, { faults }: JobReport): string {

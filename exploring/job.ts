@@ -81,7 +81,7 @@ const extraSteps = 4000;
 
 /**
  * Runs a job. It stops early at a violation that clients can observe, at the wanted violation, or at a failure to
- * recover, because such runs take a hundred times longer than others.
+ * recover, because such runs take a hundred times longer than others. It also stops if most of its runs are unknown.
  *
  * In a job of short runs, the first is executed in full to catch bugs that appear only after the heal. The others are
  * quick runs.
@@ -97,7 +97,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const measured: Perform = (each, journal) =>
     perform(each, { ...journal, covered: (lines) => tally.lines.add(lines) });
   let done = 0;
-  for (let isOver = false; done < runs && !isOver; done++) {
+  for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {
     const each = { ...spec, seed: spec.seed + done };
     const isTwice = (before + done) % checkInterval === checkInterval - 1;
     const quickResult = done === 0 || isTwice ? undefined : quickRuns?.at(each.seed);
@@ -174,6 +174,10 @@ export class Tally {
       if (verdict.valid === valid)
         addInconclusiveRun(this.#doubts, { spec, kind, checker, reason: verdict.reason ?? '' });
     }
+  }
+
+  isMostlyUnknown(runs: number): boolean {
+    return this.#unknown >= 2 && 2 * this.#unknown > runs;
   }
 
   addInconclusive(spec: TestSpec, checker: string, reason: string): void {

@@ -73,7 +73,10 @@ test('a short run that breaks an invariant is extended until clients observe the
   });
   const later = async ({ timeLimitMs }) => violated(timeLimitMs > spec.timeLimitMs ? 'linearizable' : 'invariants');
   const { findings } = await runJob({ spec, runs: 1, before: 0 }, later, registry);
-  expect(findings).toMatchObject([{ violation: { checker: 'linearizable' }, spec: { seed: spec.seed } }]);
+  expect(findings).toMatchObject([
+    { violation: { checker: 'linearizable' }, spec: { seed: spec.seed } },
+    { violation: { checker: 'invariants' }, spec },
+  ]);
   const never = async () => violated('invariants');
   expect((await runJob({ spec, runs: 1, before: 0 }, never, registry)).findings).toMatchObject([
     { violation: { checker: 'invariants' }, spec },

@@ -105,7 +105,7 @@ export function spaceOf(
     anyOrder: tolerated.some(({ name }) => name === 'any-order'),
     // Timed behaviour, such as lease expiry, needs longer runs. They stay cheap because most of the time passes without
     // steps.
-    shortRunsMs: stateMachine?.trustsClocks ? [2000, 4000, 8000, 16_000] : [200, 500, 1000, 2000],
+    shortRunsMs: stateMachine?.trustsClocks ? [4000, 8000, 8000, 12_000] : [500, 1000, 1000, 2000],
     tuningParameters: tuningParametersOf(system),
     sizes,
     marks: Object.keys(stateMachine?.marks ?? {}),
@@ -165,17 +165,20 @@ export function drawLongRun(random: Random, space: SearchSpace): TestSpec {
  * much as a thousand steps. Several clients per node let even an isolated node make progress.
  */
 export function drawShortRun(random: Random, space: SearchSpace): TestSpec {
-  const nodes = drawNodes(random, space, [3, 3, 3, 3, 2, 4, 5, 5]);
+  const nodes = drawNodes(random, space, [3, 3, 3, 3, 3, 3, 2, 4, 5, 5]);
   const timeLimitMs = random.pick(space.shortRunsMs);
-  return drawn(random, space, {
+  const spec = drawn(random, space, {
     nodes,
-    concurrency: nodes * random.pick([1, 2, 3]),
+    concurrency: nodes * random.pick([1, 2, 3, 4]),
     rate: random.pick([20, 40, 80, 160]),
     timeLimitMs,
     opTimeoutMs: random.pick([200, 1000]),
     nemesisIntervalMs: timeLimitMs / 4,
     nemesis: ['any-order'],
   });
+  // A stale read shows only if another client has written the same register. Small values would make the check slow.
+  const hasOneKey = spec.workload === 'register' && spec.options.values === undefined && random.chance(1, 2);
+  return hasOneKey ? { ...spec, options: { 'key-count': '1', ...spec.options } } : spec;
 }
 
 export function drawNodes(random: Random, { base, fixed, sizes }: SearchSpace, preferred: readonly number[]): number {

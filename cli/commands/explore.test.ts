@@ -36,7 +36,31 @@ describe('ftest explore', () => {
   test.runIf(isThorough)('finds nothing in a correct target', async () => {
     const { code, stdout, stderr } = await ftestHere(['explore', 'echo', '--seed', '1', '--rounds', '1'], { cwd });
     expect(code, stderr).toBe(0);
-    expect(stdout).toEqual(mentioning('1 round', 800, 12, 'no violation found'));
+    expect(stdout).toEqual(mentioning('1 round', 12, 'no violation found'));
+  });
+
+  test('is unknown if it completed too few runs, unless the number of rounds was given', async () => {
+    const line = [
+      'explore',
+      'echo',
+      '--nemesis',
+      'pause',
+      '--time-limit',
+      '1',
+      '--rate',
+      '20',
+      '--seed',
+      '1',
+      '--workers',
+      '1',
+      '--json',
+    ];
+    const short = await ftestHere([...line, '--for', '0.001'], { cwd });
+    expect([short.code, JSON.parse(short.stdout)]).toMatchObject([
+      2,
+      { valid: 'unknown', reason: mentioning(12, '--for') },
+    ]);
+    expect((await ftestHere([...line, '--rounds', '1'], { cwd })).code).toBe(0);
   });
 
   test.runIf(isThorough).each([

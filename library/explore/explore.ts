@@ -251,13 +251,17 @@ function firstFindings(findings: readonly Finding[]): readonly Finding[] {
 function resultsOf(
   { exploration, abandoned }: Search,
   findings: readonly ExploreFinding[],
-  { spec }: PreparedTest<'explore'>,
+  { spec, options }: PreparedTest<'explore'>,
   signal: AbortSignal,
 ): ExploreResults {
-  const { progress, unreached, unreachedCode } = exploration;
+  const { progress, unreached, unreachedCode, runsMin } = exploration;
+  const runs = progress.shortRuns + progress.longRuns;
+  // A user who gives the number of rounds has decided how many runs are enough.
+  const isTooShort = options.rounds === undefined && runs < runsMin;
   const [reason] = [
     ...(signal.aborted ? ['interrupted'] : []),
     ...(abandoned.length > 0 ? ['a run did not end'] : []),
+    ...(isTooShort ? [`it completed only ${runs} of the ${runsMin} runs that it needs; give it more time with --for`] : []),
     ...(progress.validWhole === 0 ? ['no complete run was valid'] : []),
     ...(exploration.doubts.some(({ checker }) => checker === runError) ? ['a run ended in an error'] : []),
     ...(progress.realTime && 2 * progress.unknown > progress.longRuns ? ['most runs were inconclusive'] : []),
@@ -266,7 +270,7 @@ function resultsOf(
     ...(findings.length > 0 ? { valid: false } : reason === undefined ? { valid: true } : { valid: 'unknown', reason }),
     target: spec.target,
     seed: spec.seed,
-    runs: progress.shortRuns + progress.longRuns,
+    runs,
     unknown: progress.unknown,
     progress,
     unreached,
