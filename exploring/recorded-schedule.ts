@@ -1,7 +1,7 @@
 /** Records a run as a schedule: the injected faults and the invoked ops, each with its time. */
 import type { Fault } from '../harness/fault.ts';
 import type { Journal } from '../harness/ports.ts';
-import { writeInjectedFault } from '../harness/schedule/fault-syntax.ts';
+import { isTriggerName, type TimedFault, writeInjectedFault } from '../harness/schedule/fault-syntax.ts';
 import { timedOpOf, writeTimedOp } from '../harness/schedule/op-syntax.ts';
 import { isAskStep, type TimedStep, writeTimedStep } from '../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../harness/spec.ts';
@@ -14,12 +14,15 @@ export interface RecordedSchedule {
   readonly faultsOnly: ScheduleSpec;
 }
 
+/** More than the nanoseconds by which the lines of one instant are spread. */
+const triggerLeadNs = 200;
+
 export class ScheduleRecorder implements Journal {
   readonly #nodeIds: readonly string[];
   readonly #concurrency: number;
-  readonly #faults: string[] = [];
+  readonly #faults: TimedFault[] = [];
   readonly #ops: string[] = [];
-  #steps: readonly string[] = [];
+  #steps: readonly TimedStep[] = [];
   #isFaultOpen = false;
   /** The number of faults that were recorded before the heal. */
   #underLoad: number | undefined;
@@ -37,15 +40,23 @@ export class ScheduleRecorder implements Journal {
     // Each fault has two lines in the history: its invocation and its completion.
     this.#isFaultOpen = !this.#isFaultOpen;
     if (op.f === 'phase' && op.value === 'heal') this.#underLoad ??= this.#faults.length;
-    if (op.f === 'phase' || op.f === 'settle' || !this.#isFaultOpen) return;
-    // Lines of one instant are nanoseconds apart. Round down, so that no message is delivered before any-order mode
-    // begins.
-    const at = op.f === 'any-order' ? Math.floor(op.time / nsPerMs) * nsPerMs : op.time;
-    this.#faults.push(writeInjectedFault({ at, fault: op.value as unknown as Fault }, this.#nodeIds));
+    if (op.f === 'phase' || op.f === 'settle') return;
+    if (this.#isFaultOpen) {
+      // Lines of one instant are nanoseconds apart. Round down, so that no message is delivered before any-order mode
+      // begins.
+      const at = op.f === 'any-order' ? Math.floor(op.time / nsPerMs) * nsPerMs : op.time;
+      this.#faults.push({ at, fault: op.value as unknown as Fault });
+      return;
+    }
+    const [trigger] = (op.value as { readonly moments?: readonly string[] } | null)?.moments ?? [];
+    if (trigger === undefined || !isTriggerName(trigger)) return;
+    // The node was stopped within a step, which no time can express. The entry must already wait when that step begins.
+    const { at, fault } = this.#faults.pop() as TimedFault;
+    this.#faults.push({ at: Math.max(this.#faults.at(-1)?.at ?? 0, at - triggerLeadNs), fault, trigger });
   }
 
   steps(steps: readonly TimedStep[]): void {
-    this.#steps = steps.map(writeTimedStep);
+    this.#steps = steps;
   }
 
   log(): void {}
@@ -58,17 +69,23 @@ export class ScheduleRecorder implements Journal {
 
   schedule(): RecordedSchedule {
     const common = { file: 'schedule.yaml', options: [] };
-    const [steps, underLoad] = [this.#steps, this.#faults.slice(0, this.#underLoad)];
+    const steps = this.#steps.map(writeTimedStep);
+    const lastStep = this.#steps.at(-1);
+    // If a node threw, the run has no heal. Without one, a schedule with ops would end at its last op.
+    const isOpen = lastStep !== undefined && this.#faults.at(-1)?.fault.f === 'any-order';
+    const end: readonly TimedFault[] = isOpen ? [{ at: lastStep.at + nsPerMs, fault: { f: 'in-order' } }] : [];
+    const faults = [...this.#faults, ...end].map((timed) => writeInjectedFault(timed, this.#nodeIds));
+    const underLoad = faults.slice(0, this.#underLoad ?? this.#faults.length);
     if (steps.length === 0) {
       return {
-        whole: { ...common, faults: this.#faults, ops: this.#ops },
+        whole: { ...common, faults, ops: this.#ops },
         faultsOnly: { ...common, faults: underLoad },
       };
     }
     // With explicit ops, the `ask` steps that request the workload's next op are not needed.
     const others = steps.filter((text) => !isAskStep(text));
     return {
-      whole: { ...common, faults: this.#faults, ops: this.#ops, steps: others },
+      whole: { ...common, faults, ops: this.#ops, steps: others },
       faultsOnly: { ...common, faults: underLoad, steps },
     };
   }

@@ -131,3 +131,36 @@ describe('the numbers in a shrunk spec', () => {
     expect((await shrunkFrom(from, ({ rate }) => rate === from.rate)).rate).toBe(from.rate);
   });
 });
+
+describe('milder entries', () => {
+  const shrunkTo = async (given, isViolated) => {
+    const whole = { file: 'schedule.yaml', options: [], faults: [], ops: [], ...given };
+    const small = await shrink(
+      { spec: { ...spec, nemesis: ['kill'] }, violation },
+      {
+        width: 1,
+        isOver: () => false,
+        workloadOfGivenOps: (workload) => workload,
+        record: async ({ schedule = whole }) => ({ whole: schedule, faultsOnly: schedule }),
+        attempt: async (specs) =>
+          specs.map((each) => {
+            const { faults, steps = [] } = each.schedule;
+            return isViolated([...faults, ...steps].join('\n')) ? { spec: each, violation } : undefined;
+          }),
+      },
+    );
+    return small.spec.schedule;
+  };
+
+  test('a duplicate becomes a delivery unless the violation needs it', async () => {
+    const steps = ['at 0.1 s copy n1>n2 vote', 'at 0.2 s copy n1>n3 vote', 'at 0.3 s crash n1 keeping 2'];
+    const small = await shrunkTo({ steps }, (text) => /n1>n2.*copy n1>n3.*crash/s.test(text));
+    expect(small.steps).toEqual(['at 0.1 s deliver n1>n2 vote', steps[1], 'at 0.3 s crash n1 keeping 0']);
+  });
+
+  test('a fault keeps only the nodes, the trigger, and the severity that are needed', async () => {
+    const faults = ['at 1 s lose-unfsynced n1 n2 n3 on commit', 'at 2 s kill n1 on election'];
+    const small = await shrunkTo({ faults }, (text) => /n2.*\n.*on election/.test(text));
+    expect(small.faults).toEqual(['at 1 s kill n2', faults[1]]);
+  });
+});

@@ -5,6 +5,8 @@
  *
  * Removing part of a run changes its random latencies, so each candidate is tried with several seeds. Any-order runs
  * have no latencies. Their steps are recorded and removed like faults and ops.
+ *
+ * Unless time runs out, the last pass has tried in vain to remove each entry, and to replace it with a milder one.
  */
 import { readTimedFault } from '../harness/schedule/fault-syntax.ts';
 import { readTimedOp } from '../harness/schedule/op-syntax.ts';
@@ -14,6 +16,7 @@ import type { Finding } from './job.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
 import { withoutUnusedOptions } from './settings.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
+import { kindsOfSteps, milderEntries, withoutSteps } from './simpler-schedule.ts';
 import { smallerClusters } from './smaller-cluster.ts';
 
 /**
@@ -48,6 +51,8 @@ const defaultOpTimeoutMs = 5000;
 const seedsFor = ({ schedule }: TestSpec): number => (schedule?.steps === undefined ? seedsTried : 1);
 /** Any change reshuffles an any-order run that has no recorded steps, so the violation has to be found again. */
 const seedsTriedAnyOrder = 300;
+/** Without a schedule, no fault can be removed, so finding one is worth many seeds. */
+const seedsToSchedule = 40;
 const seedsAtOnce = 20;
 const cachedFailuresMax = 500;
 
@@ -76,20 +81,29 @@ export async function shrink(finding: Finding, given: Shrinking): Promise<Findin
   const { whole, faultsOnly } = recorded;
   const options = withoutUnusedOptions({ ...spec, nemesis: [] });
   const workload = shrinking.workloadOfGivenOps(spec.workload);
-  const [exact] = workload === undefined ? [] : await shrinking.attempt([{ ...options, workload, schedule: whole }], 1);
-  const [coarse] = exact === undefined ? await shrinking.attempt([{ ...options, schedule: faultsOnly }], 1) : [];
-  const repeated = exact ?? coarse;
+  const schedules = [
+    ...(workload === undefined ? [] : [{ ...options, workload, schedule: whole }]),
+    { ...options, schedule: faultsOnly },
+  ];
+  // A schedule may heal its faults in another order than the nemeses did, so it may need another seed.
+  const repeated =
+    (await firstOf(schedules, { ...shrinking, isOver: () => false }, 1)) ??
+    (await firstOf(schedules, shrinking, seedsToSchedule));
   if (isAnyOrder && repeated === undefined) {
     return shrinkToFixpoint(finding, smallerShortRuns, shrinking, seedsTriedAnyOrder);
   }
   let smallest = repeated ?? finding;
   // Remove large chunks of every list before small chunks of any, because that makes all later attempts faster.
   for (const partsMax of [fewParts, Number.POSITIVE_INFINITY]) {
+    const isFine = partsMax > fewParts;
     for (let before: Finding | undefined; before !== smallest && !shrinking.isOver(); ) {
       before = smallest;
       smallest = await shrinkToFixpoint(smallest, shorterSchedules, shrinking);
       smallest = await shrinkToFixpoint(smallest, smallerRuns, shrinking);
+      if (isFine) smallest = await removeKindsOfSteps(smallest, shrinking);
       for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, shrinking);
+      smallest = await asPerformed(smallest, shrinking);
+      if (isFine) for (const list of lists) smallest = await makeMilder(list, smallest, shrinking);
       smallest = await shrinkToFixpoint(smallest, smallerClusters, shrinking);
     }
   }
@@ -139,14 +153,55 @@ async function firstAmong(
   return first;
 }
 
+/** Tries to remove each kind of step once. */
+async function removeKindsOfSteps(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  let smallest = finding;
+  for (const kind of kindsOfSteps(finding.spec)) {
+    smallest = (await firstOf([withoutSteps(kind, smallest.spec)], shrinking, 1)) ?? smallest;
+  }
+  return smallest;
+}
+
+/** Replaces each entry of one list with its mildest form that keeps the violation. */
+async function makeMilder(list: List, finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  let smallest = finding;
+  for (let i = 0; i < itemsOf(smallest.spec, list).length; i++) {
+    const milder = (spec: TestSpec): readonly TestSpec[] => {
+      const items = itemsOf(spec, list);
+      return milderEntries(list, items[i] as string, spec).map((text) => withList(spec, list, items.with(i, text)));
+    };
+    smallest = await shrinkToFixpoint(smallest, milder, shrinking);
+  }
+  return smallest;
+}
+
+/**
+ * Replaces the steps and ops with those that the run performs. This removes all steps whose message is no longer sent at
+ * once, and updates the ops that the workload adapts.
+ */
+async function asPerformed(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  const { spec } = finding;
+  const { schedule } = spec;
+  if (schedule === undefined || (schedule.ops ?? schedule.steps) === undefined || shrinking.isOver()) return finding;
+  const performed = (await shrinking.record(spec))?.[schedule.ops === undefined ? 'faultsOnly' : 'whole'];
+  let smallest = finding;
+  const untimed = (texts: readonly string[]): string => `${texts.map((text) => text.replace(/^at \S+/, '')).sort()}`;
+  for (const list of ['steps', 'ops'] as const) {
+    const [before, after] = [schedule[list], performed?.[list]];
+    if (before === undefined || after === undefined || after.length > before.length) continue;
+    if (list === 'steps' ? after.length === before.length : untimed(after) === untimed(before)) continue;
+    smallest = (await firstOf([withList(smallest.spec, list, after)], shrinking, 1)) ?? smallest;
+  }
+  return smallest;
+}
+
 /** Removes chunks from one list of the schedule, large chunks first. */
 async function removeChunks(list: List, partsMax: number, finding: Finding, shrinking: Shrinking): Promise<Finding> {
   let smallest = finding;
-  const itemsOf = ({ schedule }: TestSpec): readonly string[] => schedule?.[list] ?? [];
-  let size = Math.ceil(itemsOf(smallest.spec).length / 2);
-  for (let end = itemsOf(smallest.spec).length; size >= 1 && !shrinking.isOver(); ) {
+  let size = Math.ceil(itemsOf(smallest.spec, list).length / 2);
+  for (let end = itemsOf(smallest.spec, list).length; size >= 1 && !shrinking.isOver(); ) {
     // Work backwards, so that entries after the violation are removed first.
-    const items = itemsOf(smallest.spec);
+    const items = itemsOf(smallest.spec, list);
     const parts = items.length / size;
     if (parts > partsMax) break;
     const cuts: TestSpec[] = [];
@@ -160,12 +215,14 @@ async function removeChunks(list: List, partsMax: number, finding: Finding, shri
       end -= (first + 1) * size;
     } else end -= cuts.length * size;
     if (end > 0) continue;
-    end = itemsOf(smallest.spec).length;
+    end = itemsOf(smallest.spec, list).length;
     if (size === 1) break;
     size = Math.min(Math.ceil(size / 2), Math.max(1, Math.ceil(end / 2)));
   }
   return smallest;
 }
+
+const itemsOf = ({ schedule }: TestSpec, list: List): readonly string[] => schedule?.[list] ?? [];
 
 function withList(spec: TestSpec, list: List, items: readonly string[]): TestSpec {
   return { ...spec, schedule: { ...(spec.schedule as ScheduleSpec), [list]: items } };

@@ -118,6 +118,11 @@ export interface WorkloadParts {
   readonly untilShown?: Generator;
   /** Observes every event of the run. `generator` misses the ops that complete after the time limit. */
   readonly watch?: (context: Context, event: Op) => void;
+  /**
+   * Adapts a schedule's ops to the earlier replies. It is needed if the checkers assume that an op continues from
+   * the previous one, because shrinking may have removed that.
+   */
+  adapted?(ops: Generator): Generator;
   /** Returns a message that the node must acknowledge after `init` and before clients start, such as a topology. */
   greeting?(node: string): Body;
   /**
@@ -250,7 +255,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
   const version = versionOf(system, spec, service.name);
   const versions = versionsOf({ ...version, system, service });
   const scheduled = scheduledFaults(spec);
-  const triggers = serverTriggersOf(system, spec, [...triggersInOptions(spec), ...(scheduled?.triggers ?? [])]);
+  const triggers = triggersOf(system, spec, [...triggersInOptions(spec), ...(scheduled?.triggers ?? [])]);
   const moments = system.kind === 'state-machine' ? (system.moments ?? []) : triggers;
   const roles = rolesOf(system, spec);
   const setting: Setting = {
@@ -299,7 +304,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
     generator:
       ops === undefined
         ? watched(parts.watch, wholeRun(spec, system, parts, packages, heal))
-        : scheduledRun(ops, packages, heal),
+        : scheduledRun(parts.adapted?.(ops) ?? ops, packages, heal),
     interrupted: heal,
     faults,
     nemeses: nemeses.filter((each) => hasNodesFor(each, spec)),
@@ -318,6 +323,22 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
       ),
     ],
   };
+}
+
+/** Resolves the names of triggers: those that a state machine declares, and those of servers, such as `log:…`. */
+function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string[]): readonly Moment[] {
+  const isDeclared = (name: string): boolean => system.kind === 'state-machine' && !name.includes(':');
+  const moments = system.kind === 'state-machine' ? (system.moments ?? []) : [];
+  const declared = [...new Set(names.filter(isDeclared))].map((name) => {
+    if (capabilitiesOf(spec.runtime).deterministic) {
+      return lookUp('trigger', name, new Map(moments.map((moment) => [moment.name, moment])));
+    }
+    throw new SpecError(`the trigger ${name} requires the simulator: remove it, or use --runtime sim`, {
+      code: 'unsupported',
+    });
+  });
+  const others = names.filter((name) => !isDeclared(name));
+  return [...declared, ...serverTriggersOf(system, spec, others)];
 }
 
 function withSimulator(spec: TestSpec, { kind }: TestedSystem): TestSpec {

@@ -21,6 +21,7 @@ export const causalWorkload: Workload = {
   name: 'causal',
   summary: 'Reads and writes shared registers. Checks causal consistency across keys and clients.',
   service: 'register',
+  judgesAnyOps: true,
   create({ spec }) {
     const keyCount = integerOption(spec.options, 'key-count', 5, 1, 1000);
     return {

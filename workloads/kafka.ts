@@ -8,6 +8,7 @@ import { keyName } from '../checkers/properties/kafka/log-ops.ts';
 import { isOffset, nextOffset, type Offset } from '../checkers/properties/kafka/offsets.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { map, watched } from '../harness/generators/ops.ts';
 import type { Workload, WorkloadParts } from '../harness/resolved-test.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { Op, Process } from '../history/op.ts';
@@ -201,6 +202,21 @@ function sweeping(sweep: Sweep): Generator {
   };
 }
 
+/** Makes each poll of a schedule begin at its process's position. Otherwise removing a poll would skip messages. */
+export function withPositions(scheduled: Generator): Generator {
+  const positioned = (op: OpDraft, context: Context): OpDraft => {
+    const [microOp] = op.f === 'poll' && isArray(op.value) ? op.value : [];
+    const offsets = isArray(microOp) ? entriesOf(microOp[2] ?? null) : undefined;
+    const keys = offsets?.map(([key]) => keyName(key));
+    return keys === undefined ? op : polling(keys, context, op.process as Process);
+  };
+  const follow = (context: Context, event: Op): void => {
+    if (event.f === 'assign' && event.type === 'ok') consumed(context).positions.delete(event.process);
+    note(context, event);
+  };
+  return watched(follow, map(positioned, scheduled));
+}
+
 export const readersOf = ({ concurrency, nodes }: TestSpec): number => Math.min(finalReadersMax, concurrency, nodes);
 
 /** A log that only the probes use. */
@@ -222,6 +238,7 @@ export function kafkaParts(spec: TestSpec): WorkloadParts {
     ],
     finalReads: eachThread(finalPolls(readersOf(spec))),
     watch: noteEnds,
+    adapted: withPositions,
     checkers: [kafka()],
   };
 }
@@ -231,5 +248,6 @@ export const kafkaWorkload: Workload = {
   summary: 'Sends messages to logs and polls them in order. Checks that none is lost, moved, duplicated, or skipped.',
   service: 'log',
   keepsToNode: true,
+  judgesAnyOps: true,
   create: ({ spec }) => kafkaParts(spec),
 };

@@ -5,10 +5,11 @@
  */
 import { sequential } from '../checkers/properties/sequential.ts';
 import { each } from '../harness/generators/combinators.ts';
-import type { Generator, OpDraft } from '../harness/generators/generator.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { map, watched } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/resolved-test.ts';
-import type { Process } from '../history/op.ts';
-import type { Value } from '../history/value.ts';
+import type { Op, Process } from '../history/op.ts';
+import { isArray, type Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';
 import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
@@ -64,6 +65,22 @@ function ops(nextKey: number, due: ReadonlyMap<Process, Row>): Generator {
   };
 }
 
+/** The inserts that were acknowledged, each as the JSON of its process, key, and row. */
+const inserted = runMemory(() => new Set<string>());
+
+/** Makes a schedule's client read a key instead of inserting a row, unless it has inserted the previous row. */
+function inRowOrder(scheduled: Generator): Generator {
+  const permitted = (op: OpDraft, context: Context): OpDraft => {
+    const [key = null, row] = op.f === 'write' && isArray(op.value) ? op.value : [];
+    if (typeof row !== 'number' || row === 0) return op;
+    return inserted(context).has(JSON.stringify([op.process, [key, row - 1]])) ? op : { ...op, ...reading(key) };
+  };
+  const follow = (context: Context, { f, type, process, value }: Op): void => {
+    if (f === 'write' && type === 'ok') inserted(context).add(JSON.stringify([process, value]));
+  };
+  return watched(follow, map(permitted, scheduled));
+}
+
 const keyOfProbe = freshNumbers();
 
 export const sequentialWorkload: Workload = {
@@ -71,6 +88,7 @@ export const sequentialWorkload: Workload = {
   summary:
     'Inserts rows in order and reads them in reverse. Checks that a read which sees a row also sees all earlier ones.',
   service: 'rows',
+  judgesAnyOps: true,
   create: ({ spec }) => ({
     generator: ops(0, new Map()),
     probes: [
@@ -84,6 +102,7 @@ export const sequentialWorkload: Workload = {
       },
       read: reading,
     }),
+    adapted: inRowOrder,
     checkers: [sequential],
   }),
 };

@@ -6,10 +6,11 @@ import { kafka } from '../checkers/properties/kafka/kafka.ts';
 import { processedOnce } from '../checkers/properties/kafka/processed-once.ts';
 import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { map, watched } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/resolved-test.ts';
-import type { Process } from '../history/op.ts';
+import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { finalPolls, kafkaParts, messageTo, readersOf } from './kafka.ts';
+import { finalPolls, kafkaParts, messageTo, readersOf, withPositions } from './kafka.ts';
 import { runMemory, stream } from './run-memory.ts';
 
 /** The number of logs. */
@@ -43,10 +44,25 @@ const ops: Generator = {
   },
 };
 
+/** Makes a schedule's client subscribe instead of a transaction, or leave the group instead of a poll, if it has to. */
+function withSubscriptions(scheduled: Generator): Generator {
+  const permitted = (op: OpDraft, context: Context): OpDraft => {
+    const isMember = subscribed(context).has(op.process as Process);
+    if (op.f === 'txn' && !isMember) return { ...op, f: 'subscribe', value: [] };
+    return op.f === 'poll' && isMember ? { ...op, f: 'assign', value: [] } : op;
+  };
+  const follow = (context: Context, { f, type, process }: Op): void => {
+    if (type === 'ok' && f === 'subscribe') subscribed(context).add(process);
+    if (type === 'ok' && f === 'assign') subscribed(context).delete(process);
+  };
+  return watched(follow, map(permitted, scheduled));
+}
+
 export const streamWorkload: Workload = {
   name: 'stream',
   summary: 'Consumes and produces messages in transactions. Checks that each message is processed exactly once.',
   service: 'stream',
+  judgesAnyOps: true,
   create({ spec }) {
     const parts = kafkaParts(spec);
     return {
@@ -57,6 +73,7 @@ export const streamWorkload: Workload = {
         { f: 'txn', generator: each((context) => ({ f: 'txn', value: [['poll'], messageTo('0', context)] })) },
       ],
       generator: ops,
+      adapted: (scheduled) => withSubscriptions(withPositions(scheduled)),
       finalReads: eachThread(sequence(sleep(abortedWithinMs), finalPolls(readersOf(spec)))),
       checkers: [kafka(), processedOnce],
     };

@@ -19,7 +19,7 @@ export interface TimedFault {
   readonly at: number;
   /** May contain selectors, as in `nodes: ['leader']`, which `resolveSelectors` resolves. */
   readonly fault: Fault;
-  /** The server trigger to wait for from `at` on. The selector `triggered` is the node that reaches it. */
+  /** The trigger to wait for from `at` on. The selector `triggered` is the node that reaches it. */
   readonly trigger?: string;
 }
 
@@ -207,10 +207,13 @@ class Words {
   }
 }
 
+/** Whether an entry can end with this trigger: that of a server, or a single word. */
+export const isTriggerName = (name: string): boolean => /^(?:(?:log|status|fsync):|[\w-]+$)/.test(name);
+
 /** Parses an entry such as `at 10 s kill n3`, in which `at` is optional. Throws `ScheduleSyntaxError` on a syntax error. */
 export function readTimedFault(text: string, nodeIds: readonly string[], roles: readonly RoleNodes[] = []): TimedFault {
   const names = new Names(nodeIds, roles);
-  const [entry = '', trigger] = text.split(/\son\s+((?:log|status|fsync):.*)/s);
+  const [entry = '', trigger] = text.split(/\son\s+((?:log|status|fsync):.*|[\w-]+\s*$)/s);
   const words = new Words(entry, names);
   words.skip('at');
   const first = words.ahead();

@@ -14,6 +14,10 @@ const word = fc.oneof(
 const message = fc.record({ from: node, to: node, type: word, place: fc.integer({ min: 1, max: 99 }) });
 const step = fc.oneof(
   fc.record({ does: fc.constantFrom('deliver', 'copy', 'lose'), message }),
+  fc.record({
+    does: fc.constantFrom('deliver', 'copy', 'lose'),
+    message: fc.tuple(message, fc.nat(2 ** 40)).map(([each, since]) => ({ ...each, since })),
+  }),
   fc.record({ does: fc.constant('delay'), message, ms: fc.nat(10_000) }),
   fc.record({ does: fc.constantFrom('sync', 'start', 'ask'), node }),
   fc.record({ does: fc.constant('fire'), node, timer: word }),

@@ -1,7 +1,7 @@
 /**
  * Parses and formats the steps of a schedule. `at 0.012 s deliver n1>n2 append-entries` delivers the oldest in-flight
- * message of that type from n1 to n2, and `append-entries 3` means the third oldest. Messages are identified in this
- * relative way so that a schedule keeps most of its meaning when steps are removed.
+ * message of that type from n1 to n2, and `append-entries 3` means the third oldest. With `since 0.01 s`, only
+ * messages sent from that time on count, so the step keeps its meaning when earlier steps are removed.
  */
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { ScheduleSyntaxError, secondsOf } from './fault-syntax.ts';
@@ -13,6 +13,8 @@ export interface MessageAt {
   readonly type: string;
   /** Its rank by age among the messages with the same sender, receiver, and type. The oldest is 1. */
   readonly place: number;
+  /** Excludes the messages that were sent before this time, in nanoseconds. It applies only to any-order runs. */
+  readonly since?: number;
 }
 
 export type Step =
@@ -44,7 +46,10 @@ export interface TimedStep {
 const grammar = /^(?:at )?(\d+(?:\.\d+)?) ?s (\S+) (\S+?)(?:>(\S+))?(?: (.+))?$/s;
 
 /** A message type that is not a single word is written as a JSON string. */
-const message = { pattern: /^("(?:[^"\\]|\\.)*"|\S+)(?: ([1-9]\d*))?$/, example: 'n1>n2 append-entries' };
+const message = {
+  pattern: /^("(?:[^"\\]|\\.)*"|\S+)(?: ([1-9]\d*))?(?: since (\d+(?:\.\d+)?) ?s)?$/,
+  example: 'n1>n2 append-entries',
+};
 
 /** The syntax that follows each verb and its node. */
 const argumentSyntax: Readonly<Record<Step['does'], { readonly pattern: RegExp; readonly example: string }>> = {
@@ -88,8 +93,10 @@ export function readTimedStep(text: string, nodeIds: readonly string[]): TimedSt
   if (match === undefined || messageVerbs.includes(does) !== (to !== undefined)) {
     throw new ScheduleSyntaxError(text.indexOf(verb), `expected a step such as ${does} ${example}, got "${text}"`);
   }
-  return { at: Math.round(Number(seconds) * 1e9), step: stepOf(does, node, to ?? '', parts) };
+  return { at: nsOf(seconds), step: stepOf(does, node, to ?? '', parts) };
 }
+
+const nsOf = (seconds: string): number => Math.round(Number(seconds) * 1e9);
 
 function stepOf(
   does: Step['does'],
@@ -104,7 +111,8 @@ function stepOf(
     case 'delay': {
       const type = first.startsWith('"') ? (JSON.parse(first) as string) : first;
       const message = { from: node, to, type, place: Number(second) };
-      return does === 'delay' ? { does, message, ms: Number(third) } : { does, message };
+      if (does === 'delay') return { does, message, ms: Number(third) };
+      return { does, message: third === '' ? message : { ...message, since: nsOf(third) } };
     }
     case 'fire':
       return { does, node, timer: first };
@@ -130,9 +138,10 @@ function formatArguments(step: Step): string {
     case 'copy':
     case 'lose':
     case 'delay': {
-      const { from, to, type, place } = step.message;
+      const { from, to, type, place, since } = step.message;
+      const sent = since === undefined ? '' : ` since ${secondsOf(since)} s`;
       const word = /^[^\s"]+$/.test(type) ? type : JSON.stringify(type);
-      return `${from}>${to} ${word}${place === 1 ? '' : ` ${place}`}${step.does === 'delay' ? ` by ${step.ms} ms` : ''}`;
+      return `${from}>${to} ${word}${place === 1 ? '' : ` ${place}`}${step.does === 'delay' ? ` by ${step.ms} ms` : sent}`;
     }
     case 'fire':
       return `${step.node} ${step.timer}`;

@@ -245,7 +245,7 @@ class Simulation implements SimulationCallbacks {
           moments:
             test.moments === undefined || test.moments.length === 0
               ? undefined
-              : new TriggerWatch(test.moments, randomStream(seed, `moments-${id}`)),
+              : new TriggerWatch(test.moments, () => randomStream(seed, `moments-${id}`)),
           paranoid: options.paranoid === 'true',
         }),
     );
@@ -492,7 +492,7 @@ class Simulation implements SimulationCallbacks {
       this.#node(step.node).fireNow(step.timer);
       return;
     }
-    if (!('message' in step)) {
+    if (!('message' in step) || step.message.since !== undefined) {
       this.#stepsSkipped++;
       return;
     }

@@ -17,13 +17,14 @@ export interface Stop {
 
 export class TriggerWatch {
   readonly #moments: readonly Moment[];
-  readonly #random: Random;
+  /** Each trigger has its own stream, so that a schedule which watches fewer triggers stops at the same points. */
+  readonly #randoms: readonly Random[];
   /** The value of each trigger's field before the step. */
   readonly #before: number[];
 
-  constructor(moments: readonly Moment[], random: Random) {
+  constructor(moments: readonly Moment[], createRandom: () => Random) {
     this.#moments = moments;
-    this.#random = random;
+    this.#randoms = moments.map(createRandom);
     this.#before = moments.map(() => 0);
   }
 
@@ -39,7 +40,7 @@ export class TriggerWatch {
     const byCount = new Map<number, string[]>();
     for (const [i, { name, sign, primary }] of this.#moments.entries()) {
       if (primary && !description.primary) continue;
-      const count = this.#effectsUntil(sign, description, effects, this.#before[i] as number);
+      const count = this.#effectsUntil(sign, description, effects, i);
       if (count !== undefined) byCount.set(count, [...(byCount.get(count) ?? []), name]);
     }
     return [...byCount].sort(([a], [b]) => a - b).map(([count, moments]) => ({ effects: count, moments }));
@@ -49,12 +50,13 @@ export class TriggerWatch {
     sign: Moment['sign'],
     description: Description,
     effects: readonly Effect[],
-    before: number,
+    index: number,
   ): number | undefined {
+    const before = this.#before[index] as number;
     if ('during' in sign) return before > 0 ? 0 : undefined;
     if ('grows' in sign) return numberIn(description, sign.grows) > before ? 0 : undefined;
     const marked = effects.findIndex((effect) => effect.type === 'mark' && effect.name === sign.mark);
-    return marked === -1 ? undefined : this.#random.between(marked + 1, effects.length);
+    return marked === -1 ? undefined : this.#randoms[index]!.between(marked + 1, effects.length);
   }
 }
 

@@ -100,7 +100,7 @@ test('a node that is paused at a trigger finishes its step when it resumes', asy
 test('a step stops at each of its triggers, and coinciding triggers share one stop', () => {
   const sign = (name: string, sign: Moment['sign']): Moment => ({ name, summary: '', sign });
   const moments = [sign('a', { mark: 'm' }), sign('b', { grows: 'n' }), sign('c', { during: 'n' })];
-  const watching = new TriggerWatch(moments, randomStream(1, 'moments'));
+  const watching = new TriggerWatch(moments, () => randomStream(1, 'moments'));
   const description = (n: number) => ({ role: '', term: 0, primary: false, n }) as Description;
   watching.before(description(1));
   expect(watching.after(description(2), [{ type: 'sync' }, { type: 'mark', name: 'm' }])).toEqual([
@@ -151,7 +151,7 @@ describe('a trigger is detected', () => {
   const description = (fields: object) => ({ role: '', term: 0, primary: false, ...fields }) as Description;
   const mark = (name: string): Effect => ({ type: 'mark', name });
   const watch = (moment: Pick<Moment, 'sign' | 'primary'>) =>
-    new TriggerWatch([{ name: 'it', summary: '', ...moment }], randomStream(1, 'moments'));
+    new TriggerWatch([{ name: 'it', summary: '', ...moment }], () => randomStream(1, 'moments'));
 
   test('by a coverage point, and the step stops at a random effect after it', () => {
     const watching = watch({ sign: { mark: 'won' } });

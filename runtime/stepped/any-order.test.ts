@@ -136,6 +136,26 @@ describe('the any-order simulator', () => {
   );
 });
 
+test('a step with since skips older messages, and one without takes the oldest', async () => {
+  const termOfN2 = async (since) => {
+    const campaign = (at) => [`at ${at}1 s fire n1 leader`, `at ${at}2 s fire n1 leader`, `at ${at}3 s sync n1`];
+    const steps = [
+      ...campaign('0.01'),
+      'at 0.02 s crash n1 keeping 0',
+      'at 0.02 s start n1',
+      ...campaign('0.03'),
+      'at 0.04 s fire n2 leader',
+      `at 0.05 s deliver n1>n2 prepare${since}`,
+    ];
+    const schedule = { file: '', options: [], faults: ['at 0 s any-order', 'at 0.1 s in-order'], ops: [], steps };
+    const { results } = await perform({ ...specOf('paxos', 1), nemesis: [], schedule }, unrecorded);
+    return results.nodeChanges.findLast(({ node, time }) => node === 'n2' && time < 0.1e9).term;
+  };
+  const [oldest, recent] = [await termOfN2(''), await termOfN2(' since 0.03 s')];
+  expect(oldest).toBeGreaterThan(0);
+  expect(recent).toBeGreaterThan(oldest);
+});
+
 describe('quiescence after the clients finish', () => {
   /**
    * Checks recovery for an echo system in which each request causes `width` messages, and each of those `answers` more.

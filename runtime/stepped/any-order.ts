@@ -91,6 +91,8 @@ class AnyOrderRun {
   readonly #recorded: RecordedSteps | undefined;
   /** Undefined unless a message diagram was requested. */
   readonly #messageLog: MessageLog | undefined;
+  /** Filled only if a schedule gives the steps. */
+  readonly #sentAt = new Map<Message, number>();
   /** Whether timers keep to their deadlines during `any-order` too. */
   readonly #isTimed: boolean;
   /** Nanoseconds since the run began. */
@@ -136,6 +138,7 @@ class AnyOrderRun {
         : new MessageLog([allClients, ...nodeIds], () => Math.floor(this.#now / 1000), messagesFromMs * 1000);
     this.#messageLog = log;
     this.#deadlines = nodeIds.map(() => new Map());
+    const isScheduled = spec.schedule?.steps !== undefined;
     const asked = clientNodesOf(session.test);
     this.#idleClients = nodeIds.map((id) => {
       const place = asked.indexOf(id);
@@ -146,9 +149,10 @@ class AnyOrderRun {
       service: service.name,
       config: config as object,
       onLeave:
-        recorded || log || trace
+        recorded || log || trace || isScheduled
           ? (message) => {
-              recorded?.leave(message);
+              if (isScheduled) this.#sentAt.set(message, this.#now);
+              recorded?.leave(this.#now, message);
               log?.left(message, message.src, message.dest, message.body.type);
               trace?.left(this.#now, message, Number.POSITIVE_INFINITY);
             }
@@ -377,6 +381,8 @@ class AnyOrderRun {
   }
 
   #blame(error: unknown): never {
+    // The steps up to the error are its schedule.
+    if (this.#steps !== undefined) this.#reportSteps();
     const { name } = this.#session.test.system;
     const message = error instanceof Error ? error.message : String(error);
     throw new Error(`a node of ${name} threw at ${this.#now / 1e9} s: ${message}`, { cause: error });
@@ -487,12 +493,18 @@ class AnyOrderRun {
       });
     }
     const steps = texts.map((text) => readTimedStep(text, nodeIds)).sort((a, b) => a.at - b.at);
-    return new ScheduledSteps(this.#cluster, { steps, clients, isTimed: this.#isTimed });
+    return new ScheduledSteps(this.#cluster, { steps, clients, sentAt: this.#sentAt, isTimed: this.#isTimed });
   }
 
   #giveTurn(node: string): void {
+    // A schedule skips the steps of nodes that are down, so it could not repeat this one.
+    if (this.#cluster.node(node).state === undefined) return;
     this.#recorded?.act(this.#now, { does: 'ask', node }, true);
     this.#turnsGiven.push(node);
+  }
+
+  #reportSteps(): void {
+    if (this.#recorded !== undefined) this.#session.journal.steps?.(this.#recorded.steps());
   }
 
   #inject(fault: Fault): void {
@@ -503,7 +515,7 @@ class AnyOrderRun {
       if (steps !== undefined) this.#blameNode(() => steps.end());
       this.#steps = undefined;
       if (this.#cluster.isChangeable) this.#operatorAt = this.#now;
-      if (this.#recorded !== undefined) this.#session.journal.steps?.(this.#recorded.steps());
+      this.#reportSteps();
       if (this.#isTimed) return;
       this.#cluster.nodes.forEach(({ timers }, index) => {
         for (const timer of timers.values()) this.#setDeadline(index, timer);

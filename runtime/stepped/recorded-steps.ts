@@ -7,15 +7,15 @@ import type { Message } from '../../protocol/message.ts';
 import type { Act } from './stepped-cluster.ts';
 
 type Event =
-  | { readonly left: Message }
+  | { readonly at: number; readonly left: Message }
   /** `isStep` distinguishes any-order steps from actions that happened in order. */
   | { readonly at: number; readonly act: Act; readonly isStep: boolean };
 
 export class RecordedSteps {
   readonly #events: Event[] = [];
 
-  leave(message: Message): void {
-    this.#events.push({ left: message });
+  leave(at: number, message: Message): void {
+    this.#events.push({ at, left: message });
   }
 
   act(at: number, act: Act, isStep: boolean): void {
@@ -30,7 +30,7 @@ export class RecordedSteps {
     const underWay = new InFlight();
     return this.#events.flatMap((event, i) => {
       if ('left' in event) {
-        underWay.add(event.left);
+        underWay.add(event.left, event.at);
         return [];
       }
       const step = stepOf(event.act, underWay, (message) => (lastArrivals.get(message) ?? -1) > i);
@@ -51,6 +51,7 @@ function stepOf(act: Act, underWay: InFlight, comesLater: (message: Message) => 
 /** The messages in flight, grouped by sender, receiver, and type, oldest first. */
 class InFlight {
   readonly #kinds = new Map<string, Message[]>();
+  readonly #sentAt = new Map<Message, number>();
 
   #alike({ src, dest, body }: Message): Message[] {
     const kind = `${src}>${dest} ${body.type}`;
@@ -61,13 +62,16 @@ class InFlight {
     return fresh;
   }
 
-  add(message: Message): void {
+  add(message: Message, at: number): void {
+    this.#sentAt.set(message, at);
     this.#alike(message).push(message);
   }
 
   find(message: Message): MessageAt {
     const { src, dest, body } = message;
-    return { from: src, to: dest, type: body.type, place: this.#alike(message).indexOf(message) + 1 };
+    const since = this.#sentAt.get(message) as number;
+    const recent = this.#alike(message).filter((other) => (this.#sentAt.get(other) as number) >= since);
+    return { from: src, to: dest, type: body.type, place: recent.indexOf(message) + 1, since };
   }
 
   remove(message: Message): void {

@@ -3,7 +3,7 @@
  * shrinking a step may refer to a message that is no longer sent.
  */
 import type { MessageAt, Step, TimedStep } from '../../harness/schedule/step-syntax.ts';
-import type { Body } from '../../protocol/message.ts';
+import type { Body, Message } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
 import type { Clients, Steps } from './random-steps.ts';
 import type { SteppedCluster } from './stepped-cluster.ts';
@@ -11,6 +11,8 @@ import type { SteppedCluster } from './stepped-cluster.ts';
 export interface ScheduledStepsOptions {
   readonly steps: readonly TimedStep[];
   readonly clients: Clients;
+  /** The time at which each message in flight was sent. */
+  readonly sentAt: ReadonlyMap<Message, number>;
   /** Whether timers fire at their deadlines and clocks never jump. If so, `fire` and `bump` steps are ignored. */
   readonly isTimed: boolean;
 }
@@ -74,11 +76,12 @@ export class ScheduledSteps implements Steps {
     }
   }
 
-  #positionOf({ from, to, type, place }: MessageAt): number | undefined {
+  #positionOf({ from, to, type, place, since = 0 }: MessageAt): number | undefined {
     let left = place;
-    const position = this.#cluster.network.findIndex(
-      ({ src, dest, body }) => src === from && dest === to && body.type === type && --left === 0,
-    );
+    const position = this.#cluster.network.findIndex((message) => {
+      const isAlike = message.src === from && message.dest === to && message.body.type === type;
+      return isAlike && (this.#options.sentAt.get(message) as number) >= since && --left === 0;
+    });
     return position < 0 ? undefined : position;
   }
 }
