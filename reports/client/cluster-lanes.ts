@@ -56,7 +56,7 @@ function nodeInterval({ role, term, primary, node, timeMs }: PageNodeChange, end
   };
 }
 
-function nodeLanes(head: PageHead): Lane[] {
+export function nodeLanes(head: PageHead): Lane[] {
   return head.nodes.flatMap((node, i) => {
     const changes = head.nodeChanges.filter((change) => change.node === node);
     if (head.nodeChanges.length === 0) return [];
@@ -82,8 +82,4 @@ function phaseLane(head: PageHead): Lane[] {
   return [intervalLane('phase', intervals, 19)];
 }
 
-export const clusterLanes = (head: PageHead): Lane[] => [
-  ...phaseLane(head),
-  ...faultLanes(head.faults),
-  ...nodeLanes(head),
-];
+export const nemesisLanes = (head: PageHead): Lane[] => [...phaseLane(head), ...faultLanes(head.faults)];

@@ -2,7 +2,7 @@
 
 import type { Drawing } from '../html/drawing-data.ts';
 import { mountCharts } from './charts.ts';
-import { clusterLanes } from './cluster-lanes.ts';
+import { nemesisLanes, nodeLanes } from './cluster-lanes.ts';
 import { mountDrawings } from './drawing.ts';
 import { enableCopy, enableFigureInteraction } from './figures.ts';
 import { Lanes } from './lanes.ts';
@@ -46,7 +46,7 @@ function mountOverview(run: Run): Range | undefined {
     record('over-time', range.span === range.fullMs ? {} : { from, to }, 'replace');
   });
   onRoute('over-time', (params) => range.set(numberIn(params, 'from') ?? 0, numberIn(params, 'to') ?? range.fullMs));
-  const lanes = clusterLanes(run.head);
+  const lanes = [...nemesisLanes(run.head), ...nodeLanes(run.head)];
   if (lanes.length > 0) {
     const title = document.createElement('h3');
     title.textContent = 'Faults and nodes';

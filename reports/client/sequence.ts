@@ -14,7 +14,7 @@ const id = 'message-diagram';
 const rowPx = 22;
 const headPx = 30;
 const letterPx = 7.3;
-const columnPx = { least: 34, most: 150 };
+const columnPx = { least: 39, most: 150 };
 /** The number of rows that are drawn above and below the visible ones. */
 const spareRows = 4;
 /** An arrow is drawn only if its message was sent at most this many rows above the visible ones. */

@@ -1,7 +1,7 @@
 /** The op timeline. It opens at the headline's evidence, if there is any. */
 
 import type { FoundOps } from '../html/page-data.ts';
-import { clusterLanes } from './cluster-lanes.ts';
+import { nemesisLanes, nodeLanes } from './cluster-lanes.ts';
 import { button } from './elements.ts';
 import { Lanes } from './lanes.ts';
 import { messageDetails, messageLane } from './message-lane.ts';
@@ -23,6 +23,8 @@ const id = 'op-timeline';
 
 /** The approximate number of ops to show on each side of a search result. */
 const opsAround = 200;
+/** More nodes than this go below the ops, which they would otherwise push off the screen. */
+const nodesAboveMax = 9;
 /** The number of messages in the initial view. */
 const messagesShown = 40;
 
@@ -64,11 +66,13 @@ export class Timeline {
       ...run.clients.map((_, client) => ({ of: 'ops', rows: () => run.clients[client] as Uint32Array }) as const),
       ...sent.map((rows) => ({ of: 'messages', rows: () => rows }) as const),
     ];
-    const lanes = [
-      ...clusterLanes(run.head),
+    const ofNodes = [
+      ...nodeLanes(run.head),
       ...(messages === undefined ? [] : [messageLane(messages, this.#chosen, (row) => this.#chooseMessage(row))]),
-      ...opLanes(run, { emphasis: this.#emphasis, chosen: this.#chosen }, (line) => this.#focus(line)),
     ];
+    const ofOps = opLanes(run, { emphasis: this.#emphasis, chosen: this.#chosen }, (line) => this.#focus(line));
+    const isCrowded = run.head.nodes.length > nodesAboveMax;
+    const lanes = [...nemesisLanes(run.head), ...(isCrowded ? [...ofOps, ...ofNodes] : [...ofNodes, ...ofOps])];
     this.#lanes = new Lanes(host, this.range, lanes, run.head, 'move');
     this.range.onChange(() => this.#record('replace'));
     run.onOps(() => this.#lanes.redraw());

@@ -4,7 +4,7 @@
  * browser fits the bars to their text at any width, without a script.
  */
 import type { NodeChange } from '../../harness/ports.ts';
-import { cut, displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
+import { displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
 import { describeOutcome, describeWhen, firstWhere, type Lines, type Span } from '../explain/spans.ts';
 import type { Annotated } from './evidence-notes.ts';
@@ -46,6 +46,8 @@ const faultsMax = 4;
 const leadersMax = 4;
 /** The number of role changes before a violation that has no ops. */
 const changesMax = 7;
+/** A fault's detail is left out if it has more characters. */
+const detailMax = 48;
 const never = Number.POSITIVE_INFINITY;
 
 /**
@@ -115,7 +117,9 @@ function faultLanes({ faults }: Backdrop, from: number, to: number): Lane[] {
     const { f, label, detail, startNs, from: start } = group[0]!;
     const { endNs, healed, to: end } = group.reduce((last, one) => (one.to > last.to ? one : last));
     const isOne = group.length === 1;
-    const name = isOne ? `${label}${detail === '' ? '' : `: ${cut(detail, 60)}`}` : `${group.length} × ${f}`;
+    const name = isOne
+      ? `${label}${detail === '' || detail.length > detailMax ? '' : `: ${detail}`}`
+      : `${group.length} × ${f}`;
     const times = `${displayTime(startNs)} ${isOne ? 'to' : 'and'} ${healed ? displayTime(endNs) : 'the end'}`;
     const when = Number.isFinite(startNs) ? markup` <small>${isOne ? 'from' : 'between'} ${times}</small>` : null;
     const look = `fault fault-${f}${isOne ? '' : ' several'}`;

@@ -7,6 +7,8 @@ import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { displayCount, displayList, displayText, displayTime } from '../../history/display.ts';
 import { eventsBetween } from '../explain/events-between.ts';
+import type { Outcome } from '../explain/spans.ts';
+import type { Measurements } from '../explain/throughput.ts';
 import { describeValidRun } from '../explain/valid-run.ts';
 import {
   checkerSummary,
@@ -94,7 +96,7 @@ async function summary(
   ])}${valid === false ? caveats : null}${expected === undefined ? null : markup`<p class="expected">${expected}</p>`}<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>${playground(results, spec)}${section(
     'outcomes',
     'Ops',
-    outcomes(results.stats),
+    outcomes(timeline.measured),
   )}${checkers(results, details)}`;
 }
 
@@ -105,10 +107,13 @@ function playground({ store }: Results, { runtime, config, simulator }: TestSpec
   return markup`<p class="playground">Step through this run, or change it: ${link}<code>${asTyped(`ftest playground ${shellWord(store)}`)}</code></p>`;
 }
 
-function outcomes({ invoke, ok, fail, info, refused = 0 }: Results['stats']): Markup {
-  const counts = { ok, refused, fail: fail - refused, info };
-  const share = (count: number): string =>
-    count < invoke / 1000 || count === 0 ? '' : `, ${((100 * count) / invoke).toFixed(1)} %`;
+/** Counts from the history, because the results of earlier versions include refused ops in `fail`. */
+function outcomes({ latencies }: Measurements): Markup {
+  const total = (field: Outcome | 'invoke'): number => latencies.reduce((sum, ofOneF) => sum + ofOneF[field], 0);
+  const [invoke, ok, refused, fail] = [total('invoke'), total('ok'), total('refused'), total('fail')];
+  // An op that never completed is indeterminate too.
+  const counts = { ok, refused, fail, info: invoke - ok - refused - fail };
+  const share = (count: number): string => (count * 1000 <= invoke ? '' : `, ${((100 * count) / invoke).toFixed(1)} %`);
   return figures(
     (['ok', 'refused', 'fail', 'info'] as const).map((outcome) => [
       displayCount(counts[outcome]),
