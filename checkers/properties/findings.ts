@@ -24,7 +24,7 @@ export interface Focus {
   readonly values: readonly Json[];
   /** The invocation line of the op that shows the violation. Absent if no single op does. */
   readonly op?: number;
-  /** What is wrong with that op, such as `skips 20`. */
+  /** A phrase that says what is wrong with that op, such as `skips 20`. */
   readonly note?: string;
 }
 

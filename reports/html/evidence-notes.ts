@@ -15,14 +15,14 @@ export interface Annotated {
   readonly span: Span;
   /** The request and its result. */
   readonly text: Part;
-  /** What is wrong with the result. */
+  /** A phrase that says what is wrong with the result. */
   readonly note?: string | undefined;
   readonly isWrong: boolean;
   /** A state that begins when the op completes, such as holding a lock. */
   readonly lasting?: string | undefined;
 }
 
-/** What a checker reported about a violation, besides its ops. */
+/** The details that a checker reported about a violation, besides its ops. */
 export interface Reported {
   /** The kind of finding or anomaly. */
   readonly code?: string | undefined;
@@ -43,7 +43,7 @@ const lossKinds = /^(lost|stale|missing|vanished|G-single.*-realtime)$/;
 /** The kinds in which the same value appears twice. */
 const repeatKinds = /^(duplicated|repeated-token|stale-token)$/;
 /** The fields of a record that say who may act, or what was decided. */
-const decisiveFields: ReadonlySet<string> = new Set(['sequencer', 'token', 'fence', 'decision']);
+const decisiveFields: ReadonlySet<string> = new Set(['sequencer', 'token', 'fence', 'decision', 'decided']);
 /** The limits on elements of a list or record, on neighbors of a marked element, and on characters of a value. */
 const elementsMax = 12;
 const neighbors = 2;
@@ -67,7 +67,12 @@ export function annotate(spans: readonly Span[], reported: Reported): Annotated[
 function marksOf(spans: readonly Span[], { code = '', focus }: Reported, loss: Loss | undefined): Marks {
   if (Array.isArray(focus?.values)) return { key: focus.key, values: focus.values.map(fromJson) };
   if (loss !== undefined) return { key: loss.key, values: [loss.value] };
-  if (!repeatKinds.test(code)) return { values: [] };
+  if (!repeatKinds.test(code)) {
+    // Mark what one op wrote wherever another op returned it in a list.
+    const isReturned = (value: Value): boolean =>
+      spans.some(({ input, output }) => input === null && elementsOf(output)?.some((one) => valuesEqual(one, value)));
+    return { values: spans.map(({ input }) => input).filter((input) => input !== null && isReturned(input)) };
+  }
   const seen = spans.flatMap(({ type, output }) => (type === 'ok' ? (elementsOf(output) ?? [output]) : []));
   const texts = seen.map((value) => displayValue(value));
   const once = new Set<string>();

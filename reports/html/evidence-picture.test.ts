@@ -110,6 +110,12 @@ describe('the picture of a headline', () => {
   });
 });
 
+test('a written value is marked in the list that another op returned', () => {
+  const history = historyOf([...did(0, 'append', 7), ...did(1, 'read', null, [1, 7, 2, 7])]);
+  const texts = annotate(spansOf(history, [0, 2]), { code: 'doubled' }).map(({ text }) => text);
+  expect(all(markup`${texts}`.text, /<mark>(.*?)<\/mark>/g)).toEqual(['7', '7', '7']);
+});
+
 test('a read that overlaps a write is not said to miss it', () => {
   const [begin, end] = did(0, 'add', 1);
   const history = historyOf([begin!, ...did(1, 'read', null, []), end!, ...did(2, 'read', null, [])]);

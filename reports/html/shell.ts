@@ -54,7 +54,7 @@ const help = markup`<details class="help"><summary>Keys</summary><div id="help">
 
 export interface Report {
   readonly valid: Validity;
-  /** What was tested, the most important part first. */
+  /** The names of the target and its settings, the most important first. */
   readonly identity: readonly string[];
   readonly views: readonly Pane[];
 }
