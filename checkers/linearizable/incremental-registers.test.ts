@@ -75,12 +75,26 @@ describe('incremental register checking', () => {
     expect(registers).toMatchObject({ ops: 20_000, keys: 1, undecided: 0 });
   });
 
+  test.each([
+    ['one that was never read', 7, false],
+    ['one that was already read', 3, true],
+  ])('follows any number of timed-out writes, and a last read of %s', (_, last, isViolation) => {
+    const call = (f, value, type = 'ok') => ['invoke', type].map((each) => ({ process: 0, type: each, f, value }));
+    const writes = Array.from({ length: 200 }, (_, i) => [...call('write', i, 'info'), ...call('write', 1000 + i)]);
+    const ops = [...writes.flat(), ...call('read', 3), ...call('write', 5000), ...call('read', last)];
+    const { failure, registers } = follow(ops, 4, { linesMax: 100 });
+    expect([failure !== undefined, registers.undecided]).toEqual([isViolation, 0]);
+  });
+
   test('gives up on registers beyond linesMax and keysMax', () => {
     const shape = { family: 'few-values', concurrency: 3, crashedPerMille: 0, stale: false, seed: 1 } as const;
     const { failure, registers } = follow(generateHistory({ ...shape, invocations: 1000 }).ops(), 50, {
       linesMax: 500,
     });
     expect([failure, registers.undecided]).toEqual([undefined, 1]);
+    expect(registers.obstacle).toBe('overlap');
+    const single = generateHistory({ ...shape, concurrency: 1, invocations: 1000 });
+    expect(follow(single.ops(), 50, { linesMax: 500 }).registers.obstacle).toBe('repeated-values');
     const keyed = [0, 1, 2].map(
       (key): Op => ({ index: key, time: 0, process: key, type: 'invoke', f: 'read', key, value: null }),
     );

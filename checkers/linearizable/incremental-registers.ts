@@ -33,9 +33,12 @@ export interface IncrementalFailure {
 const linesMaxDefault = 20_000;
 const keysMaxDefault = 1_000_000;
 
-/** A register is compacted only if it has at most this many possible values and outstanding crashed ops. */
+/** A register is compacted only if it has at most this many possible values and unobserved crashed ops. */
 const choicesMax = 16;
-const crashedMax = 32;
+const unobservedMax = 100_000;
+
+/** The reason why a register could not be compacted, or could not be decided. */
+export type Obstacle = 'overlap' | 'repeated-values' | 'possible-values' | 'crashed-ops' | 'budget';
 
 /** The first process number for retained crashed ops. It is above every client's number. */
 const firstRetiredProcess = 2 ** 30;
@@ -50,6 +53,8 @@ export class IncrementalRegisterChecker {
   succeeded = 0;
   /** The number of registers abandoned because they exceeded `linesMax` or the search budget. */
   undecided = 0;
+  /** The reason why the first of them was abandoned. */
+  obstacle: Obstacle | undefined;
   /** Whether any register was ignored because of `keysMax`. */
   isFull = false;
 
@@ -85,7 +90,10 @@ export class IncrementalRegisterChecker {
     this.#changed.clear();
     for (const register of changed) {
       const failure = register.check();
-      if (register.isAbandoned) this.undecided++;
+      if (register.isAbandoned) {
+        this.undecided++;
+        this.obstacle ??= register.obstacle;
+      }
       if (failure !== undefined) return failure;
     }
     return undefined;
@@ -98,11 +106,17 @@ class IncrementalRegister {
   /** The possible values at the last compaction. */
   #held: readonly Value[];
   #isCompacted = false;
-  /** The invocations of crashed ops from before the last compaction that may still take effect. */
-  #crashed: readonly Op[] = [];
+  /**
+   * The invocations of crashed ops from before the last compaction that may still take effect, by the value that they
+   * write. Such an op cannot matter until a line mentions that value, and then moves to `#crashed`.
+   */
+  readonly #unobserved = new Map<string, Op>();
+  #crashed: Op[] = [];
   #lines: Op[] = [];
   readonly #open = new Set<Process>();
   isAbandoned = false;
+  /** The reason why the lines have not been compacted. */
+  obstacle: Obstacle = 'overlap';
 
   constructor(key: Value, initial: Value, linesMax: number) {
     this.#key = key;
@@ -115,7 +129,23 @@ class IncrementalRegister {
     if (op.type === 'invoke') this.#open.add(op.process);
     else if (!this.#open.delete(op.process)) return false;
     this.#lines.push(op);
+    if (this.#unobserved.size > 0) this.#recall(op);
     return op.type !== 'invoke';
+  }
+
+  /** Moves the crashed ops that write a value which the line mentions, and those on which a cas among them depends. */
+  #recall(line: Op): void {
+    const mentioning = [line];
+    for (const { f, value } of mentioning) {
+      for (const written of (f === 'cas' && isArray(value) ? value : [value]).map((each) => valueKey(each))) {
+        const op = this.#unobserved.get(written);
+        if (op === undefined) continue;
+        this.#unobserved.delete(written);
+        // Renumber the op, because its client may reuse the process number.
+        this.#crashed.push({ ...op, process: firstRetiredProcess + this.#crashed.length });
+        mentioning.push(op);
+      }
+    }
   }
 
   check(): IncrementalFailure | undefined {
@@ -126,8 +156,10 @@ class IncrementalRegister {
       return { key: this.#key, verdict: verdicts[0]!, ...told };
     }
     this.#held = possible;
-    if (this.#open.size === 0) this.#compact();
-    if (this.#lines.length > this.#linesMax || verdicts.some(({ valid }) => valid === 'unknown')) this.#giveUp();
+    if (this.#open.size === 0) this.obstacle = this.#compact() ?? 'overlap';
+    const isUndecided = verdicts.some(({ valid }) => valid === 'unknown');
+    if (isUndecided) this.obstacle = 'budget';
+    if (isUndecided || this.#lines.length > this.#linesMax) this.#giveUp();
     return undefined;
   }
 
@@ -135,6 +167,7 @@ class IncrementalRegister {
     this.isAbandoned = true;
     this.#lines = [];
     this.#crashed = [];
+    this.#unobserved.clear();
   }
 
   #verdict(held: Value, lines: readonly Op[]): LinearizableVerdict {
@@ -142,12 +175,12 @@ class IncrementalRegister {
     return checkLinearizable(History.from(all), { model: casRegister({ initial: held }) });
   }
 
-  /** Compacts the history to the possible values and the outstanding crashed ops, if that loses nothing. */
-  #compact(): void {
+  /** Compacts the history to the possible values and the outstanding crashed ops, or returns why that would lose something. */
+  #compact(): Obstacle | undefined {
     const { done, crashed } = this.#outcomes();
     const left = [...done, ...crashed].map(({ f, value }) => valueKey(writtenBy(f, value)));
     const areValuesDistinct = new Set([...left, ...this.#held.map(valueKey)]).size === left.length + this.#held.length;
-    if (!areValuesDistinct) return;
+    if (!areValuesDistinct) return 'repeated-values';
     const seen = observedValues(this.#lines);
     // If a crashed cas was observed, the write of its expected value must have taken effect too.
     for (let before = -1; before !== seen.size; ) {
@@ -159,17 +192,19 @@ class IncrementalRegister {
     const isSeen = ({ f, value }: Op): boolean => seen.has(valueKey(writtenBy(f, value)));
     const open = crashed.filter((op) => !isSeen(op));
     const candidates = this.#lastOf(done, crashed.filter(isSeen));
-    if (open.length > crashedMax || candidates.length > choicesMax) return;
+    if (open.length + this.#unobserved.size > unobservedMax) return 'crashed-ops';
+    if (candidates.length > choicesMax) return 'possible-values';
     const possible = candidates.map((value) => this.#mayHold(value));
     // An undecided value would remain possible forever and could hide later violations.
-    if (possible.includes('unknown')) return;
+    if (possible.includes('unknown')) return 'budget';
     const held = candidates.filter((_, i) => possible[i]);
-    if (held.length === 0) return;
+    if (held.length === 0) return 'possible-values';
     this.#held = held;
-    // Renumber the crashed ops, because their clients may reuse the process numbers.
-    this.#crashed = open.map((op, i) => ({ ...op, process: firstRetiredProcess + i }));
+    for (const op of open) this.#unobserved.set(valueKey(writtenBy(op.f, op.value)), op);
+    this.#crashed = [];
     this.#lines = [];
     this.#isCompacted = true;
+    return undefined;
   }
 
   /** Returns the completions of the successful mutations and the invocations of the crashed ones. */

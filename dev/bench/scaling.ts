@@ -92,6 +92,19 @@ const manyRegisters = (ops: number): string =>
 const oneRegister = (invocations: number, stale: boolean, crashedPerMille: number): string =>
   jsonLines(generateHistory({ family: 'distinct', concurrency: 10, crashedPerMille, invocations, stale, seed: 1 }));
 
+/** Each client connects to a replica that has only the first write, reads it, writes, and leaves. */
+function staleSessions(ops: number): string {
+  const calls = Array.from({ length: ops }, (_, n) => ({
+    process: (n + 1) >>> 1,
+    f: n % 2 === 0 ? 'write' : 'read',
+    value: n % 2 === 0 ? n + 1 : 1,
+  }));
+  const lines = calls.flatMap((call, n) =>
+    (['invoke', 'ok'] as const).map((type, i) => ({ ...call, type, index: 2 * n + i, time: 2 * n + i })),
+  );
+  return jsonLines(History.from(lines));
+}
+
 const weakLevels = ['monotonic-atomic-view', 'read-atomic', 'causal'].map((level) => `strong-session-${level}`);
 
 const cases: readonly Case[] = [
@@ -104,6 +117,7 @@ const cases: readonly Case[] = [
   ]),
   generated('one register, linearizable, a stale read', (ops) => oneRegister(ops, true, 0)),
   generated('one register with many timeouts, causal', (ops) => oneRegister(ops, false, 200), { workload: 'causal' }),
+  generated('one register with short, stale sessions, causal', staleSessions, { workload: 'causal' }),
   generated('kv', (ops) => jsonLines(strings(ops))),
   generated('counter', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', 1, 1] : ['read', null, (n + 1) / 2]))),
   generated('set', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', n, n] : ['contains', n - 1, [n - 1, true]]))),

@@ -6,6 +6,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import {
   type IncrementalFailure,
   IncrementalRegisterChecker,
+  type Obstacle,
 } from '../../checkers/linearizable/incremental-registers.ts';
 import { isUnknown } from '../../checkers/models/initial-values.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
@@ -72,11 +73,20 @@ export async function followHistory(path: string, options: FollowOptions): Promi
   return { file: path, valid, ...(reason === undefined ? {} : { reason }), lines, ops, keys, undecided, failure };
 }
 
-function whyUnknown({ succeeded, undecided, isFull }: IncrementalRegisterChecker): string | undefined {
+const obstacles: Readonly<Record<Obstacle, string>> = {
+  overlap: 'ops overlap continuously',
+  'repeated-values': 'values repeat',
+  'possible-values': 'too many values remain possible',
+  'crashed-ops': 'too many writes of unknown outcome were never read',
+  budget: 'the search budget ran out',
+};
+
+function whyUnknown({ succeeded, undecided, obstacle, isFull }: IncrementalRegisterChecker): string | undefined {
   if (succeeded === 0) return 'no op succeeded';
   if (isFull) return 'there are too many registers to follow: check the finished history without --follow';
-  if (undecided === 0) return undefined;
-  return `${plural(undecided, 'register')} could not be followed, because values repeat or ops overlap continuously: check the finished history without --follow`;
+  if (obstacle === undefined) return undefined;
+  const subject = undecided > 1 ? 'in the first of them ' : '';
+  return `${plural(undecided, 'register')} could not be followed, because ${subject}${obstacles[obstacle]}: check the finished history without --follow`;
 }
 
 /** Splits a byte stream into complete lines. */

@@ -57,6 +57,8 @@ export class Views {
   readonly #overwriter: Int32Array;
   readonly #successorsLeft: Int32Array;
   readonly #ready: Int32Array;
+  readonly #visitOf: Int32Array;
+  #visits = 0;
   /** For each key, the source that a placed read is waiting for, and a linked list of the writes that this blocks. */
   readonly #awaited: Int32Array;
   readonly #firstBlocked: Int32Array;
@@ -86,6 +88,7 @@ export class Views {
       return source === NONE ? length : source === INITIAL ? firstWrite[this.#key[at]!]! : nextWrite[source]!;
     });
     this.#successorsLeft = new Int32Array(length);
+    this.#visitOf = new Int32Array(length);
     this.#ready = new Int32Array(length);
     this.#awaited = new Int32Array(keys).fill(NONE);
     this.#firstBlocked = new Int32Array(keys).fill(NONE);
@@ -95,7 +98,7 @@ export class Views {
   /**
    * Whether some view explains `reads`, which are reads of one process in order. Only the part of the topological order
    * from the first write that one of them missed is rearranged. That part grows if it is too small, so a valid history
-   * costs time linear in the span of the process, and a violation time linear in the history.
+   * costs time linear in the process's causal past within that part, and a violation time linear in the history.
    */
   explain(reads: readonly number[]): boolean {
     const places = reads.map((read) => this.#place[read]!).filter((at) => this.#sourceAt(at) !== NONE);
@@ -105,7 +108,7 @@ export class Views {
     let first = stale.reduce((least, at) => Math.min(least, this.#overwriter[at]!), last);
     for (; ; first = Math.max(0, first - 3 * (last - first))) {
       for (const at of places) this.#kind[at] = OWN_READ;
-      const isArranged = this.#arrange(first, last);
+      const isArranged = this.#arrange(places, first);
       for (const at of places) {
         this.#kind[at] = IGNORED;
         this.#awaited[this.#key[at]!] = NONE;
@@ -120,10 +123,34 @@ export class Views {
   }
 
   /**
+   * Returns the reads and their causal past from `first` on, and counts each one's successors among them. All other
+   * writes can follow the last read in the view, so they need no place.
+   */
+  #pastOf(reads: readonly number[], first: number): number[] {
+    const [predecessors, left, visitOf] = [this.#predecessors, this.#successorsLeft, this.#visitOf];
+    const visit = ++this.#visits;
+    const past: number[] = [];
+    const reach = (at: number): void => {
+      if (at < first || visitOf[at] === visit) return;
+      visitOf[at] = visit;
+      left[at] = 0;
+      past.push(at);
+    };
+    for (const at of reads) reach(at);
+    for (let next = 0; next < past.length; next++) {
+      for (let i = past[next]! * edgesPerAccess; i < (past[next]! + 1) * edgesPerAccess; i++) {
+        reach(predecessors[i]!);
+        if (predecessors[i]! >= first) left[predecessors[i]!]!++;
+      }
+    }
+    return past;
+  }
+
+  /**
    * Builds the view from its end. Placing a read blocks all other writes to its key until its source is placed. Placing
    * anything else blocks nothing, so it is always safe to do that first, and no backtracking is needed.
    */
-  #arrange(first: number, last: number): boolean {
+  #arrange(reads: readonly number[], first: number): boolean {
     const [kind, key, predecessors, left] = [this.#kind, this.#key, this.#predecessors, this.#successorsLeft];
     const [ready, awaited, firstBlocked, nextBlocked] = [
       this.#ready,
@@ -131,16 +158,11 @@ export class Views {
       this.#firstBlocked,
       this.#nextBlocked,
     ];
-    left.fill(0, first, last + 1);
+    const past = this.#pastOf(reads, first);
     let readyCount = 0;
-    for (let at = last; at >= first; at--) {
-      if (left[at] === 0) ready[readyCount++] = at;
-      for (let i = at * edgesPerAccess; i < (at + 1) * edgesPerAccess; i++) {
-        if (predecessors[i]! >= first) left[predecessors[i]!]!++;
-      }
-    }
+    for (const at of past) if (left[at] === 0) ready[readyCount++] = at;
     let nextRead = NONE;
-    for (let unplaced = last + 1 - first; unplaced > 0; ) {
+    for (let unplaced = past.length; unplaced > 0; ) {
       let at: number;
       if (readyCount > 0) {
         at = ready[--readyCount]!;
