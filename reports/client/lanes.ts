@@ -126,6 +126,7 @@ export class Lanes {
   readonly #drag: 'zoom' | 'move';
   readonly #behind: Behind;
   #palette = readPalette();
+  #isStarted = false;
   #isRedrawPending = false;
   #selection: { fromPx: number; toPx: number } | undefined;
 
@@ -146,8 +147,14 @@ export class Lanes {
       this.#palette = readPalette();
       this.redraw();
     });
-    new ResizeObserver(() => this.redraw()).observe(host);
     this.#listen();
+  }
+
+  /** Starts to draw. The first drawing is immediate, because printing does not wait for a frame. */
+  start(): void {
+    this.#isStarted = true;
+    this.#draw();
+    new ResizeObserver(() => this.redraw()).observe(this.#host);
   }
 
   get heightPx(): number {
@@ -155,7 +162,7 @@ export class Lanes {
   }
 
   redraw(): void {
-    if (this.#isRedrawPending) return;
+    if (this.#isRedrawPending || !this.#isStarted) return;
     this.#isRedrawPending = true;
     requestAnimationFrame(() => {
       this.#isRedrawPending = false;

@@ -9,7 +9,7 @@ import { Lanes } from './lanes.ts';
 import { mountNodeLogs } from './node-logs.ts';
 import { mountOpSearch } from './op-search.ts';
 import { Range } from './range.ts';
-import { numberIn, onRoute, record, startRouter } from './router.ts';
+import { numberIn, onRoute, record, startRouter, whenShown } from './router.ts';
 import { inflate, Run, secondsText } from './run.ts';
 import { mountSequence } from './sequence.ts';
 import { followOps } from './server-queries.ts';
@@ -30,10 +30,10 @@ function legend(run: Run): HTMLElement {
   return list;
 }
 
-/** Mounts the charts and returns their time range, or undefined if the page has none. */
-function mountOverview(run: Run): Range | undefined {
+/** Mounts the charts, which have a time range of their own. */
+function mountOverview(run: Run): void {
   const host = document.querySelector<HTMLElement>('#overview');
-  if (host === null) return undefined;
+  if (host === null) return;
   const range = new Range(run.head.durationMs);
   host.addEventListener('keydown', (event) => {
     if (event.ctrlKey || event.metaKey || event.altKey) return;
@@ -51,9 +51,10 @@ function mountOverview(run: Run): Range | undefined {
     const title = document.createElement('h3');
     title.textContent = 'Faults and nodes';
     host.append(title);
-    new Lanes(host, range, lanes, run.head, 'zoom').redraw();
+    new Lanes(host, range, lanes, run.head, 'zoom').start();
   }
-  return range;
+  showRangeText('overview-time', range);
+  followOps(run, range);
 }
 
 /** Shows the visible time range as text, which screen readers can also announce. */
@@ -92,14 +93,13 @@ async function start(): Promise<void> {
   const data = packed('data');
   if (data !== undefined) {
     const run = new Run(await inflate(data));
-    const overview = mountOverview(run);
+    whenShown('over-time', () => mountOverview(run));
+    whenShown('message-diagram', () => mountSequence(run));
     const timeline = mountTimeline(run);
-    showRangeText('overview-time', overview);
     showRangeText('ops-time', timeline?.range);
     mountNodeLogs(timeline?.range);
-    mountSequence(run);
     if (timeline !== undefined) {
-      followOps(run, timeline.range, ...(overview === undefined ? [] : [overview]));
+      followOps(run, timeline.range);
       mountOpSearch(run, (op) => timeline.find(op));
       routeTimeline(timeline);
     }

@@ -9,6 +9,8 @@ type Listener = (params: URLSearchParams) => void;
 
 /** The stateful parts, by the ID that their links use. */
 const listeners = new Map<string, Listener>();
+/** The drawings that wait until their pane is shown or printed, by the ID of an element in that pane. */
+const deferred = new Map<string, () => void>();
 /** Replacing the address is rate-limited in browsers, so it waits until a drag pauses. */
 const replaceAfterMs = 120;
 let pending: (() => void) | undefined;
@@ -48,6 +50,16 @@ function remember(target: Element | null): void {
 
 const isShown = (id: string): boolean => document.getElementById(id)?.closest('[inert]') === null;
 
+function runDeferred(isDue: (id: string) => boolean): void {
+  for (const [id, draw] of deferred) if (isDue(id) && deferred.delete(id)) draw();
+}
+
+/** Calls `draw` once, when the pane of element `id` is first shown or the page is printed. */
+export function whenShown(id: string, draw: () => void): void {
+  deferred.set(id, draw);
+  runDeferred(isShown);
+}
+
 function route(): void {
   pending = undefined;
   const { target, params } = current();
@@ -56,6 +68,7 @@ function route(): void {
   for (const pane of panes) reveal(pane);
   remember(target);
   for (let at = target?.closest('details'); at; at = at.parentElement?.closest('details')) at.open = true;
+  runDeferred(isShown);
   for (const [id, listener] of listeners) if (isShown(id)) listener(params);
   const isAtTop = target === null || target === panes[0] || target === panes[0]?.querySelector('h2, h3');
   if (isAtTop) scrollTo(0, 0);
@@ -65,6 +78,7 @@ function route(): void {
 export function startRouter(): void {
   document.documentElement.classList.add('routed');
   addEventListener('hashchange', route);
+  addEventListener('beforeprint', () => runDeferred(() => true));
   // A click may lead elsewhere, so the current entry must be complete first.
   addEventListener('click', flush, { capture: true });
   const help = document.querySelector<HTMLDetailsElement>('.help');

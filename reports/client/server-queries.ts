@@ -46,8 +46,8 @@ export class DebouncedFetcher {
   }
 }
 
-/** Loads the ops of whichever range changed last, unless there are too many, and shows the status. */
-export function followOps(run: Run, ...ranges: readonly Range[]): void {
+/** Loads the ops of the visible range whenever it changes, unless there are too many, and shows the status. */
+export function followOps(run: Run, range: Range): void {
   const said = document.querySelector('#ops-rest');
   if (said === null || !canFetch() || run.head.opsTotal === run.rows) return;
   const asker = new DebouncedFetcher('ops');
@@ -61,10 +61,9 @@ export function followOps(run: Run, ...ranges: readonly Range[]): void {
   const onFailure = (): void => {
     said.textContent = ', embedded ops only (ftest serve is not responding)';
   };
-  for (const range of ranges)
-    range.onChange(() => {
-      // The first request is slow, because the server reads the whole history.
-      said.textContent = ', loading ops …';
-      asker.request({ from: range.min, to: range.max }, show, onFailure);
-    });
+  range.onChange(() => {
+    // The first request is slow, because the server reads the whole history.
+    said.textContent = ', loading ops …';
+    asker.request({ from: range.min, to: range.max }, show, onFailure);
+  });
 }

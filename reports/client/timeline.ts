@@ -7,7 +7,7 @@ import { Lanes } from './lanes.ts';
 import { messageDetails, messageLane } from './message-lane.ts';
 import { type Emphasis, opLanes } from './op-lanes.ts';
 import { Range } from './range.ts';
-import { numberIn, onRoute, record } from './router.ts';
+import { numberIn, onRoute, record, whenShown } from './router.ts';
 import { opDetails, opLabel, type Run } from './run.ts';
 import { CausalSelection } from './selection.ts';
 
@@ -108,6 +108,10 @@ export class Timeline {
     const [from, to] = [this.range.min, this.range.max].map((ms) => Number(ms.toFixed(4)));
     const problem = this.#problem === 0 || this.#run.head.problems.length === 0 ? undefined : this.#problem;
     record(id, { problem, from, to, op, message }, step);
+  }
+
+  start(): void {
+    this.#lanes.start();
   }
 
   zoom(factor: number): void {
@@ -272,5 +276,6 @@ export function mountTimeline(run: Run): Timeline | undefined {
     button('Zoom out', () => timeline.zoom(1 / 0.6)),
   );
   timeline.restore(new URLSearchParams());
+  whenShown(id, () => timeline.start());
   return timeline;
 }

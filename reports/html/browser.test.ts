@@ -91,6 +91,8 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
       const verdict = page.locator('h1');
       expect(await verdict.isVisible()).toBe(true);
       expect((await verdict.textContent())?.toLowerCase()).toContain(word);
+      // Hidden drawings wait until they are shown or printed.
+      await page.evaluate(`dispatchEvent(new Event('beforeprint'))`);
       for (const canvas of ['#overview .uplot canvas', '#overview > canvas', '#ops > canvas']) {
         expect(await colours(page, canvas), canvas).toBeGreaterThan(10);
       }
@@ -370,7 +372,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const line = { timeNs: 0, node: 'n1', text: 'starts' };
     const logs = { near: (timeNs: number) => ({ lines: [{ ...line, timeNs }], isAll: false }) };
     const html = await renderHtml({ ...sample, history, logs }, assets);
-    const { page, complaints } = await openPage(html);
+    const { page, complaints } = await openPage(html, '#over-time');
     const held = /([\d,]+) of 200,000 ops/.exec((await page.locator('#setup').textContent())!)![1]!;
     expect(Number(held.replaceAll(',', ''))).toBeLessThan(100_000);
     expect(await colours(page, '#overview .uplot canvas')).toBeGreaterThan(10);
@@ -443,7 +445,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const { results, spec, historyPath } = readRun(stored);
     const history = await readHistory(historyPath);
     const html = await renderHtml({ results: results!, spec, history, logs: readNodeLogs(stored) }, assets);
-    const { page, complaints } = await openPage(html);
+    const { page, complaints } = await openPage(html, '#timeline');
     expect(await page.locator('#ops-tools button').first().textContent()).toMatch(/^Counterexample/);
     expect(await colours(page, '#ops > canvas')).toBeGreaterThan(10);
     expect(complaints).toEqual([]);
