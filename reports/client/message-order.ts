@@ -13,7 +13,8 @@ export function messageOfProblem(
   const atUs = Math.ceil(atMs * 1000);
   const isOwn = (line: number): boolean => (contradiction >= 0 ? line === contradiction : ops.includes(line));
   const own = op.findLastIndex((line, row) => isOwn(line) && (sentUs[row] as number) <= atUs);
-  if (own >= 0) return own;
+  // The window may end when an op begins, but its reply is what shows the violation.
+  if (own >= 0) return op.lastIndexOf(op[own] as number);
   let found = -1;
   let latestUs = -1;
   sentUs.forEach((us, row) => {
