@@ -54,3 +54,18 @@ describe('the event queue', () => {
     expect(last).toBe(1999);
   });
 });
+
+test('an event that is pushed first precedes the others of its time, but not earlier ones', () => {
+  const queue = new EventQueue();
+  for (const [time, name] of [
+    [5, 'a'],
+    [5, 'b'],
+    [4, 'early'],
+    [5, 'c'],
+  ])
+    queue.push(time, 0, 0, name);
+  queue.pushFirst(5, 0, 0, 'first');
+  const order = [];
+  while (queue.pop()) order.push(queue.payload);
+  expect(order).toEqual(['early', 'first', 'a', 'b', 'c']);
+});

@@ -30,12 +30,21 @@ export class EventQueue<Payload> {
   }
 
   push(time: number, kind: number, target: number, payload: Payload): void {
+    this.#add(time, this.#nextSeq++, kind, target, payload);
+  }
+
+  /** Like `push`, but the event precedes all those that `push` adds for the same time. */
+  pushFirst(time: number, kind: number, target: number, payload: Payload): void {
+    this.#add(time, -1, kind, target, payload);
+  }
+
+  #add(time: number, seq: number, kind: number, target: number, payload: Payload): void {
     const slot = this.#size < this.#kinds.length ? (this.#slots[this.#size] as number) : this.#size;
     this.#kinds[slot] = kind;
     this.#targets[slot] = target;
     this.#payloads[slot] = payload;
     if (this.#size === this.#capacity) this.#grow();
-    this.#siftUp(this.#size++, time, this.#nextSeq++, slot);
+    this.#siftUp(this.#size++, time, seq, slot);
   }
 
   /** Moves the next event into `time`, `kind`, `target`, and `payload`. Returns false if the queue is empty. */
@@ -98,9 +107,9 @@ export class EventQueue<Payload> {
     let hole = start;
     while (hole > 0) {
       const parent = (hole - 1) >> 1;
-      // A new event has the highest sequence number, so it stays below events with the same time.
-      if ((times[parent] as number) <= time) break;
-      times[hole] = times[parent] as number;
+      const parentTime = times[parent] as number;
+      if (parentTime < time || (parentTime === time && (seqs[parent] as number) <= seq)) break;
+      times[hole] = parentTime;
       seqs[hole] = seqs[parent] as number;
       slots[hole] = slots[parent] as number;
       hole = parent;

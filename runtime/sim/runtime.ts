@@ -24,7 +24,7 @@ import type {
 } from '../../harness/ports.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import { nodeSystemOf } from '../../harness/resolved-test.ts';
-import { readTimedStep, type Step } from '../../harness/schedule/step-syntax.ts';
+import { readTimedStep, type Step, type TimedStep } from '../../harness/schedule/step-syntax.ts';
 import type { Settle } from '../../harness/settling.ts';
 import type { Fate, Trace } from '../../harness/trace.ts';
 import { plural } from '../../history/display.ts';
@@ -197,6 +197,8 @@ class Simulation implements SimulationCallbacks {
   #goal = 0;
   #areTimersStopped = false;
   #stepsSkipped = 0;
+  /** The schedule's steps that are not queued yet, the next one last. */
+  #stepsLeft: TimedStep[] = [];
   /** Created by the first membership fault. */
   #operator: Operator | undefined;
   /** The latest arrival time of any message sent so far. */
@@ -265,10 +267,9 @@ class Simulation implements SimulationCallbacks {
 
   async run(): Promise<Execution> {
     const { spec, nodeIds } = this.#session.test;
-    for (const text of spec.schedule?.steps ?? []) {
-      const { at, step } = readTimedStep(text, nodeIds);
-      this.#queue.push(at, kinds.given, 0, step);
-    }
+    const steps = (spec.schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
+    this.#stepsLeft = steps.sort((a, b) => a.at - b.at).reverse();
+    this.#queueNextStep();
     for (const node of this.#nodes) node.start();
     const atMoments = this.#atTriggers;
     const view: ClusterView = {
@@ -459,6 +460,7 @@ class Simulation implements SimulationCallbacks {
         (this.#nodes[target] as NodeHost).stepEnded(payload as number);
         break;
       case kinds.given:
+        this.#queueNextStep();
         this.#runScheduledStep(payload as Step);
         break;
       default:
@@ -484,6 +486,12 @@ class Simulation implements SimulationCallbacks {
       this.#messageLog?.received(message);
       node.receive(message);
     }
+  }
+
+  /** Only one step is queued at a time, because a step that names a message searches the whole queue. */
+  #queueNextStep(): void {
+    const next = this.#stepsLeft.pop();
+    if (next !== undefined) this.#queue.pushFirst(next.at, kinds.given, 0, next.step);
   }
 
   /** Executes a schedule's step. Skips impossible steps, and those such as a sync whose timing is simulated here. */
