@@ -228,12 +228,20 @@ function withLastLines(stats: Verdict, lastLines: Execution['lastLines'] = {}): 
     : { ...stats, reason: `${stats.reason}. ${quoteLog(logged[1], `${logged[0]}'s`)}` };
 }
 
-/** Returns the journal's digest, or hashes the history if the journal has none. */
+/** Returns the journal's digest. Without one, the history is hashed on first use, because few callers read the hash. */
 async function digestOf(journal: Journal, history: History): Promise<Results['history']> {
   if (journal.digest !== undefined) return journal.digest();
   // Imported lazily, because the simulator also runs in browsers.
   const { createHash } = await import('node:crypto');
-  const hash = createHash('sha256');
-  for (const lines of encodeHistory(history)) hash.update(lines);
-  return { lines: history.length, sha256: hash.digest('hex') };
+  let sha256: string | undefined;
+  return {
+    lines: history.length,
+    get sha256() {
+      if (sha256 !== undefined) return sha256;
+      const hash = createHash('sha256');
+      for (const lines of encodeHistory(history)) hash.update(lines);
+      sha256 = hash.digest('hex');
+      return sha256;
+    },
+  };
 }
