@@ -53,12 +53,12 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   ).finally(() => display.stop());
   const { valid, reason, findings, unreached } = results;
   if (findings.length === 0) {
-    transcript.write(describeDoubts(results));
-    if (unreached.length > 0) transcript.write(describeMarks(unreached, marks));
-    transcript.write(describeCode(results.unreachedCode));
     transcript.write(
       valid === true ? 'no violation found\n' : `no violation found, but the search is inconclusive: ${reason}\n`,
     );
+    transcript.write(describeDoubts(results));
+    if (unreached.length > 0) transcript.write(describeMarks(unreached, marks));
+    transcript.write(describeCode(results.unreachedCode));
   }
   if (options.json) printJson(results);
   const code = exitCodeOf(valid);

@@ -61,7 +61,8 @@ export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
     else if (Number.isFinite(asked))
       writer.paragraph(`Reached the time limit before finishing all ${displayCount(asked)} runs.`);
   }
-  if (untested.length > 0) {
+  // Gaps in the coverage qualify a pass, but would only delay the report of a violation.
+  if (untested.length > 0 && failed === 0) {
     writer.paragraph(
       `${isStrict ? 'Unknown, because --strict requires complete coverage: ' : ''}${untested.join(' ')}`,
     );
