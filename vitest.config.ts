@@ -7,9 +7,10 @@ const testsOf = (...folders: readonly string[]): string[] => folders.map((folder
 const exclude = ['node_modules/**', 'dist/**', 'store/**', 'cli/templates/**'];
 
 /** Tests that mock modules or must configure the environment before any import. */
-const isolated = ['runtime/docker/runtime.test.ts', 'reports/terminal/live.test.tsx'];
+const isolated = ['reports/terminal/live.test.tsx'];
+const containers = ['runtime/docker/runtime.test.ts'];
 
-/** Tests that need third-party servers and compilers: `npm run test:systems`. */
+/** Tests that need third-party servers and compilers. */
 const systems = [...testsOf('targets/real', 'examples'), 'cli/commands/worker.test.ts'];
 
 /** Tests that mostly wait for processes, containers, or browsers. All other tests are CPU-bound. */
@@ -23,6 +24,19 @@ const processes = [
   'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace,stack}.test.ts',
   'cli/{client-command,custom-parts,explore-real,program-assertions,program-run,simulated-program}.test.ts',
 ];
+
+/** Those of them that need Docker, root, or a browser, or that wait for many seconds. */
+const realTime = [
+  ...testsOf('runtime/{docker,namespace,fuse-disk,pods}'),
+  'runtime/{contract,loopback/run,process/raft,third-party/system-faults,node-sim/conformance}.test.ts',
+  'reports/html/browser.test.ts',
+  'cli/commands/{clean,playground,check/follow-history}.test.ts',
+  'cli/{cluster,config,containers,docker-docs,interrupt,namespace,stack}.test.ts',
+  'cli/{client-command,custom-parts,explore-real,program-run,simulated-program}.test.ts',
+];
+
+/** CPU-bound tests that take a minute: the manual's commands, and programs in the Node simulator. */
+const long = ['cli/docs.test.ts', 'library/simulator/runtime.test.ts'];
 
 /**
  * Test files share a process, and Node loads their modules natively, because Vite turns every import access into a
@@ -81,10 +95,15 @@ export default defineConfig({
     expect: { poll: { timeout: 120_000 } },
     sequence: { sequencer: SlowFirst },
     projects: [
-      { name: 'unit', ...roomy, ...computing, exclude: [...exclude, ...isolated, ...systems, ...processes] },
+      // `npm test`
+      { name: 'unit', ...roomy, ...computing, exclude: [...exclude, ...isolated, ...systems, ...processes, ...long] },
       { name: 'isolated', ...waiting, include: isolated, exclude },
-      { name: 'processes', ...lean, ...waiting, include: processes, exclude: [...exclude, ...isolated, ...systems] },
-      { name: 'systems', ...lean, ...waiting, include: systems, exclude },
+      { name: 'processes', ...lean, ...waiting, include: processes, exclude: [...exclude, ...realTime] },
+      // `npm run test:systems`
+      { name: 'long', ...roomy, ...computing, include: long, exclude },
+      { name: 'containers', ...waiting, include: containers, exclude },
+      { name: 'real-time', ...lean, ...waiting, include: realTime, exclude: [...exclude, ...containers] },
+      { name: 'systems', ...lean, ...waiting, sequence: { groupOrder: 3 }, include: systems, exclude },
     ].map((test) => ({ extends: true, test })),
   },
 });

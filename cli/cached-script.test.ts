@@ -3,7 +3,7 @@ import { chmodSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { loadScript } from './cached-script.ts';
-import { temporaryFolder } from './testing/ftest.ts';
+import { ftest, temporaryFolder } from './testing/ftest.ts';
 
 const root = temporaryFolder();
 
@@ -55,4 +55,14 @@ describe.skipIf(process.platform === 'win32')('the code cache', () => {
     script.save();
     expect(script.exports).toBe('1\n');
   });
+});
+
+test('a simulation gives the same results from its script as from the library', async () => {
+  const args = 'raft --workload list-append --bug stale-read --nemesis partition --time-limit 2 --seed 2 --json';
+  const resultsWith = async (environment) => {
+    const { stdout } = await ftest([...args.split(' '), '--store', root], { environment });
+    const { valid, history, checkers, headline } = JSON.parse(stdout);
+    return { valid, history, checkers, headline };
+  };
+  expect(await resultsWith({})).toEqual(await resultsWith({ FTEST_DEBUG: '1' }));
 });

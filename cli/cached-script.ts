@@ -28,7 +28,7 @@ const headerLength = hashLength + 8;
 export function loadScript<Exports>(file: string, folder: string, imports: Imports = {}): CachedScript<Exports> {
   const fs = process.getBuiltinModule('node:fs');
   const { Script } = process.getBuiltinModule('node:vm');
-  const cacheFile = `${folder}/code-${process.version}-${process.arch}.bin`;
+  const cacheFile = `${folder}/${process.getBuiltinModule('node:path').basename(file)}-${process.version}-${process.arch}.bin`;
   const source = fs.readFileSync(file, 'latin1');
   // V8 checks its own version and flags, but only the length of the source.
   const hash = source.slice('//'.length, '//'.length + hashLength);
@@ -65,7 +65,9 @@ export function loadScript<Exports>(file: string, folder: string, imports: Impor
   const url = process.getBuiltinModule('node:url').pathToFileURL(file).href;
   const module = { exports: {} as Exports };
   const importExternal = async (id: string): Promise<object> => process.getBuiltinModule(id) ?? imports[id]!();
-  script.runInThisContext()(module, requireBuiltin, importExternal, url);
+  const require = (id: string): object =>
+    id.startsWith('node:') ? requireBuiltin(id) : process.getBuiltinModule('node:module').createRequire(file)(id);
+  script.runInThisContext()(module, require, importExternal, url);
   return { exports: module.exports, isCached, save: () => attempt(save) };
 }
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of the `ftest` program. */
+import { commandNames } from '../library/command-names.ts';
 import { loadScript } from './cached-script.ts';
 import type { ExitCode } from './exit.ts';
 import { tolerateClosedPipes } from './terminal/output.ts';
@@ -24,13 +25,19 @@ function refuseVerdict(code: number): void {
 
 type Program = typeof import('./execute.ts');
 
+const isTarget = (word = '-'): boolean => !word.startsWith('-') && !commandNames.includes(word);
+
 async function load(command: string | undefined): Promise<Program> {
   const { fileURLToPath } = process.getBuiltinModule('node:url');
   const folder = fileURLToPath(new URL('../compiled', import.meta.url));
-  // The script is minified, so its stack traces are of no use.
-  if (command === 'check' && process.env.FTEST_DEBUG !== '1') {
-    const script = loadScript<Program>(fileURLToPath(new URL('check.cjs', import.meta.url)), folder, {
+  const name = command === 'check' ? 'check' : command === 'test' || isTarget(command) ? 'run' : undefined;
+  // The scripts are minified, so their stack traces are of no use.
+  if (name !== undefined && process.env.FTEST_DEBUG !== '1') {
+    const script = loadScript<Program>(fileURLToPath(new URL(`${name}.cjs`, import.meta.url)), folder, {
       './commands/check/check.js': () => import('./commands/check/check.ts'),
+      './commands/run.js': () => import('./commands/run.ts'),
+      '../reports/terminal/live.js': () => import('../reports/terminal/live.tsx'),
+      '@viz-js/viz': () => import('@viz-js/viz'),
     });
     process.on('exit', script.save);
     return script.exports;

@@ -13,7 +13,7 @@ import { pages } from './docs/pages.ts';
 
 const root = join(import.meta.dirname, '..');
 const { dependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-const named = ['typescript', '@types/node', '@types/express', 'fast-check', 'vitest'];
+const named = ['typescript', '@types/node', '@types/express', '@grpc/grpc-js', 'fast-check', 'vitest'];
 
 const compilerOptions = {
   strict: true,

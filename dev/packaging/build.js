@@ -5,7 +5,6 @@
  * check a short history. Dynamic imports stay lazy. `--programs` builds only the bundles, without types, page scripts,
  * and templates.
  */
-import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
@@ -13,9 +12,14 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { bundlePlayground } from '../../playground/build.js';
 import { bundleClient } from '../../reports/client/build.js';
+import { declareTypes } from './declarations.js';
+import { bundleDocker, dockerPackages, licencesOf, requiredBuiltins } from './third-party.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
+
+/** The live terminal views, which contain ink and React. They get only plain data from other bundles. */
+const views = ['reports/terminal/live.tsx', 'reports/terminal/live-search.tsx'];
 
 /**
  * The entry points of each bundle. Entries of one bundle share chunks, which means more files to load, so commands that
@@ -24,6 +28,7 @@ const dist = join(root, 'dist');
 const bundles = [
   ['cli/main.ts'],
   ['cli/execute.ts'],
+  views,
   [
     ...['node', 'proxy', 'disks'].map((name) => `cli/${name}.ts`),
     'cli/commands/init/init.ts',
@@ -58,9 +63,24 @@ const commands = {
   },
 };
 
+/** Refers to the bundle of the views instead of including them. */
+const separateViews = {
+  name: 'separate-views',
+  setup({ onResolve }, prefix = distMark) {
+    onResolve({ filter: /\.tsx$/ }, ({ path, kind, resolveDir }) => {
+      const view = relative(root, join(resolveDir, path)).replaceAll(sep, '/');
+      if (kind !== 'dynamic-import' || !views.includes(view)) return undefined;
+      return { path: `${prefix}${view.replace(/tsx$/, 'js')}`, external: true };
+    });
+  },
+};
+
 const { dependencies, peerDependencies } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
 /** Packages that are installed with ftest and therefore not bundled. */
 const installed = Object.keys({ ...dependencies, ...peerDependencies }).filter((name) => !name.includes('commander'));
+
+/** The files that went into the bundles. */
+const inputs = [];
 
 /** Programs that modules start by path. Each must be an entry in `bundles`. */
 const started = new Set();
@@ -85,27 +105,9 @@ const ownPlace = {
   },
 };
 
-/**
- * Bundles Commander, which every command needs. It is CommonJS, so its `require` calls for built-in modules are
- * shimmed. node:child_process is stubbed out, because it loads Node's networking and ftest has no executable
- * subcommands.
- */
-const commander = {
-  name: 'commander',
-  setup({ onResolve, onLoad }) {
-    const importer = /[\\/]node_modules[\\/]commander[\\/]/;
-    onResolve({ filter: /^node:/ }, ({ path, importer: from, namespace }) =>
-      namespace === 'file' && importer.test(from) ? { path, namespace: 'of-node' } : undefined,
-    );
-    onLoad({ filter: /^/, namespace: 'of-node' }, ({ path }) => ({
-      contents: `module.exports = ${path === 'node:child_process' ? '{}' : `process.getBuiltinModule('${path}')`}`,
-    }));
-  },
-};
-
 /** @param {readonly string[]} entryPoints */
 async function bundle(entryPoints) {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints,
     outbase: '.',
@@ -118,15 +120,27 @@ async function bundle(entryPoints) {
     platform: 'node',
     target: 'node20.20',
     external: [...installed, 'ftest'],
-    plugins: [commands, ownPlace, commander],
+    ...(entryPoints === views && {
+      minify: true,
+      define: { 'process.env.NODE_ENV': '"production"', 'process.env.DEV': '""' },
+    }),
+    plugins: [commands, separateViews, ownPlace, requiredBuiltins, dockerPackages(`${distMark}vendor/docker.cjs`)],
+    metafile: true,
     write: false,
   });
+  inputs.push(...Object.keys(metafile.inputs));
   for (const { path, text } of outputFiles) {
     const up = relative(dirname(path), dist).replaceAll(sep, '/') || '.';
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, text.replaceAll(distMark, `${up}/`));
   }
 }
+
+/** Leaves a file out of a script. */
+const fromScript = (file) => ({
+  path: `./${relative(join(root, 'cli'), file).replaceAll(sep, '/').replace(/ts$/, 'js')}`,
+  external: true,
+});
 
 /** Limits the script to the static imports of check-script.ts. cli/main.ts provides the dynamic imports that it needs. */
 const onlyCheck = {
@@ -136,8 +150,22 @@ const onlyCheck = {
       // The job summary is needed in every check on GitHub, and is small.
       if (kind !== 'dynamic-import' || path.endsWith('/github-summary.ts')) return undefined;
       if (path === './commands/check/check.ts') return { path: join(root, 'cli/commands/check/check-script.ts') };
-      const fromScript = relative(join(root, 'cli'), join(resolveDir, path)).replaceAll(sep, '/');
-      return { path: `./${fromScript.replace(/ts$/, 'js')}`, external: true };
+      return fromScript(join(resolveDir, path));
+    });
+  },
+};
+
+/** Includes run-script.ts and all that a simulation may import, but no other command, runtime, or config file. */
+const onlyRun = {
+  name: 'only-run',
+  setup({ onResolve }) {
+    const elsewhere =
+      /^(cli\/commands\/|runtime\/(?!sim\/|stepped\/)|library\/fleet\/|library\/simulator\/in-worker|index\.ts)/;
+    onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
+      if (kind !== 'dynamic-import') return undefined;
+      if (path === './commands/run.ts') return { path: join(root, 'cli/commands/run-script.ts') };
+      const file = join(resolveDir, path);
+      return elsewhere.test(relative(root, file).replaceAll(sep, '/')) ? fromScript(file) : undefined;
     });
   },
 };
@@ -153,12 +181,13 @@ async function buildLauncher() {
     target: 'node20.20',
     define: { 'import.meta.url': 'scriptUrl' },
     banner: { js: `'use strict';\nconst scriptUrl = require('node:url').pathToFileURL(__filename).href;` },
-    plugins: [commands],
+    external: installed,
+    plugins: [commands, { ...separateViews, setup: (tools) => separateViews.setup(tools, '../') }],
   });
 }
 
-/** Builds `ftest check` as one script in the form that cli/cached-script.ts loads. */
-async function buildCheckScript() {
+/** Builds one command as a script in the form that cli/cached-script.ts loads. */
+async function buildScript(name, selection) {
   const { outputFiles } = await build({
     absWorkingDir: root,
     entryPoints: ['cli/execute.ts'],
@@ -170,7 +199,7 @@ async function buildCheckScript() {
     lineLimit: 200,
     define: { 'import.meta.url': 'scriptUrl' },
     external: [...installed, 'ftest'],
-    plugins: [onlyCheck, ownPlace, commander],
+    plugins: [selection, separateViews, ownPlace, requiredBuiltins],
     write: false,
   });
   const body = outputFiles[0].text
@@ -180,7 +209,7 @@ async function buildCheckScript() {
     .replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
   const hash = createHash('sha256').update(body).digest('hex');
   const script = `//${hash}\n(function(module,require,importExternal,scriptUrl){${body}})`;
-  writeFileSync(join(dist, 'cli/check.cjs'), script);
+  writeFileSync(join(dist, `cli/${name}.cjs`), script);
 }
 
 /** `ftest/assert` runs in users' programs, which may be CommonJS and may use an older Node than ftest does. */
@@ -190,31 +219,19 @@ async function buildAssertions() {
   await build({ ...common, format: 'cjs', outfile: 'dist/assert.cjs' });
 }
 
-function declareTypes() {
-  const compiler = join(root, 'node_modules/typescript/bin/tsc');
-  const { status } = spawnSync(process.execPath, [compiler, '-p', 'tsconfig.build.json'], {
-    cwd: root,
-    stdio: 'inherit',
-  });
-  if (status !== 0) process.exit(1);
-}
-
 const isProgramsOnly = process.argv.includes('--programs');
 rmSync(dist, { recursive: true, force: true });
-if (!isProgramsOnly) declareTypes();
+if (!isProgramsOnly) declareTypes(root);
 for (const entryPoints of bundles) await bundle(entryPoints);
 await buildLauncher();
-await buildCheckScript();
+await buildScript('check', onlyCheck);
+await buildScript('run', onlyRun);
+inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
 await buildAssertions();
 for (const path of started)
   if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
 if (isProgramsOnly) process.exit(0);
 cpSync(join(dist, 'assert.d.ts'), join(dist, 'assert.d.cts'));
-// Bundled packages require their licences to be distributed with them.
-const licences = ['commander', '@commander-js/extra-typings', 'uplot', 'yaml'].map(
-  (name) => `${name}\n\n${readFileSync(join(root, 'node_modules', name, 'LICENSE'), 'utf8')}`,
-);
-writeFileSync(join(dist, 'THIRD-PARTY-LICENCES.txt'), licences.join('\n\n'));
 mkdirSync(join(dist, 'reports'), { recursive: true });
 for (const [name, { script, style }] of [
   ['client', await bundleClient()],
@@ -225,3 +242,8 @@ for (const [name, { script, style }] of [
 }
 cpSync(join(root, 'cli/templates'), join(dist, 'cli/templates'), { recursive: true });
 for (const name of ['main.js', 'main.cjs']) chmodSync(join(dist, 'cli', name), 0o755);
+// Written last, because prepare.js takes it as the sign of a complete build.
+writeFileSync(
+  join(dist, 'THIRD-PARTY-LICENCES.txt'),
+  licencesOf(root, [...inputs, 'node_modules/uplot/', 'node_modules/yaml/']),
+);

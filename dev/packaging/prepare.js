@@ -3,7 +3,8 @@
  * `npm install ../ftest` only creates a link, so this script first installs the dependencies if they are missing.
  */
 import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -27,6 +28,23 @@ function npm(args) {
   const [command, first] = program?.endsWith('.js') ? [process.execPath, [program]] : ['npm', []];
   return spawnSync(command, [...first, ...args], { cwd: root, stdio: 'inherit' }).status === 0;
 }
+
+/** Whether anything in the folder, other than installed or generated files, has changed since a time. */
+function hasChanged(folder, sinceMs) {
+  const ignored = folder === root ? ['.git', 'dist', 'node_modules', 'store'] : [];
+  return (
+    statSync(folder).mtimeMs >= sinceMs ||
+    readdirSync(folder, { withFileTypes: true }).some((entry) => {
+      if (ignored.includes(entry.name)) return false;
+      const path = join(folder, entry.name);
+      return entry.isDirectory() ? hasChanged(path, sinceMs) : statSync(path).mtimeMs >= sinceMs;
+    })
+  );
+}
+
+// For a git URL, npm runs this script twice: when it installs the clone's dependencies, and when it packs the clone.
+const built = statSync(join(root, 'dist/THIRD-PARTY-LICENCES.txt'), { throwIfNoEntry: false });
+if (built !== undefined && !hasChanged(root, built.mtimeMs)) process.exit(0);
 
 const isInstalled = existsSync(new URL('../../node_modules/typescript/package.json', import.meta.url));
 // `npm ci` runs this script again, which then finds the dependencies and builds.

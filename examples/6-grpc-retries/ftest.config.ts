@@ -1,6 +1,7 @@
 /**
  * A gRPC client whose retry policy repeats adds that were answered with UNAVAILABLE, so that they count twice. The fix
- * is to retry only idempotent calls, or to give each add an id that the server remembers. Start server.js first.
+ * is to retry only idempotent calls, or to give each add an id that the server remembers. Install @grpc/grpc-js, and start
+ * server.js first.
  *
  *     npx ftest grpc-counter --config examples/6-grpc-retries/ftest.config.ts --time-limit 3
  */

@@ -4,9 +4,9 @@
  * runs entirely in the library's bundle.
  */
 import { statSync } from 'node:fs';
-import { setFlagsFromString } from 'node:v8';
 import { judgedWorkloads } from '../../../judging/workloads.ts';
 import { type Source, sourcesOf } from '../../../library/check/sources.ts';
+import { withOptimizer } from '../../short-command.ts';
 import { checkCommand as checkHere } from './check.ts';
 
 export const checkCommand: typeof checkHere = async (files, options) => {
@@ -16,20 +16,9 @@ export const checkCommand: typeof checkHere = async (files, options) => {
   if (sources === undefined || sources.some(({ run }) => run !== undefined)) {
     return (await import('./check.ts')).checkCommand(files, options);
   }
-  const isDelayed = process.versions.v8.startsWith('11.') && sources.length > 1 && sources.every(isShort);
-  if (isDelayed) setFlagsFromString(`--interrupt-budget=${delayedBudget}`);
-  // The default is restored because V8 rejects a code cache that was written under other flags.
-  return checkHere(files, options).finally(
-    () => isDelayed && setFlagsFromString(`--interrupt-budget=${defaultBudget}`),
-  );
+  const areShort = sources.length > 1 && sources.every(isShort);
+  return withOptimizer(areShort ? { 'interrupt-budget': 2_000_000 } : {}, () => checkHere(files, options));
 };
-
-/**
- * V8 11 (Node 20) optimizes a function after a few times this many bytes of its bytecode have run. Many short histories
- * make hundreds of functions that warm, and optimizing them takes longer than the checks do.
- */
-const defaultBudget = 67_584;
-const delayedBudget = 2_000_000;
 
 const shortBytes = 1 << 18;
 

@@ -1,0 +1,36 @@
+/**
+ * `ftest TARGET` as the cached script runs it. Objects must not cross between bundles, so only simulations of reference
+ * targets run here. Everything else, including any test with a config file, runs in the library's bundle.
+ */
+import { existsSync } from 'node:fs';
+import { defaultConfigNames } from '../../library/config/config.ts';
+import type { GivenOptions } from '../../library/options/table.ts';
+import { fullTargetName } from '../../library/registry.ts';
+import { targets } from '../../targets/index.ts';
+import { withOptimizer } from '../short-command.ts';
+import { runCommand as runHere } from './run.ts';
+
+/** The options that cannot select another runtime or load the user's code. */
+const plainOptions: ReadonlySet<string> = new Set<keyof GivenOptions<'test'>>([
+  ...(['workload', 'nemesis', 'bug', 'seed', 'nodes', 'concurrency', 'rate', 'timeLimitMs', 'opTimeoutMs'] as const),
+  ...(['nemesisIntervalMs', 'runs', 'forMs', 'keepGoing', 'failFast', 'expect', 'strict'] as const),
+  ...(['store', 'report', 'junit', 'json', 'quiet'] as const),
+]);
+
+/** Twice the default test. A longer simulation gains from the full optimizer. */
+const shortOps = 12_000;
+const shortFlags = { 'interrupt-budget': 600_000, 'max-inlined-bytecode-size-cumulative': 100 };
+
+export const runCommand: typeof runHere = async (args, options) => {
+  const { runs, forMs, timeLimitMs = 60_000, rate = 100 } = options;
+  const isPlain = Object.entries(options).every(([name, value]) => value === undefined || plainOptions.has(name));
+  const isOwn = targets.has(fullTargetName(args[0] ?? ''));
+  if (!isPlain || !isOwn || defaultConfigNames.some((name) => existsSync(name))) {
+    return (await import('./run.ts')).runCommand(args, options);
+  }
+  const isShort = (runs ?? forMs) === undefined && (timeLimitMs / 1000) * rate <= shortOps;
+  return withOptimizer(isShort ? shortFlags : {}, () => runHere(args, options));
+};
+
+export const runProgramCommand: typeof import('./run.ts').runProgramCommand = async (args, options) =>
+  (await import('./run.ts')).runProgramCommand(args, options);
