@@ -1,7 +1,6 @@
 /** Finds the point in a run at which the evidence of its headline is complete. */
 import type { Headline } from '../harness/results.ts';
-import { headlineOf } from '../reports/explain/headline.ts';
-import { violationsOf } from '../reports/explain/verdict.ts';
+import { evidenceExtent, headlineOf } from '../reports/explain/headline.ts';
 import { registry } from './parts.ts';
 import type { Tape } from './tape.ts';
 
@@ -23,12 +22,11 @@ export function firstViolation({ results, history, happenings }: Tape): Violatio
   if (headline === undefined) return undefined;
   const { checker, ops = [] } = headline;
   const [broken] = results.brokenInvariants;
-  const lastLine = ops.reduce((last, op) => Math.max(last, op, history.completionOf(op)), -1);
+  const lastLine = evidenceExtent(results, history)?.lines.at(-1) ?? -1;
   const at = happenings.findIndex((event) =>
     checker === 'invariants'
       ? event.is === 'step' && event.atNs === broken?.time && event.node === broken.node
       : event.is === 'line' && lastLine >= 0 && event.lines > lastLine,
   );
-  const { conflict, minimal = [] } = violationsOf(results).find((each) => each.checker === checker)?.failure ?? {};
-  return at < 0 ? undefined : { at, headline, conflictingOps: new Set([...ops, ...(conflict ?? minimal)]) };
+  return at < 0 ? undefined : { at, headline, conflictingOps: new Set(ops) };
 }

@@ -26,9 +26,10 @@ function expectOnlyEvidence({ headline, brokenInvariants }: Results, history: Hi
   const { line, evidence, context = '', nodes, ops, window } = headline;
   const calls = callsOf(history).filter(({ index }) => ops.includes(index));
   expect(calls).toHaveLength(ops.length);
-  // Only the read that confirms a loss may come after the window.
+  // The ops that a violation of linearizability builds on, and the read that confirms a loss, may lie outside the window.
   const within = calls.filter(({ begunNs, endedNs }) => begunNs <= window.toNs && endedNs >= window.fromNs);
-  expect(calls.length - within.length).toBeLessThanOrEqual(headline.checker === 'set-full' ? 1 : 0);
+  if (['linearizable', 'set-full'].includes(headline.checker)) expect(within.length).toBeGreaterThan(0);
+  else expect(within).toEqual(calls);
   const involved = [
     ...calls.map(({ node }) => node),
     brokenInvariants[0]?.node,

@@ -64,7 +64,7 @@ describe('register headlines', () => {
       line: 'Stale read on n2',
       context: mentioning('partition (n1 | n2)'),
       nodes: ['n2'],
-      ops: [4, 6],
+      ops: [0, 4, 6],
       window: { fromNs: 5e6, toNs: 8e6 },
     });
   });

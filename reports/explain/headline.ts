@@ -55,6 +55,8 @@ interface Candidate {
   readonly lines: readonly number[];
   /** The index at which the time window ends, if that is before the last of `lines`. */
   readonly firstShown?: number | undefined;
+  /** The invocation indexes of further ops that the proof needs. They may precede the time window. */
+  readonly premises?: readonly number[];
   /** Overrides the nodes derived from `lines`. */
   readonly nodes?: readonly string[];
   /** Overrides the time derived from `lines`. Null if the violation has no single point in time. */
@@ -96,7 +98,7 @@ export function headlineOf(judged: CheckedResults, lines: Lines): Headline | und
     checker,
     ...(code === undefined ? {} : { code }),
     nodes,
-    ops: ops.map(({ index }) => index),
+    ops: [...new Set([...ops.map(({ index }) => index), ...(found.premises ?? [])])].sort((a, b) => a - b),
     ...(stretch && { window: { ...stretch, ...(violation.isOld && { fromNs: 0 }) } }),
   };
 }
@@ -324,7 +326,8 @@ function fromLinearizability(judged: CheckedResults, lines: Lines): Candidate | 
   const { clash, completion, key, story } = failure;
   const of = key === null ? '' : `Key ${displayValue(key, 40)}: `;
   const begun = clash?.by ?? clash?.op ?? invocationOf(lines, completion) ?? completion;
-  const common = { checker, lines: [begun, completion].sort((a, b) => a - b) };
+  const premises = failure.conflict ?? failure.minimal;
+  const common = { checker, lines: [begun, completion].sort((a, b) => a - b), premises };
   const evidence = `${of}${story.at(-1)}`;
   const node = completion < 0 ? undefined : (lines.op(completion).node ?? lines.op(clash?.op ?? completion).node);
   const nodes = node === undefined ? [] : [node];

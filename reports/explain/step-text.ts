@@ -15,7 +15,9 @@ export const isHiddenField = (path: string): boolean => /(^|\.)(digest|primary)$
 
 /** Whether the message was sent in an earlier term than the one that its receiver was in. */
 export const isFromEarlierTerm = ({ sentBy, previous }: NodeStep): boolean =>
-  sentBy !== undefined && previous !== undefined && sentBy.term < previous.term;
+  sentBy !== undefined && previous !== undefined && sentBy.term > 0 && sentBy.term < previous.term;
+
+export const isTimer = ({ type }: Effect): boolean => type === 'set-timer' || type === 'clear-timer';
 
 const partyOf = (id: string): string => (isClientId(id) ? `process ${Number(id.slice(1)) - 1} (${id})` : id);
 
@@ -71,7 +73,7 @@ export function describeChanges(all: readonly FieldChange[]): string {
 export function describeEffects(effects: readonly Effect[]): string {
   const texts: string[] = [];
   let receivers: string[] = [];
-  const others = effects.filter(({ type }) => type !== 'set-timer' && type !== 'clear-timer');
+  const others = effects.filter((effect) => !isTimer(effect));
   (others.length > 0 ? others : effects).forEach((effect, i, all) => {
     if (effect.type !== 'send') texts.push(describeEffect(effect));
     else if (isClientId(effect.to)) texts.push(`reply ${effect.body.type}${fieldsOf(effect.body)} to ${effect.to}`);
@@ -83,7 +85,8 @@ export function describeEffects(effects: readonly Effect[]): string {
       receivers = [];
     }
   });
-  return cut(texts.join('; '), 3 * bodyMax);
+  const isRepeatedMark = (text: string, i: number): boolean => text.startsWith('reach ') && texts.indexOf(text) < i;
+  return cut(texts.filter((text, i) => !isRepeatedMark(text, i)).join('; '), 3 * bodyMax);
 }
 
 function describeEffect(effect: Exclude<Effect, { readonly type: 'send' }>): string {

@@ -10,7 +10,14 @@ import { type CausalPast, clientOf, isDuring, positionOf } from './causal-past.t
 import { describeRequest, describeResponse } from './op-text.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
 import { isWrite, type LogEntry, type NodeStep } from './step-log.ts';
-import { describeChanges, describeEffects, describeEvent, describeWrite, isFromEarlierTerm } from './step-text.ts';
+import {
+  describeChanges,
+  describeEffects,
+  describeEvent,
+  describeWrite,
+  isFromEarlierTerm,
+  isTimer,
+} from './step-text.ts';
 
 export interface TracedRun {
   readonly history: Lines;
@@ -167,6 +174,7 @@ function stepEvents({ steps, anchors, ops }: CausalPast): readonly TraceEvent[] 
     const common = { position: positionOf(step), atNs: step.atNs, lines: () => describeStep(step), step };
     if (anchors.includes(step)) return { ...common, weight: weights.always };
     if (step.event.type === 'start') return { ...common, weight: weights.notable, kind: 'start' };
+    if (step.event.type === 'timer' && step.changes.length === 0 && step.effects.every(isTimer)) return [];
     if (near.has(step) || receivesEvidence(step)) return { ...common, weight: weights.near };
     return { ...common, ...classify(step) };
   });

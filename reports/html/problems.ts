@@ -28,10 +28,10 @@ export const conflictOf = ({ conflict, minimal, completion }: KeyFailure): numbe
   completion,
 ];
 
-/** Returns the ops of the headline's evidence. For linearizability, they include the rest of the conflict. */
+/** Returns the ops of the headline's evidence. Results without a headline may still have a counterexample. */
 export function evidenceOps(results: Explained, lines: Lines): Span[] {
   const failure = headlineFailure(results);
-  return spansOf(lines, [...(results.headline?.ops ?? []), ...(failure === undefined ? [] : conflictOf(failure))]);
+  return spansOf(lines, results.headline?.ops ?? (failure === undefined ? [] : conflictOf(failure)));
 }
 
 function ofOps(label: string, spans: readonly Span[], failure?: KeyFailure): PageProblem[] {

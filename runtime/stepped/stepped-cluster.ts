@@ -405,6 +405,8 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
 
 /** Avoids `splice`, whose result array costs as much as a node's step. */
 function removeAt<Item>(items: Item[], position: number): void {
+  // V8 shifts in constant time, which matters if a schedule has left many messages in flight.
+  if (position === 0) return void items.shift();
   for (let i = position + 1; i < items.length; i++) items[i - 1] = items[i] as Item;
   items.pop();
 }
