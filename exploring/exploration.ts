@@ -22,7 +22,7 @@ import { crossover, drawLongRun, drawShortRun, type SearchSpace } from './settin
 const longRunsPerRound = 12;
 const shortJobsPerLongRun = 2;
 /** The total duration of the runs of a short job, so that all jobs cost about the same. */
-const shortJobMs = 24_000;
+const shortJobMs = 12_000;
 
 /** Short runs rarely reveal anything one by one, so a search that includes them needs more runs to be meaningful. */
 const runsMinWithShort = 100;

@@ -40,7 +40,7 @@ describe('random settings', () => {
 
   test('include triggers and one-way partitions', () => {
     const options = drawnFrom(spaceFor('raft')).map((spec) => spec.options);
-    expect(options.some(({ kill }) => kill?.startsWith('commit'))).toBe(true);
+    expect(options.some(({ kill }) => kill?.includes('commit'))).toBe(true);
     expect(options.some(({ direction }) => direction === 'random')).toBe(true);
   });
 

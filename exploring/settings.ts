@@ -144,9 +144,9 @@ function appliesToTarget(nemesis: Nemesis, setting: Setting): boolean {
 export function drawLongRun(random: Random, space: SearchSpace): TestSpec {
   const nodes = drawNodes(random, space, [3, 3, 3, 3, 4, 5, 5]);
   const { base, fixed } = space;
-  const drawnMs = random.pick([100, 200, 500, 1000, 2000, 5000, 10_000]);
+  const drawnMs = random.pick([100, 200, 500, 1000, 1000, 2000, 2000, 5000, 10_000]);
   const intervalMs = fixed.has('nemesisIntervalMs') ? base.nemesisIntervalMs : drawnMs;
-  const longEnoughMs = Math.min(60_000, Math.max(5000, intervalMs * random.pick([5, 10, 20])));
+  const longEnoughMs = Math.min(60_000, Math.max(5000, intervalMs * random.pick([10, 20])));
   const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : longEnoughMs;
   const nemesisIntervalMs = Math.min(intervalMs, Math.ceil(timeLimitMs / 4));
   return drawn(random, space, {
@@ -156,8 +156,14 @@ export function drawLongRun(random: Random, space: SearchSpace): TestSpec {
     timeLimitMs,
     opTimeoutMs: random.pick([500, 1000, 5000]),
     nemesisIntervalMs,
-    nemesis: drawFaults(random, space),
+    nemesis: withFailover(random, space, drawFaults(random, space)),
   });
+}
+
+/** Adds a partition or a pause to half of the runs. Both leave a node with outdated beliefs, which most bugs need. */
+function withFailover(random: Random, { nemeses }: SearchSpace, chosen: readonly string[]): readonly string[] {
+  const added = random.pick(['partition', 'partition', 'pause']);
+  return random.chance(1, 2) && nemeses.includes(added) && !chosen.includes(added) ? [...chosen, added] : chosen;
 }
 
 /**
@@ -212,17 +218,22 @@ const nemesisByOption: Readonly<Record<string, string>> = {
   operation: 'operation',
 };
 
-/** Chooses triggers, one-way partitions, and restart storms. Each option is set in half of the runs. */
+/** Chooses triggers, one-way partitions, and restart storms. Each option is set in at least half of the runs. */
 function drawFaultOptions(random: Random, { moments, hasPrimaries }: SearchSpace): Readonly<Record<string, string>> {
-  const among = (others: string): string => (moments.length === 0 ? others : `${random.pick(moments)},${others}`);
+  // The fewer the selectors, the more faults wait for a trigger. One remains, because the triggers may never fire.
+  const among = (others: string): string => {
+    if (moments.length === 0) return others;
+    const triggers = random.chance(1, 2) ? moments : [random.pick(moments)];
+    return `${triggers},${random.pick(['one', 'primaries', others])}`;
+  };
   const options = {
-    partition: random.chance(1, 2) ? 'primaries' : among('one,halves,primaries,swizzle'),
+    partition: random.chance(1, moments.length === 0 ? 2 : 3) ? 'primaries' : among('one,halves,primaries,swizzle'),
     direction: 'random',
     kill: among('one,primaries,all'),
     restart: 'together,one-by-one,storm',
     pause: among('one,primaries'),
   };
-  const chosen = Object.entries(options).filter(() => random.chance(1, 2));
+  const chosen = Object.entries(options).filter(() => random.chance(moments.length === 0 ? 2 : 3, 4));
   if (hasPrimaries) return Object.fromEntries(chosen);
   const others = chosen.map(([name, text]) => [name, text.replace(/,?primaries/, '')] as const);
   return Object.fromEntries(others.filter(([, text]) => text !== ''));
@@ -265,11 +276,16 @@ export function withGivenOptions(drawn: TestSpec['options'], options: TestSpec['
 
 /**
  * Half of the runs lower the tuning parameters so that rare code paths, such as snapshots, run often. Half of those set
- * every parameter very low.
+ * every parameter very low. With `isEager`, both are more frequent, because short runs reach few paths otherwise.
  */
-export function drawTuning(random: Random, parameters: readonly TuningParameter[]): TestSpec['options'] {
-  const isLow = random.chance(1, 2);
-  const isLowest = isLow && random.chance(1, 2);
+export function drawTuning(
+  random: Random,
+  parameters: readonly TuningParameter[],
+  isEager = false,
+): TestSpec['options'] {
+  const percent = isEager ? 65 : 50;
+  const isLow = random.chance(percent, 100);
+  const isLowest = isLow && random.chance(percent, 100);
   const low = parameters.flatMap(({ name, min, default: highest }) => {
     const value = Math.min(highest, Math.max(min, random.pick(isLowest ? [0, 0, 2] : [0, 1, 2, 4, 8, 16])));
     return isLowest || (isLow && random.chance(2, 3)) ? [`${name}=${value}`] : [];
@@ -282,10 +298,10 @@ const transactional: ReadonlySet<string> = new Set(['list-append', 'rw-register'
 /** Chooses workload and target options. */
 function drawOptions(
   random: Random,
-  { tuningParameters }: SearchSpace,
+  { tuningParameters, base }: SearchSpace,
   workload: string,
 ): Readonly<Record<string, string>> {
-  const tuning = drawTuning(random, tuningParameters);
+  const tuning = drawTuning(random, tuningParameters, base.simulator === undefined);
   return {
     ...(workload === 'register' && random.chance(1, 8) ? { values: 'small' } : {}),
     // Cached values matter only if a register is read more often than it is written.
