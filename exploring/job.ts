@@ -117,7 +117,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     const { checker, isVisible } = finding.violation;
     if (!findings.has(checker)) findings.set(checker, finding);
     // The first broken invariant is usually closer to the bug than the symptom that clients see.
-    if (broken !== undefined && wanted === undefined && 'results' in outcome) {
+    if (broken !== undefined && (wanted === undefined || violation === broken) && 'results' in outcome) {
       const early = { spec: each, violation: broken, brokenAtNs: outcome.results.brokenInvariants[0]?.time ?? 0 };
       if (isShorter(early, findings.get(broken.checker))) findings.set(broken.checker, early);
     }

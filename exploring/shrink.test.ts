@@ -133,7 +133,7 @@ describe('the numbers in a shrunk spec', () => {
 });
 
 describe('milder entries', () => {
-  const shrunkTo = async (given, isViolated) => {
+  const shrunkTo = async (given, isViolated, brokenAtNs = (_text) => undefined) => {
     const whole = { file: 'schedule.yaml', options: [], faults: [], ops: [], ...given };
     const small = await shrink(
       { spec: { ...spec, nemesis: ['kill'] }, violation },
@@ -145,7 +145,8 @@ describe('milder entries', () => {
         attempt: async (specs) =>
           specs.map((each) => {
             const { faults, steps = [] } = each.schedule;
-            return isViolated([...faults, ...steps].join('\n')) ? { spec: each, violation } : undefined;
+            const text = [...faults, ...steps].join('\n');
+            return isViolated(text) ? { spec: each, violation, brokenAtNs: brokenAtNs(text) } : undefined;
           }),
       },
     );
@@ -156,6 +157,22 @@ describe('milder entries', () => {
     const steps = ['at 0.1 s copy n1>n2 vote', 'at 0.2 s copy n1>n3 vote', 'at 0.3 s crash n1 keeping 2'];
     const small = await shrunkTo({ steps }, (text) => /n1>n2.*copy n1>n3.*crash/s.test(text));
     expect(small.steps).toEqual(['at 0.1 s deliver n1>n2 vote', steps[1], 'at 0.3 s crash n1 keeping 0']);
+  });
+
+  test('a duplicate is not needed just because a later step delivers the reply to it', async () => {
+    const reply = (since) => `at 0.3 s deliver n2>n1 ack since ${since} s`;
+    const steps = ['at 0.1 s copy n1>n2 put', 'at 0.2 s deliver n1>n2 put', reply(0.2)];
+    const isViolated = (text) => text === steps.join('\n') || text === `at 0.1 s deliver n1>n2 put\n${reply(0.1)}`;
+    expect((await shrunkTo({ steps }, isViolated)).steps).toEqual(['at 0.1 s deliver n1>n2 put', reply(0.1)]);
+  });
+
+  test('a delivery is not left to the heal, but a fault is removed even if the heal must then do the rest', async () => {
+    const faults = ['at 0 s any-order', 'at 1 s in-order'];
+    const steps = ['at 0.1 s sync n1', 'at 0.2 s crash n1 keeping 0', 'at 0.3 s deliver n1>n2 put'];
+    const brokenAtNs = (text) => (/crash.*deliver/s.test(text) ? 0.3e9 : 1.1e9);
+    const needsCrash = await shrunkTo({ faults, steps }, (text) => text.includes('crash'), brokenAtNs);
+    expect(needsCrash.steps).toEqual(steps.slice(1));
+    expect((await shrunkTo({ faults, steps }, () => true, brokenAtNs)).steps).toEqual([]);
   });
 
   test('a fault keeps only the nodes, the trigger, and the severity that are needed', async () => {

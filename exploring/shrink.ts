@@ -16,7 +16,13 @@ import type { Finding } from './job.ts';
 import type { RecordedSchedule } from './recorded-schedule.ts';
 import { withoutUnusedOptions } from './settings.ts';
 import { shorterSchedules } from './shorter-schedule.ts';
-import { kindsOfSteps, milderEntries, withoutSteps } from './simpler-schedule.ts';
+import {
+  kindsOfSteps,
+  milderEntries,
+  withMilderFaultStep,
+  withoutDuplicates,
+  withoutSteps,
+} from './simpler-schedule.ts';
 import { smallerClusters } from './smaller-cluster.ts';
 
 /**
@@ -93,6 +99,31 @@ export async function shrink(finding: Finding, given: Shrinking): Promise<Findin
     return shrinkToFixpoint(finding, smallerShortRuns, shrinking, seedsTriedAnyOrder);
   }
   let smallest = repeated ?? finding;
+  // The heal delivers everything that is in flight, so it could replace most steps, and would bury the cause in noise.
+  const beforeHeal: Shrinking = {
+    ...shrinking,
+    attempt: async (specs, seeds) =>
+      (await shrinking.attempt(specs, seeds)).map((found) => (found && breaksBeforeHeal(found) ? found : undefined)),
+  };
+  while (breaksBeforeHeal(smallest)) {
+    smallest = await minimize(smallest, beforeHeal);
+    // A fault is needed only if the violation disappears altogether without it.
+    const milder = await firstOf(withMilderFaultStep(smallest.spec), shrinking, 1);
+    if (milder === undefined) return smallest;
+    smallest = milder;
+  }
+  return minimize(smallest, shrinking);
+}
+
+/** Whether an invariant broke while a schedule's steps were still in control. */
+function breaksBeforeHeal({ spec, brokenAtNs }: Finding): boolean {
+  const heal = spec.schedule?.faults.find((text) => text.endsWith(' in-order'));
+  return heal !== undefined && brokenAtNs !== undefined && !isBefore(heal, (brokenAtNs + 1) / 1e6, spec);
+}
+
+/** Shrinks a schedule until no candidate keeps the violation. */
+async function minimize(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  let smallest = finding;
   // Remove large chunks of every list before small chunks of any, because that makes all later attempts faster.
   for (const partsMax of [fewParts, Number.POSITIVE_INFINITY]) {
     const isFine = partsMax > fewParts;
@@ -103,6 +134,7 @@ export async function shrink(finding: Finding, given: Shrinking): Promise<Findin
       if (isFine) smallest = await removeKindsOfSteps(smallest, shrinking);
       for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, shrinking);
       smallest = await asPerformed(smallest, shrinking);
+      if (isFine) smallest = await shrinkToFixpoint(smallest, withoutDuplicates, shrinking);
       if (isFine) for (const list of lists) smallest = await makeMilder(list, smallest, shrinking);
       smallest = await shrinkToFixpoint(smallest, smallerClusters, shrinking);
     }

@@ -4,7 +4,7 @@
  */
 import { beginsFault, type Fault } from '../harness/fault.ts';
 import { readTimedFault, type TimedFault, writeTimedFault } from '../harness/schedule/fault-syntax.ts';
-import { readTimedStep, type Step, writeTimedStep } from '../harness/schedule/step-syntax.ts';
+import { readTimedStep, type Step, type TimedStep, writeTimedStep } from '../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../harness/spec.ts';
 
 /** Returns the milder forms of an entry of `faults` or `steps`. Ops have none. */
@@ -16,6 +16,46 @@ export function milderEntries(list: 'ops' | 'faults' | 'steps', text: string, sp
   }
   const { at, step } = readTimedStep(text, nodeIds);
   return milderSteps(step).map((each) => writeTimedStep({ at, step: each }));
+}
+
+/** The steps that also happen in a healthy cluster. */
+const ordinarySteps: ReadonlySet<Step['does']> = new Set(['deliver', 'sync', 'fire', 'ask', 'start']);
+
+/** Returns the candidates in which one step that is a fault is missing or milder. */
+export function withMilderFaultStep(spec: TestSpec): readonly TestSpec[] {
+  const schedule = spec.schedule as ScheduleSpec;
+  const { steps = [] } = schedule;
+  const nodeIds = nodeIdsOf(spec);
+  return steps.flatMap((text, i) => {
+    if (ordinarySteps.has(readTimedStep(text, nodeIds).step.does)) return [];
+    const lists = [steps.toSpliced(i, 1), ...milderEntries('steps', text, spec).map((each) => steps.with(i, each))];
+    return lists.map((list) => ({ ...spec, schedule: { ...schedule, steps: list } }));
+  });
+}
+
+/**
+ * Returns the candidates in which a duplicated message arrives only the first time. Steps that deliver a reply to the
+ * second arrival get the reply to the first instead. Otherwise the duplicate would seem to be needed.
+ */
+export function withoutDuplicates(spec: TestSpec): readonly TestSpec[] {
+  const { schedule } = spec;
+  const nodeIds = nodeIdsOf(spec);
+  const steps = (schedule?.steps ?? []).map((text) => readTimedStep(text, nodeIds));
+  return steps.flatMap((first, i) => {
+    if (first.step.does !== 'copy') return [];
+    const { message } = first.step;
+    const isSame = ({ step }: TimedStep): boolean =>
+      'message' in step && JSON.stringify(step.message) === JSON.stringify(message);
+    const second = steps.slice(i + 1).find(isSame);
+    if (second === undefined) return [];
+    const others = steps.flatMap((each): readonly TimedStep[] => {
+      const { at, step } = each;
+      if (each === first || each === second) return each === first ? [{ at, step: second.step }] : [];
+      if (!('message' in step) || step.message.from !== message.to || step.message.since !== second.at) return [each];
+      return [{ at, step: { ...step, message: { ...step.message, since: first.at } } }];
+    });
+    return [{ ...spec, schedule: { ...(schedule as ScheduleSpec), steps: others.map(writeTimedStep) } }];
+  });
 }
 
 function milderSteps(step: Step): readonly Step[] {
