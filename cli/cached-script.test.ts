@@ -15,7 +15,7 @@ function saved() {
     const hash = createHash('sha256').update(`${base}${answer}`).digest('hex');
     writeFileSync(file, `//${hash}\n(function(module,require){module.exports=${answer}+require("node:os").EOL})`);
   };
-  const load = () => loadScript(file, folder);
+  const load = () => loadScript(file, { folder, name: 'test' });
   write(1);
   expect(load()).toMatchObject({ exports: '1\n', isCached: false });
   load().save();
@@ -51,7 +51,7 @@ describe.skipIf(process.platform === 'win32')('the code cache', () => {
 
   test('is optional if its folder cannot be created', () => {
     const { file } = saved();
-    const script = loadScript(file, join(file, 'compiled'));
+    const script = loadScript(file, { folder: join(file, 'compiled'), name: 'test' });
     script.save();
     expect(script.exports).toBe('1\n');
   });

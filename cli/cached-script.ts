@@ -14,6 +14,12 @@ export interface CachedScript<Exports> {
   save(): void;
 }
 
+interface CachePlace {
+  readonly folder: string;
+  /** Runs with the same name share a cache. */
+  readonly name: string;
+}
+
 /** The files that a script may import, by its name for them. V8 does not let a cached script use `import()` itself. */
 type Imports = Readonly<Record<string, () => Promise<object>>>;
 
@@ -25,10 +31,14 @@ const headerLength = hashLength + 8;
  * Evaluates `file`, which `dev/packaging/build.js` wrote. The cache in `folder` is ignored if it is missing or stale,
  * or if anyone but the script's owner could have written it.
  */
-export function loadScript<Exports>(file: string, folder: string, imports: Imports = {}): CachedScript<Exports> {
+export function loadScript<Exports>(
+  file: string,
+  { folder, name }: CachePlace,
+  imports: Imports = {},
+): CachedScript<Exports> {
   const fs = process.getBuiltinModule('node:fs');
   const { Script } = process.getBuiltinModule('node:vm');
-  const cacheFile = `${folder}/${process.getBuiltinModule('node:path').basename(file)}-${process.version}-${process.arch}.bin`;
+  const cacheFile = `${folder}/${name}-${process.version}-${process.arch}.bin`;
   const source = fs.readFileSync(file, 'latin1');
   // V8 checks its own version and flags, but only the length of the source.
   const hash = source.slice('//'.length, '//'.length + hashLength);

@@ -3,7 +3,7 @@
 import { commandNames } from '../library/command-names.ts';
 import { loadScript } from './cached-script.ts';
 import type { ExitCode } from './exit.ts';
-import { tolerateClosedPipes } from './terminal/output.ts';
+import { flushOutput, tolerateClosedPipes } from './terminal/output.ts';
 
 /** `exitCodes.harnessFailed`. This file imports as little as possible, because an import that fails exits with 1. */
 const failed = 255;
@@ -13,7 +13,7 @@ let hasResult = false;
 function exit(code: ExitCode): void {
   hasResult = true;
   process.exitCode = code;
-  process.stdout.write('', () => process.stderr.write('', () => process.exit(code)));
+  flushOutput(() => process.exit(code));
 }
 
 /** Exit codes up to 2 are verdicts, so a Node crash or a `process.exit()` in the user's config must not produce one. */
@@ -27,13 +27,16 @@ type Program = typeof import('./execute.ts');
 
 const isTarget = (word = '-'): boolean => !word.startsWith('-') && !commandNames.includes(word);
 
-async function load(command: string | undefined): Promise<Program> {
+async function load([command, ...args]: readonly string[]): Promise<Program> {
   const { fileURLToPath } = process.getBuiltinModule('node:url');
   const folder = fileURLToPath(new URL('../compiled', import.meta.url));
   const name = command === 'check' ? 'check' : command === 'test' || isTarget(command) ? 'run' : undefined;
   // The scripts are minified, so their stack traces are of no use.
   if (name !== undefined && process.env.FTEST_DEBUG !== '1') {
-    const script = loadScript<Program>(fileURLToPath(new URL(`${name}.cjs`, import.meta.url)), folder, {
+    // Each format has its own reader, and a cache holds only the code that has run.
+    const format = /\.(jsonl?|edn|csv|txt|log)(?: |$)/.exec(args.join(' '))?.[1] ?? 'other';
+    const place = { folder, name: name === 'check' ? `check-${format}` : name };
+    const script = loadScript<Program>(fileURLToPath(new URL(`${name}.cjs`, import.meta.url)), place, {
       './commands/check/check.js': () => import('./commands/check/check.ts'),
       './commands/run.js': () => import('./commands/run.ts'),
       '../reports/terminal/live.js': () => import('../reports/terminal/live.tsx'),
@@ -63,4 +66,4 @@ async function refuseToStart(error: Error): Promise<void> {
 
 process.on('exit', refuseVerdict);
 tolerateClosedPipes();
-void load(process.argv[2]).then(run, refuseToStart);
+void load(process.argv.slice(2)).then(run, refuseToStart);

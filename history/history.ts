@@ -170,6 +170,8 @@ export class History {
   withValues(changed: ReadonlyMap<number, Value>, errors: ReadonlyMap<number, Value> = new Map()): History {
     const columns = this.#columns;
     const [valueCodes, values] = [columns.valueCodes.slice(), [...columns.values]];
+    // The ids of packed values come before the new ones.
+    if (columns.valueOfId !== undefined) values.length = Math.max(values.length, 1 + this.length);
     for (const [line, value] of changed) valueCodes[line] = firstTableCode + values.push(exactInteger(value)) - 1;
     if (errors.size === 0) return this.revised({ valueCodes, values });
     const [errorIds, errorTable] = [columns.errorIds?.slice() ?? new Int32Array(this.length), [...columns.errors]];
@@ -399,7 +401,7 @@ type TransactionColumns = Readonly<Record<'process' | 'line' | 'type', ArrayLike
 
 /** Builds a history of `txn` ops without times. The value of a line is unpacked when it is first read. */
 export function packedHistory(packed: PackedTransactions, { process, line, type }: TransactionColumns): History {
-  const length = 2 * process.length;
+  const length = 2 * (packed.start.length - 1);
   const column = (): Int32Array => new Int32Array(length);
   const [processes, lines, valueCodes, pairs] = [column(), column(), column(), column()];
   const types = new Uint8Array(length);
@@ -410,8 +412,7 @@ export function packedHistory(packed: PackedTransactions, { process, line, type 
     valueCodes[i] = nullValueCode + 1 + i;
     pairs[i] = i ^ 1;
   }
-  const values = new Array<Value>(1 + length);
-  values[0] = null;
+  let unpacked: Value[] | undefined;
   return new HistoryBuilder().build().revised({
     length,
     times: new Float64Array(length).fill(Number.NaN),
@@ -423,8 +424,12 @@ export function packedHistory(packed: PackedTransactions, { process, line, type 
     lines,
     pairs,
     fNames: length > 0 ? ['txn'] : [],
-    values,
-    valueOfId: (id) => (values[id] ??= unpackLine(packed, id - 1)),
+    values: [null],
+    valueOfId(id) {
+      unpacked ??= new Array<Value>(length);
+      unpacked[id - 1] ??= unpackLine(packed, id - 1);
+      return unpacked[id - 1]!;
+    },
     packed,
   });
 }

@@ -31,7 +31,7 @@ export interface ReadHistoryOptions extends ReadOptions {
   readonly onProgress?: (bytes: number) => void;
 }
 
-const chunkLength = 1024 * 1024;
+const chunkLength = 256 * 1024;
 
 /** The maximum compression ratio. Typical histories reach 10 to 30, and those with identical ops about 200. */
 const expansionMax = 500;

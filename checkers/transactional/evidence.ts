@@ -19,7 +19,7 @@ export interface TransactionalVerdict extends Verdict {
    * transaction depends on another.
    */
   readonly anomalies: readonly string[];
-  /** The anomalies found that the requested models allow, sorted. */
+  /** The anomalies found that the requested models allow, sorted. Cycles are not searched once an order is found. */
   readonly otherAnomalies: readonly string[];
   /** The weakest models that the anomalies rule out. Empty if the verdict is valid. */
   readonly not: readonly string[];

@@ -8,9 +8,10 @@ import type { Value } from '../value.ts';
 export class Sessions {
   readonly #sessions = new Numbering();
   /** One entry per transaction. */
-  readonly #process: number[] = [];
-  readonly #line: number[] = [];
-  readonly #type: number[] = [];
+  #process = new Int32Array(64);
+  #line = new Int32Array(64);
+  #type = new Uint8Array(64);
+  #transactions = 0;
   /** One entry per event. */
   #transaction = new Int32Array(64);
   #isWrite = new Uint8Array(64);
@@ -29,9 +30,16 @@ export class Sessions {
 
   /** Adds a transaction that starts on the one-based file line `line`. Returns its id. */
   begin(session: number, line: number, isCommitted: boolean): number {
-    this.#line.push(line);
-    this.#type.push(isCommitted ? okCode : failCode);
-    return this.#process.push(this.#sessions.of(session)) - 1;
+    const t = this.#transactions++;
+    if (t === this.#line.length) {
+      this.#process = moved(this.#process, new Int32Array(2 * t));
+      this.#line = moved(this.#line, new Int32Array(2 * t));
+      this.#type = moved(this.#type, new Uint8Array(2 * t));
+    }
+    this.#process[t] = this.#sessions.of(session);
+    this.#line[t] = line;
+    this.#type[t] = isCommitted ? okCode : failCode;
+    return t;
   }
 
   sessionOf(transaction: number): number {
@@ -71,7 +79,7 @@ export class Sessions {
 
   /** Returns the number of events of all earlier transactions, for each transaction and for the end. */
   #starts(): Int32Array {
-    const start = new Int32Array(this.#process.length + 1);
+    const start = new Int32Array(this.#transactions + 1);
     for (let m = 0; m < this.#events; m++) start[this.#transaction[m]! + 1]!++;
     for (let t = 1; t < start.length; t++) start[t]! += start[t - 1]!;
     return start;
@@ -83,7 +91,8 @@ export class Sessions {
     const order = new Int32Array(this.#events);
     for (let m = 0; m < order.length; m++) order[free[this.#transaction[m]!]!++] = m;
     const copy = new Sessions();
-    for (const [t, line] of this.#line.entries()) copy.begin(this.sessionOf(t), line, this.#type[t] === okCode);
+    for (let t = 0; t < this.#transactions; t++)
+      copy.begin(this.sessionOf(t), this.#line[t]!, this.#type[t] === okCode);
     for (const m of order) {
       const [key, value = null] = [this.#keys.values[this.#key[m]!]!, this.#values.values[this.#value[m]!]];
       copy.add(this.#transaction[m]!, this.#isWrite[m] === 1, key, value);

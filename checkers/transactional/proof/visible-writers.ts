@@ -3,7 +3,7 @@
  * alone. The algorithms are those of Møldrup and Pavlogiannis, AWDIT: An Optimal Weak Database Isolation Tester, PLDI
  * 2025.
  */
-import { int32Column } from '../columns.ts';
+import { int32Column, lazyGroups } from '../columns.ts';
 import type { VisibilityGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { NONE } from './version-orders.ts';
@@ -18,13 +18,14 @@ interface WritesByKey {
 }
 
 /** Groups the writes of `transactions` by key, and keeps their order within each key. */
-function writesByKey({ keys, writes, writeKey, writeStart }: Observed, transactions: Iterable<number>): WritesByKey {
+function writesByKey({ keys, writes, writeKey, writeStart }: Observed, transactions: Int32Array): WritesByKey {
   const start = int32Column(keys + 1);
   for (let w = 0; w < writes; w++) start[writeKey[w]! + 1]!++;
   for (let key = 0; key < keys; key++) start[key + 1]! += start[key]!;
   const free = start.slice();
   const grouped = int32Column(writes);
-  for (const t of transactions) {
+  for (let i = 0; i < transactions.length; i++) {
+    const t = transactions[i]!;
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) grouped[free[writeKey[w]!]!++] = w;
   }
   return { start, writes: grouped };
@@ -74,7 +75,10 @@ export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuaran
         }
         continue;
       }
-      byKey ??= writesByKey(observed, observed.happened.keys());
+      byKey ??= writesByKey(
+        observed,
+        int32Column(length).map((_, t) => t),
+      );
       for (let read = from; read < end; read++) {
         const low = byKey.start[readKey[read]!]!;
         const at = lastUpTo(byKey.writes, low, byKey.start[readKey[read]! + 1]!, writeStart[source + 1]! - 1);
@@ -84,13 +88,15 @@ export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuaran
   }
 }
 
-/** Reports, for each read, the last earlier writer of its key in the reader's process. Linear after sorting. */
+/** Reports, for each read, the last earlier writer of its key in the reader's process. Linear. */
 export function visibleInProcess(observed: Observed, before: Int32Array, onVisible: OnVisible): void {
-  const { length, keys, process, writeStart, writeKey, readStart, readKey } = observed;
+  const { length, keys, writeStart, writeKey, readStart, readKey } = observed;
   const lastWriter = int32Column(keys).fill(NONE);
-  const byProcess = Int32Array.from({ length }, (_, t) => t).sort((a, b) => process[a]! - process[b]! || a - b);
+  const session = sessionsOf(before);
+  const byProcess = lazyGroups(length, length, (t) => session[t]!)().members;
   let recorded = NONE;
-  for (const t of byProcess) {
+  for (let i = 0; i < length; i++) {
+    const t = byProcess[i]!;
     // A transaction of unknown outcome precedes nothing, so writes are recorded only once a successor appears.
     const earlier = before[t]!;
     if (earlier === NONE) continue;
@@ -100,9 +106,16 @@ export function visibleInProcess(observed: Observed, before: Int32Array, onVisib
     }
     for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
       const other = lastWriter[readKey[r]!]!;
-      if (other !== NONE && process[other] === process[t]) onVisible(r, other);
+      if (other !== NONE && session[other] === session[t]) onVisible(r, other);
     }
   }
+}
+
+/** Identifies each transaction's process by the first transaction that precedes it there. */
+function sessionsOf(before: Int32Array): Int32Array {
+  const session = int32Column(before.length);
+  for (let t = 0; t < before.length; t++) session[t] = before[t] === NONE ? t : session[before[t]!]!;
+  return session;
 }
 
 /** A partition of the transactions into sequences that are ordered by process order. */
@@ -139,55 +152,114 @@ export function causallyVisible(
   order: Int32Array,
   onVisible: OnVisible,
 ): void {
-  const { length, keys, writes, writer, readStart, readKey, readOf } = observed;
+  const { length, keys } = observed;
   // Ranks start at 1, so that 0 in a clock means that no transaction of the chain is in the past.
   const rank = int32Column(length);
   order.forEach((t, place) => {
     rank[t] = place + 1;
   });
-  const byKey = writesByKey(
-    observed,
-    order.toSorted((a, b) => chainOf[a]! - chainOf[b]! || a - b),
-  );
-  const ranks = byKey.writes.map((w) => rank[writer[w]!]!);
-  const chains = byKey.writes.map((w) => chainOf[writer[w]!]!);
-  const runEnd = int32Column(writes);
-  for (let key = 0; key < keys; key++) {
-    for (let end = byKey.start[key + 1]!, i = end - 1; i >= byKey.start[key]!; i--) {
-      runEnd[i] = i + 1 < end && chains[i + 1] === chains[i] ? runEnd[i + 1]! : i + 1;
+  const byKey = writesByKey(observed, lazyGroups(count, length, (t) => chainOf[t]!)().members);
+  const clocks = new Clocks(observed, before, chainOf, order, rank, Math.min(count, blockMax));
+  const runs = runsOf(observed, byKey, rank, chainOf);
+  for (let base = 0; base < count; base += clocks.width) {
+    for (let place = 0; place < order.length; place++) clocks.visit(place, base, runs, onVisible);
+    for (let key = 0; key < keys; key++) {
+      while (runs.first[key]! < runs.end[key]! && runs.chain[runs.first[key]!]! < base + clocks.width)
+        runs.first[key]!++;
     }
   }
-  const sourceRanks = readOf.map((version) => (version < writes ? rank[writer[version]!]! : 0));
-  const width = Math.min(count, blockMax);
-  // Row 0 stays empty: it is the past of the initial state.
-  const clocks = int32Column((order.length + 1) * width);
-  const firstRun = byKey.start.slice(0, keys);
-  for (let base = 0; base < count; base += width) {
-    for (let place = 0; place < order.length; place++) {
-      const t = order[place]!;
-      const row = (place + 1) * width;
-      const previous = before[t] === NONE ? 0 : rank[before[t]!]! * width;
-      for (let c = 0; c < width; c++) clocks[row + c] = clocks[previous + c]!;
-      for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
-        const source = sourceRanks[r]! * width;
-        for (let c = 0; c < width; c++) clocks[row + c] = Math.max(clocks[row + c]!, clocks[source + c]!);
-      }
-      for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
-        const source = sourceRanks[r]! * width;
-        const end = byKey.start[readKey[r]! + 1]!;
-        for (let run = firstRun[readKey[r]!]!; run < end && chains[run]! < base + width; run = runEnd[run]!) {
-          const c = chains[run]! - base;
-          if (clocks[row + c]! <= clocks[source + c]!) continue;
-          const last = lastUpTo(ranks, run, runEnd[run]!, clocks[row + c]!);
-          if (last >= run && ranks[last]! > clocks[source + c]!) onVisible(r, order[ranks[last]! - 1]!);
-        }
-      }
-      if (chainOf[t]! >= base && chainOf[t]! < base + width) clocks[row + chainOf[t]! - base] = place + 1;
+}
+
+/** A run consists of the writes of one chain to one key. The runs of a key are consecutive, in the order of chains. */
+interface Runs {
+  /** Each key's first run in the current block of chains or a later one, and the end of its runs. */
+  readonly first: Int32Array;
+  readonly end: Int32Array;
+  readonly chain: Int32Array;
+  /** Run i has the writers ranks[start[i]] to ranks[start[i + 1] - 1]. Those before `reached[i]` have been visited. */
+  readonly start: Int32Array;
+  readonly reached: Int32Array;
+  readonly ranks: Int32Array;
+}
+
+function runsOf({ keys, writes, writer }: Observed, byKey: WritesByKey, rank: Int32Array, chainOf: Int32Array): Runs {
+  const [first, end] = [int32Column(keys), int32Column(keys)];
+  const [chain, start, ranks] = [int32Column(writes), int32Column(writes + 1), int32Column(writes)];
+  let runs = 0;
+  for (let key = 0; key < keys; key++) {
+    first[key] = runs;
+    for (let i = byKey.start[key]!; i < byKey.start[key + 1]!; i++) {
+      const t = writer[byKey.writes[i]!]!;
+      ranks[i] = rank[t]!;
+      if (runs === first[key] || chain[runs - 1] !== chainOf[t]) chain[runs++] = chainOf[t]!;
+      start[runs] = i + 1;
     }
-    for (let key = 0; key < keys; key++) {
-      while (firstRun[key]! < byKey.start[key + 1]! && chains[firstRun[key]!]! < base + width) {
-        firstRun[key] = runEnd[firstRun[key]!]!;
+    end[key] = runs;
+  }
+  return { first, end, chain, start, reached: start.slice(0, runs), ranks };
+}
+
+/** For each transaction, the rank of the last transaction in its causal past on each chain of the current block. */
+class Clocks {
+  readonly width: number;
+  private readonly observed: Observed;
+  private readonly before: Int32Array;
+  private readonly chainOf: Int32Array;
+  private readonly order: Int32Array;
+  private readonly rank: Int32Array;
+  /** One row per rank. Row 0 stays empty: it is the past of the initial state. */
+  private readonly rows: Int32Array;
+
+  constructor(
+    observed: Observed,
+    before: Int32Array,
+    chainOf: Int32Array,
+    order: Int32Array,
+    rank: Int32Array,
+    width: number,
+  ) {
+    this.width = width;
+    this.observed = observed;
+    this.before = before;
+    this.chainOf = chainOf;
+    this.order = order;
+    this.rank = rank;
+    this.rows = int32Column((order.length + 1) * width);
+  }
+
+  /** Computes the clock of the transaction at `place` in the order, and reports the writers that its reads must see. */
+  visit(place: number, base: number, runs: Runs, onVisible: OnVisible): void {
+    const { width, before, order, rows } = this;
+    const { readStart, readKey } = this.observed;
+    const { first, end, chain, start, reached, ranks } = runs;
+    const t = order[place]!;
+    const row = (place + 1) * width;
+    const previous = before[t] === NONE ? 0 : this.rank[before[t]!]! * width;
+    for (let c = 0; c < width; c++) rows[row + c] = rows[previous + c]!;
+    for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
+      const source = this.sourceRow(r);
+      for (let c = 0; c < width; c++) rows[row + c] = Math.max(rows[row + c]!, rows[source + c]!);
+    }
+    for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
+      const source = this.sourceRow(r);
+      const key = readKey[r]!;
+      for (let run = first[key]!; run < end[key]! && chain[run]! < base + width; run++) {
+        const c = chain[run]! - base;
+        let high = reached[run]!;
+        while (high < start[run + 1]! && ranks[high]! <= place) high++;
+        reached[run] = high;
+        // Usually even the chain's latest write so far precedes the version that was read.
+        if (high === start[run] || ranks[high - 1]! <= rows[source + c]!) continue;
+        const last = lastUpTo(ranks, start[run]!, high, rows[row + c]!);
+        if (last >= start[run]! && ranks[last]! > rows[source + c]!) onVisible(r, order[ranks[last]! - 1]!);
       }
     }
+    const own = this.chainOf[t]! - base;
+    if (own >= 0 && own < width) rows[row + own] = place + 1;
+  }
+
+  private sourceRow(read: number): number {
+    const { readOf, writes, writer } = this.observed;
+    return readOf[read]! < writes ? this.rank[writer[readOf[read]!]!]! * this.width : 0;
   }
 }

@@ -20,10 +20,16 @@ type Found = Map<string, Evidence[]>;
  */
 export function registerAnomalies(transactions: Transactions, versions: RegisterVersions, trustsNil: boolean): Found {
   const search = new Search(transactions, versions);
-  const { length, kind, value } = transactions.microOps;
+  const { length, start, transaction, kind, value } = transactions.microOps;
+  const { of, installer, previous } = versions;
   for (let m = 0; m < length; m++) {
-    if (kind[m] === WRITE) search.checkUpdate(m);
-    else if (value[m] !== UNKNOWN) {
+    const isFirst = previous[m]! < 0;
+    if (kind[m] === WRITE) {
+      if (!isFirst) search.checkUpdate(m);
+    } else if (value[m] !== UNKNOWN) {
+      // A first read of what another transaction installed has none of these anomalies.
+      const writer = installer[of[m]!]!;
+      if (isFirst && writer !== NO_WRITER && (writer < m || writer >= start[transaction[m]! + 1]!)) continue;
       search.checkWriter(m);
       search.checkWithinTransaction(m, trustsNil);
     }
@@ -41,14 +47,14 @@ class Search {
   private readonly versions: RegisterVersions;
   /** The last transaction with an internal anomaly. */
   private broken = -1;
-  /** For each version, the first write that built on it, and whether a lost update has been reported. */
+  /** For each version, the first write that built on it, plus 1, and whether a lost update has been reported. */
   private readonly firstUpdate: Int32Array;
   private readonly shown: Uint8Array;
 
   constructor(transactions: Transactions, versions: RegisterVersions) {
     this.transactions = transactions;
     this.versions = versions;
-    this.firstUpdate = int32Column(versions.length).fill(NO_WRITER);
+    this.firstUpdate = int32Column(versions.length);
     this.shown = uint8Column(versions.length);
   }
 
@@ -108,8 +114,8 @@ class Search {
     if (installer[version] === NO_WRITER && other !== NO_WRITER && this.fateOf(other) === ABORTED) {
       if (transactions.microOps.value[read] !== NIL) this.note('dirty-update', this.dirtyUpdate, other, read, m);
     }
-    const first = firstUpdate[version]!;
-    if (first === NO_WRITER) firstUpdate[version] = m;
+    const first = firstUpdate[version]! - 1;
+    if (first === NO_WRITER) firstUpdate[version] = m + 1;
     else if (shown[version] === 0) {
       shown[version] = 1;
       this.note('lost-update', this.lostUpdate, first, m, version);

@@ -1,7 +1,7 @@
 /** Converts an rw-register history to the input of the order search. */
 import { int32Column } from '../columns.ts';
 import { INITIAL, NOTHING, type Observed, observedOf } from '../proof/observed.ts';
-import { COMMITTED, INDETERMINATE, READ, type Transactions } from '../transactions.ts';
+import { COMMITTED, INDETERMINATE, NIL, READ, type Transactions } from '../transactions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
 
 /**
@@ -10,9 +10,10 @@ import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-version
  */
 export function observedRegisters(transactions: Transactions, versions: RegisterVersions): Observed {
   const { microOps, fate } = transactions;
-  const { kind, transaction } = microOps;
-  const { ambiguous, initial, installer, isLast, key, of } = versions;
+  const { start, kind, value, transaction } = microOps;
+  const { ambiguous, installer, isLast, of } = versions;
   const happened = fate.map((outcome) => (outcome === COMMITTED ? 1 : 0));
+  const hasIndeterminate = fate.includes(INDETERMINATE);
   const doubtful: number[] = [];
   const found = int32Column(microOps.length).fill(NOTHING);
   for (let m = 0; m < microOps.length; m++) {
@@ -22,11 +23,12 @@ export function observedRegisters(transactions: Transactions, versions: Register
       doubtful.push(m);
       continue;
     }
+    const t = transaction[m]!;
     const writer = installer[version]!;
-    if (initial[key[version]!] === version) found[m] = INITIAL;
-    else if (writer !== NO_WRITER && transaction[writer] !== transaction[m]) {
+    if (value[m] === NIL) found[m] = INITIAL;
+    else if (writer !== NO_WRITER && (writer < start[t]! || writer >= start[t + 1]!)) {
       found[m] = writer;
-      if (fate[transaction[writer]!] === INDETERMINATE) happened[transaction[writer]!] = 1;
+      if (hasIndeterminate && fate[transaction[writer]!] === INDETERMINATE) happened[transaction[writer]!] = 1;
     }
   }
   return observedOf(transactions, {

@@ -1,4 +1,5 @@
 /** `ftest check`: prints the verdicts on recorded histories. */
+import { fstatSync } from 'node:fs';
 import type { Validity } from '../../../checkers/checker.ts';
 import { displayText, plural } from '../../../history/display.ts';
 import { checkFiles } from '../../../library/check/check-files.ts';
@@ -7,6 +8,7 @@ import type { ProgressEvent } from '../../../library/progress.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../../exit.ts';
 import { isOnGithub } from '../../terminal/annotations.ts';
 import { reportToGithub } from '../../terminal/github.ts';
+import { print } from '../../terminal/output.ts';
 import { ProgressLine } from './check-progress.ts';
 import { describeAll, describeChecked } from './check-text.ts';
 
@@ -20,7 +22,10 @@ interface Printed {
 export async function checkCommand(files: readonly string[], options: GivenOptions<'check'>): Promise<ExitCode> {
   if (options.follow) return (await import('./follow-history.ts')).followCommand(files, options);
   const { json, quiet = false, html } = options;
-  const line = new ProgressLine(quiet || process.env.CI ? undefined : process.stderr);
+  // Only a character device can be a terminal, and asking the stream would create it.
+  const line = new ProgressLine(
+    quiet || process.env.CI || !fstatSync(2).isCharacterDevice() ? undefined : process.stderr,
+  );
   const printed: Printed[] = [];
 
   function onProgress(event: ProgressEvent): void {
@@ -35,7 +40,7 @@ export async function checkCommand(files: readonly string[], options: GivenOptio
     if (event.type !== 'checked' || (json && !isOnGithub())) return;
     const { checked, history, judge = ownCheckers } = event;
     const text = describeChecked(checked, history, judge, quiet);
-    if (!json) process.stdout.write(`${text}\n`);
+    if (!json) print(`${text}\n`);
     printed.push({ valid: checked.valid, text, headline: checked.headline?.line });
   }
 
@@ -47,7 +52,7 @@ export async function checkCommand(files: readonly string[], options: GivenOptio
   const verdicts = all.filter((one) => !('error' in one)).map(({ valid }) => valid);
   const refused = all.length - verdicts.length;
   if (json) printExact(results);
-  else if ('files' in results) process.stdout.write(`${describeAll(verdicts, refused)}\n`);
+  else if ('files' in results) print(`${describeAll(verdicts, refused)}\n`);
   const code = refused > 0 ? exitCodes.badInput : exitCodeOf(results.valid);
   await reportToGithub(code, () => {
     const sorted = [false, 'unknown', true].flatMap((each) => printed.filter(({ valid }) => valid === each));
@@ -83,7 +88,7 @@ const ownCheckers = { property: 'the properties of its workload', breach: 'is in
  */
 function printExact(value: unknown): void {
   const text = JSON.stringify(value, (_, field: unknown) => (typeof field === 'bigint' ? String(field) : field));
-  process.stdout.write(
+  print(
     `${text.replace(/\\(?:(u[dD][89a-fA-F][0-9a-fA-F]{2})|.)/g, (all, half) => (half === undefined ? all : '\ufffd'))}\n`,
   );
 }
