@@ -41,6 +41,15 @@ function lastUpTo(values: Int32Array, low: number, high: number, limit: number):
   return low - 1;
 }
 
+const bitOf = (key: number): number => 1 << (key & 31);
+
+/** Returns each transaction's written keys as a 32-bit set. Keys share bits, so it can only rule out a common key. */
+function keyMasksOf({ length, writes, writer, writeKey }: Observed): Int32Array {
+  const masks = int32Column(length);
+  for (let w = 0; w < writes; w++) masks[writer[w]!]! |= bitOf(writeKey[w]!);
+  return masks;
+}
+
 /** Going through this many writes costs less than indexing them. */
 const shortMax = 8;
 
@@ -51,13 +60,18 @@ const shortMax = 8;
 export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuarantee, onVisible: OnVisible): void {
   const { length, keys, writes, writer, writeStart, writeKey, readStart, readKey, readOf } = observed;
   let byKey: WritesByKey | undefined;
+  const keysWritten = keyMasksOf(observed);
   const lastRead = int32Column(keys).fill(NONE);
   const previousRead = int32Column(readKey.length);
   const seenBy = int32Column(length).fill(NONE);
   for (let t = 0; t < length; t++) {
     const first = readStart[t]!;
     const end = readStart[t + 1]!;
+    let once = 0;
+    let twice = 0;
     for (let r = first; r < end; r++) {
+      twice |= once & bitOf(readKey[r]!);
+      once |= bitOf(readKey[r]!);
       previousRead[r] = lastRead[readKey[r]!]!;
       lastRead[readKey[r]!] = r;
     }
@@ -65,7 +79,8 @@ export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuaran
     const last = inTurn || end - first === 1 ? end - 1 : end;
     for (let r = first; r < last; r++) {
       const source = readOf[r]! < writes ? writer[readOf[r]!]! : t;
-      if (source === t || seenBy[source] === t) continue;
+      const otherKeys = twice | (once & ~bitOf(readKey[r]!));
+      if (source === t || (keysWritten[source]! & otherKeys) === 0 || seenBy[source] === t) continue;
       seenBy[source] = t;
       const from = inTurn ? r + 1 : first;
       // Iterate over the smaller side, so that one transaction that loads all keys does not make this quadratic.
