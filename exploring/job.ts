@@ -78,6 +78,8 @@ const determinismCheckInterval = 100;
 
 /** The number of extra steps given to a short run that broke an invariant. */
 const extraSteps = 4000;
+/** The number of runs in a job that get them. If most runs break an invariant, extending all would delay the report. */
+const extensionsMax = 3;
 
 /**
  * Runs a job. It stops early at a violation that clients can observe, at the wanted violation, or at a failure to
@@ -97,6 +99,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
   const measured: Perform = (each, journal) =>
     perform(each, { ...journal, covered: (lines) => tally.lines.add(lines) });
   let done = 0;
+  let extensions = 0;
   for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {
     const each = { ...spec, seed: spec.seed + done };
     const isTwice = (before + done) % checkInterval === checkInterval - 1;
@@ -112,7 +115,7 @@ export async function runJob(job: Job, perform: Perform, registry: Registry): Pr
     const violation = wanted?.checker === 'invariants' ? broken : outcome.violation;
     if (quickResult !== undefined && violation === undefined) quickRuns?.recordFalseAlarm();
     if (violation === undefined || (wanted !== undefined && !isSameViolation(wanted, violation))) continue;
-    const shouldExtend = isShort && violation.checker === 'invariants';
+    const shouldExtend = isShort && violation.checker === 'invariants' && extensions++ < extensionsMax;
     const finding = (shouldExtend ? await extendUntilVisible(each, perform) : undefined) ?? { spec: each, violation };
     const { checker, isVisible } = finding.violation;
     if (!findings.has(checker)) findings.set(checker, finding);

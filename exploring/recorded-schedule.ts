@@ -24,6 +24,7 @@ export class ScheduleRecorder implements Journal {
   readonly #ops: string[] = [];
   #steps: readonly TimedStep[] = [];
   #isFaultOpen = false;
+  #lastInstant = -1;
   /** The number of faults that were recorded before the heal. */
   #underLoad: number | undefined;
 
@@ -34,7 +35,8 @@ export class ScheduleRecorder implements Journal {
 
   record(op: Op): void {
     if (op.process !== 'nemesis') {
-      if (op.type === 'invoke') this.#ops.push(writeTimedOp(timedOpOf(op, this.#concurrency)));
+      if (op.type === 'invoke')
+        this.#ops.push(writeTimedOp({ ...timedOpOf(op, this.#concurrency), at: this.#timeOf(op) }));
       return;
     }
     // Each fault has two lines in the history: its invocation and its completion.
@@ -55,6 +57,21 @@ export class ScheduleRecorder implements Journal {
     this.#faults.push({ at: Math.max(this.#faults.at(-1)?.at ?? 0, at - triggerLeadNs), fault, trigger });
   }
 
+  /**
+   * The lines of one instant are nanoseconds apart. Under any-order, such a delay would move the timers that the op sets
+   * behind steps that they preceded. Later ops of the instant keep it, because they may follow a reply to the first.
+   */
+  #timeOf({ time }: Op): number {
+    const instant = time - (time % 1000);
+    const isFirst = instant !== this.#lastInstant;
+    this.#lastInstant = instant;
+    return isFirst && this.#isInAnyOrder ? instant : time;
+  }
+
+  get #isInAnyOrder(): boolean {
+    return this.#faults.at(-1)?.fault.f === 'any-order';
+  }
+
   steps(steps: readonly TimedStep[]): void {
     this.#steps = steps;
   }
@@ -72,7 +89,7 @@ export class ScheduleRecorder implements Journal {
     const steps = this.#steps.map(writeTimedStep);
     const lastStep = this.#steps.at(-1);
     // If a node threw, the run has no heal. Without one, a schedule with ops would end at its last op.
-    const isOpen = lastStep !== undefined && this.#faults.at(-1)?.fault.f === 'any-order';
+    const isOpen = lastStep !== undefined && this.#isInAnyOrder;
     const end: readonly TimedFault[] = isOpen ? [{ at: lastStep.at + nsPerMs, fault: { f: 'in-order' } }] : [];
     const faults = [...this.#faults, ...end].map((timed) => writeInjectedFault(timed, this.#nodeIds));
     const underLoad = faults.slice(0, this.#underLoad ?? this.#faults.length);

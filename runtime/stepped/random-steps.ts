@@ -13,7 +13,8 @@
  *   group is idle.
  * - Most faults come in bursts, followed by calm. A burst hits a node just after a trigger, such as a new role, a commit,
  *   or a send with unsynced writes.
- * - A node that takes a role receives messages from earlier terms again, when it is most likely to mistake them.
+ * - A node receives old messages again when it is most likely to mistake them: after it restarts, takes a role, or sends
+ *   a request that is lost.
  * - Each schedule has its own mix of faults (see step-mix.ts), and its own reaction to each trigger and message type.
  */
 import type { Random } from '../../harness/random.ts';
@@ -106,8 +107,12 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   #group: readonly string[];
   /** The number of timers that the group has fired while it was idle and had no primary. */
   #electionTimers = 0;
+  /** Whether any node has been a primary. In some protocols none ever is. */
+  #hasPrimaries = false;
   #step = 0;
   #replies = 0;
+  /** The node to query in the next step. A schedule could not order several ops and replies within one step. */
+  #nextAsked: string | undefined;
   /** The last step of the warm-up, in which the cluster runs in order. */
   #warmUpUntil: number;
   /** The step at which faults resume after a burst. */
@@ -148,7 +153,10 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   step(): void {
     const step = ++this.#step;
     const due = this.#redeliveries.findIndex((planned) => planned.step <= step);
-    if (step <= this.#warmUpUntil) this.#warmUp();
+    const asked = this.#nextAsked;
+    this.#nextAsked = undefined;
+    if (asked !== undefined) this.#clients.askNext(asked);
+    else if (step <= this.#warmUpUntil) this.#warmUp();
     else if (due >= 0) this.#redeliver(this.#redeliveries.splice(due, 1)[0]!.node);
     else if (this.#burst !== undefined && this.#burst.step <= step) this.#injectBurst(this.#burst);
     else this.#stepAtRandom();
@@ -188,7 +196,7 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const stale = others.filter((id) => this.#cluster.isPrimary(id) && !isAmong(this.#group, id));
     if (others.length === 0 || !random.chance(1, stale.length > 0 ? 2 : 4)) return;
     const asked = stale.length > 0 ? random.pick(stale) : random.pick(others);
-    this.#clients.askNext(asked);
+    this.#nextAsked = asked;
     if (stale.length > 0 && random.chance(1, 2)) this.#planRedelivery(asked);
   }
 
@@ -223,7 +231,12 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     if (this.#step <= this.#warmUpUntil) return;
     const random = this.#random;
     const isPrimary = this.#cluster.isPrimary(node);
-    if (trigger === this.#cluster.node(node).role && (isPrimary || random.chance(1, 10))) this.#planRedelivery(node);
+    this.#hasPrimaries ||= isPrimary;
+    const isNewRole = trigger === this.#cluster.node(node).role;
+    const mayMistake = isNewRole
+      ? isPrimary || random.chance(1, 10)
+      : trigger === 'start' && random.chance(1, this.#hasPrimaries ? 8 : 2);
+    if (mayMistake) this.#planRedelivery(node);
     const reaction = this.#reactionTo(trigger);
     const era = this.#eraOf(node);
     reaction.repeats = node === reaction.node && era === reaction.era ? reaction.repeats + 1 : 1;
@@ -231,7 +244,7 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     reaction.era = era;
     if (this.#burst !== undefined || this.#isCalm) return;
     // The first commit of a term matters more than the tenth, and a primary more than the other nodes.
-    if (!random.chance(reaction.percent, 100 * reaction.repeats * (isPrimary ? 1 : 3))) return;
+    if (!random.chance(reaction.percent, 100 * reaction.repeats * (isPrimary || !this.#hasPrimaries ? 1 : 3))) return;
     const fault = random.chance(1, 2) ? reaction.fault : random.pick(this.#mix.faults);
     this.#burst = { node, fault, step: this.#soon() };
   }
@@ -362,8 +375,11 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const message = network[position] as Message<B>;
     const outcome = this.#outcomeOf(message);
     if (outcome === 'late' || outcome === 'twice') this.#keep(message);
-    if (outcome === 'late' || outcome === 'lost') this.#cluster.lose(position);
-    else this.#cluster.deliver(position);
+    if (outcome === 'late' || outcome === 'lost') {
+      this.#cluster.lose(position);
+      // The sender may mistake the reply to its previous request for the reply to this one.
+      if (random.chance(1, 3)) this.#repeatLink(message.dest, message.src);
+    } else this.#cluster.deliver(position);
     return true;
   }
 
@@ -373,6 +389,10 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
       this.#bring(message);
       if (message === last) return;
     }
+  }
+
+  #repeatLink(from: string, to: string): void {
+    for (const message of this.#stale.latest(from, to)) this.#bring(message);
   }
 
   /** Delivers a message that is in flight, or that was withheld, lost, or already delivered. */
@@ -394,6 +414,8 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     if (due.length === 0) return false;
     const message = this.#random.pick(due);
     this.#kept.splice(this.#kept.indexOf(message), 1);
+    // A sender that reconnects may send everything again.
+    if (this.#random.chance(1, 4)) this.#repeatLink(message.src, message.dest);
     this.#cluster.bring(message);
     return true;
   }

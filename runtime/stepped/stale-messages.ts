@@ -38,6 +38,11 @@ export class StaleMessages<B extends Body> {
     }
   }
 
+  /** Returns the last message of each type on a link, from any era. */
+  latest(src: string, dest: string): readonly Message<B>[] {
+    return Array.from(this.#sent.get(dest)?.get(src)?.values() ?? [], (eras) => eras.at(-1)!.message);
+  }
+
   /** Chooses at most one message of each sender and type that was sent to a node in an earlier era. */
   draw(dest: string): readonly Message<B>[] {
     const random = this.#random;

@@ -57,7 +57,7 @@ export interface Observer<B extends Body> {
   /** Called when a message leaves for another node. */
   sent(message: Message<B>): void;
   /**
-   * Called when a node takes a role or reaches a coverage point, with its name. The other triggers are `commit`, and
+   * Called when a node takes a role or reaches a coverage point, with its name. The other triggers are `start`, `commit`, and
    * `unsynced send` if a node has sent a message while some of its writes are not yet durable.
    */
   reached(node: string, trigger: string): void;
@@ -387,7 +387,8 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     const description = this.#system.describe(node.state as State);
     const { role, term, primary } = description;
     const progress = primary ? description.progress : undefined;
-    const trigger = role !== node.role ? role : progress !== node.progress ? 'commit' : undefined;
+    const newRole = node.role === '' ? 'start' : role;
+    const trigger = role !== node.role ? newRole : progress !== node.progress ? 'commit' : undefined;
     node.role = role;
     node.term = term;
     node.progress = progress;
