@@ -36,7 +36,7 @@ export async function reproduceViolation(
   if (violation !== undefined) return { runs: 1, unknown: 0, violation, seed: spec.seed };
   const violations = new Map<number, Violation>();
   const run = async (seed: number): Promise<Validity> => {
-    const tried = await attempt(() => pool.run({ ...spec, seed }, signal));
+    const tried = await attempt(spec, () => pool.run({ ...spec, seed }, signal));
     if (tried.violation !== undefined) violations.set(seed, tried.violation);
     return tried.valid;
   };
@@ -63,24 +63,35 @@ interface Attempt {
 /** Runs a spec twice, because the saved violation may have been non-determinism. */
 async function runTwice(spec: TestSpec, registry: Registry, signal: AbortSignal): Promise<Attempt> {
   const run = async (): Promise<Results> => (await perform(spec, registry, unrecorded, signal)).results;
-  const first = await attempt(run);
+  const first = await attempt(spec, run);
   if (first.violation !== undefined) return first;
-  const second = await attempt(run);
+  const second = await attempt(spec, run);
   if (second.violation !== undefined || first.sha256 === second.sha256) return second;
   const reason = 'the nodes are not deterministic: the same seed gave two histories';
   return { valid: false, violation: { checker: 'determinism', kind: '', reason, isVisible: false } };
 }
 
 /** Treats an exception in the target as a violation, as `explore` does. */
-async function attempt(run: () => Promise<Results>): Promise<Attempt> {
+async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Attempt> {
   try {
     const results = await run();
-    return { valid: results.valid, violation: violationOf(results, true), sha256: results.history.sha256 };
+    const valid = results.valid === 'unknown' && testsInvariantsOnly(spec, results) ? true : results.valid;
+    return { valid, violation: violationOf(results, true), sha256: results.history.sha256 };
   } catch (error) {
     if (!(error instanceof Error) || notThrown.has(error.name)) throw error;
     return { valid: false, violation: { checker: 'nodes', kind: 'threw', reason: error.message, isVisible: false } };
   }
 }
+
+/**
+ * Whether a schedule of steps kept the invariants, but served too few ops to test anything else. Shrinking removes every
+ * op and reply that a broken invariant does not need, so such a schedule could otherwise never pass.
+ */
+const testsInvariantsOnly = ({ schedule }: TestSpec, { checkers: { invariants, stats } }: Results): boolean =>
+  schedule?.steps !== undefined &&
+  schedule.ops !== undefined &&
+  invariants?.valid === true &&
+  stats?.valid === 'unknown';
 
 /** The names of errors that do not come from the target's nodes. */
 const notThrown = new Set(['AbortError', 'BadInput', 'SpecError', 'WorkerEnded']);

@@ -277,12 +277,14 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const others = random.shuffle(nodeIds.filter((other) => other !== id));
     const half = nodeIds.length >>> 1;
     switch (fault) {
-      case 'isolate':
+      case 'isolate': {
         if (others.length > 0) this.#group = others;
-        // Its last messages are lost, or they arrive and the replies wait for it, or they stay in flight.
-        if (random.chance(1, 2)) this.#lose(({ src }) => src === id);
-        else if (random.chance(1, 2)) for (const other of others) this.#passLink(id, other);
+        // If its last messages arrive, the replies wait for its return.
+        const lastMessages = random.pick(['are lost', 'are lost', 'arrive', 'stay in flight']);
+        if (lastMessages === 'are lost') this.#lose(({ src }) => src === id);
+        if (lastMessages === 'arrive') for (const other of others) this.#passLink(id, other);
         break;
+      }
       case 'minority':
       case 'majority':
         this.#group = [id, ...others.slice(0, fault === 'majority' ? half : Math.max(0, half - 1))];
@@ -514,11 +516,13 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const down = group.find((id) => cluster.node(id).state === undefined);
     const primary = group.find((id) => cluster.isPrimary(id));
     const isMinority = group.length * 2 <= cluster.nodeIds.length;
+    const { patience, idlePercent } = this.#mix;
     const mayBurst = this.#burst === undefined && !this.#isCalm;
     if (down !== undefined && random.chance(1, 4)) cluster.start(down);
-    else if (isMinority && random.chance(1, primary === undefined ? 2 : 3)) this.#regroup();
-    else if (primary === undefined && ++this.#electionTimers > timersPerElection * group.length) this.#regroup();
-    else if (primary !== undefined && mayBurst && random.chance(this.#mix.idlePercent, 100)) {
+    else if (isMinority && random.chance(1, patience * (primary === undefined ? 2 : 3))) this.#regroup();
+    else if (primary === undefined && ++this.#electionTimers > patience * timersPerElection * group.length)
+      this.#regroup();
+    else if (primary !== undefined && mayBurst && random.chance(idlePercent, patience * 100)) {
       // The burst then meets a request in progress.
       this.#clients.askNext(primary);
       this.#burst = { node: primary, fault: random.pick(this.#mix.faults), step: this.#soon() };

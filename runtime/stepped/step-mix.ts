@@ -42,6 +42,8 @@ export interface StepMix {
   readonly triggerPercent: number;
   /** The probability of a burst when a primary's group has nothing to do. */
   readonly idlePercent: number;
+  /** Multiplies the time that an idle group keeps running. Nodes that count ticks need many timers to time out. */
+  readonly patience: number;
   readonly faults: readonly BurstFault[];
   /** The most steps between a trigger and its consequence. */
   readonly delayMax: number;
@@ -61,15 +63,16 @@ interface Abilities {
 }
 
 export function drawStepMix(random: Random, { isTimed, isChangeable }: Abilities): StepMix {
-  const isPossible = (fault: BurstFault): boolean => fault === 'bump' ? !isTimed : fault !== 'change' || isChangeable;
+  const isPossible = (fault: BurstFault): boolean => (fault === 'bump' ? !isTimed : fault !== 'change' || isChangeable);
   // Some bugs need a long stretch of progress, such as several moves of a shard or the life of a lease.
   const isGentle = random.chance(isTimed ? 3 : 1, 5);
+  const isPatient = random.chance(1, 3);
   return {
     per1000: {
       crash: random.pick([0, 0, 2, isGentle ? 0 : 10]),
       regroup: random.pick([0, 0, 5, 15]),
       late: random.pick([5, 20, 50]),
-      timer: random.pick([0, 5, 20, 60]),
+      timer: random.pick(isPatient ? [20, 100, 100] : [0, 5, 20, 60]),
       sync: random.pick([20, 60, 160, 300]),
       change: isChangeable ? random.pick([0, 0, 5, 20]) : 0,
     },
@@ -79,6 +82,7 @@ export function drawStepMix(random: Random, { isTimed, isChangeable }: Abilities
     durationPercent: random.pick([0, 0, 10, 100]),
     triggerPercent: isGentle ? 10 : random.pick([50, 100, 100]),
     idlePercent: isGentle ? 2 : random.pick([10, 30, 70]),
+    patience: isPatient ? 6 : 1,
     // Most bugs need a change of leader, so every mix can isolate a node.
     faults: ['isolate', ...burstFaults.filter((fault) => isPossible(fault) && random.chance(1, 2))],
     delayMax: random.pick([4, 4, 12, 30]),
