@@ -75,7 +75,7 @@ function createCommand(name: CommandName, dispatch: Dispatch): CommandUnknownOpt
     .summary(summary)
     .description(description)
     .helpOption('-h, --help', 'print this help')
-    .configureHelp({ helpWidth: lineWidth() })
+    .configureOutput({ getOutHelpWidth: lineWidth, getErrHelpWidth: lineWidth })
     .allowExcessArguments(takesExtraArguments);
   if (usage !== undefined) command.usage(usage);
   if (examples !== undefined) command.addHelpText('after', () => footerOf(definition));
