@@ -17,8 +17,10 @@ export const checkCommand: typeof checkHere = async (files, options) => {
     return (await import('./check.ts')).checkCommand(files, options);
   }
   const areShort = sources.length > 1 && sources.every(isShort);
-  return withOptimizer(areShort ? { 'interrupt-budget': 2_000_000 } : {}, () => checkHere(files, options));
+  return withOptimizer(areShort ? lessEager : {}, () => checkHere(files, options));
 };
+
+const lessEager = { 'interrupt-budget': 600_000, 'max-inlined-bytecode-size-cumulative': 150 };
 
 const shortBytes = 1 << 18;
 
