@@ -258,10 +258,12 @@ function resultsOf(
   const runs = progress.shortRuns + progress.longRuns;
   // A user who gives the number of rounds has decided how many runs are enough.
   const isTooShort = options.rounds === undefined && runs < runsMin;
+  const tooShort = `the search completed only ${runs} of the ${runsMin} runs that it needs; give it more time with --for`;
   const [reason] = [
     ...(signal.aborted ? ['interrupted'] : []),
-    ...(abandoned.length > 0 ? ['a run did not end'] : []),
-    ...(isTooShort ? [`it completed only ${runs} of the ${runsMin} runs that it needs; give it more time with --for`] : []),
+    // A very short search also gives its last run too little time to end.
+    ...(abandoned.length > 0 ? [isTooShort ? `a run did not end, and ${tooShort}` : 'a run did not end'] : []),
+    ...(isTooShort ? [tooShort] : []),
     ...(progress.validWhole === 0 ? ['no complete run was valid'] : []),
     ...(exploration.doubts.some(({ checker }) => checker === runError) ? ['a run ended in an error'] : []),
     ...(progress.realTime && 2 * progress.unknown > progress.longRuns ? ['most runs were inconclusive'] : []),

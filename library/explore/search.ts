@@ -111,6 +111,10 @@ export class Search {
     if (this.#isExtended) return;
     this.#isExtended = true;
     this.#rounds = Math.min(this.#rounds, 2 * this.exploration.progress.rounds + 2);
+    this.#endSoon(elapsedMs);
+  }
+
+  #endSoon(elapsedMs: number): void {
     if (Number.isFinite(this.#forMs)) this.#forMs = Math.min(this.#forMs, 2 * elapsedMs + 5000);
   }
 
@@ -147,6 +151,8 @@ export class Search {
           this.foundAfterMs.set(finding, performance.now() - this.#beganMs);
           this.#onFinding({ spec: finding.spec, violation: finding.violation });
           const { keepGoing, rounds } = this.#options;
+          // The rest of the round may find a shorter example, but runs that fail to recover can make it very slow.
+          if (!keepGoing && finding.violation.isVisible) this.#endSoon(performance.now() - this.#beganMs);
           this.#isSatisfied ||=
             !keepGoing && (this.#isRealTime || (job.spec.simulator !== undefined && rounds === undefined));
           if (this.#isSatisfied && this.#isRealTime) this.#stop.abort();
