@@ -60,7 +60,12 @@ describe('Ctrl-C', () => {
   });
 
   test('exits immediately with 130 when pressed twice', async () => {
-    const { code, stdout } = await ftest(long, { cwd, oneCore: true, onStderr: interruptAt(/seed 1/, /stopping/) });
+    // A simulation stops within milliseconds, so both signals must be pending at once. Equal ones would be merged.
+    const onStderr = (stderr, kill) => {
+      if (/seed 1/.test(stderr) && !/stopping/.test(stderr))
+        for (const signal of ['SIGSTOP', 'SIGINT', 'SIGTERM', 'SIGCONT']) kill(signal);
+    };
+    const { code, stdout } = await ftest(long, { cwd, oneCore: true, onStderr });
     expect(code).toBe(130);
     expect(stdout).toBe('');
   });
