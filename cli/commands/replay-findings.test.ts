@@ -90,6 +90,18 @@ describe('ftest replay of a folder of schedules', () => {
     expect(stdout).toMatch(/^own\/b\.yaml: reproduced: determinism: /m);
   });
 
+  test('passes steps that serve no op only if they were saved for an invariant', async () => {
+    const idle = `ftest-schedule: 1
+test: { target: raft, nodes: 3, op-timeout: 0.1, seed: 1 }
+faults: [at 0 s any-order]
+ops: [at 0.01 s client 0 read of 0]
+steps: [at 0.02 s deliver n1>n2 renamed]
+`;
+    const folder = folderOf('idle', { 'raft-invariants-1.yaml': idle, 'raft-linearizable-1.yaml': idle });
+    const { stdout } = await ftestHere(['replay', folder, '--json'], { cwd, oneCore: true });
+    expect(JSON.parse(stdout).findings.map(({ valid }) => valid)).toEqual([true, 'unknown']);
+  });
+
   test('reports invalid schedules with their locations, and runs the rest', async () => {
     const folder = folderOf('refused', {
       'a.yaml': 'ftest-schedule: 2\n',

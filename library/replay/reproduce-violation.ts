@@ -83,13 +83,18 @@ async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Att
   }
 }
 
+/** Matches the name under which `storeSchedule` saves a broken invariant. The file does not record its checker. */
+const ofInvariant = /-invariants-\d+(?:-\d+)?\.yaml$/;
+
 /**
- * Whether a schedule of steps kept the invariants, but served too few ops to test anything else. Shrinking removes every
- * op and reply that a broken invariant does not need, so such a schedule could otherwise never pass.
+ * Whether the steps that once broke an invariant now keep it, but serve too few ops to test anything else. Shrinking
+ * removes every op and reply that a broken invariant does not need, so such a schedule could otherwise never pass. Any
+ * other schedule needs its ops to succeed.
  */
 const testsInvariantsOnly = ({ schedule }: TestSpec, { checkers: { invariants, stats } }: Results): boolean =>
   schedule?.steps !== undefined &&
   schedule.ops !== undefined &&
+  (schedule.ops.length === 0 || ofInvariant.test(schedule.file)) &&
   invariants?.valid === true &&
   stats?.valid === 'unknown';
 
