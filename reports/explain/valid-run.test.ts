@@ -39,3 +39,11 @@ test('claims no property for a custom checker or for tolerated losses', () => {
   expect(describeWith({ checkers: { seats: { valid: true }, stats: { valid: true } } }).line).toMatch(/^The seats /);
   expect(describeWith({ checkers: { set: { valid: true, lostCount: 3 } } }).line).toMatch(/^The set /);
 });
+
+test('claims only what a built-in checker has counted', () => {
+  const lineOf = (name, fields) => describeWith({ checkers: { [name]: { valid: true, ...fields } } }).line;
+  expect(lineOf('counter', {})).toMatch(/^The counter /);
+  expect(lineOf('counter', { keys: 2, untestedKeys: 0 })).toMatch(/^Counts /);
+  expect(lineOf('bank', { errorCount: 0 })).toMatch(/^Total /);
+  expect(lineOf('total-queue', { lostCount: 0, missingCount: 2 })).toMatch(/^The total-queue /);
+});

@@ -20,16 +20,19 @@ const generalCheckers: ReadonlySet<string> = new Set([
   ...['nodes', 'perf', 'recovery', 'stats', 'strict', 'thresholds'],
 ]);
 
-/** What a valid verdict of each checker means, whatever its options. */
-const properties: Readonly<Record<string, string>> = {
-  linearizable: 'linearizable',
-  set: 'no acknowledged element lost',
-  'set-full': 'no acknowledged element lost',
-  'total-queue': 'no acknowledged message lost',
-  counter: 'counts within bounds',
-  bank: 'balances correct',
-  'unique-ids': 'all IDs unique',
-  'bounded-staleness': 'reads within the staleness bound',
+/**
+ * The meaning of each checker's valid verdict, and the count that must be zero for it. A valid verdict may have losses
+ * that a target documents or that a crashed op may explain. A custom check with the same name has no such count.
+ */
+const properties: Readonly<Record<string, readonly [property: string, count?: string]>> = {
+  linearizable: ['linearizable'],
+  set: ['no acknowledged element lost', 'lostCount'],
+  'set-full': ['no acknowledged element lost', 'lostCount'],
+  'total-queue': ['no acknowledged message lost', 'missingCount'],
+  counter: ['counts within bounds', 'errorCount'],
+  bank: ['total balance preserved', 'errorCount'],
+  'unique-ids': ['all IDs unique', 'duplicatedCount'],
+  'bounded-staleness': ['reads within the staleness bound'],
 };
 
 const faultFamilies: readonly (readonly [name: string, faults: readonly string[]])[] = [
@@ -65,9 +68,9 @@ function describeProperties(checkers: Results['checkers']): string {
 
 function propertyOf(name: string, verdict: Verdict): string | undefined {
   if (isTransactional(verdict)) return `no violation of ${displayList(verdict.models)}`;
-  // A workload may permit the losses that its target documents.
-  const hasLosses = typeof verdict.lostCount === 'number' && verdict.lostCount > 0;
-  return !hasLosses && Object.hasOwn(properties, name) ? properties[name] : undefined;
+  const [property, count] = Object.hasOwn(properties, name) ? properties[name]! : [];
+  // A built-in checker's verdict on several keys omits the counts.
+  return count === undefined || verdict[count] === 0 || verdict.untestedKeys !== undefined ? property : undefined;
 }
 
 /** Counts how often another node took over as a leader once the faults had begun. */
