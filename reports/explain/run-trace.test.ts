@@ -146,6 +146,15 @@ describe('the steps of nodes', () => {
     expect(finish('n1', 'n1 forgot').text).toContain('n1 crashes. These writes were not durable: put lost 1.');
   });
 
+  test('lists only the lost entries of a torn append', () => {
+    const { log, journal, step, finish } = cluster();
+    const append = { type: 'append', log: 'wal', entries: [7, 8, 9] };
+    step('n1', undefined, [], {}, [append]);
+    log.stored(4e6, 'n1', { ...append, entries: [7] });
+    journal.nodeChanged(change(5, 'down'));
+    expect(finish('n1', 'n1 forgot').text).toContain('not durable: append to wal [8, 9].');
+  });
+
   test('shows the difference between states with the same progress', () => {
     const { step, finish } = cluster();
     const applied = (digest, x) => ({ progress: 4, digest, appliedState: () => ({ x, same: 1 }) });

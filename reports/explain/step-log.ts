@@ -116,6 +116,7 @@ export class StepLog implements Trace {
     const unsynced = this.#nodes.get(node)?.unsynced ?? [];
     const place = unsynced.indexOf(write);
     if (place >= 0) unsynced.splice(place, 1);
+    else if (write.type === 'append') dropTornPrefix(unsynced, write);
     this.#entries.push({ is: 'stored', ...this.#at(atNs), node, write });
   }
 
@@ -143,6 +144,15 @@ export class StepLog implements Trace {
     this.#newest.set(link, place);
     return 'first';
   }
+}
+
+/** Removes the entries that survived a crash from the append that it tore. */
+function dropTornPrefix(unsynced: Write[], { log, entries }: Extract<Write, { readonly type: 'append' }>): void {
+  const place = unsynced.findIndex(
+    (write) => write.type === 'append' && write.log === log && entries.every((entry, i) => entry === write.entries[i]),
+  );
+  const torn = unsynced[place];
+  if (torn?.type === 'append') unsynced[place] = { ...torn, entries: torn.entries.slice(entries.length) };
 }
 
 /** Returns a node's state after a step, from the changes of all its steps. */
