@@ -37,16 +37,19 @@ function hasChanged(folder, sinceMs) {
     readdirSync(folder, { withFileTypes: true }).some((entry) => {
       if (ignored.includes(entry.name)) return false;
       const path = join(folder, entry.name);
-      return entry.isDirectory() ? hasChanged(path, sinceMs) : statSync(path).mtimeMs >= sinceMs;
+      return entry.isDirectory()
+        ? hasChanged(path, sinceMs)
+        : (statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0) >= sinceMs;
     })
   );
 }
 
+const isInstalled = existsSync(new URL('../../node_modules/typescript/package.json', import.meta.url));
+
 // For a git URL, npm runs this script twice: when it installs the clone's dependencies, and when it packs the clone.
 const built = statSync(join(root, 'dist/THIRD-PARTY-LICENCES.txt'), { throwIfNoEntry: false });
-if (built !== undefined && !hasChanged(root, built.mtimeMs)) process.exit(0);
+if (isInstalled && built !== undefined && !hasChanged(root, built.mtimeMs)) process.exit(0);
 
-const isInstalled = existsSync(new URL('../../node_modules/typescript/package.json', import.meta.url));
 // `npm ci` runs this script again, which then finds the dependencies and builds.
 if (!npm(isInstalled ? ['run', 'build'] : installHere)) {
   const remedy = isInstalled ? 'run npm run build there to see why' : 'run npm ci there, then install again';
