@@ -33,6 +33,7 @@ test('counts a leader change only if another node takes over after the first fau
     change(11, 'n2', 'leader'),
   ];
   expect(describeWith({ nodeChanges }).line).toContain(' 1 leader change,');
+  expect(describeWith({ nodeChanges: [change(0, 'n3', 'leader'), ...nodeChanges] }).line).not.toContain('leader');
 });
 
 test('claims no property for a custom checker or for tolerated losses', () => {

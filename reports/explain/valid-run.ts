@@ -76,6 +76,9 @@ function propertyOf(name: string, verdict: Verdict): string | undefined {
 /** Counts how often another node took over as a leader once the faults had begun. */
 function leaderChanges({ nodeChanges }: Results, lines: Lines): number {
   const fromNs = readFaults(lines, []).windows[0]?.startNs ?? Number.POSITIVE_INFINITY;
+  const atFirst = new Map(nodeChanges.filter(({ time }) => time < fromNs).map(({ node, primary }) => [node, primary]));
+  // With several groups, the roles do not show which leader replaces which.
+  if ([...atFirst.values()].filter(Boolean).length > 1) return 0;
   const followers = new Set<string>();
   let [leader, changes]: [string | undefined, number] = [undefined, 0];
   for (const { time, node, role, primary } of nodeChanges) {
