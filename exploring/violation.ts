@@ -71,6 +71,6 @@ function kindOf({ findings, results, exits, violated }: Verdict): string | undef
 const uncaughtErrorOf = ({ log }: NodeExit): string | undefined =>
   log.findLast((line) => /^\w*Error\b/.test(line))?.replace(/\d+/g, '#');
 
-/** Whether two violations have the same checker and kind. Their ops and nodes may differ. */
+/** Whether two violations have the same checker and kind, and are equally visible to clients. Their ops and nodes may differ. */
 export const isSameViolation = (a: Violation, b: Violation | undefined): boolean =>
-  a.checker === b?.checker && a.kind === b.kind;
+  a.checker === b?.checker && a.kind === b.kind && a.isVisible === b.isVisible;

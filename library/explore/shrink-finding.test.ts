@@ -6,7 +6,9 @@ import { defaultSpec, type ScheduleSpec, type TestSpec } from '../../harness/spe
 import { registered } from '../../harness/systems/target-kind.ts';
 import { History } from '../../history/history.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
+import { causalPastOf } from '../../reports/explain/causal-past.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
+import { shrunkFacts } from '../../reports/explain/shrunk-headline.ts';
 import { StepLog } from '../../reports/explain/step-log.ts';
 import { cache } from '../../targets/cache/system.ts';
 import { createRegistry } from '../registry.ts';
@@ -46,6 +48,25 @@ test('names a cause only if shrinking finished and the fault precedes the eviden
   };
   expect(await causeOf(schedule.faults, false)).toBeUndefined();
   expect(await causeOf([...schedule.faults, 'at 5.5 s pause n1'], true)).toBe('Triggered by: kill n1 from 2.000 s.');
+});
+
+test('names a crash as the cause if the restart in the same instant breaks an invariant', () => {
+  const log = new StepLog();
+  const journal = log.watching(unrecorded);
+  const start = { type: 'start', nowMs: 0, incarnation: 1, durable: { values: new Map(), logs: new Map() } };
+  for (const atNs of [0, 5e6]) log.stepped(atNs, 'n1', start, [], { role: 'peer', primary: false, term: 0 });
+  const broken = { name: 'kept', node: 'n1', time: 5e6, reason: 'n1 forgot' };
+  journal.invariantBroken(broken);
+  const history = History.from([]);
+  const past = causalPastOf(
+    { checkers: { invariants: { valid: false } }, brokenInvariants: [broken] },
+    history,
+    log.entries,
+  );
+  const steps = ['n1', 'n2'].map((node) => ({ at: 5e6, step: { does: 'crash', node, kept: 0 } }));
+  expect(shrunkFacts({ history, log: log.entries, past, nodeIds: ['n1', 'n2'], steps }, true)).toEqual({
+    cause: 'Triggered by: crash of n1 at 0.005 s.',
+  });
 });
 
 test('says on which disks a write was when a read missed it', async () => {

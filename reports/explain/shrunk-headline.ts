@@ -8,6 +8,7 @@ import { describeFault } from './fault-clause.ts';
 import { readFaults } from './fault-windows.ts';
 import { describeRequest } from './op-text.ts';
 import { readSpans } from './spans.ts';
+import type { NodeStep } from './step-log.ts';
 import type { TracedRun } from './trace-events.ts';
 
 const causesMax = 5;
@@ -35,7 +36,9 @@ function faultsInPast({ history, past, nodeIds, steps = [] }: TracedRun): readon
     .map((window) => ({ atNs: window.startNs, text: describeFault(window) }));
   const scheduled = steps.flatMap(({ at, step }) => {
     if (step.does !== 'crash' && step.does !== 'bump') return [];
-    if (!all.some(({ node, atNs }) => node === step.node && atNs > at)) return [];
+    // A node may restart in the instant of its crash.
+    const follows = ({ atNs, event }: NodeStep): boolean => atNs > at || (atNs === at && event.type === 'start');
+    if (!all.some((later) => later.node === step.node && follows(later))) return [];
     const what = step.does === 'crash' ? 'crash' : 'clock jump';
     return { atNs: at, text: displayText(`${what} of ${step.node} at ${displayTime(at)}`) };
   });
