@@ -235,7 +235,16 @@ function check(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
         ? lacking
         : (reads.find((call, i) => i > lastRead && invocation[call]! > known) ?? lacking);
       return {
-        lines: [begun, known, present, invocation[first]!, completion[first]!, absent, completion[lacking]!],
+        // Another node's read that has the element proves nothing if it comes later.
+        lines: [
+          begun,
+          known,
+          lastRead !== NONE && completion[reads[lastRead]!]! < absent ? present : NONE,
+          invocation[first]!,
+          completion[first]!,
+          absent,
+          completion[lacking]!,
+        ],
         ...(first !== lacking && { firstShown: completion[first]! }),
         sentence: `${knownSentence(history, element, known)}, but ${read} ${formatWhen(history, absent)}, did not return it.`,
       };

@@ -16,8 +16,8 @@ import type { TestedRun } from '../runs/perform.ts';
 import type { Explainer } from '../runs/stored-run.ts';
 
 const eventsInTerminal = 70;
-/** For a symptom of a broken invariant, which is a finding with a trace of its own. */
-const eventsOfSymptom = 20;
+/** For a long trace of a symptom of a broken invariant, which is a finding with a trace of its own. */
+const eventsOfSymptom = 40;
 const eventsInFile = 5000;
 
 export interface Explanation {
@@ -57,7 +57,8 @@ export class FindingExplainer implements Explainer {
     if (results.headline === undefined) return outcome;
     const run = this.#traced(results, history);
     const isSymptom = this.#followsInvariant && results.brokenInvariants.length > 0;
-    const { lines, omitted } = traceOfRun(run, isSymptom ? eventsOfSymptom : eventsInTerminal);
+    const usual = traceOfRun(run, eventsInTerminal);
+    const { lines, omitted } = isSymptom && usual.omitted > 0 ? traceOfRun(run, eventsOfSymptom) : usual;
     const states = describeStates(run.log, run.past);
     const file = stored.writeTrace(`${[...traceOfRun(run, eventsInFile).lines, '', ...states].join('\n').trimEnd()}\n`);
     const rest = omitted === 0 ? [] : [`This omits ${plural(omitted, 'event')}. A longer trace is in ${file}`];

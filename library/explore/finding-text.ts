@@ -93,12 +93,15 @@ function summaryOf(outcome: TestedRun, schedule: string, terminal: Terminal, has
  */
 function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: ShrunkRun): readonly string[] {
   const early = isInterrupted ? 'was interrupted' : 'timed out';
-  const faults = schedule?.faults.length ?? 0;
+  // Any-order mode without steps only delays the start of the run.
+  const faults = schedule?.faults.filter((text) => !/ (any|in)-order$/.test(text)).length ?? 0;
   const why = isSmallest ? 'they could not be converted to a schedule' : `shrinking ${early}`;
   if (nemesis.length > 0) return [`Some of these faults may be unnecessary, because ${why}.`];
-  if (faults + (schedule?.steps?.length ?? 0) === 0) return ['No fault is needed.'];
+  const steps = schedule?.steps?.length ?? 0;
+  if (faults + steps === 0) return ['No fault is needed.'];
+  const what = steps === 0 ? 'fault' : 'fault and scheduled step';
   return isSmallest
-    ? ['Each fault is needed: the violation disappears if any one is removed.']
+    ? [`Each ${what} is needed: the violation disappears if any one is removed.`]
     : [`Shrinking ${early}, so some of these faults may be unnecessary.`];
 }
 

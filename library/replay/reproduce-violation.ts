@@ -93,8 +93,7 @@ const ofInvariant = /-invariants-\d+(?:-\d+)?\.yaml$/;
  */
 const testsInvariantsOnly = ({ schedule }: TestSpec, { checkers: { invariants, stats } }: Results): boolean =>
   schedule?.steps !== undefined &&
-  schedule.ops !== undefined &&
-  (schedule.ops.length === 0 || ofInvariant.test(schedule.file)) &&
+  (schedule.ops?.length === 0 || ofInvariant.test(schedule.file)) &&
   invariants?.valid === true &&
   stats?.valid === 'unknown';
 

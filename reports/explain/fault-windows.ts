@@ -157,6 +157,8 @@ export class FaultTracker {
   readonly #phases: { name: string; startNs: number }[] = [];
   #open: Open[] = [];
   #invoked: Op | undefined;
+  /** In Jepsen's older tests, a bare `start` and `stop` toggle the fault. This is the one that came first. */
+  #toggle: string | undefined;
   #lastNs = 0;
   #lastLine = 0;
 
@@ -203,6 +205,7 @@ export class FaultTracker {
   #happened(invoked: Op, completed: Op): void {
     // `settle` only waits, so it is not a fault.
     if (invoked.f === 'settle') return;
+    if (this.#toggled(invoked, completed)) return;
     const fields = fieldsOf(invoked.value);
     const nodes = strings(fields.nodes);
     if (!(invoked.f in inverses) && !invoked.f.startsWith('stop-')) {
@@ -226,6 +229,19 @@ export class FaultTracker {
       return;
     }
     this.#close((open) => endedBy(open, invoked.f, nodes), completed);
+  }
+
+  /** Returns false if the op is not a bare `start` or `stop`, or if it restarts killed nodes. */
+  #toggled({ f, value, time: startNs, index: from }: Op, completed: Op): boolean {
+    if (value !== null || (f !== 'start' && f !== 'stop')) return false;
+    if (this.#closed.length + this.#open.length === 0) this.#toggle ??= f;
+    if (this.#toggle === undefined) return false;
+    if (f !== this.#toggle) this.#close((open) => open.f === this.#toggle, completed);
+    else if (!this.#open.some((open) => open.f === f)) {
+      const detail = typeof completed.value === 'string' ? completed.value : '';
+      this.#open.push({ f, label: `nemesis ${f}`, detail, startNs, from, nodes: [], left: new Set() });
+    }
+    return true;
   }
 
   /** Starts a new window at each upgrade step, because the mix of versions changes. */

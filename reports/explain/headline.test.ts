@@ -15,6 +15,7 @@ import { renderJunit } from '../ci/junit.ts';
 import { renderSummary } from '../terminal/terminal.ts';
 import { sampleRun } from '../testing/sample.ts';
 import { headlineOf, withHeadline } from './headline.ts';
+import { missedWrite } from './missed-write.ts';
 
 type Draft = Omit<Op, 'index' | 'time'>;
 
@@ -304,4 +305,34 @@ test('a restart in the same instant as a stale read is not blamed for it', () =>
     return headlineOf({ checkers, nodeChanges }, history)?.line;
   };
   expect([3.5e6, 4e6].map(lineWithStartAt)).toEqual(['Acknowledged write missing on n2', 'Stale read on n2']);
+});
+
+test("Jepsen's bare start and stop are the beginning and the end of a fault", () => {
+  const stale = [op(1, 'write', 1), op(2, 'read', null, null)];
+  expect(ofRegister(fault('start'), ...stale, fault('stop')).context).toContain('nemesis start');
+  expect(ofRegister(fault('start'), fault('stop'), ...stale).context).toMatch(/^No fault/);
+  expect(ofRegister(kill, fault('start'), ...stale).context).not.toContain('nemesis start');
+});
+
+test('a lost element is blamed on the node that lacks it, even if another reads it later', () => {
+  const finalReads = [...op(1, 'read', null, []), ...op(2, 'read', null, [7])];
+  const history = historyOf([...op(1, 'add', 7), ...fault('phase', 'final-reads'), ...finalReads]);
+  expect(headlineOf({ checkers: { 'set-full': checkSetFull(history) } }, history).nodes).toEqual(['n1']);
+});
+
+test('the window of a lost write ends at the first read that lacks it', () => {
+  const reads = [[7], [], [], []].flatMap((elements) => op(2, 'read', null, elements));
+  const history = historyOf([...op(1, 'add', 7), ...reads]);
+  const { window, ops } = headlineOf({ checkers: { 'set-full': checkSetFull(history) } }, history);
+  expect([window, ops]).toEqual([{ fromNs: 1e6, toNs: 6e6 }, [0, 2, 4, 8]]);
+});
+
+test('a read of the newest value is never called stale, whatever order of versions a cycle assumes', () => {
+  const txn = (process, f, value) => op(process, 'txn', [[f, 1, f === 'r' ? null : value]], [[f, 1, value]]);
+  const history = historyOf([...txn(1, 'w', 7), ...txn(2, 'w', 8), ...txn(3, 'r', 8), ...txn(4, 'r', 7)]);
+  const steps = [
+    { kind: 'rw', key: 1, from: 4, to: 0 },
+    { kind: 'rw', key: 1, from: 6, to: 2 },
+  ];
+  expect(missedWrite({ steps }, 'realtime', history).reader.process).toBe(4);
 });

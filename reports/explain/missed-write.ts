@@ -51,6 +51,15 @@ function ofStep(missed: StepEvidence, isKept: 'process' | 'realtime', lines: Lin
   if (written === undefined) return undefined;
   const isList =
     lists.some(isArray) || microOps(writer.input).some((one) => isOn(key, one) && nameOf(one[0]!) === 'append');
+  // In a contradictory history, the inferred order of versions may make the newer value look older.
+  const isOlder =
+    seen === null ||
+    readsOf(writer, key).some((read) => valuesEqual(read, seen)) ||
+    spans.some(
+      (span) =>
+        (span.completion ?? lines.length) < writer.index && writesOf(span, key).some((value) => has(seen, value)),
+    );
+  if (!isList && !isOlder) return undefined;
   const later = spans.filter(({ index, type }) => type === 'ok' && index > writer.completion!);
   const newer = later.flatMap((span) => writesOf(span, key));
   const reads = later.flatMap((span) => readsOf(span, key));

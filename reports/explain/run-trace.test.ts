@@ -134,7 +134,18 @@ describe('the steps of nodes', () => {
     step('n2', ask, [], { term: 2, count: 2 });
     const { text } = finish('n2', 'n2 counted more than n1 asked for');
     expect(text).not.toContain('n3 receives');
+    expect(text).toContain('send ask to n2; send aside to n3\n');
     expect(text).toMatch(/n2 receives ask from n1 \(a duplicate, sent at 0\.004 s in term 1\)\n +count 1 → 2\n.*rule/);
+  });
+
+  test('says which messages had not arrived', () => {
+    const { step, finish } = cluster();
+    const [ask] = step('n1', undefined, [
+      ['n2', 'ask'],
+      ['n3', 'ask'],
+    ]);
+    step('n2', ask);
+    expect(finish('n2', 'n2 is wrong').text).toContain('send ask to n2 and n3 (not received by n3)');
   });
 
   test('lists the writes that a crash lost, and no others', () => {

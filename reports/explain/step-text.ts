@@ -61,7 +61,9 @@ export function describeChanges(all: readonly FieldChange[]): string {
   const repeats = (change: FieldChange): boolean =>
     change.path.endsWith('progress') &&
     all.some((other) => other !== change && other.from === change.from && other.to === change.to);
-  const changes = all.filter((change) => !isHiddenField(change.path) && !repeats(change));
+  // A list has a path of its own only while it is empty or flat. Its items report the rest.
+  const isListItself = ({ from = '[]', to = '[]' }: FieldChange): boolean => from === '[]' && to === '[]';
+  const changes = all.filter((change) => !isHiddenField(change.path) && !repeats(change) && !isListItself(change));
   const texts = changes.slice(0, changesMax).map(({ path, from, to }) => {
     if (from === undefined) return `${path} = ${to}`;
     return to === undefined ? `${path} (${from}) removed` : `${path} ${from} → ${to}`;
@@ -69,20 +71,25 @@ export function describeChanges(all: readonly FieldChange[]): string {
   return [...texts, ...(changes.length > changesMax ? [`${changes.length - changesMax} more`] : [])].join(', ');
 }
 
-/** Lists the effects in order, as `put vote "n1"; sync; send vote to n1 and n3`. Timers appear only if there is nothing else. */
-export function describeEffects(effects: readonly Effect[]): string {
+/** Lists the effects in order, as `put vote "n1"; sync; send vote to n1 and n3`. Timers appear only if there is nothing else.
+ * `received` has the step's messages that arrived before the violation. */
+export function describeEffects(effects: readonly Effect[], received: readonly Message[]): string {
   const texts: string[] = [];
   let receivers: string[] = [];
+  let missed: string[] = [];
   const others = effects.filter((effect) => !isTimer(effect));
   (others.length > 0 ? others : effects).forEach((effect, i, all) => {
     if (effect.type !== 'send') texts.push(describeEffect(effect));
     else if (isClientId(effect.to)) texts.push(`reply ${effect.body.type}${fieldsOf(effect.body)} to ${effect.to}`);
     else {
       receivers.push(effect.to);
+      if (!received.some(({ dest, body }) => dest === effect.to && body === effect.body)) missed.push(effect.to);
       const next = all[i + 1];
       if (next?.type === 'send' && next.body.type === effect.body.type) return;
-      texts.push(`send ${effect.body.type} to ${displayList([...new Set(receivers)])}`);
-      receivers = [];
+      const by = missed.length === receivers.length ? '' : ` by ${displayList([...new Set(missed)])}`;
+      const fate = missed.length === 0 ? '' : ` (not received${by})`;
+      texts.push(`send ${effect.body.type} to ${displayList([...new Set(receivers)])}${fate}`);
+      [receivers, missed] = [[], []];
     }
   });
   const isRepeatedMark = (text: string, i: number): boolean => text.startsWith('reach ') && texts.indexOf(text) < i;

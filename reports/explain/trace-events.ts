@@ -6,6 +6,7 @@ import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
 import { cut, displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { valuesEqual } from '../../history/value.ts';
+import type { Message } from '../../protocol/message.ts';
 import { type CausalPast, clientOf, isDuring, positionOf } from './causal-past.ts';
 import { describeRequest, describeResponse } from './op-text.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
@@ -62,7 +63,7 @@ export function eventsOf(run: TracedRun): readonly TraceEvent[] {
   const evidence = new Set(past.ops.map(({ index }) => index));
   // The ops between these phases are probes of recovery.
   const spans = readSpans(history).filter(({ index }) => evidence.has(index) || index < heal || index > finalReads);
-  const causes = [...opEvents(spans, past.ops), ...stepEvents(past)];
+  const causes = [...opEvents(spans, past.ops), ...stepEvents(past, run.log)];
   // Every run ends with a heal. Omit it unless something relevant follows.
   const needed = causes.reduce((last, { position }) => Math.max(last, position), heal - 1);
   const end = past.end < Number.POSITIVE_INFINITY || past.ops.length === 0 ? past.end : needed;
@@ -160,7 +161,13 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
 /** How many messages to follow back from a step at which the violation shows. */
 const chainMax = 5;
 
-function stepEvents({ steps, anchors, ops }: CausalPast): readonly TraceEvent[] {
+function stepEvents({ steps, anchors, ops, end }: CausalPast, log: readonly LogEntry[]): readonly TraceEvent[] {
+  const receipts = new Map<NodeStep | undefined, Message[]>();
+  for (const entry of log) {
+    if (entry.is !== 'step' || entry.event.type !== 'message' || entry.sentBy === undefined) continue;
+    if (positionOf(entry) <= end)
+      receipts.set(entry.sentBy, [...(receipts.get(entry.sentBy) ?? []), entry.event.message]);
+  }
   const near = new Set<NodeStep>();
   for (const anchor of anchors) {
     for (let [step, i] = [anchor.sentBy, 0]; step !== undefined && i < chainMax; step = step.sentBy, i++)
@@ -171,33 +178,42 @@ function stepEvents({ steps, anchors, ops }: CausalPast): readonly TraceEvent[] 
   return [...steps].flatMap((step) => {
     // The first start of a node is the same in every run.
     if (step.previous === undefined && !anchors.includes(step)) return [];
-    const common = { position: positionOf(step), atNs: step.atNs, lines: () => describeStep(step), step };
+    const common = {
+      position: positionOf(step),
+      atNs: step.atNs,
+      lines: () => describeStep(step, receipts.get(step) ?? []),
+      step,
+    };
     if (anchors.includes(step)) return { ...common, weight: weights.always };
     if (step.event.type === 'start') return { ...common, weight: weights.notable, kind: 'start' };
     if (step.event.type === 'timer' && step.changes.length === 0 && step.effects.every(isTimer)) return [];
     if (near.has(step) || receivesEvidence(step)) return { ...common, weight: weights.near };
-    return { ...common, ...classify(step) };
+    return { ...common, ...classify(step, end < Number.POSITIVE_INFINITY) };
   });
 }
 
-function describeStep(step: NodeStep): readonly string[] {
+function describeStep(step: NodeStep, received: readonly Message[]): readonly string[] {
   const changes = step.previous === undefined ? '' : describeChanges(step.changes);
   const since = step.event.type === 'start' && changes !== '' ? 'since the crash: ' : '';
-  return [describeEvent(step), `${since}${changes}`, describeEffects(step.effects)].filter((line) => line !== '');
+  return [describeEvent(step), `${since}${changes}`, describeEffects(step.effects, received)].filter(
+    (line) => line !== '',
+  );
 }
 
 /** Steps are of one kind if nodes in one role handle the same type of event in the same way. */
-function classify(step: NodeStep): Pick<TraceEvent, 'weight' | 'kind'> {
+function classify(step: NodeStep, isOfSafety: boolean): Pick<TraceEvent, 'weight' | 'kind'> {
   const { event, effects, changes, role, arrival } = step;
   const hasEffect = changes.length > 0 || effects.some(isWrite);
   const oddity = arrival === 'duplicate' || isFromEarlierTerm(step) || (arrival === 'late' && hasEffect);
   const marks = effects.flatMap((effect) => (effect.type === 'mark' ? effect.name : []));
   const name = event.type === 'message' ? event.message.body.type : event.type === 'timer' ? event.name : '';
+  // A step that changes nothing can explain why the cluster is stuck, but rarely a wrong state.
+  const isIdle = isOfSafety && !hasEffect && !oddity;
   const acts = effects.flatMap((effect) =>
     effect.type === 'send' ? effect.body.type : isWrite(effect) ? effect.type : [],
   );
   return {
-    weight: marks.length > 0 || (oddity && hasEffect) ? weights.notable : weights.typical,
+    weight: marks.length > 0 || (oddity && hasEffect) ? weights.notable : isIdle ? weights.routine : weights.typical,
     kind: JSON.stringify([role, name, oddity, hasEffect, marks, [...new Set(acts)]]),
   };
 }

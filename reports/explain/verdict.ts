@@ -231,7 +231,8 @@ export function describeCost({ tested }: Results): string {
 /** Describes how long elements took to reach every node, which is a measure for comparing designs. */
 export function describePropagation({ checkers }: Results): string {
   const { stableLatencyNs: latencies } = (checkers['set-full'] ?? {}) as Partial<SetFullVerdict>;
-  if (checkers['final-reads'] === undefined || latencies === undefined) return '';
+  // The latencies leave out the elements that never reached every node.
+  if (checkers['final-reads']?.valid !== true || latencies === undefined) return '';
   return `reached all nodes after ${displayMs(latencies.p50 / 1e6)} (median), ${displayMs(latencies.max / 1e6)} (max)`;
 }
 

@@ -16,7 +16,7 @@ const run = {
 
 test.each([1, 2, 3, 5])('%i nodes preserve the invariants and bounded staleness', async (nodes) => {
   const marks = new Set<string>();
-  for (const seed of seeds(5)) {
+  for (const seed of seeds(nodes === 1 ? 20 : 5)) {
     const { results } = await runOnRaft({ ...run, nodes, seed });
     expect([seed, results.valid === false]).toEqual([seed, false]);
     for (const mark of Object.keys(results.marks)) marks.add(mark);

@@ -38,6 +38,8 @@ export class ReadersAndWriters {
     for (const { request, reply } of calls) {
       if (reply?.type === 'write_ok') happened.add((request as unknown as { readonly value: Json }).value);
     }
+    // A value that a later write had read happened too, even if the call of that read was abandoned.
+    for (const value of happened) for (const seen of this.#seen.get(value) ?? []) happened.add(seen);
     const replaced = new Set([...happened].flatMap((value) => this.#seen.get(value) ?? []));
     const expected = JSON.stringify([...happened].filter((value) => !replaced.has(value)).sort());
     return calls.slice(-finalReads).flatMap(({ node, reply }) => {
