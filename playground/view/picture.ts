@@ -118,7 +118,7 @@ function drawNode(
   const isRunning = condition === 'running' && now !== undefined;
   const look = !isRunning ? 'stopped' : now.primary ? 'primary' : /candidate/.test(now.role) ? 'candidate' : 'follower';
   const r = nodeRadius * scale;
-  // Crowded nodes have room only for their names. Their colors and their cards tell the rest.
+  // Crowded nodes show only their names. Their colors and their cards tell the rest.
   const isCrowded = scale < 0.85;
   const role = isRunning && scale === 1 ? now.role : '';
   // The role goes on the side that faces away from the other nodes.

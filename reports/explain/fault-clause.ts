@@ -11,7 +11,7 @@ const listedMax = 3;
 
 /** Returns the faults that were active at some point from history index `from` to `to`. */
 export const faultsWithin = (windows: readonly FaultWindow[], from: number, to: number): readonly FaultWindow[] =>
-  windows.filter((window) => window.from <= to && (!window.healed || window.to >= from));
+  windows.filter((window) => window.from <= to && (!window.healed || window.to > from));
 
 /** Returns a sentence such as `Faults in that time: partition (n1 | n2 n3) from 4.1 s; kill n2 from 5.0 s.` */
 export function describeContext(faults: readonly FaultWindow[]): string {

@@ -10,7 +10,7 @@ import { faultCounts, isTransactional } from './verdict.ts';
 export interface ValidRun {
   /** One line without a final period, such as `Linearizable across 4 partitions and 2 leader changes, 6,117 ops`. */
   readonly line: string;
-  /** What the verdict does not cover, one sentence each. */
+  /** The gaps in the coverage, one sentence each. */
   readonly untested: readonly string[];
 }
 

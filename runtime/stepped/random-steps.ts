@@ -13,7 +13,7 @@
  *   group is idle.
  * - Most faults come in bursts, followed by calm. A burst hits a node just after a trigger, such as a new role, a commit,
  *   or a send with unsynced writes.
- * - A node receives old messages again when it is most likely to mistake them: after it restarts, takes a role, or sends
+ * - A node receives old messages again when it is most likely to misread them: after it restarts, takes a role, or sends
  *   a request that is lost.
  * - Each schedule has its own mix of faults (see step-mix.ts), and its own reaction to each trigger and message type.
  */
@@ -379,7 +379,7 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     if (outcome === 'late' || outcome === 'twice') this.#keep(message);
     if (outcome === 'late' || outcome === 'lost') {
       this.#cluster.lose(position);
-      // The sender may mistake the reply to its previous request for the reply to this one.
+      // The sender may confuse the reply to its previous request with the reply to this one.
       if (random.chance(1, 3)) this.#repeatLink(message.dest, message.src);
     } else this.#cluster.deliver(position);
     return true;

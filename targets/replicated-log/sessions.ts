@@ -110,7 +110,7 @@ export class Sessions {
     return this.#machine.query(this.#state, request);
   }
 
-  /** Like `snapshot`, but for people to read. */
+  /** Returns the content of `snapshot` in a form that people can read. */
   appliedState(): { readonly [part: string]: Json } {
     const sessions = [...this.#sessions].map(([client, { id, index }]) => [client, `request ${id} at ${index}`]);
     const machine = this.#machine.snapshot(this.#state);

@@ -9,7 +9,7 @@ const configs = [{}, small, { ...small, shards: 2, groups: 2 }];
 
 describe('with delayed, lost, and duplicated messages, and crashes', () => {
   const outcomesOf = outcomesWith(
-    seeds(8),
+    seeds(9),
     (nodes, seed) => new Cluster({ nodes, config: configs[seed % configs.length] ?? {} }),
   );
 
