@@ -930,10 +930,12 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
 });
 
 test('under random steps, every acknowledged write survives the crashes', async () => {
-  await runScript(anyOrder, 1, function* () {
+  // Each seed draws its own mix of steps, and some mixes have no crashes.
+  let [crashes, writes] = [0, 0];
+  function* script() {
     const acknowledged: number[] = [];
     yield* inject({ f: 'any-order' });
-    for (let entry = 0; entry < 2000; entry++) {
+    for (let entry = 0; entry < 500; entry++) {
       if ((yield* perform('n1', { effects: [append(entry), sync] })).type === 'ok') acknowledged.push(entry);
       yield* wait(1);
     }
@@ -942,8 +944,11 @@ test('under random steps, every acknowledged write survives the crashes', async 
     yield* wait(1);
     yield* inject({ f: 'start', nodes: ['n1'] });
     const memory = yield* recall('n1');
-    expect(memory.incarnation).toBeGreaterThan(2);
-    expect(acknowledged.length).toBeGreaterThan(100);
     expect(entriesOf(memory)).toEqual(expect.arrayContaining(acknowledged));
-  });
+    crashes += memory.incarnation - 2;
+    writes += acknowledged.length;
+  }
+  for (let seed = 1; seed <= 8; seed++) await runScript(anyOrder, 1, script, seed);
+  expect(crashes).toBeGreaterThan(2);
+  expect(writes).toBeGreaterThan(100);
 });

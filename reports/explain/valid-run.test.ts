@@ -48,3 +48,9 @@ test('claims only what a built-in checker has counted', () => {
   expect(lineOf('bank', { errorCount: 0 })).toMatch(/^Total /);
   expect(lineOf('total-queue', { lostCount: 0, missingCount: 2 })).toMatch(/^The total-queue /);
 });
+
+test('an any-order run has tested crashes only if a node crashed', () => {
+  const untestedWith = (nodeChanges) => describeWith({ faults: { 'any-order': 1 }, nodeChanges }).untested[0];
+  expect(untestedWith([])).toContain('crashes');
+  expect(untestedWith([change(1, 'n1', 'down')])).not.toContain('crashes');
+});

@@ -38,7 +38,7 @@ const properties: Readonly<Record<string, readonly [property: string, count?: st
 const faultFamilies: readonly (readonly [name: string, faults: readonly string[]])[] = [
   ['partitions', ['partition', 'hold', 'any-order']],
   ['packet faults', [...inverses['restore-packets']!, 'any-order']],
-  ['crashes', [...inverses.start!, 'kill-process', 'any-order']],
+  ['crashes', [...inverses.start!, 'kill-process']],
   ['pauses', ['pause', 'pause-process', 'any-order']],
   ['clock faults', [...inverses['reset-clock']!, 'any-order']],
   ['disk faults', [...inverses['restore-disks']!, 'lose-unfsynced', 'torn-write', 'truncate', 'bitflip']],
@@ -91,7 +91,10 @@ function leaderChanges({ nodeChanges }: Results, lines: Lines): number {
   return changes;
 }
 
-function untestedBy({ faults, tested }: Results): readonly string[] {
+function untestedBy({ faults: injected, nodeChanges, tested }: Results): readonly string[] {
+  // The crashes of an any-order run are steps, which are not counted as faults.
+  const hasCrashes = 'any-order' in injected && nodeChanges.some(({ role }) => role === 'down');
+  const faults: Results['faults'] = hasCrashes ? { ...injected, kill: 1 } : injected;
   const missed = faultFamilies.filter(([, kinds]) => !kinds.some((kind) => (faults[kind] ?? 0) > 0));
   const marks = tested?.marksNotReached ?? [];
   const listed = marks.length > marksMax ? [...marks.slice(0, marksMax), `${marks.length - marksMax} more`] : marks;

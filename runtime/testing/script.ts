@@ -132,7 +132,7 @@ class ScriptDecider implements Decider {
 }
 
 /** Returns a test with `nodes` puppets. */
-function puppetTest(nodes: number): Test {
+function puppetTest(nodes: number, seed = 1): Test {
   return {
     spec: {
       target: puppet.name,
@@ -145,7 +145,7 @@ function puppetTest(nodes: number): Test {
       timeLimitMs: 0,
       opTimeoutMs: 0,
       nemesisIntervalMs: 0,
-      seed: 1,
+      seed,
       bug: null,
       options: {},
     },
@@ -170,10 +170,10 @@ export interface ScriptedRun {
 export type ScriptOf = (view: ClusterView, heard: () => readonly string[]) => Script;
 
 /** Runs a script on `nodes` puppets. Rejects if the script throws, for example on a failed expectation. */
-export async function runScript(runtime: Runtime, nodes: number, script: ScriptOf): Promise<ScriptedRun> {
+export async function runScript(runtime: Runtime, nodes: number, script: ScriptOf, seed = 1): Promise<ScriptedRun> {
   const logLines: string[] = [];
   const execution = await runtime.execute({
-    test: puppetTest(nodes),
+    test: puppetTest(nodes, seed),
     journal: {
       record() {},
       log: (node, _time, text) => logLines.push(`${node} ${text}`),
