@@ -948,7 +948,7 @@ test('under random steps, every acknowledged write survives the crashes', async 
     crashes += memory.incarnation - 2;
     writes += acknowledged.length;
   }
-  for (let seed = 1; seed <= 8; seed++) await runScript(anyOrder, 1, script, seed);
+  for (let seed = 1; seed <= 24; seed++) await runScript(anyOrder, 1, script, seed);
   expect(crashes).toBeGreaterThan(2);
   expect(writes).toBeGreaterThan(100);
 });
