@@ -3,6 +3,8 @@
 import { CommanderError } from 'commander';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
+import { failureClasses } from '../harness/diagnostics/failures.ts';
+import { maskSecrets } from '../harness/secrets.ts';
 import { displayText } from '../history/display.ts';
 import { commandNames } from '../library/command-names.ts';
 import type { CommandName } from '../library/options/definition.ts';
@@ -47,6 +49,7 @@ const badInputErrors = new Set([
   'SpecError',
   'ProgramNotStarted',
   'ProgramFailed',
+  'ProgramHung',
   'StoreNotWritable',
   'NotARun',
   'HistoryError',
@@ -54,7 +57,7 @@ const badInputErrors = new Set([
 ]);
 
 /** Errors whose message is sufficient without a stack trace. */
-const explainedErrors = new Set(['StoreFailed', 'DiskFull', 'RuntimeFailed', 'TargetFailed', 'WorkerEnded']);
+const explainedErrors = new Set(['StoreFailed', 'DiskFull', ...Object.keys(failureClasses)]);
 
 /**
  * Matches lines that GitHub would execute as workflow commands. An error can quote a node's log, which must stay text.
@@ -63,7 +66,7 @@ const commandsOfGithub = /^\s*(?=::|##\[)/gm;
 
 function printError(given: string): void {
   // Escape control characters in the user's text, but keep its line breaks.
-  const text = given.replace(/[^\t\r\n]+/g, displayText);
+  const text = maskSecrets(given).replace(/[^\t\r\n]+/g, displayText);
   process.stderr.write(`ftest: ${isOnGithub() ? text.replaceAll(commandsOfGithub, '| ') : text}\n`);
   annotate([{ message: `ftest: ${text}` }]);
 }
@@ -85,7 +88,8 @@ export function codeOfFailure(error: unknown): ExitCode {
   }
   printError(explainedErrors.has(name) ? message : `ftest itself failed: ${message} (FTEST_DEBUG=1 prints the stack)`);
   if (process.env.FTEST_DEBUG === '1') {
-    for (let each = error; each instanceof Error; each = each.cause) process.stderr.write(`${each.stack}\n`);
+    for (let each = error; each instanceof Error; each = each.cause)
+      process.stderr.write(maskSecrets(`${each.stack}\n`));
   }
   return exitCodes.harnessFailed;
 }

@@ -1,5 +1,6 @@
 /** A job of `explore`: a series of runs with the same settings and consecutive seeds. */
 
+import { isNodeFailure, ProgramNotStarted } from '../harness/diagnostics/failures.ts';
 import type { Journal, LineCoverage } from '../harness/ports.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import type { Results } from '../harness/results.ts';
@@ -228,9 +229,9 @@ async function attempt(spec: TestSpec, perform: Perform, isTwice: boolean, evenL
     await perform(spec, { ...discardingJournal, record: (op) => void second.push(op) });
     return { results, violation: firstDifference(first, second, spec) ?? violationOf(results, evenLimits) };
   } catch (error) {
-    if (!(error instanceof Error) || error.name === 'SpecError') throw error;
+    if (!isNodeFailure(error) && !(error instanceof ProgramNotStarted)) throw error;
     const reason = displayText(error.message.trim().replace(/\s*\n\s*/g, ' '));
-    if (error.name === 'ProgramNotStarted') return { notStarted: reason };
+    if (error instanceof ProgramNotStarted) return { notStarted: reason };
     return { violation: { checker: 'nodes', kind: 'threw', reason, isVisible: false } };
   }
 }

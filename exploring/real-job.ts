@@ -2,6 +2,7 @@
  * A job of `explore`, `shrink`, or `replay` in real time: one run. It cannot be repeated exactly, so a finding carries the
  * whole run.
  */
+import { isDefinitionFailure } from '../harness/diagnostics/failures.ts';
 import { isOverloaded, timingCheckers } from '../harness/load.ts';
 import type { Journal } from '../harness/ports.ts';
 import type { Results } from '../harness/results.ts';
@@ -42,8 +43,8 @@ export function realViolationOf(results: Results, includeLimitations: boolean): 
 
 /**
  * Runs a job. With `wanted`, known limitations count as violations. Without it, a violation that depends on speed counts on
- * an overloaded machine only if the same faults cause a violation again. An error other than bad input makes the run
- * inconclusive.
+ * an overloaded machine only if the same faults cause a violation again. An error makes the run inconclusive, unless it
+ * comes from the test's definition.
  */
 export async function runRealJob({ spec, wanted }: Job, perform: Perform): Promise<JobReport> {
   const tally = new Tally();
@@ -98,7 +99,7 @@ async function attempt(spec: TestSpec, perform: Perform, includeLimitations: boo
     const recording = { results, history: [...encodeHistory(history)].join(''), logs };
     return { ...run, finding: { spec, violation, recording } };
   } catch (error) {
-    if (!(error instanceof Error) || ['SpecError', 'BadInput'].includes(error.name)) throw error;
+    if (!(error instanceof Error) || isDefinitionFailure(error)) throw error;
     return failedJob(spec, error.message, hasBegun ? runError : startUp);
   }
 }

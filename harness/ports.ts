@@ -214,6 +214,10 @@ export interface Execution {
   readonly coverage?: Readonly<Record<string, boolean>>;
   /** The fraction of the run in which the machine had no CPU time to spare. Absent in simulated time. */
   readonly cpuSaturation?: number;
+  /** The fraction of the run in which ftest's own process was waiting for a CPU. Absent in simulated time. */
+  readonly cpuStarvation?: number;
+  /** The errors in the history that a client threw instead of returning an outcome. Absent for state machines. */
+  readonly thrownErrors?: readonly string[];
   /** Warnings for the user, one sentence each. */
   readonly remarks?: readonly string[];
   /** The last log lines of each node, if a verdict may need to quote them. */

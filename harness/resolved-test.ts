@@ -1,4 +1,5 @@
 /** Resolves the names in a `TestSpec` through a `Registry`, validates the result, and assembles the run. */
+
 import type { Checker, Verdict } from '../checkers/checker.ts';
 import { availability } from '../checkers/properties/availability.ts';
 import { convergence } from '../checkers/properties/convergence.ts';
@@ -35,6 +36,7 @@ import { recoveryChecker, withRecovery } from './recovery-phases.ts';
 import { scheduledFaults } from './schedule/scheduled-faults.ts';
 import { addedOps, scheduledOps } from './schedule/scheduled-ops.ts';
 import { isAskStep } from './schedule/step-syntax.ts';
+import { registerEnvironment } from './secrets.ts';
 import {
   budgetOf,
   countedNodesOf,
@@ -44,6 +46,7 @@ import {
   SpecError,
   type TestSpec,
 } from './spec.ts';
+import { checkUnmasked, registerSecretsOf } from './spec-secrets.ts';
 import { operationsOf } from './systems/container-system.ts';
 import { checkDisposable } from './systems/external-cluster.ts';
 import { checkHaproxy } from './systems/haproxy.ts';
@@ -213,6 +216,12 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
       ? lookUp('target', given.target, registry.targets)
       : programSystem(given, given.program, [...registry.services.keys()]);
   const spec = withSimulator(withNodeNames(given, system), system);
+  if (system.kind !== 'state-machine') {
+    checkUnmasked(spec);
+    // Clients and local servers inherit this environment.
+    registerEnvironment(process.env);
+    registerSecretsOf(spec);
+  }
   const workload = lookUp('workload', spec.workload, registry.workloads);
   lookUp('runtime', spec.runtime, registry.runtimes);
   checkImage(spec);

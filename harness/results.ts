@@ -1,4 +1,5 @@
 /** The results of a run, as printed by `--json` and stored in results.json. */
+
 import { type Validity, type Verdict, worst } from '../checkers/checker.ts';
 import type { AvailabilityVerdict } from '../checkers/properties/availability.ts';
 import { countFaults } from '../checkers/properties/faults.ts';
@@ -13,6 +14,7 @@ import { type Load, loadOf, withOverloadNoted } from './load.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from './ports.ts';
 import type { Test } from './resolved-test.ts';
 import { defaultNemesisIntervalMs, defaultSpec, programDefaults, type RuntimeName, type TestSpec } from './spec.ts';
+import { maskedSpec } from './spec-secrets.ts';
 import { untestedWarnings } from './systems/container-system.ts';
 import { expectedOutcome, guaranteesUnderDrift, reasonsNeverGuaranteed } from './systems/guarantees.ts';
 import { unnamedStack } from './systems/stack.ts';
@@ -255,8 +257,9 @@ function countOps(history: History): Results['stats'] {
   return counts;
 }
 
-/** Returns the shell command that repeats a run, with its seed and every non-default option. */
-export function reproduceCommand(spec: TestSpec): string {
+/** Returns the shell command that repeats a run, with its seed and every non-default option. Secrets are masked. */
+export function reproduceCommand(given: TestSpec): string {
+  const spec = maskedSpec(given);
   const options = optionsOf(spec).flatMap(([name, value]) => [`--${name}`, ...(value === true ? [] : [String(value)])]);
   const { program } = spec;
   const target = spec.target === unnamedStack && spec.options.compose !== undefined ? [] : [spec.target];

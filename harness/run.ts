@@ -1,4 +1,5 @@
 /** Runs a test in a runtime, records its history, and checks it. */
+
 import { checkSafely, type Verdict } from '../checkers/checker.ts';
 import { noCommandCompleted } from '../checkers/properties/command-exits.ts';
 import { withDigests } from '../checkers/properties/convergence.ts';
@@ -14,6 +15,7 @@ import type { RecordedMessages } from './message-log.ts';
 import type { Decider, Execution, Journal, NodeExit, ProgramFailure, Quiescence, Runtime } from './ports.ts';
 import type { Test } from './resolved-test.ts';
 import { type Results, resultsOf } from './results.ts';
+import { maskSecrets } from './secrets.ts';
 import { SpecError } from './spec.ts';
 import { balancerOf } from './systems/load-balancing.ts';
 import { checkTerms, termInvariants } from './systems/raft-terms.ts';
@@ -52,7 +54,7 @@ export async function runTest(
       builder.push(op);
       journal.record(op);
     },
-    log: (node, time, text) => journal.log(node, time, text),
+    log: (node, time, text) => journal.log(node, time, maskSecrets(text)),
     flush: () => journal.flush(),
     nodeChanged: (change) => journal.nodeChanged?.(change),
     invariantBroken: (broken) => journal.invariantBroken?.(broken),

@@ -1,4 +1,5 @@
 /** The JSON form of a test, as stored in test.json and sent to workers. */
+
 import { BadInput } from './diagnostics/bad-input.ts';
 
 /** The largest seed. The smallest is 0. */

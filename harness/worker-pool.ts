@@ -1,8 +1,11 @@
 /** Pools of workers, each of which runs one job at a time. */
+
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import { BadInput, type BadInputCode } from './diagnostics/bad-input.ts';
+import { failureClasses, WorkerEnded } from './diagnostics/failures.ts';
+import { maskSecrets } from './secrets.ts';
 import { SpecError } from './spec.ts';
 
 /** An error in the form in which it passes between threads. */
@@ -16,18 +19,16 @@ export type WorkerReply<Answer> = { readonly answer: Answer } | { readonly error
 
 export function packError(error: unknown): PackedError {
   const { name, message, code } = (error instanceof Error ? error : new Error(String(error))) as BadInput;
-  return { name, message, code };
+  return { name, message: maskSecrets(message), code };
 }
 
-/** Bad input keeps its class and code. Any other error keeps only its name. */
+/** Bad input and the failures of a run keep their class. Any other error keeps only its name. */
 export function unpackError({ name, message, code }: PackedError): Error {
-  if (name !== 'SpecError' && name !== 'BadInput') return Object.assign(new Error(message), { name });
-  return new (name === 'SpecError' ? SpecError : BadInput)(message, code && { code });
-}
-
-/** A worker thread exited during a job. ftest's code never does that, so the cause is in the target. */
-export class WorkerEnded extends Error {
-  override readonly name = 'WorkerEnded';
+  if (name === 'SpecError' || name === 'BadInput') {
+    return new (name === 'SpecError' ? SpecError : BadInput)(message, code && { code });
+  }
+  const Failure = Object.hasOwn(failureClasses, name) ? failureClasses[name] : undefined;
+  return Failure === undefined ? Object.assign(new Error(message), { name }) : new Failure(message);
 }
 
 export interface Pool<Job, Answer> {

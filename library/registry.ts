@@ -1,8 +1,10 @@
 /** The registry of all targets, services, workloads, nemeses, and runtimes. */
+
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Announce } from '../harness/ports.ts';
 import type { Nemesis, Registry, Workload } from '../harness/resolved-test.ts';
+import { maskSecrets } from '../harness/secrets.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { AnySystem } from '../harness/systems/container-system.ts';
 import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
@@ -28,7 +30,7 @@ function abandon(run: string): void {
 const configArguments = ({ config }: TestSpec): readonly string[] =>
   config === undefined ? [] : [`--config=${config}`];
 
-const say: Announce = (words) => void process.stderr.write(words);
+const say: Announce = (words) => void process.stderr.write(maskSecrets(words));
 
 /** Aliases of target names. */
 const shortNames: ReadonlyMap<string, string> = new Map([

@@ -1,5 +1,7 @@
 /** Custom nemeses. */
+
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
+import { attributedTo } from '../harness/diagnostics/failures.ts';
 import { checkFieldTypes } from '../harness/diagnostics/field-types.ts';
 import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/fault.ts';
 import { inversesOf, undoAll } from '../harness/generators/undo-all.ts';
@@ -102,6 +104,7 @@ export function defineNemesis(definition: NemesisDefinition): Nemesis {
   checkFieldTypes(definition, { 'a number': ['nodesMin'] }, wrong);
   const ends = inversesOf(faults);
   const all = [...faults, ...ends];
+  const choose = attributedTo(`the nemesis ${name}`, next);
   return {
     name,
     summary,
@@ -115,7 +118,7 @@ export function defineNemesis(definition: NemesisDefinition): Nemesis {
         isOver: ({ lasts }) => !lasts,
         canBegin: () => true,
         draw({ count }, random, { view }) {
-          const fault = next({ random, count, nodes: nodeIds, running: running(view), primaries: view.primaries() });
+          const fault = choose({ random, count, nodes: nodeIds, running: running(view), primaries: view.primaries() });
           if (!all.includes(fault?.f)) {
             throw wrong(
               `returned an invalid fault ${JSON.stringify(fault)}: expected an object such as { f: '${faults[0]}', … } whose f is one of ${all.join(', ')}`,

@@ -17,6 +17,8 @@ export async function bundlePlayground() {
     legalComments: 'none',
     // Never called in the browser.
     external: ['node:crypto'],
+    // Only error messages use it, to recognize ftest's own files in a stack.
+    define: { 'import.meta.url': '"file:///"' },
     alias: { 'node:timers/promises': './of-node/timers-promises.ts' },
     outdir: 'out',
     write: false,

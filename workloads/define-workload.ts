@@ -1,8 +1,10 @@
 /** Custom workloads. */
+
 import type { Checker, Verdict } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import type { Model } from '../checkers/models/model.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
+import { attributedTo } from '../harness/diagnostics/failures.ts';
 import { checkFieldTypes } from '../harness/diagnostics/field-types.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
@@ -142,6 +144,10 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   };
   for (const probe of probes) draftOf(probe);
   const memory = runMemory(() => ({ count: 0 }));
+  const next = attributedTo(`op of the workload ${name}`, (turn: Turn) => draftOf(definition.op(turn)));
+  const readsAfter = attributedTo(`finalReads of the workload ${name}`, (count: number) =>
+    definition.finalReads!(count).map(draftOf),
+  );
   return {
     name,
     summary,
@@ -150,7 +156,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     // A custom check may depend on the final reads.
     ...(check === undefined ? { judgesAnyOps: true } : {}),
     create: ({ spec }) => ({
-      generator: turns({ next: (turn) => draftOf(definition.op(turn)), memory }, 0, []),
+      generator: turns({ next, memory }, 0, []),
       probes: probes.map((probe) => {
         const { f } = draftOf(probe);
         // A custom read may return everything that the run wrote.
@@ -158,7 +164,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
       }),
       ...(definition.finalReads === undefined
         ? {}
-        : { finalReads: lastReads(spec, (context) => definition.finalReads!(memory(context).count).map(draftOf)) }),
+        : { finalReads: lastReads(spec, (context) => readsAfter(memory(context).count)) }),
       checkers: checkersOf(definition),
     }),
   };
@@ -168,7 +174,7 @@ function checkersOf({ name, model, check }: WorkloadDefinition): readonly Checke
   return [
     ...(model === undefined ? [] : [linearizable({ model })]),
     ...(check === undefined ? [] : [{ name, check: (history: History) => checkedVerdict(name, check, history) }]),
-  ];
+  ].map((checker) => ({ ...checker, check: attributedTo(`the workload ${name}`, checker.check) }));
 }
 
 /** Runs a custom check and rejects a result that is not a verdict. */

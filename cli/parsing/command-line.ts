@@ -1,5 +1,10 @@
 /** Formats a command line for display. */
-import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 
-/** Joins the arguments, quoting those that a shell would misread. */
-export const commandLine = (args: readonly string[]): string => ['ftest', ...args.map(shellWord)].join(' ');
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { maskSecrets, registerCommand } from '../../harness/secrets.ts';
+
+/** Joins the arguments, masking secrets and quoting the words that a shell would misread. */
+export function commandLine(args: readonly string[]): string {
+  registerCommand(args);
+  return ['ftest', ...args.map(maskSecrets).map(shellWord)].join(' ');
+}

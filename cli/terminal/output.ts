@@ -1,7 +1,8 @@
 /** Output helpers. Results go to stdout, and everything else goes to stderr. */
+import { maskSecrets } from '../../harness/secrets.ts';
 
 export function printProgress(text: string): void {
-  process.stderr.write(`${text}\n`);
+  process.stderr.write(`${maskSecrets(text)}\n`);
 }
 
 /** Prints a value as one line of JSON. */

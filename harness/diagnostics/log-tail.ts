@@ -1,5 +1,7 @@
 /** Selects the lines of a node's log that a verdict quotes. */
+
 import { isAssertionLine } from '../assertions.ts';
+import { maskSecrets } from '../secrets.ts';
 
 /** The first line of a crash report in Go, Rust, or Java. The stack that follows can be thousands of lines long. */
 const crashLine = /^(?:panic: |fatal error: |thread '.*panicked at |Exception in thread )/;
@@ -16,8 +18,10 @@ export class LogTail {
   #crash: string[] = [];
   #linesSinceCrash = 0;
 
-  push(line: string): void {
-    if (isAssertionLine(line)) return;
+  push(given: string): void {
+    if (isAssertionLine(given)) return;
+    // A quote may cut a line in the middle of a secret, which could not be masked afterwards.
+    const line = maskSecrets(given);
     if (this.#tail.push(line) > tailLinesMax) this.#tail.shift();
     if (crashLine.test(line)) [this.#crash, this.#linesSinceCrash] = [[], 0];
     else if (this.#crash.length === 0) return;

@@ -1,9 +1,12 @@
 import { optionsOf } from '../results.ts';
+import { maskSecrets } from '../secrets.ts';
 import type { TestSpec } from '../spec.ts';
+import { maskedSpec } from '../spec-secrets.ts';
 import { writeSchedule } from './schedule-file.ts';
 
-/** Serializes a test as a schedule file, omitting default options. */
-export function scheduleOf(spec: TestSpec, comment?: string): string {
+/** Serializes a test as a schedule file, omitting default options. Secrets are masked, except in ops. */
+export function scheduleOf(given: TestSpec, comment?: string): string {
+  const spec = maskedSpec(given);
   const options = optionsOf(spec).filter(([name]) => name !== 'schedule');
   return writeSchedule({
     test: [spec.program === undefined ? ['target', spec.target] : ['bin', spec.program.bin], ...options],
@@ -12,6 +15,6 @@ export function scheduleOf(spec: TestSpec, comment?: string): string {
     ops: spec.schedule?.ops,
     addedOps: spec.schedule?.addedOps,
     steps: spec.schedule?.steps,
-    ...(comment === undefined ? {} : { comment }),
+    ...(comment === undefined ? {} : { comment: maskSecrets(comment) }),
   });
 }

@@ -3,6 +3,7 @@ import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { Model } from '../../checkers/models/model.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { locationOf, reasonOf } from '../../harness/diagnostics/error-location.ts';
 import type { Nemesis, Registry, Workload } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { AnySystem } from '../../harness/systems/container-system.ts';
@@ -10,7 +11,6 @@ import { exampleHint } from '../example-hint.ts';
 import { createRegistry } from '../registry.ts';
 import { withStack } from '../spec/stack-target.ts';
 import { defineConfig } from './define-config.ts';
-import { locationOf, reasonOf } from './error-location.ts';
 
 /** The default file names, in order of preference. */
 export const defaultConfigNames = ['ftest.config.ts', 'ftest.config.mts', 'ftest.config.js', 'ftest.config.mjs'];

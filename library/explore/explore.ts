@@ -181,8 +181,8 @@ async function realSpaceOf({ spec, registry, isLocal, given, test }: PreparedTes
 
 async function startQueuedJobs(url: string, perBlock: number, { emit }: Session): Promise<Searchers> {
   const { startQueuePool } = await import('../fleet/queue-pool.ts');
-  const onLonely = (message: string): void => void emit({ type: 'warning', message });
-  const pool = await startQueuePool({ url, task: 'jobs', perBlock, onLonely });
+  const onWarning = (message: string): void => void emit({ type: 'warning', message });
+  const pool = await startQueuePool({ url, task: 'jobs', perBlock, onWarning });
   return {
     width: queuedJobsMax,
     close: () => pool.close(),

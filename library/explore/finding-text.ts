@@ -1,8 +1,10 @@
 /** The explanation of a shrunk finding, as the terminal and `faultTest` show it. */
+
 import type { HitRate } from '../../exploring/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import type { Results } from '../../harness/results.ts';
+import { maskSecrets } from '../../harness/secrets.ts';
 import { displayText, plural } from '../../history/display.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
@@ -60,7 +62,7 @@ function describeRealFinding(
   hasCommands: boolean,
 ): string {
   const faults = spec.schedule?.faults ?? [];
-  const client = spec.options.client === undefined ? '' : ` --client ${shellWord(spec.options.client)}`;
+  const client = spec.options.client === undefined ? '' : ` --client ${shellWord(maskSecrets(spec.options.client))}`;
   const more = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
   const commands = [
     `  replay    ${asTyped(`ftest replay ${schedule}${client}`)}`,

@@ -1,4 +1,5 @@
 /** Shrinks a run that has a violation, and stores the result with its schedule. */
+
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { firstDifference } from '../../exploring/determinism.ts';
@@ -8,6 +9,7 @@ import { shrink } from '../../exploring/shrink.ts';
 import type { HitRate } from '../../exploring/shrink-by-repetition.ts';
 import type { Violation } from '../../exploring/violation.ts';
 import { withDeadline } from '../../harness/deadline.ts';
+import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import { scheduleOf } from '../../harness/schedule/schedule-of.ts';
@@ -140,7 +142,7 @@ export async function storeFinding(
     const difference = firstDifference([...history.ops()], [...(await historyUntilError(named, registry)).ops()], spec);
     return { outcome, history, schedule, violation: difference };
   } catch (error) {
-    if (violation.kind !== 'threw') throw error;
+    if (violation.kind !== 'threw' || !isNodeFailure(error)) throw error;
     const explainer = new FindingExplainer(named, circumstances);
     const history = await historyUntilError(named, registry, explainer);
     explainer.explainError(history);

@@ -3,8 +3,10 @@
  * crashes without an append-only file. The coordinator therefore keeps every block, resends lost ones, and counts each
  * result once.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { Pool } from '../../harness/worker-pool.ts';
+import { unpackError } from '../../harness/worker-pool.ts';
 import { RuntimeFailed } from '../../runtime/failure.ts';
 import { type Answers, type Block, blockOf, type TaskName, type Tasks, unpack } from './block.ts';
 import { connectRedis, queueName } from './redis.ts';
@@ -16,6 +18,8 @@ const pollEveryMs = 2000;
 const pollAfterMs = 5000;
 /** The length of the event stream. Results whose events are trimmed are found by polling. */
 const eventsMax = 500;
+/** An error is reported when this many polls in a row have failed with it. */
+const failedPollsMin = 3;
 
 interface Waiting<Task extends TaskName> {
   readonly question: Tasks[Task]['question'];
@@ -35,8 +39,8 @@ export interface QueuePoolOptions<Task extends TaskName> {
   readonly task: Task;
   /** The number of requests per block, which should amount to a few seconds of work. */
   readonly perBlock: number;
-  /** Called once if no worker is connected. */
-  onLonely(message: string): void;
+  /** Called once if no worker is connected, and once for each error that Redis keeps returning. */
+  onWarning(message: string): void;
 }
 
 /** Connects to the queue. Requests made in the same turn of the event loop share a block. */
@@ -44,7 +48,7 @@ export async function startQueuePool<Task extends TaskName>({
   url,
   task,
   perBlock,
-  onLonely,
+  onWarning,
 }: QueuePoolOptions<Task>): Promise<Pool<Tasks[Task]['question'], Tasks[Task]['answer']>> {
   type Question = Tasks[Task]['question'];
   type Answer = Tasks[Task]['answer'];
@@ -101,7 +105,7 @@ export async function startQueuePool<Task extends TaskName>({
     for (const [i, { resolve, reject }] of take(id).entries()) {
       const reply = answers[i]!;
       if ('answer' in reply) resolve(reply.answer);
-      else reject(Object.assign(new Error(reply.error.message), { name: reply.error.name }));
+      else reject(unpackError(reply.error));
     }
   }
 
@@ -116,17 +120,17 @@ export async function startQueuePool<Task extends TaskName>({
   async function recover(id: string, gone: Outstanding<Task>): Promise<void> {
     const job = await queue.getJob(id);
     if (!outstanding.has(id) || isClosed) return;
-    gone.sinceMs = performance.now();
     if (job === undefined) await add(id, gone);
     else if (job.failedReason !== undefined && job.finishedOn !== undefined) failed(id, job.failedReason);
     else if (job.finishedOn !== undefined) answered(id, job.returnvalue);
+    gone.sinceMs = performance.now();
   }
 
   async function poll(): Promise<void> {
     const missed = [...outstanding].filter(([, { sinceMs }]) => performance.now() - sinceMs > pollAfterMs);
     if (missed.length === 0) return;
     if (!hasAnswered && (await queue.getWorkersCount()) === 0) {
-      onLonely(`no worker is connected to the queue at ${place}: start one with ftest worker and the same URL`);
+      onWarning(`no worker is connected to the queue at ${place}: start one with ftest worker and the same URL`);
       hasAnswered = true;
     }
     await Promise.all(missed.map(([id, gone]) => recover(id, gone)));
@@ -143,9 +147,21 @@ export async function startQueuePool<Task extends TaskName>({
     signals.add(signal);
   }
 
+  let failedPolls = 0;
+  const reported = new Set<string>();
+  function pollFailed(error: Error): void {
+    if (isClosed || ++failedPolls < failedPollsMin || reported.has(error.message)) return;
+    reported.add(error.message);
+    onWarning(`the queue at ${place} keeps failing, so no work can be sent: ${error.message}`);
+  }
+
   let looking = Promise.resolve();
   const timer = setInterval(() => {
-    looking = looking.then(poll).catch(() => {});
+    // Commands wait for a reconnection instead of failing.
+    if (redis.status !== 'ready') pollFailed(new Error('the connection is lost'));
+    looking = looking.then(poll).then(() => {
+      if (redis.status === 'ready') failedPolls = 0;
+    }, pollFailed);
   }, pollEveryMs);
 
   return {

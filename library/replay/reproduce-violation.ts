@@ -1,7 +1,9 @@
 /** Tests whether a previously found violation still occurs. */
+
 import { availableParallelism } from 'node:os';
 import type { Validity } from '../../checkers/checker.ts';
 import { type Violation, violationOf } from '../../exploring/violation.ts';
+import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
@@ -78,7 +80,7 @@ async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Att
     const valid = results.valid === 'unknown' && testsInvariantsOnly(spec, results) ? true : results.valid;
     return { valid, violation: violationOf(results, true), sha256: results.history.sha256 };
   } catch (error) {
-    if (!(error instanceof Error) || notThrown.has(error.name)) throw error;
+    if (!isNodeFailure(error)) throw error;
     return { valid: false, violation: { checker: 'nodes', kind: 'threw', reason: error.message, isVisible: false } };
   }
 }
@@ -96,6 +98,3 @@ const testsInvariantsOnly = ({ schedule }: TestSpec, { checkers: { invariants, s
   (schedule.ops?.length === 0 || ofInvariant.test(schedule.file)) &&
   invariants?.valid === true &&
   stats?.valid === 'unknown';
-
-/** The names of errors that do not come from the target's nodes. */
-const notThrown = new Set(['AbortError', 'BadInput', 'SpecError', 'WorkerEnded']);

@@ -3,14 +3,24 @@
 import { worst } from '../../checkers/checker.ts';
 import { firstDifference, repeatOneIn } from '../../exploring/determinism.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { locationOf } from '../../harness/diagnostics/error-location.ts';
+import {
+  definitionThrew,
+  ProgramFailed,
+  ProgramNotStarted,
+  RuntimeFailed,
+  TargetFailed,
+  withLocation,
+} from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Journal, Runtime } from '../../harness/ports.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
+import type { Results } from '../../harness/results.ts';
 import { type RunOutcome, runTest } from '../../harness/run.ts';
+import { maskSecrets, withSecretsMasked } from '../../harness/secrets.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { withHeadline } from '../../reports/explain/headline.ts';
 import { withCpuWatch } from '../../runtime/real-time/cpu-watch.ts';
-import { locationOf } from '../config/error-location.ts';
 import { watched } from './step-watchdog.ts';
 
 /** The result of `run`: the results, the history, and the complete spec. */
@@ -19,14 +29,9 @@ export interface TestedRun extends RunOutcome {
   readonly spec: TestSpec;
 }
 
-/** A custom target cannot continue. This is neither a verdict on the target nor a failure of ftest. */
-export class TargetFailed extends Error {
-  override readonly name = 'TargetFailed';
-}
-
 /**
- * Runs the spec, and gives each line to the journal as it happens. Throws a TargetFailed if a target from a config file
- * cannot continue, and kills the process if such a target never returns from a step.
+ * Runs the spec, and gives each line to the journal as it happens. Throws one of the errors in failures.ts if the run
+ * cannot continue, and kills the process if a target from a config file never returns from a step.
  *
  * A Node.js program can leave the simulation unnoticed, so each of its violations and a sample of its other runs are
  * repeated. If the histories differ, the run is at best unknown.
@@ -70,22 +75,38 @@ async function performWith(
   try {
     const measured = capabilitiesOf(spec.runtime).virtualTime ? runtime : withCpuWatch(runtime);
     const outcome = await runTest(test, wrap(measured), journal, signal);
-    return { ...outcome, results: withHeadline(outcome.results, outcome.history), spec };
+    const results = withHeadline(outcome.results, outcome.history);
+    return { ...outcome, results: test.system.kind === 'state-machine' ? results : maskedResults(results), spec };
   } catch (error) {
-    if (spec.simulator !== undefined) throw blameProgram(error);
-    throw spec.config === undefined && spec.program === undefined ? error : blameTarget(error);
+    const blamed = blame(error, spec);
+    if (blamed instanceof Error && maskSecrets(blamed.message) !== blamed.message) {
+      blamed.message = maskSecrets(blamed.message);
+    }
+    throw blamed;
   }
 }
 
-/** Renames the errors that a simulated program causes, so that the command line reports them as bad input. */
-function blameProgram(error: unknown): unknown {
-  const name = error instanceof Error && { RuntimeFailed: 'ProgramNotStarted', Error: 'ProgramFailed' }[error.name];
-  return name ? Object.assign(new Error((error as Error).message, { cause: error }), { name }) : error;
+/** Masks the parts of the results that can quote the system under test. */
+function maskedResults(results: Results): Results {
+  const { checkers, headline, warnings } = results;
+  return {
+    ...results,
+    ...withSecretsMasked({ checkers, ...(headline && { headline }), ...(warnings && { warnings }) }),
+  };
 }
 
-/** Runtimes throw a plain Error if a node throws or crashes. */
-function blameTarget(error: unknown): unknown {
-  if (!(error instanceof Error) || error.name !== 'Error') return error;
-  const place = locationOf(error.cause);
-  return new TargetFailed(place === undefined ? error.message : `${error.message} (${place})`, { cause: error });
+/** Gives a class to an error that the user's target has caused. Runtimes throw a plain Error if a node crashes. */
+function blame(error: unknown, { simulator, config, program }: TestSpec): unknown {
+  if (!(error instanceof Error)) return error;
+  const isPlain = error.constructor === Error && error.name === Error.name;
+  const options = { cause: error };
+  if (simulator !== undefined && error instanceof RuntimeFailed) return new ProgramNotStarted(error.message, options);
+  if (simulator !== undefined && isPlain) return new ProgramFailed(withLocation(error.message, error), options);
+  if (isPlain && (config ?? program) !== undefined)
+    return new TargetFailed(withLocation(error.message, error.cause ?? error), options);
+  // A function that no wrapper covers, such as a target's `describe`, can be recognized only by its stack.
+  const isUnattributed = [TypeError, RangeError, ReferenceError].some((kind) => error instanceof kind);
+  return isUnattributed && config !== undefined && locationOf(error) !== undefined
+    ? definitionThrew(`the code in ${config}`, error)
+    : error;
 }

@@ -12,7 +12,7 @@ import { prepareTest } from '../spec/prepare-test.ts';
 import type { TestedRun } from './perform.ts';
 import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
 import { type RunPool, startRunPool } from './run-pool.ts';
-import { type RunsResults, RunsSum, writeRunsJunit } from './runs-results.ts';
+import { type RunsResults, RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
 import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds } from './seed-search.ts';
 import { readShard, type ShardResults, storeShard } from './shard.ts';
 import { performHeld, rerunStored } from './stored-run.ts';
@@ -64,7 +64,7 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
     { ...subject, spec },
     { ...options, runs: seeds.runs, onOutcome },
     session,
-  );
+  ).catch((error: unknown) => Promise.reject(reportedToJunit(error, subject.spec, junit)));
   if (firstFailure !== undefined) session.emit({ type: 'failure', run: firstFailure });
   const results = sum.results({
     firstFailure: firstFailure?.results ?? null,
@@ -143,8 +143,8 @@ const queuedRunsMax = 512 * runsPerBlock;
 
 async function startQueuedRuns(url: string, { emit }: Session): Promise<RunPool> {
   const { startQueuePool } = await import('../fleet/queue-pool.ts');
-  const onLonely = (message: string): void => void emit({ type: 'warning', message });
-  const pool = await startQueuePool({ url, task: 'runs', perBlock: runsPerBlock, onLonely });
+  const onWarning = (message: string): void => void emit({ type: 'warning', message });
+  const pool = await startQueuePool({ url, task: 'runs', perBlock: runsPerBlock, onWarning });
   return {
     ...pool,
     // A worker loads the custom parts from its own config file, which the command to reproduce must not name.

@@ -1,5 +1,7 @@
 /** `run`: one run of a test. */
+
 import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -14,6 +16,7 @@ import type { Parts } from '../spec/parts.ts';
 import { prepareTest, type SpecFields } from '../spec/prepare-test.ts';
 import { follow } from './follow.ts';
 import { perform, type TestedRun } from './perform.ts';
+import { reportedToJunit } from './runs-results.ts';
 import { createStoredRun, store, withMessagesNearViolation } from './stored-run.ts';
 import { checkStore, checkWritable } from './writable.ts';
 
@@ -91,6 +94,8 @@ export async function run<State, Config, B extends Body, D extends Description>(
       outcome = await store(folder, await withMessagesNearViolation(outcome, registry, stopped), options);
     if (options.junit !== undefined) writeFileSync(options.junit, renderJunit([outcome]));
     return outcome;
+  } catch (error) {
+    throw reportedToJunit(error, spec, options.junit, folder && join(folder.path, 'junit.xml'));
   } finally {
     follower?.stop();
   }

@@ -4,7 +4,7 @@ import { type Validity, worst } from '../../checkers/checker.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { describeUnreached } from '../../harness/tested.ts';
-import { renderJunit } from '../../reports/ci/junit.ts';
+import { renderJunit, renderJunitError } from '../../reports/ci/junit.ts';
 import { describeVerdict } from '../../reports/explain/verdict.ts';
 
 /** A run that was not valid. */
@@ -129,4 +129,14 @@ export function writeRunsJunit(
 ): void {
   const stored = each.map((results) => (results.seed === firstFailure?.seed ? firstFailure : results));
   writeFileSync(path, renderJunit(stored.map((results) => ({ spec: { ...spec, seed: results.seed }, results }))));
+}
+
+/** Writes an error to JUnit files, so that CI shows why the test has no verdict. Returns the error. */
+export function reportedToJunit(error: unknown, spec: TestSpec, ...paths: readonly (string | undefined)[]): unknown {
+  try {
+    for (const path of paths) if (path !== undefined) writeFileSync(path, renderJunitError(spec, error));
+  } catch {
+    // A full disk must not hide the original error.
+  }
+  return error;
 }

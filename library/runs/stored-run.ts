@@ -5,7 +5,9 @@ import { MemoryJournal, unrecorded } from '../../harness/memory-journal.ts';
 import type { Journal } from '../../harness/ports.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
+import { maskSecrets } from '../../harness/secrets.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { maskedSpec } from '../../harness/spec-secrets.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { createRun, type StoredRun } from '../../reports/store/store.ts';
 import type { Session } from '../progress.ts';
@@ -83,9 +85,9 @@ export async function withMessagesNearViolation(
 
 export function createStoredRun(spec: TestSpec, options: StoreOptions, { commandLine }: Origin): StoredRun {
   const run = createRun(options.store, {
-    spec,
+    spec: maskedSpec(spec),
     versions: { ftest: version, node: process.versions.node },
-    commandLine: commandLine ?? reproduceCommand(spec),
+    commandLine: maskSecrets(commandLine ?? reproduceCommand(spec)),
     startedAt: new Date().toISOString(),
   });
   if (options.report) run.messagesFromMs = 0;
@@ -114,7 +116,7 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
       import('../../reports/html/messages.ts'),
       import('../../reports/html/node-logs.ts'),
     ]);
-    const input = { results, spec, history };
+    const input = { results, spec: maskedSpec(spec), history };
     const messages =
       outcome.messages === undefined ? undefined : messagesAround(outcome.messages, momentOfInterest(input));
     if (messages !== undefined) run.writeMessages(messages);

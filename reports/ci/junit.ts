@@ -9,7 +9,9 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { optionsOf, type Results } from '../../harness/results.ts';
+import { maskSecrets } from '../../harness/secrets.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { maskedSpec } from '../../harness/spec-secrets.ts';
 import { displayValue } from '../../history/display.ts';
 import { sentencesOf } from '../explain/headline.ts';
 import {
@@ -137,8 +139,23 @@ function testsuite(results: Results, spec: TestSpec): string {
   ].join('\n');
 }
 
+const documentOf = (suites: readonly string[]): string =>
+  `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="ftest">\n${suites.join('\n')}\n</testsuites>\n`;
+
 /** Renders a complete document with the runs in the given order. */
-export function renderJunit(runs: readonly { readonly results: Results; readonly spec: TestSpec }[]): string {
-  const suites = runs.map(({ results, spec }) => testsuite(results, spec));
-  return `<?xml version="1.0" encoding="UTF-8"?>\n<testsuites name="ftest">\n${suites.join('\n')}\n</testsuites>\n`;
+export const renderJunit = (runs: readonly { readonly results: Results; readonly spec: TestSpec }[]): string =>
+  documentOf(runs.map(({ results, spec }) => testsuite(results, maskedSpec(spec))));
+
+/** Renders a complete document for a test that ended with an error instead of a verdict. */
+export function renderJunitError(spec: TestSpec, error: unknown): string {
+  const text = maskSecrets(error instanceof Error ? error.message : String(error));
+  const suite = [spec.target, spec.workload, ...spec.nemesis].join(' ');
+  const classname = `ftest.${spec.target}.${spec.workload}`;
+  return documentOf([
+    `  <testsuite name="${attribute(suite)}" tests="1" failures="0" errors="1" skipped="0">`,
+    `    <testcase classname="${attribute(classname)}" name="${attribute(`run, ${describeOptions(maskedSpec(spec))}`)}">`,
+    `      <error type="error" message="${attribute(text.split('\n')[0] as string)}">${escapeXml(text)}</error>`,
+    '    </testcase>',
+    '  </testsuite>',
+  ]);
 }

@@ -2,6 +2,7 @@
  * Hosts one node in the simulator, with its incarnations, effect queue, timers, disk, and clocks. The simulation around
  * it delivers messages and advances time.
  */
+import { NodeThrew, withLocation } from '../../harness/diagnostics/failures.ts';
 import type { NodeState } from '../../harness/generators/generator.ts';
 import type { Random } from '../../harness/random.ts';
 import type { Trace } from '../../harness/trace.ts';
@@ -186,7 +187,9 @@ export class NodeHost {
     this.#stoppedByDisk = false;
     this.alive = true;
     this.incarnation++;
-    this.#state = machine.create({ id: this.id, nodeIds: this.#nodeIds, config: this.#config });
+    this.#state = this.#call('create', () =>
+      machine.create({ id: this.id, nodeIds: this.#nodeIds, config: this.#config }),
+    );
     const durable = this.disk.read();
     if (this.#paranoid) for (const log of durable.logs.values()) deepFreeze(log.entries);
     this.#step({ type: 'start', nowMs: this.#nowMs(), incarnation: this.incarnation, durable });
@@ -259,7 +262,9 @@ export class NodeHost {
   /** Reports a failed sync to the node, which either stops or continues without that sync's writes. */
   #syncFailed(sync: RunningSync, error: SyncError): void {
     this.#surroundings.mark('sync-failed');
-    const effects = this.#machine.syncFailed?.(this.#state, { type: 'sync-failed', nowMs: this.#nowMs(), error });
+    const effects = this.#call('sync-failed', () =>
+      this.#machine.syncFailed?.(this.#state, { type: 'sync-failed', nowMs: this.#nowMs(), error }),
+    );
     if (effects === undefined) {
       this.#surroundings.log(this, `stops: a sync failed with ${error}`);
       this.kill();
@@ -450,13 +455,26 @@ export class NodeHost {
     try {
       return this.#machine.step(this.#state, event);
     } catch (error) {
-      const message = error instanceof Error ? error.message : String(error);
       const what = event.type === 'message' ? event.message.body.type : event.type === 'timer' ? event.name : 'start';
-      const seconds = this.#surroundings.now / 1e9;
-      throw new Error(`${this.id} of ${this.#system.name} threw at ${seconds} s, on ${what}: ${message}`, {
-        cause: error,
-      });
+      throw this.#threw(what, error);
     }
+  }
+
+  /** Calls a function of the state machine other than `step`, which is too frequent for a closure. */
+  #call<Result>(what: string, call: () => Result): Result {
+    try {
+      return call();
+    } catch (error) {
+      throw this.#threw(what, error);
+    }
+  }
+
+  #threw(what: string, cause: unknown): NodeThrew {
+    const when = `at ${this.#surroundings.now / 1e9} s, on ${what}`;
+    const message = cause instanceof Error ? cause.message : String(cause);
+    return new NodeThrew(withLocation(`${this.id} of ${this.#system.name} threw ${when}: ${message}`, cause), {
+      cause,
+    });
   }
 
   /** Performs the effects in the range [from, to). */

@@ -6,8 +6,10 @@
  * its node has latency and is never partitioned. A request to a node that is down fails with "connection-refused". A
  * request in flight when its node dies ends with "connection-reset", as `fail` for a read and `info` otherwise.
  */
+
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
-import { brokenInvariant } from '../../harness/broken-invariant.ts';
+import { brokenInvariant, observeStep } from '../../harness/broken-invariant.ts';
+import { NodeThrew } from '../../harness/diagnostics/failures.ts';
 import { beginsFault, type Fault, type FaultName } from '../../harness/fault.ts';
 import type { ClusterView, TriggeredNode } from '../../harness/generators/generator.ts';
 import { allClients, MessageLog } from '../../harness/message-log.ts';
@@ -592,7 +594,8 @@ class Simulation implements SimulationCallbacks {
     const isGuessed = guess >= 0 && guess < this.#nodes.length && (this.#nodes[guess] as NodeHost).id === to;
     const index = isGuessed ? guess : this.#indexOf.get(to);
     if (index === undefined) {
-      if (!isClientId(to)) throw new Error(`${node.id} sent a message to ${to}, which is neither a node nor a client`);
+      if (!isClientId(to))
+        throw new NodeThrew(`${node.id} sent a message to ${to}, which is neither a node nor a client`);
       const latency = clientLatency.draw(this.#clientRandom);
       const reply = { client: to, body };
       this.#messageLog?.left(reply, node.id, allClients, body.type, this.#askedBy(reply));
@@ -660,7 +663,7 @@ class Simulation implements SimulationCallbacks {
     for (let i = 0; i < this.#monitors.length; i++) {
       const watched = this.#monitors[i] as Watched;
       if (watched.broken) continue;
-      const reason = watched.monitor.observe(index, this.#descriptions);
+      const reason = observeStep(watched, index, this.#descriptions);
       if (reason === undefined) continue;
       watched.broken = true;
       const system = nodeSystemOf(this.#session.test);

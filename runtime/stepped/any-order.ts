@@ -10,6 +10,7 @@
 
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { brokenInvariant } from '../../harness/broken-invariant.ts';
+import { isDefinitionFailure, NodeThrew, withLocation } from '../../harness/diagnostics/failures.ts';
 import type { Fault } from '../../harness/fault.ts';
 import type { ClientTurn, ClusterView } from '../../harness/generators/generator.ts';
 import { allClients, MessageLog } from '../../harness/message-log.ts';
@@ -381,11 +382,14 @@ class AnyOrderRun {
   }
 
   #blame(error: unknown): never {
+    if (isDefinitionFailure(error)) throw error;
     // The steps up to the error are its schedule.
     if (this.#steps !== undefined) this.#reportSteps();
     const { name } = this.#session.test.system;
     const message = error instanceof Error ? error.message : String(error);
-    throw new Error(`a node of ${name} threw at ${this.#now / 1e9} s: ${message}`, { cause: error });
+    throw new NodeThrew(withLocation(`a node of ${name} threw at ${this.#now / 1e9} s: ${message}`, error), {
+      cause: error,
+    });
   }
 
   // Observing the nodes.

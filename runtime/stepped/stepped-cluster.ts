@@ -2,6 +2,7 @@
  * A cluster in which the caller chooses every step: which message arrives, which timer fires, which sync completes, and
  * how many unsynced writes survive a crash. It enforces the node contract and makes no choices itself.
  */
+import { observeStep } from '../../harness/broken-invariant.ts';
 import type { MessageAt, Step } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf } from '../../harness/spec.ts';
 import type { Write } from '../../harness/trace.ts';
@@ -395,8 +396,9 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     if (trigger !== undefined) this.observer?.reached(node.id, trigger);
     this.#descriptions[changed] = description;
     this.#onStep?.(changed, description);
-    for (const { name, monitor } of this.#monitors) {
-      const reason = monitor.observe(changed, this.#descriptions);
+    for (const watched of this.#monitors) {
+      const { name } = watched;
+      const reason = observeStep(watched, changed, this.#descriptions);
       if (reason === undefined || this.broken.has(name)) continue;
       this.broken.set(name, reason);
       this.#onBroken?.(name, this.nodeIds[changed] as string, reason);

@@ -1,18 +1,16 @@
 /** Extracts the message and the location from an error in the user's code, which jiti has compiled. */
-import { relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { displayText } from '../../history/display.ts';
 
 /** The format of jiti's syntax errors: the message, then the location. */
 const parseError = /^ParseError: ([^\n]*?)\s*\n\s*(.+:\d+:\d+)\s*$/;
 
-/** Returns the first line of the error's message, without control characters. */
-export function reasonOf(error: unknown): string {
-  if (!(error instanceof Error)) return `it threw ${displayText(String(error))}`;
+/** Returns the first line of the error's message, without control characters. `Error` is named only on request. */
+export function reasonOf(error: unknown, namesClass = false): string {
+  if (!(error instanceof Error)) return `${namesClass ? '' : 'it threw '}${displayText(String(error))}`;
   const [, wrong] = parseError.exec(error.message) ?? [];
   if (wrong !== undefined) return displayText(wrong);
   const [line = ''] = error.message.split('\n');
-  const kind = plainErrors.has(error.name) ? '' : `${error.name}: `;
+  const kind = plainErrors.has(error.name) && !namesClass ? '' : `${error.name}: `;
   return displayText(`${kind}${line}`);
 }
 
@@ -32,15 +30,16 @@ export function locationOf(error: unknown): string | undefined {
   return place === undefined ? undefined : displayText(fromHere(place));
 }
 
-const pathOf = (place: string): string => (place.startsWith('file:') ? fileURLToPath(place) : place);
+/** This file also runs in browsers, so it cannot use node:url and node:path. */
+const pathOf = (place: string): string =>
+  place.startsWith('file://') ? decodeURIComponent(place.slice('file://'.length)) : place;
 
 /** Whether a location is in ftest itself or in a package. */
-const isForeign = (place: string): boolean => place.startsWith(ownFolder) || place.includes('/node_modules/');
-
-const ownFolder = fileURLToPath(new URL('../../', import.meta.url));
+const isForeign = (place: string): boolean =>
+  place.startsWith(pathOf(new URL('../../', import.meta.url).href)) || place.includes('/node_modules/');
 
 /** Makes a path relative if it is inside the current folder. */
 function fromHere(place: string): string {
-  const short = relative(process.cwd(), place);
-  return short.startsWith('..') ? place : short;
+  const folder = `${process.cwd()}/`;
+  return place.startsWith(folder) ? place.slice(folder.length) : place;
 }

@@ -1,0 +1,89 @@
+/**
+ * The errors that end a run without a verdict. Each class says whose failure it is. Only a node's failure may become a
+ * finding, and any error of another class, except a BadInput, is ftest's own.
+ */
+import { BadInput } from './bad-input.ts';
+import { locationOf, reasonOf } from './error-location.ts';
+
+/** A failure of something that a runtime depends on, such as a server that does not start. */
+export class RuntimeFailed extends Error {
+  override readonly name = 'RuntimeFailed';
+}
+
+/** A custom target cannot continue. */
+export class TargetFailed extends Error {
+  override readonly name: string = 'TargetFailed';
+}
+
+/** A state machine threw, or returned an effect that breaks the node contract. */
+export class NodeThrew extends TargetFailed {
+  override readonly name = 'NodeThrew';
+}
+
+/** A function of the user's workload, nemesis, checker, or invariant threw. */
+export class DefinitionThrew extends Error {
+  override readonly name = 'DefinitionThrew';
+}
+
+/** A program in the simulator never became ready. */
+export class ProgramNotStarted extends Error {
+  override readonly name = 'ProgramNotStarted';
+}
+
+/** The simulation of programs cannot continue, for example because a client threw outside any op. */
+export class ProgramFailed extends Error {
+  override readonly name: string = 'ProgramFailed';
+}
+
+/** A node's program in the simulator does not return to its event loop. */
+export class ProgramHung extends ProgramFailed {
+  override readonly name = 'ProgramHung';
+}
+
+/** A worker thread exited during a job. ftest's code never does that, so the cause is in the target. */
+export class WorkerEnded extends Error {
+  override readonly name = 'WorkerEnded';
+}
+
+/** The classes, by the names under which their errors pass between threads. */
+export const failureClasses: Readonly<Record<string, new (message: string) => Error>> = {
+  RuntimeFailed,
+  TargetFailed,
+  NodeThrew,
+  DefinitionThrew,
+  ProgramNotStarted,
+  ProgramFailed,
+  ProgramHung,
+  WorkerEnded,
+};
+
+/** Whether an error is a bug of the system under test. */
+export const isNodeFailure = (error: unknown): error is NodeThrew | ProgramHung =>
+  error instanceof NodeThrew || error instanceof ProgramHung;
+
+/** Whether an error comes from the description of the test, so that every run would end with it. */
+export const isDefinitionFailure = (error: unknown): error is BadInput | DefinitionThrew =>
+  error instanceof BadInput || error instanceof DefinitionThrew;
+
+/** Appends the source line of `cause` in the user's files, if it has one. */
+export function withLocation(message: string, cause: unknown): string {
+  const place = locationOf(cause);
+  return place === undefined ? message : `${message} (${place})`;
+}
+
+/** Returns the error to throw if the user's `part`, such as `the nemesis typo`, threw `cause`. */
+export const definitionThrew = (part: string, cause: unknown): Error =>
+  isDefinitionFailure(cause)
+    ? cause
+    : new DefinitionThrew(withLocation(`${part} threw ${reasonOf(cause, true)}`, cause), { cause });
+
+/** Wraps a function of the user's `part`, so that its errors name the part and the source line. */
+export const attributedTo =
+  <Args extends unknown[], Result>(part: string, call: (...args: Args) => Result) =>
+  (...args: Args): Result => {
+    try {
+      return call(...args);
+    } catch (error) {
+      throw definitionThrew(part, error);
+    }
+  };

@@ -1,0 +1,128 @@
+/**
+ * Masks secret values in the text that ftest prints and stores. docs/reference/store.md states the rule for users.
+ *
+ * The known values belong to the thread rather than to a run, because errors and commands are printed outside any run.
+ */
+
+/** The replacement for a secret. */
+export const secretMask = '***';
+
+/** A shorter value is masked only as the password of a URL, because it would also match ordinary text. */
+const lengthMin = 6;
+/** The oldest values are forgotten beyond this, because a target may generate new ones for each run. */
+const valuesMax = 2000;
+
+/** Default passwords and settings that also occur as ordinary words in logs. */
+const commonWords = new Set(
+  `admin basic bearer cassandra changeme compose database default development disabled docker elastic enabled example false guest
+  localhost mariadb minioadmin mongo mongodb mysql none optional password postgres postgresql production rabbitmq redis
+  required root secret test testing true trust undefined unknown`.split(/\s+/),
+);
+
+const credentialName =
+  /password|passwd|passphrase|secret|credential|(?:api|access|private)_?key|token(?!s|i[sz])|(?:^|_)(?:pass|auth|authorization)(?:_|$)|_(?:key|pwd?)$/;
+/** Names such as `TOKEN_FILE` and `AUTH_URL` hold a setting about a credential. */
+const settingName = /_(?:file|path|dir|sock|url|uri|host|port|user|username|name|method|mode|type|ttl|timeout|header)$/;
+/** The values of names such as `POSTGRES_USER` are in every log, even if a password repeats them. */
+const identityName = /(?:^|_|pg)(?:user|username|db|database|host|hostname)$/;
+
+const passwordInUrl = /(:\/\/[^\s:/@"]*:(?!\d+[?#,]))([^\s/"]+)(?=@)|([?&](?:password|pwd)=)([^\s&;"']+)/gi;
+/** `NAME=value`, `--name=value`, `--name value`, or `Authorization: Bearer value`. The value may be quoted. */
+const namedValue =
+  /(?<![\w-])(?:([\w-]+)=|--([\w-]+) +(?!-)|([\w-]+): +(?:Bearer +|Basic +)?)(?=(?:'([^']*)'|"([^"]*)"|([^\s&;'"]+)))/g;
+
+// Each bundle has its own copy of this module, so the values are shared through a global.
+const shared = globalThis as unknown as Record<symbol, Set<string> | undefined>;
+const valuesKey = Symbol.for('ftest.secrets');
+shared[valuesKey] ??= new Set();
+const values = shared[valuesKey];
+
+/** Turns `apiKey` and `api-key` into `api_key`. */
+const normalized = (name: string): string =>
+  name
+    .replace(/(?<=[a-z])(?=[A-Z])/g, '_')
+    .replace(/[-.]/g, '_')
+    .toLowerCase();
+
+/** Whether the name of a variable or flag suggests that its value is a credential. */
+const isCredentialName = (name: string): boolean =>
+  credentialName.test(normalized(name)) && !settingName.test(normalized(name));
+
+const isCommon = (value: string): boolean => commonWords.has(value.toLowerCase());
+
+/** Masks a value from now on, also if it is escaped for JSON or a URL. Each line of a longer text is masked alone. */
+export function registerSecret(secret: string): void {
+  for (const value of secret.split('\n').map((line) => line.trim())) {
+    if (value.length < lengthMin || isCommon(value) || /^(?:[\d.]{1,9}|\*+|-----.*)$/.test(value)) continue;
+    for (const form of [value, JSON.stringify(value).slice(1, -1), recoded(encodeURIComponent, value)]) {
+      values.delete(form);
+      values.add(form);
+    }
+  }
+  for (const oldest of values) {
+    if (values.size <= valuesMax) break;
+    values.delete(oldest);
+  }
+}
+
+function recoded(convert: (text: string) => string, text: string): string {
+  try {
+    return convert(text);
+  } catch {
+    return text;
+  }
+}
+
+/** Returns the passwords of URLs in a command or a connection string, and the values that follow a credential's name. */
+function secretsIn(text: string): readonly string[] {
+  const passwords = [...text.matchAll(passwordInUrl)].map((match) => (match[2] ?? match[4]) as string);
+  const named = [...text.matchAll(namedValue)].flatMap(([, variable, flag, header, ...forms]) =>
+    isCredentialName((variable ?? flag ?? header) as string) ? (forms.find((form) => form !== undefined) ?? []) : [],
+  );
+  const found = [...passwords, ...passwords.map((password) => recoded(decodeURIComponent, password)), ...named];
+  // A reference such as `$TOKEN` reveals nothing.
+  return found.filter((value) => !/^\$\{?\w+\}?$/.test(value));
+}
+
+/** Registers the secrets in a command line, given as one string or as its words. */
+export function registerCommand(command: string | readonly string[]): void {
+  for (const value of secretsIn(typeof command === 'string' ? command : command.join(' '))) registerSecret(value);
+}
+
+/** Registers the variables whose names suggest a credential, and the secrets inside the values of all variables. */
+export function registerEnvironment(environment: Readonly<Record<string, string | null | undefined>> = {}): void {
+  const variables = Object.entries(environment).filter((entry): entry is [string, string] => Boolean(entry[1]));
+  const identities = variables.filter(([name]) => identityName.test(normalized(name))).map(([, value]) => value);
+  for (const [name, value] of variables) {
+    const secrets = [...(isCredentialName(name) ? [value] : []), ...secretsIn(value)];
+    for (const secret of secrets) if (!identities.includes(secret)) registerSecret(secret);
+  }
+}
+
+/** Replaces the registered values and the passwords of URLs. */
+export function maskSecrets(text: string): string {
+  if (text.length < lengthMin) return text;
+  const present: string[] = [];
+  for (const value of values) if (text.includes(value)) present.push(value);
+  // One secret may contain another.
+  for (const value of present.sort((a, b) => b.length - a.length)) text = text.replaceAll(value, secretMask);
+  if (!text.includes('://')) return text;
+  return text.replace(passwordInUrl, (whole, user, password, parameter, value) =>
+    isCommon(password ?? value) || (password ?? value).startsWith('$') ? whole : `${user ?? parameter}${secretMask}`,
+  );
+}
+
+/** Masks every string in arrays and plain objects. Returns the same value if it contains no secret. */
+export function withSecretsMasked<Data>(data: Data): Data {
+  if (typeof data === 'string') return maskSecrets(data) as Data;
+  if (typeof data !== 'object' || data === null) return data;
+  if (!Array.isArray(data) && Object.getPrototypeOf(data) !== Object.prototype) return data;
+  let copy: Data | undefined;
+  for (const key in data) {
+    const masked = withSecretsMasked(data[key]);
+    if (Object.is(masked, data[key])) continue;
+    copy ??= (Array.isArray(data) ? [...data] : { ...data }) as Data;
+    copy[key] = masked;
+  }
+  return copy ?? data;
+}
