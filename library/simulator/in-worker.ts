@@ -9,8 +9,7 @@ import { unpackError, workerLimits } from '../../harness/worker-pool.ts';
 import { builtFile } from '../built-file.ts';
 import { stepLimitS } from '../runs/step-watchdog.ts';
 import { progressSlots, type Reply, type Request } from './messages.ts';
-
-const checkEveryMs = 500;
+import { checkEveryMs, cpuMsOf, stepTimer } from './stall.ts';
 
 interface Simulator {
   readonly worker: Worker;
@@ -49,7 +48,7 @@ function putBack(simulator: Simulator, key: string): void {
 }
 
 function startSimulator(): Simulator {
-  const progress = new Int32Array(new SharedArrayBuffer(8));
+  const progress = new Int32Array(new SharedArrayBuffer(4 * Object.keys(progressSlots).length));
   const options = { resourceLimits: workerLimits, execArgv: [], workerData: progress };
   // An idle worker can fail only through stray work of a config file, and the next run then starts another.
   return { worker: new Worker(builtFile('library/simulator/worker.js'), options).on('error', () => {}), progress };
@@ -109,15 +108,10 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
   }).finally(() => cleanUp());
 }
 
-/** Calls `onStall` if the counter stands still. It counts checks instead of time, so Ctrl-Z is not a stall. */
 function watch(progress: Int32Array, onStall: () => void): NodeJS.Timeout {
-  const before = Atomics.load(progress, progressSlots.count);
-  let [last, checks] = [before, 0];
+  const slot = (name: keyof typeof progressSlots): number => Atomics.load(progress, progressSlots[name]);
+  const stepMsOf = stepTimer(slot('count'));
   return setInterval(() => {
-    const count = Atomics.load(progress, progressSlots.count);
-    // Starting the worker and loading the config file are not watched.
-    checks = count === last && count !== before ? checks + 1 : 0;
-    last = count;
-    if (checks * checkEveryMs >= stepLimitS * 1000) onStall();
+    if (stepMsOf(slot('count'), cpuMsOf(slot('thread'))) >= stepLimitS * 1000) onStall();
   }, checkEveryMs);
 }

@@ -24,5 +24,5 @@ export interface Reply {
   readonly covered?: LineCoverage | undefined;
 }
 
-/** The slots of the shared counters: the pieces of work begun, and the running node's index or -1 for the clients. */
-export const progressSlots = { count: 0, node: 1 } as const;
+/** The shared counters: the pieces of work begun, the running node's index or -1 for the clients, and the thread's id. */
+export const progressSlots = { count: 0, node: 1, thread: 2 } as const;

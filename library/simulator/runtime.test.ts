@@ -158,6 +158,20 @@ test('a silent leak is reported with the first difference', async () => {
   expect(checkers.determinism).toMatchObject({ valid: 'unknown', reason: mentioning('differ at line') });
 });
 
+test('an unknown newer release of Node runs with a warning, unless a start-up check fails', async () => {
+  const runAfter = (name, code) => {
+    const preload = join(scratch, name);
+    writeFileSync(preload, `Object.defineProperty(process.versions, 'node', { value: '99.0.0' }); ${code}`);
+    const environment = { NODE_OPTIONS: `--require ${preload}` };
+    return ftest([...short.split(' '), '--no-report'], { cwd: shared, environment });
+  };
+  expect(await runAfter('same.cjs', '')).toMatchObject({ code: 0, stdout: mentioning('Node 99.0.0') });
+  expect(await runAfter('changed.cjs', `delete require('os').loadavg`)).toMatchObject({
+    code: 254,
+    stderr: mentioning('Node 99.0.0', 'loadavg'),
+  });
+});
+
 test('the watchdog ends an endless loop', async () => {
   const args = [...short.split(' '), '--target-option', 'bug=loop'];
   const { code, stderr } = await ftest(args, { cwd: shared, environment: { FTEST_STEP_LIMIT: '2' } });

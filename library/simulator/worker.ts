@@ -8,10 +8,12 @@ import { CodeCoverage } from '../../runtime/node-sim/code-coverage.ts';
 import { executePrograms } from '../../runtime/node-sim/execute.ts';
 import { cachedRegistryOf, publicModule } from '../config/config.ts';
 import { type Entry, progressSlots, type Reply, type Request } from './messages.ts';
+import { ownThreadId } from './stall.ts';
 
 const port = parentPort;
 if (port === null) throw new Error('library/simulator/worker.ts runs as a worker thread only');
 const progress = workerData as Int32Array;
+progress[progressSlots.thread] = ownThreadId();
 
 /** Entries are sent in batches, but soon enough for the live view. */
 const sendEveryMs = 50;

@@ -37,6 +37,7 @@ const escapes = [
   ['worker_threads.Worker', `new (require('worker_threads').Worker)('', { eval: true })`],
   ['cluster.fork', `require('cluster').fork()`],
   ['Atomics.waitAsync', 'Atomics.waitAsync(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1)'],
+  ['Atomics.wait', 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)'],
   ['MESSAGEPORT', 'const stream = new ReadableStream(); structuredClone(stream, { transfer: [stream] })'],
   ['fs.watch', `require('fs').watch('.')`],
   ['fs.watch', `require('module')._load('fs').watch('.')`],

@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { errorWith } from '../../dev/testing/error-with.ts';
-import { checkNodeVersion } from './install.ts';
+import { nodeSupportOf } from './node-support.ts';
 import { changeClockRate } from './private/timers.ts';
 import { useCluster } from './testing/cluster.ts';
 
@@ -222,6 +221,11 @@ test('the seed decides random numbers and the order of I/O completions', async (
   expect(await linesOf(7)).toEqual(runs[7]);
 });
 
-test.for(['18.20.0', '23.1.0', '26.0.0'])('Node %s is refused', (version) => {
-  expect(() => checkNodeVersion(version)).toThrow(errorWith('unavailable', version, '20, 22, 24'));
+test.for([
+  ['18.20.0', 'unsupported'],
+  ['23.1.0', 'unsupported'],
+  ['26.0.0', 'supported'],
+  ['27.0.0', 'untested'],
+])('Node %s is %s', ([version, status]) => {
+  expect(nodeSupportOf(version).status).toBe(status);
 });

@@ -11,6 +11,7 @@ import { installRefusals } from './apis/refusals.ts';
 import { installSubscriptions } from './apis/subscriptions.ts';
 import { installThreadPool } from './apis/thread-pool.ts';
 import { installWeakReferences } from './apis/weak-references.ts';
+import { nodeSupportOf, supportedReleasesAdvice } from './node-support.ts';
 import { installErrorRouting } from './private/async-resources.ts';
 import { installFetch } from './private/fetch.ts';
 import { installHttp } from './private/http.ts';
@@ -20,9 +21,6 @@ import { installUdp } from './private/udp.ts';
 import { installZlib } from './private/zlib.ts';
 import { installProcess } from './programs/process.ts';
 import { installOwnCopies } from './programs/shared-objects.ts';
-
-/** The versions on which CI runs the conformance suite. A change in Node's private parts can break it silently. */
-const supportedMajors = [20, 22, 24];
 
 /** Each of these throws if a function or a field that it relies on is missing. */
 const installers = [
@@ -46,27 +44,18 @@ const installers = [
   installOwnCopies,
 ];
 
-/** Throws a SpecError unless the simulator supports this version of Node. */
-export function checkNodeVersion(version: string): void {
-  if (!supportedMajors.includes(Number.parseInt(version, 10))) throw unsupported(version, '');
-}
-
-const unsupported = (version: string, detail: string): SpecError =>
-  new SpecError(
-    `the simulator cannot run programs on Node ${version}${detail}: use the latest release of Node ${supportedMajors.join(', ')}, or a real runtime such as --runtime process`,
-    { code: 'unavailable' },
-  );
-
 let outcome: { readonly error?: SpecError } | undefined;
 
-/** Throws a SpecError if this version of Node is not supported. */
+/** Throws a SpecError if this version of Node is not supported, or if a start-up check fails. */
 export function install(): void {
-  checkNodeVersion(process.versions.node);
+  const support = nodeSupportOf();
+  if (support.status === 'unsupported') throw new SpecError(support.message, { code: 'unavailable' });
   try {
     if (outcome === undefined) for (const installer of [...installers, syncBuiltinESMExports]) installer();
     outcome ??= {};
   } catch (error) {
-    outcome = { error: unsupported(process.versions.node, ` (${(error as Error).message})`) };
+    const message = `the simulator cannot run programs on Node ${process.versions.node}, because a start-up check failed (${(error as Error).message}): ${supportedReleasesAdvice}`;
+    outcome = { error: new SpecError(message, { code: 'unavailable' }) };
   }
   if (outcome.error !== undefined) throw outcome.error;
 }

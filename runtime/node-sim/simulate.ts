@@ -3,6 +3,7 @@ import { Writable } from 'node:stream';
 import type { Execution, Journal, Session } from '../../harness/ports.ts';
 import { LineSplitter } from '../host/wire.ts';
 import { install } from './install.ts';
+import { nodeSupportOf } from './node-support.ts';
 import { observeResources } from './private/async-resources.ts';
 import { unlistTimeouts } from './private/timers.ts';
 import { separateGlobals } from './programs/globals.ts';
@@ -75,7 +76,9 @@ export function simulateSession(
       write: (bytes, _, done) => done(void lines.push(bytes)),
     });
     const execution = await execute({ ...session, journal, signal: controller.signal }, world);
-    return { ...execution, code: { node: process.versions.node, ...digestOfSources(world) } };
+    const support = nodeSupportOf();
+    const remarks = [...(support.status === 'untested' ? [support.message] : []), ...(execution.remarks ?? [])];
+    return { ...execution, remarks, code: { node: process.versions.node, ...digestOfSources(world) } };
   };
   return simulate(session.test.spec.seed, main, { ...supervision, afterBatch });
 }

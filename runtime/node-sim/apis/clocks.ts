@@ -3,6 +3,7 @@ import { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { epochMs } from '../../sim/clock.ts';
+import { refuse } from '../escapes.ts';
 import type { Incarnation } from '../incarnation.ts';
 import { patch, patchValue, running, type Untyped } from '../running.ts';
 
@@ -89,7 +90,9 @@ export function installClocks(): void {
   });
   // Without other threads, a wait can only time out. Programs use it to sleep.
   const wait = patch(Atomics, 'wait', (incarnation, array, index, value, timeoutMs) => {
-    const result = wait(array, index, value, Number.isFinite(timeoutMs) ? 0 : timeoutMs);
+    const result = wait(array, index, value, 0);
+    if (result === 'timed-out' && !(timeoutMs < Number.POSITIVE_INFINITY))
+      refuse(incarnation, 'called Atomics.wait without a timeout');
     if (result === 'timed-out') incarnation.busyUntilNs = incarnation.now + Math.ceil(Math.max(0, timeoutMs) * nsPerMs);
     return result;
   });
