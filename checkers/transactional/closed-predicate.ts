@@ -78,6 +78,7 @@ export function checkClosedPredicate(history: History, options: TransactionalOpt
           key: toJson(ops.keys[read.key]!),
         };
         evidence.set(inference.anomaly, [...examples, example]);
+        if (inference.anomaly === 'internal') evidence.set('missed-own-write', evidence.get('internal')!);
         continue;
       }
       const {

@@ -22,6 +22,8 @@
  * - `predicate-mismatch`: a predicate read returned a row that does not match. It rules out the same models.
  * - `fractured-read`: a transaction sees only some of another's writes. `causality-violation`: a transaction sees
  *   another's write but misses something that the writer had seen. Neither depends on the version order.
+ * - `missed-own-write`: the case of `internal` in which a read lacks the transaction's own write. Adya's histories exclude
+ *   it at every level. It rules out every model above read-committed, for which ftest follows Elle.
  * - `cyclic-versions-process` and `cyclic-versions-realtime`: a cycle in a key's version order with an edge that
  *   assumes process order or real-time order. They rule out only the models that guarantee that order. A cycle with an
  *   edge inferred from a committed transaction writing after a read is a form of G1c, because the write depends on the
@@ -195,10 +197,11 @@ const proscribedAnomalies: Table = {
   'PL-CS': [
     'G1', // Adya
     'G-cursor', // Adya
+    'missed-own-write',
     'lost-update', // Adya, Bailis
   ],
-  'PL-2L': ['G1', 'G-monotonic'], // Adya
-  'PL-MSR': ['G1', 'G-MSR'], // Adya
+  'PL-2L': ['G1', 'G-monotonic', 'missed-own-write'], // Adya
+  'PL-MSR': ['G1', 'G-MSR', 'missed-own-write'], // Adya
   'PL-2+': ['G1', 'G-single'], // Adya
   'PL-FCV': ['G1', 'G-SIb'], // Adya
   'PL-2.99': [
@@ -230,6 +233,7 @@ const proscribedAnomalies: Table = {
     'G2-realtime', // Adya
     'PL-SS-cycle-exists',
   ],
+  'monotonic-atomic-view': ['missed-own-write'], // Biswas
   'read-atomic': [
     'internal', // Cerone
     'G1a', // Cerone

@@ -7,7 +7,7 @@ import type { Verdict } from '../checker.ts';
  * rule out, and evidence for each. Plain JSON. Model and anomaly names follow Elle.
  *
  * `valid` is false if the history violates a requested model. Otherwise it is `'unknown'` if no transaction depends on
- * another, duplicate values make a writer ambiguous, or a prohibited anomaly is undecided.
+ * another, duplicate values make a writer ambiguous, or a search ran out of budget.
  */
 export interface TransactionalVerdict extends Verdict {
   /** The consistency models that were requested. */
@@ -27,9 +27,11 @@ export interface TransactionalVerdict extends Verdict {
   readonly alsoNot: readonly string[];
   /** The prohibited anomalies that the search could neither find nor exclude within its budget. */
   readonly undecided: readonly string[];
+  /** If the search for an order ran out of budget, the strongest weaker model that was proven. */
+  readonly proven?: string;
   /**
    * The basis of a valid verdict. `order` means that an order of all transactions explains every read under the
-   * requested models. `none` means only that no contradiction was found.
+   * requested models. `none` means only that no prohibited cycle exists, for predicates or without inference.
    */
   readonly proof?: 'order' | 'none';
   /**

@@ -1,16 +1,14 @@
 /** Derives the verdict for the requested consistency models from a history's anomalies. */
+import { displayCount } from '../../history/display.ts';
 import type { Validity } from '../checker.ts';
 import { impossibleModels, prohibitedAnomalies } from './consistency-models.ts';
 import type { Evidence, TransactionalVerdict } from './evidence.ts';
-import type { Proof } from './proof/prove.ts';
+import type { Exhausted, Proof } from './proof/prove.ts';
 
 export interface TransactionalOptions {
   /** The consistency models to check, by canonical name or alias. Default: `['strict-serializable']`. */
   readonly consistencyModels?: readonly string[];
-  /**
-   * The total number of edges that the cycle search may visit. The search for an order has a similar limit. Default:
-   * 300,000,000.
-   */
+  /** The number of edges that the cycle search may visit, and so may the search for an order. Default: 300,000,000. */
   readonly budget?: number;
   /** Whether a valid verdict includes the order of the transactions, if one is found. Default: false. */
   readonly order?: boolean;
@@ -61,7 +59,7 @@ export type Prover = () => Proof;
  * Builds the verdict. If no prohibited anomaly was found, calls `prove` to find an order or show that none exists.
  *
  * The verdict is invalid if there is a prohibited anomaly. Otherwise it is unknown if a prohibited anomaly is
- * undecided, the graph is empty, or the check was incomplete. `not` and `alsoNot` reflect all anomalies found,
+ * undecided, the search for an order ran out of budget, the graph is empty, or the check was incomplete. `not` and `alsoNot` reflect all anomalies found,
  * including allowed ones.
  */
 export function buildVerdict(findings: Findings, prove: Prover, showsOrder = false): TransactionalVerdict {
@@ -71,12 +69,18 @@ export function buildVerdict(findings: Findings, prove: Prover, showsOrder = fal
   const proof = hasProhibited(findings.evidence, models) ? undefined : prove();
   const violation = proof?.breach;
   const evidence = new Map(findings.evidence);
+  // It is a case of `internal`, so it is named only if the verdict depends on it.
+  const others = [...evidence.keys()].filter((anomaly) => anomaly !== 'missed-own-write');
+  if (!isBad('missed-own-write') || others.some(isBad)) evidence.delete('missed-own-write');
   if (violation !== undefined) evidence.set(violation.anomaly, [violation.evidence]);
   const found = [...evidence.keys()].sort();
   const bad = found.filter((anomaly) => isBad(anomaly) || anomaly === violation?.anomaly);
   const isProved = proof?.order !== undefined;
   const undecided = isProved ? [] : findings.undecided.filter(isBad).sort();
-  const isOpen = undecided.length > 0 || isEmpty || doubts.length > 0;
+  const exhausted = proof?.exhausted;
+  const proven =
+    doubts.length > 0 ? undefined : exhausted?.ordered.find((model) => !hasProhibited(findings.evidence, [model]));
+  const isOpen = undecided.length > 0 || exhausted !== undefined || isEmpty || doubts.length > 0;
   const valid: Validity = bad.length > 0 ? false : isOpen ? 'unknown' : true;
   const { not, alsoNot } = valid === true ? { not: [], alsoNot: [] } : impossibleModels(found, violation?.models);
   const details = {
@@ -94,20 +98,27 @@ export function buildVerdict(findings: Findings, prove: Prover, showsOrder = fal
     const order = showsOrder && proof?.order !== undefined ? { order: findings.linesOf(proof.order) } : {};
     return { valid, ...rests, ...details, ...order };
   }
-  return { valid, reason: reasonOf(valid, bad, undecided, { ...findings, evidence }), ...details };
+  const reason = reasonOf(valid, bad, undecided, { ...findings, evidence }, exhausted);
+  if (proven === undefined || isEmpty) return { valid, reason, ...details };
+  return { valid, reason: `${reason}; the history is ${proven}, which is weaker`, proven, ...details };
 }
 
 function reasonOf(
   valid: Validity,
   bad: readonly string[],
   undecided: readonly string[],
-  { evidence, models, doubts }: Findings,
+  { evidence, models, doubts, isEmpty }: Findings,
+  exhausted: Exhausted | undefined,
 ): string {
   if (valid === false) {
     const [first] = evidence.get(bad[0]!)!;
     return `not ${models.join(', ')}: ${bad.join(', ')}. ${first!.story.join(' ')}`;
   }
   if (doubts.length > 0) return doubts.join(' ');
+  if (exhausted !== undefined && !isEmpty) {
+    const { budget, models } = exhausted;
+    return `the budget of ${displayCount(budget)} edge visits ran out before ${models.join(' and ')} could be decided (raise it with --budget)`;
+  }
   if (undecided.length > 0) return `the search budget ran out before it could rule out ${undecided.join(', ')}`;
   return 'nothing was tested: no transaction depends on another';
 }

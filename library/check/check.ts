@@ -54,7 +54,7 @@ export interface CheckTransactionsOptions extends CheckOptions {
   readonly writesFollowReads?: boolean;
   /** Infers more about an rw-register than every database guarantees, and reports the assumptions. Default: true. */
   readonly inference?: boolean;
-  /** The most edges that the cycle search may visit. */
+  /** The most edges that the cycle search may visit, and the search for an order. Default: 300,000,000. */
   readonly budget?: number;
 }
 

@@ -66,8 +66,8 @@ export const checkOptions = {
   budget: row(
     'Limits',
     '--budget <n>',
-    types.integer('configurations', 1, 1e12),
-    'the search budget: configurations per key (default: about 4 million), or dependency edges for transactions (300 million)',
+    types.integer('steps', 1, 1e12),
+    'the steps after which a search ends as unknown: configurations (default: 4 million, plus 250 per op if linearizable), or edge visits for transactions (300 million)',
   ),
   timeoutMs: row(
     'Limits',

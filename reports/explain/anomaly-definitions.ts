@@ -16,6 +16,7 @@ const anomalies: Readonly<Record<string, string>> = {
   G1b: 'Intermediate read: a transaction read a value that another transaction overwrote before committing.',
   'future-read': 'A transaction read a value that it did not write until later.',
   G1c: "Circular information flow: transactions read or overwrote each other's writes in a cycle.",
+  'missed-own-write': "A transaction's read does not reflect its own earlier write.",
   internal: "A transaction's read contradicts its own earlier reads or writes.",
   'lost-update':
     "Several transactions read the same version of a key and then wrote to it, so each missed the others' updates.",

@@ -113,7 +113,7 @@ class Search {
     return writer !== NO_WRITER && this.fateOf(writer) === ABORTED;
   }
 
-  /** Finds internal and future-read. */
+  /** Finds internal, missed-own-write, and future-read. */
   withinTransactions(): void {
     const { transactions, previous } = this;
     const { microOps } = transactions;
@@ -124,9 +124,12 @@ class Search {
       if (microOps.kind[m] === APPEND) {
         const early = this.appends.ambiguous.has(microOps.key[m]!) ? -1 : this.readBefore(m);
         if (early >= 0) this.note('future-read', () => this.futureRead(early, m));
-      } else if (broken !== t && microOps.size[m]! >= 0 && !this.isInOrder(m)) {
-        const expected = this.expected(m);
-        if (agrees(listRead(transactions, m), expected)) continue;
+      } else if (microOps.size[m]! >= 0 && !this.isInOrder(m)) {
+        const [list, expected] = [listRead(transactions, m), this.expected(m, true)];
+        if (agrees(list, expected)) continue;
+        const own = this.expected(m, false);
+        if (!agrees(list, own)) this.note('missed-own-write', () => this.internal(m, own));
+        if (broken === t) continue;
         broken = t;
         this.note('internal', () => this.internal(m, expected));
       }
@@ -174,14 +177,14 @@ class Search {
     return early;
   }
 
-  /** Returns the list, or the suffix, that a read must return given its transaction's earlier micro-ops on the key. */
-  private expected(read: number): Expected {
+  /** Returns the list, or the suffix, that a read must return given its transaction's earlier appends, and perhaps reads. */
+  private expected(read: number, repeatsReads: boolean): Expected {
     const { transactions, previous } = this;
     const { microOps, values } = transactions;
     const appended: Value[] = [];
     for (let m = previous[read]!; m >= 0; m = previous[m]!) {
       if (microOps.kind[m] === APPEND) appended.push(values[microOps.value[m]!]!);
-      else if (microOps.size[m]! >= 0) {
+      else if (repeatsReads && microOps.size[m]! >= 0) {
         return { list: [...listRead(transactions, m), ...appended.reverse()], isWhole: true };
       }
     }

@@ -6,11 +6,15 @@
 /** The number of conflicts between restarts. A restart reorders the variables by activity. */
 const restartAfter = 200;
 
+/** The work that is charged for a conflict, and for each literal or clause that its analysis meets. */
+const conflictCost = 500;
+const literalCost = 10;
+
 const NO_CLAUSE = -1;
 
 export class Clauses {
-  /** The total number of conflicts so far. */
-  conflicts = 0;
+  /** The total number of clauses and variables visited, and the cost of the clauses learned. */
+  work = 0;
   private readonly clauses: number[][] = [];
   /** For each learned clause, the clauses from which it was derived. */
   private readonly parents: (readonly number[] | undefined)[] = [];
@@ -86,10 +90,10 @@ export class Clauses {
     this.propagated = Math.min(this.propagated, length);
   }
 
-  /** Returns whether the clauses are satisfiable, or undefined if that takes more than `conflictsMax` new conflicts. */
-  solve(conflictsMax: number): boolean | undefined {
+  /** Returns whether the clauses are satisfiable, or undefined if that takes more than `budget` of new work. */
+  solve(budget: number): boolean | undefined {
     if (this.failed !== NO_CLAUSE) return false;
-    const last = this.conflicts + conflictsMax;
+    const last = this.work + budget;
     this.restart();
     for (let at = 0, since = 0; ; ) {
       const conflict = this.propagate();
@@ -99,7 +103,8 @@ export class Clauses {
           this.failed = conflict;
           return false;
         }
-        if (this.conflicts++ >= last) return undefined;
+        this.work += at;
+        if (this.work >= last) return undefined;
         this.learn(conflict);
         at = 0;
         if (++since < restartAfter) continue;
@@ -125,6 +130,7 @@ export class Clauses {
     while (this.propagated < this.trail.length) {
       const wrong = this.trail[this.propagated++]! ^ 1;
       const watching = this.watchers[wrong]!;
+      this.work += watching.length;
       let kept = 0;
       for (let i = 0; i < watching.length; i++) {
         const number = watching[i]!;
@@ -182,6 +188,7 @@ export class Clauses {
       if (--open === 0) break;
       clause = this.reason[literal >> 1]!;
     }
+    this.work += conflictCost + literalCost * (seen.size + parents.length);
     this.bump *= 1.05;
     if (this.bump > 1e100) {
       this.bump *= 1e-100;

@@ -111,7 +111,7 @@ export class Precedence {
    * `onCycle` receives each cycle's edges in order, and returns true to skip the closing edge or false to stop. Linear,
    * apart from handling cycles.
    */
-  sortTopologically(roots: Int32Array, onCycle: (cycle: readonly Link[]) => boolean): boolean {
+  sortTopologically(roots: Int32Array, onCycle?: (cycle: readonly Link[]) => boolean): boolean {
     const { state, cursor, stack, start, source, position, placed: order } = this;
     state.fill(NEW);
     let placed = 0;
@@ -142,12 +142,29 @@ export class Precedence {
           this.open(from, ++depth, edge);
           continue;
         }
-        if (state[from] === OPEN && !onCycle(this.cycleOf(from, node, edge, depth))) return false;
+        if (state[from] === OPEN && onCycle?.(this.cycleOf(from, node, edge, depth)) === false) return false;
         cursor[node] = isEarly ? edge + 1 : -2 - this.late[-2 - edge + 4]!;
       }
     }
     this.order = order.subarray(0, placed);
     return true;
+  }
+
+  /** Sorts the graph like `sortTopologically`, or returns a cycle. */
+  cycle(roots: Int32Array): readonly Link[] | undefined {
+    let found: readonly Link[] | undefined;
+    this.sortTopologically(roots, (cycle) => {
+      found = cycle;
+      return false;
+    });
+    return found;
+  }
+
+  /** Visits the sources of a node's edges, the most recently learned first. */
+  forEachPredecessor(node: number, visit: (before: number) => void): void {
+    const { late, start, source } = this;
+    for (let edge = this.lateHead[node]!; edge >= 0; edge = late[edge + 4]!) visit(late[edge]!);
+    for (let edge = start[node]!; edge < start[node + 1]!; edge++) visit(source[edge]!);
   }
 
   private open(node: number, depth: number, edge: number): void {
@@ -175,9 +192,9 @@ export class Precedence {
 
   /**
    * Returns a shortest path through nodes positioned after `after`. Returns undefined if there is none or the search
-   * exceeds `nodesMax` nodes.
+   * exceeds `nodesMax` nodes. Ignores the edges that were learned after the checkpoint `learned`.
    */
-  path(from: number, to: number, after: number, nodesMax = pathNodesMax): Link[] | undefined {
+  path(from: number, to: number, after: number, nodesMax = pathNodesMax, learned = this.learned): Link[] | undefined {
     if (from === to) return [];
     const { visited, start, source, position, late } = this;
     const visit = ++this.visit;
@@ -191,6 +208,7 @@ export class Precedence {
       for (let edge = start[node]!; edge !== -1; ) {
         if (edge === end) {
           edge = -2 - this.lateHead[node]!;
+          while (-2 - edge >= learned) edge = -2 - late[-2 - edge + 4]!;
           if (edge === -1) break;
           if (edge >= 0) throw new Error('invalid index for a learned edge');
         }
@@ -220,4 +238,15 @@ export class Precedence {
     for (let i = at; next[i]! >= 0; i = next[i]!) links.push(this.linkOf(edges[i]!, queue[next[i]!]!));
     return links;
   }
+}
+
+/** Joins consecutive steps of process order, which is transitive, so that the evidence names fewer transactions. */
+export function withoutDetours(links: readonly Link[]): Link[] {
+  const joined: Link[] = [];
+  for (const link of links) {
+    const last = joined.at(-1);
+    if (link.kind === TIME && last?.kind === TIME) joined[joined.length - 1] = { ...last, to: link.to };
+    else joined.push(link);
+  }
+  return joined;
 }

@@ -40,3 +40,37 @@ test('monotonic-view allows reading a newer state after an older one, but not th
   expect(check('rx=1 ry=').valid).toBe(false);
   expect(check('ry= rx=1')).toMatchObject({ valid: true, proof: 'order' });
 });
+
+describe.each([
+  [
+    'registers',
+    checkRwRegister,
+    ['wx1 rx', 'wx1 rx==3', 'wx1 wx2 rx==1', 'wx1 rx==1 rx==3'],
+    'rx rx==3 wx1 rx==1',
+    'wx3',
+  ],
+  [
+    'lists',
+    checkListAppend,
+    ['ax1 rx=', 'ax1 rx=3', 'ax1 ax2 rx=3,1', 'ax1 rx=3,1 rx=3'],
+    'rx= rx=3 ax1 rx=3,1',
+    'ax3',
+  ],
+])('a transaction on %s', (_, check, missing, unrepeated, other) => {
+  const verdictOf = (own, model) =>
+    check(historyOfText(atOnce(`0 ok ${own}\n1 ok ${other}`)), { consistencyModels: [model] });
+
+  test.each(['repeatable-read', 'strong-session-monotonic-atomic-view', 'cursor-stability', 'monotonic-view'])(
+    'that misses its own write violates %s',
+    (model) => {
+      for (const own of missing) expect(verdictOf(own, model).valid, own).toBe(false);
+      expect(verdictOf(missing[0], model).anomalies).toContain('missed-own-write');
+    },
+  );
+
+  test('whose reads merely differ has not missed its own write', () => {
+    expect(verdictOf(unrepeated, 'strong-session-monotonic-atomic-view').valid).toBe(true);
+    expect(verdictOf(unrepeated, 'repeatable-read').valid).toBe(false);
+    expect(verdictOf(unrepeated, 'repeatable-read').anomalies).not.toContain('missed-own-write');
+  });
+});

@@ -1,5 +1,6 @@
 /** Proves a transactional verdict by finding a legal order or showing that none exists, within a budget. */
-import { canonicalModel, friendlyModel } from '../consistency-models.ts';
+import { canonicalModel, friendlyModel, implies, prohibitedAnomalies } from '../consistency-models.ts';
+import { defaultBudget } from '../cycles.ts';
 import type { Evidence } from '../evidence.ts';
 import type { ReadShape, Transactions } from '../transactions.ts';
 import { type RequiredOrder, requiredOrder } from '../verdict.ts';
@@ -8,7 +9,7 @@ import { coreOf, isExplained } from './core.ts';
 import { guarantees } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { replayed } from './replay.ts';
-import { type Conclusion, type Contradiction, OrderSearch, type Requirements } from './search.ts';
+import { type Conclusion, type Contradiction, OrderSearch, type Outcome, type Requirements } from './search.ts';
 import { decideByVisibility } from './visibility.ts';
 
 export interface Proof {
@@ -18,6 +19,16 @@ export interface Proof {
   readonly openPairs: number;
   /** The proof that a requested model has no legal order. */
   readonly breach?: Disproof;
+  /** Present if the budget ran out. */
+  readonly exhausted?: Exhausted;
+}
+
+export interface Exhausted {
+  readonly budget: number;
+  /** The requested models that were neither proved nor refuted. */
+  readonly models: readonly string[];
+  /** The weaker models for which an order exists, strongest first. */
+  readonly ordered: readonly string[];
 }
 
 export interface Disproof {
@@ -27,13 +38,11 @@ export interface Disproof {
   readonly models: readonly string[];
 }
 
-const defaultBudget = 5_000_000;
-
-/** Added to the default budget for each transaction. */
-const budgetPerTransaction = 100;
+/** The budget for explaining a contradiction that has been shrunk, in edge visits. */
+const evidenceBudget = 5_000_000;
 
 export interface ProofOptions {
-  /** The approximate number of edge visits for each model. */
+  /** The approximate number of edge visits for all models together. */
   readonly budget?: number | undefined;
   /** Whether to report a violation if no legal order exists. Default: true. */
   readonly findsBreaches?: boolean | undefined;
@@ -46,38 +55,101 @@ export function prove(
   shape: ReadShape,
   observed: Observed,
   models: readonly string[],
-  {
-    budget = defaultBudget + budgetPerTransaction * observed.length,
-    findsBreaches = true,
-    isReplayed = false,
-  }: ProofOptions,
+  { budget = defaultBudget, findsBreaches = true, isReplayed = false }: ProofOptions,
 ): Proof {
   const likely = isReplayed ? undefined : replayed(observed, models);
   if (likely !== undefined) return { order: likely, openPairs: 0 };
   const chosen = supportedModels(models);
+  const undecided: string[] = [];
+  const ordered = new Set<string>();
   let order: Int32Array | undefined;
+  let isOrdered = true;
   let openPairs = 0;
-  for (const model of chosen) {
-    const asked = requirementsOf(model);
-    const direct = decideByVisibility(observed, asked);
-    if (direct?.found === 'order') {
-      order ??= direct.order;
+  let left = budget;
+  let likelyOrder: Int32Array | undefined;
+  const searched = (model: string, share: number): Decision => {
+    const allowed = left * share;
+    const search = new OrderSearch(observed, requirementsOf(model), allowed, likelyOrder);
+    const outcome = search.decide();
+    likelyOrder = search.roots;
+    left -= allowed - search.left;
+    return { outcome, search };
+  };
+  const decided = (model: string, share: number): Decision => {
+    const direct = decideByVisibility(observed, requirementsOf(model));
+    if (direct !== undefined && (findsBreaches || direct.found === 'order')) return { outcome: direct };
+    for (const weaker of findsBreaches ? polynomialModelsBelow(model) : []) {
+      const outcome = decideByVisibility(observed, requirementsOf(weaker));
+      if (outcome?.found === 'contradiction') return { outcome };
+      if (outcome === undefined) continue;
+      ordered.add(weaker);
+      break;
+    }
+    for (const stronger of easierModelsAbove(model)) {
+      const decision = searched(stronger, share / 4);
+      if (decision.outcome.found === 'order') return decision;
+    }
+    return searched(model, share);
+  };
+  for (const [index, model] of chosen.entries()) {
+    const { outcome, search } = decided(model, 1 / (chosen.length - index));
+    if (outcome.found === 'order') {
+      order ??= outcome.order;
       continue;
     }
-    if (direct?.found === 'contradiction' && findsBreaches) {
-      return { openPairs: 0, breach: disproofOf(transactions, shape, observed, model, direct.contradiction, []) };
-    }
-    const search = new OrderSearch(observed, asked, budget);
-    const outcome = search.decide();
     if (outcome.found === 'contradiction' && findsBreaches) {
-      const breach = disproofOf(transactions, shape, observed, model, outcome.contradiction, search.conclusions);
+      const conclusions = search?.conclusions ?? [];
+      const breach = disproofOf(transactions, shape, observed, model, outcome.contradiction, conclusions);
       return { openPairs: 0, breach };
     }
-    if (outcome.found === 'order') order ??= outcome.order;
-    else openPairs += search.openPairs();
+    if (outcome.found === 'nothing') undecided.push(models.find((name) => canonicalModel(name) === model)!);
+    else openPairs += search!.openPairs();
+    isOrdered = false;
   }
-  return openPairs > 0 || order === undefined ? { openPairs } : { order, openPairs };
+  if (undecided.length === 0) return isOrdered && order !== undefined ? { order, openPairs } : { openPairs };
+  // A search runs out only after it has found the known dependencies acyclic, which is all that read-committed asks.
+  const weaker = [...polynomialModels.filter((one) => [...ordered].some((model) => implies(model, one))), 'PL-2'];
+  return { openPairs, exhausted: { budget, models: undecided, ordered: weaker.map(friendlyModel) } };
 }
+
+interface Decision {
+  readonly outcome: Outcome;
+  /** Absent if the model was decided without a search. */
+  readonly search?: OrderSearch;
+}
+
+/** The models that `decideByVisibility` supports. None implies an earlier one. */
+const polynomialModels = [
+  'strong-session-causal',
+  'causal-cerone',
+  'strong-session-read-atomic',
+  'read-atomic',
+  'strong-session-monotonic-atomic-view',
+  'monotonic-atomic-view',
+];
+
+/** Returns the polynomial models that `model` implies. The lattice lacks some, such as those of repeatable-read. */
+function polynomialModelsBelow(model: string): string[] {
+  const isCausal = prohibitedAnomalies(model).includes('G-single-item');
+  const isImplied = (weaker: string): boolean =>
+    implies(model, weaker) || (isCausal && implies('causal-cerone', weaker));
+  return polynomialModels.filter((weaker) => weaker !== model && isImplied(weaker));
+}
+
+/**
+ * Returns stronger models whose order would prove `model`. They force more write orders, which leaves less to search,
+ * and most databases provide them.
+ */
+function easierModelsAbove(model: string): string[] {
+  if (guarantees[model]!.by === 'order') return [];
+  const level = implies('strong-session-snapshot-isolation', model) ? 'snapshot-isolation' : 'serializable';
+  const stronger = supportedModels([`strong-session-${level}`, level]);
+  return stronger.filter((other) => implies(other, model) && !areAlike(other, model));
+}
+
+/** Whether two models differ only in predicate reads, which the order search does not have. */
+const areAlike = (one: string, other: string): boolean =>
+  guarantees[one] === guarantees[other] && requiredOrder([one]) === requiredOrder([other]);
 
 /** Returns a legal order if there is one model, `decideByVisibility` supports it, and the history satisfies it. */
 export function orderByVisibility(observed: Observed, models: readonly string[]): Int32Array | undefined {
@@ -106,13 +178,13 @@ function disproofOf(
 ): Disproof {
   const asked = requirementsOf(model);
   let part = coreOf(observed, asked, contradiction, conclusions);
-  const broken = violatedModels(part.observed, asked.kept);
+  const broken = violatedModels(part.observed, model);
   const [simplest, anomaly] = names.find(([one]) => broken.has(one))!;
   let told = asked;
   // If a weaker model is also violated, prefer its simpler explanation, provided that it refutes this model too.
   if (simplest !== model && !(asked.promise.by === 'sight' && asked.promise.inTurn)) {
     const weaker = requirementsOf(simplest);
-    const again = new OrderSearch(part.observed, weaker, defaultBudget);
+    const again = new OrderSearch(part.observed, weaker, evidenceBudget);
     const outcome = again.decide();
     if (outcome.found === 'contradiction') {
       const inner = coreOf(part.observed, weaker, outcome.contradiction, again.conclusions);
@@ -123,7 +195,7 @@ function disproofOf(
       }
     }
   }
-  const search = new OrderSearch(part.observed, told, defaultBudget);
+  const search = new OrderSearch(part.observed, told, evidenceBudget);
   const outcome = search.search();
   if (outcome.found === 'order') throw new Error('a subset that was refuted has a legal order');
   const words = new ContradictionExplainer(transactions, shape, part, search.conclusions, told.promise);
@@ -132,13 +204,18 @@ function disproofOf(
   return { anomaly, evidence: words.evidence(outcome.contradiction), models: [...broken].map(friendlyModel) };
 }
 
-/** Returns the models that these transactions violate, among those that need no stronger order than `kept`. */
-function violatedModels(observed: Observed, kept: RequiredOrder): ReadonlySet<string> {
+/** Returns the models that these transactions violate, among those that need no stronger order than `refuted`. */
+function violatedModels(observed: Observed, refuted: string): ReadonlySet<string> {
+  const kept = requiredOrder([refuted]);
   const ranks = [undefined, 'process', 'realtime'];
   const counted = Object.keys(guarantees).filter(
     (model) => ranks.indexOf(requiredOrder([model])) <= ranks.indexOf(kept),
   );
-  return new Set(counted.filter((model) => isExplained(observed, requirementsOf(model)) === false));
+  const isViolated = (model: string): boolean =>
+    implies(model, refuted) ||
+    (model === 'PL-2.99' && areAlike(model, refuted)) ||
+    isExplained(observed, requirementsOf(model)) === false;
+  return new Set(counted.filter(isViolated));
 }
 
 /** Pairs of model and anomaly. A violation is named after the first of these models that it breaks. */

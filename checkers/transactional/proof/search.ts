@@ -14,6 +14,7 @@ import { type Nested, nested, runNested } from '../../nested.ts';
 import { int32Column } from '../columns.ts';
 import type { RequiredOrder } from '../verdict.ts';
 import { Clauses } from './clauses.ts';
+import { ForcedOrders } from './forced-orders.ts';
 import type { ModelGuarantee } from './guarantees.ts';
 import { momentsOf, stepsOf } from './moments.ts';
 import type { Observed } from './observed.ts';
@@ -59,8 +60,8 @@ export type Outcome =
 /** The maximum number of cycles to collect from one assignment before solving again. */
 const cyclesMax = 5_000;
 
-/** The cost of a SAT conflict, in edge visits. */
-const conflictCost = 500;
+/** The cost of keeping one step of a cycle, in edge visits. It bounds the memory that a budget can take. */
+const stepCost = 100;
 
 /** The maximum number of violations to collect from one candidate order. */
 const violationsMax = 20_000;
@@ -75,17 +76,21 @@ export class OrderSearch {
   private readonly time: TimeSteps;
   private readonly graph: Precedence;
   private readonly sight: VisibilityCheck;
-  private left: number;
+  /** The remaining budget. */
+  left: number;
+  /** The transactions in their most likely order. */
+  roots: Int32Array;
   private isSaturated = false;
   /** The anti-dependencies already learned, each pair of transactions encoded as one number. */
   private readonly overtakings = new Set<number>();
 
   /** `budget` is the approximate number of edges that the search may visit. */
-  constructor(observed: Observed, asked: Requirements, budget: number) {
+  constructor(observed: Observed, asked: Requirements, budget: number, likelyOrder?: Int32Array) {
     this.observed = observed;
     this.asked = asked;
     this.left = budget;
     this.time = timeStepsOf(observed, asked.kept);
+    this.roots = likelyOrder ?? this.time.byReturn;
     this.sight = new VisibilityCheck(observed, this.time.before);
     const { length, reader, readOf, writer, writes, successions } = observed;
     this.graph = new Precedence(length + this.time.nodes);
@@ -130,7 +135,9 @@ export class OrderSearch {
       fresh.push(step);
       return choice * 2 + 1;
     };
-    if (graph.sortTopologically(this.time.byReturn, () => false)) this.saturate();
+    const circle = graph.cycle(this.roots);
+    const contradiction = circle === undefined ? this.prune() : { circle, known: [] };
+    if (contradiction !== undefined) return { found: 'contradiction', contradiction };
     const base = graph.learned;
     for (;;) {
       const worked = graph.work;
@@ -142,12 +149,13 @@ export class OrderSearch {
       }
       cycles.length = 0;
       const isAffordable = (): boolean => graph.work - worked <= this.left;
-      graph.sortTopologically(this.time.byReturn, (cycle) => cycles.push(cycle) < cyclesMax && isAffordable());
+      graph.sortTopologically(this.roots, (cycle) => cycles.push(cycle) < cyclesMax && isAffordable());
       if (cycles.length > 0) {
         const opposites = pairs.map((_, choice) => choice * 2 + (clauses.isLikely(choice) ? 1 : 0));
         for (const circle of cycles) {
           const chosen = circle.filter(({ kind }) => kind === CHOSEN);
           reasons.set(clauses.add(chosen.map(({ reason }) => opposites[reason]!)), { circle, known: [] });
+          this.left -= stepCost * circle.length;
         }
       } else {
         const orders = versionOrdersIn(graph.order, observed);
@@ -164,21 +172,40 @@ export class OrderSearch {
         }));
         graph.forget(base);
         for (const step of fresh) {
-          if (!isAffordable()) return { found: 'nothing' };
+          if (!isAffordable()) break;
           const way = known(step);
           if (way !== undefined) reasons.set(clauses.add([reversed(step, fresh) ^ 1]), { known: [way] });
         }
         for (const { breach, literals } of found) reasons.set(clauses.add(literals), { breach, known: [] });
+        this.left -= stepCost * violations.reduce((sum, { length }) => sum + length, 0);
       }
-      this.left -= graph.work - worked + observed.length;
-      const before = clauses.conflicts;
-      const isSolved = this.left < 0 ? undefined : clauses.solve(Math.ceil(this.left / conflictCost));
-      this.left -= (clauses.conflicts - before) * conflictCost;
+      this.left -= graph.work - worked + observed.writes + observed.reader.length + pairs.length;
+      const before = clauses.work;
+      const isSolved = this.left < 0 ? undefined : clauses.solve(this.left);
+      this.left -= clauses.work - before;
       if (isSolved === undefined) return { found: 'nothing' };
       if (isSolved) continue;
       const parts = clauses.core().map((number) => reasons.get(number)!);
       return { found: 'contradiction', contradiction: { known: [], parts } };
     }
+  }
+
+  /** Learns the write orders that need no search, and improves the likely order with them. */
+  private prune(): Contradiction | undefined {
+    const { graph, observed } = this;
+    const { promise } = this.asked;
+    if (promise.by !== 'moments' || promise.moments === 'each-read') {
+      this.saturate();
+      return undefined;
+    }
+    const forced = new ForcedOrders(observed, promise, this.time, this.conclusions);
+    const contradiction = forced.derive(this.left / 2, (from, to, reason) => graph.learn(from, to, FOLLOWS, reason));
+    this.left -= forced.graph.work;
+    // The estimate misplaces weakly connected transactions, so it must be clearly better than lines listed by time.
+    const staleIn = (order: Int32Array): number => versionOrdersIn(order, observed).stale.length;
+    const estimated = forced.estimatedOrder();
+    if (2 * staleIn(estimated) < staleIn(this.roots)) this.roots = estimated;
+    return contradiction;
   }
 
   /** Like `decide`, but uses deduction and case analysis, so that a contradiction can be explained step by step. */
@@ -190,11 +217,7 @@ export class OrderSearch {
     const { graph, observed } = this;
     for (;;) {
       const worked = graph.work;
-      let circle: readonly Link[] | undefined;
-      graph.sortTopologically(this.time.byReturn, (cycle) => {
-        circle = cycle;
-        return false;
-      });
+      const circle = graph.cycle(this.roots);
       if (circle !== undefined) return { found: 'contradiction', contradiction: { circle, known: [] } };
       const orders = versionOrdersIn(graph.order, observed);
       if (!this.isSaturated && orders.stale.length > 0 && this.saturate()) continue;
@@ -346,7 +369,12 @@ export class OrderSearch {
     if (promise.by === 'order' || orders.stale.length === 0) return found;
     const { observed, graph, sight } = this;
     if (promise.by === 'sight') {
-      sight.findViolations(promise, orders, graph.position, (violation) => found.push(violation));
+      sight.work = 0;
+      sight.findViolations(promise, orders, graph.position, (violation) => {
+        found.push(violation);
+        return found.length < violationsMax && sight.work <= this.left;
+      });
+      this.left -= sight.work;
     } else if (promise.by === 'updates') {
       for (const read of orders.stale) {
         const violation = lostUpdate(read, orders, observed);

@@ -10,7 +10,7 @@ import { antiDependency, readFrom, type Step, timeStep, type Violation, writeDep
  * holds each transaction's index in the candidate order, and `before` its predecessor in its process.
  */
 export class VisibilityCheck {
-  /** The total number of transactions visited. */
+  /** The number of reads and writes visited. */
   work = 0;
   private readonly observed: Observed;
   private readonly before: Int32Array;
@@ -29,19 +29,24 @@ export class VisibilityCheck {
     this.latest = int32Column(observed.keys);
   }
 
+  /** `onViolation` returns whether to check further transactions. */
   findViolations(
     sees: VisibilityGuarantee,
     orders: VersionOrders,
     position: Int32Array,
-    onViolation: (violation: Violation) => void,
+    onViolation: (violation: Violation) => boolean,
   ): void {
     const { reader } = this.observed;
     const { stale } = orders;
-    for (let i = 0; i < stale.length; ) {
+    let wantsMore = true;
+    const report = (violation: Violation): void => {
+      wantsMore = onViolation(violation);
+    };
+    for (let i = 0; i < stale.length && wantsMore; ) {
       const t = reader[stale[i]!]!;
       const first = i;
       while (i < stale.length && reader[stale[i]!] === t) i++;
-      this.checkTransaction(sees, orders, position, t, stale.slice(first, i), onViolation);
+      this.checkTransaction(sees, orders, position, t, stale.slice(first, i), report);
     }
   }
 
@@ -72,7 +77,7 @@ export class VisibilityCheck {
       if (position[other]! < from || seenBy[other] === look) return;
       seenBy[other] = look;
       via[other] = step;
-      this.work++;
+      this.work += readStart[other + 1]! - readStart[other]! + writeStart[other + 1]! - writeStart[other]!;
       for (let w = writeStart[other]!; w < writeStart[other + 1]!; w++) {
         const k = writeKey[w]!;
         if (wanted[k] === look && (latest[k] === NONE || rank[latest[k]!]! < rank[w]!)) latest[k] = w;

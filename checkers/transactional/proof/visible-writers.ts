@@ -32,7 +32,7 @@ function writesByKey({ keys, writes, writeKey, writeStart }: Observed, transacti
 }
 
 /** The last index in [low, high) whose value is at most `limit`, or `low - 1`. The values must be ascending. */
-function lastUpTo(values: Int32Array, low: number, high: number, limit: number): number {
+export function lastUpTo(values: Int32Array, low: number, high: number, limit: number): number {
   while (low < high) {
     const middle = (low + high) >>> 1;
     if (values[middle]! <= limit) low = middle + 1;

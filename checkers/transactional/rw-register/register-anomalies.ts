@@ -39,7 +39,7 @@ export function registerAnomalies(transactions: Transactions, versions: Register
 
 /** The evidence lists wrong writers first, then anomalies within a transaction, then those of updates. */
 const rankOf = (anomaly: string): number =>
-  anomaly.endsWith('-update') ? 2 : anomaly === 'internal' || anomaly === 'future-read' ? 1 : 0;
+  anomaly.endsWith('-update') ? 2 : ['internal', 'missed-own-write', 'future-read'].includes(anomaly) ? 1 : 0;
 
 class Search {
   readonly found: Found = new Map();
@@ -70,7 +70,7 @@ class Search {
       this.note('G1b', this.intermediateRead, m, writer);
   }
 
-  /** Finds future-read, and the first internal anomaly of each transaction. */
+  /** Finds future-read, missed-own-write, and the first internal anomaly of each transaction. */
   checkWithinTransaction(m: number, trustsNil: boolean): void {
     const { transactions, versions } = this;
     const { microOps } = transactions;
@@ -83,8 +83,12 @@ class Search {
     }
     let before = versions.previous[m]!;
     while (before >= 0 && microOps.value[before] === UNKNOWN) before = versions.previous[before]!;
-    if (this.broken === t || before < 0 || microOps.value[before] === microOps.value[m]) return;
-    if (!trustsNil && microOps.value[before] === NIL) return;
+    if (before < 0 || microOps.value[before] === microOps.value[m]) return;
+    let write = before;
+    while (write >= 0 && microOps.kind[write] !== WRITE) write = versions.previous[write]!;
+    if (write >= 0 && microOps.value[write] !== microOps.value[m])
+      this.note('missed-own-write', this.internal, m, write);
+    if (this.broken === t || (!trustsNil && microOps.value[before] === NIL)) return;
     this.broken = t;
     this.note('internal', this.internal, m, before);
   }
