@@ -137,7 +137,7 @@ function plan({ tls }: Placement): ContainerPlan {
   return {
     image: {
       programs: [{ name: 'mongod', toHaveIt }],
-      official: 'mongo:8',
+      official: 'mongo:8.0',
       installation: installed('mongod', '4.2'),
     },
     entrypoint: ['mongod'],
