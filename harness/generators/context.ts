@@ -219,7 +219,8 @@ export class Narrowing {
 
   of(parent: Context): Context {
     if (this.#context === undefined || this.#parent !== parent) {
-      const run = parent instanceof NarrowedContext ? parent.run : (parent as RunContext);
+      // The parent may come from another installation of ftest, whose classes are not these.
+      const run = (parent as Partial<NarrowedContext>).run ?? (parent as RunContext);
       this.#parent = parent;
       this.#context = new NarrowedContext(run, this.#choose(parent.threads));
     }

@@ -11,6 +11,7 @@ import { exampleHint } from '../example-hint.ts';
 import { createRegistry } from '../registry.ts';
 import { withStack } from '../spec/stack-target.ts';
 import { defineConfig } from './define-config.ts';
+import { preferRunningCopy } from './same-copy.ts';
 
 /** The default file names, in order of preference. */
 export const defaultConfigNames = ['ftest.config.ts', 'ftest.config.mts', 'ftest.config.js', 'ftest.config.mjs'];
@@ -75,6 +76,7 @@ export const publicModule = (): Promise<object> => import('../../index.ts');
 /** Evaluates the file and returns its default export. Its imports of 'ftest' resolve to the running copy. */
 async function evaluate(path: string): Promise<unknown> {
   const file = resolve(path);
+  preferRunningCopy(file);
   const [{ createJiti }, ftest] = await Promise.all([import('jiti'), publicModule()]);
   // Disable the cache, which would leave files on disk and could be stale.
   const jiti = createJiti(file, { fsCache: false, interopDefault: false, virtualModules: { ftest } });
