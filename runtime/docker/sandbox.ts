@@ -18,6 +18,20 @@ import { fileArchiveOf, folderArchiveOf, joinArchives, ownerOf } from './tar.ts'
 /** The scheduling period to which a container's CPU quota applies. */
 const cpuPeriodUs = 100_000;
 
+type CpuLimit = Pick<Docker.HostConfig, 'NanoCpus' | 'CpuPeriod' | 'CpuQuota'>;
+
+/**
+ * Returns the update that limits a container to `percent` of one core, or to its own limit if that is lower or
+ * `percent` is 100. It has the same form as the container's own limit, because Docker refuses to mix the two forms.
+ */
+export function cpuLimitOf({ NanoCpus, CpuPeriod, CpuQuota = 0 }: CpuLimit, percent: number): CpuLimit {
+  const cores = percent === 100 ? Number.POSITIVE_INFINITY : percent / 100;
+  if (NanoCpus) return { NanoCpus: Math.min(NanoCpus, Math.round(cores * 1e9)) };
+  const ownPeriodUs = CpuPeriod || cpuPeriodUs;
+  if (CpuQuota > 0 && CpuQuota / ownPeriodUs <= cores) return { CpuPeriod: ownPeriodUs, CpuQuota };
+  return { CpuPeriod: cpuPeriodUs, CpuQuota: percent === 100 ? -1 : Math.round(cpuPeriodUs * cores) };
+}
+
 const freezeTriesMax = 5;
 const freezePauseMs = 100;
 
@@ -48,6 +62,8 @@ export abstract class ExistingContainer implements Sandbox {
   protected readonly docker: Docker;
   protected readonly id: string;
   readonly #folders: readonly string[];
+  /** The container's limits before the first fault. */
+  #ownLimits: CpuLimit | undefined;
 
   /** @param folders the mount points of the volumes whose files may be damaged */
   constructor(docker: Docker, id: string, folders: readonly string[]) {
@@ -99,9 +115,8 @@ export abstract class ExistingContainer implements Sandbox {
   }
 
   async limitCpu(percent: number): Promise<void> {
-    const CpuQuota = percent === 100 ? -1 : cpuPeriodUs * (percent / 100);
-    const limited = this.container.update({ CpuPeriod: cpuPeriodUs, CpuQuota });
-    await dockerRequest(`limit the CPU of ${this.id}`, limited);
+    this.#ownLimits ??= (await dockerRequest(`inspect ${this.id}`, this.container.inspect())).HostConfig;
+    await dockerRequest(`limit the CPU of ${this.id}`, this.container.update(cpuLimitOf(this.#ownLimits, percent)));
   }
 
   damage(fault: FileDamage): Promise<DamagedFile | undefined> {
