@@ -1,8 +1,8 @@
 /** Runs a Compose stack in Docker: a one-shot migration, a database, and an application with two replicas. */
 import { once } from 'node:events';
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { describe, expect, onTestFinished, test } from 'vitest';
@@ -166,6 +166,80 @@ describe.skipIf(!hasCompose || whyNoDocker !== undefined)('a running stack', () 
     expect(headline.line).toContain('no add is applied twice');
     expect(reproduce).toMatch(/^ftest --workload test-commands .*--compose compose.yml/);
     expect(outside.connections).toBe(2);
+  });
+});
+
+/** Writes a project whose services, given as `name: [script, settings]`, each run a line of JavaScript. */
+async function scripted(name, scripts, files = {}) {
+  const cwd = join(scratch, name);
+  const image = await ensureNodeImage((await connectEngine()).docker);
+  const services = Object.entries(scripts).map(([id, [script, settings]]) => [
+    id,
+    { ...(settings?.build ? {} : { image }), entrypoint: ['/bin/node', '-e', script], ...settings },
+  ]);
+  const all = {
+    'compose.yml': JSON.stringify({ services: Object.fromEntries(services), volumes: { data: {} } }),
+    Dockerfile: `FROM ${image}\nEXPOSE 8000\n`,
+    'client.cjs': `require('readline').createInterface(process.stdin).on('line', (line) => console.log(JSON.stringify({ ...JSON.parse(line), type: 'ok' })))`,
+    'seed/count': '0',
+    ...files,
+  };
+  for (const [path, text] of Object.entries(all)) {
+    mkdirSync(dirname(join(cwd, path)), { recursive: true });
+    writeFileSync(join(cwd, path), text, { mode: 0o755 });
+  }
+  return cwd;
+}
+
+const [listen, idle] = ["require('net').createServer().listen(8000)", 'setInterval(() => {}, 1e6)'];
+const withClient = [
+  '--compose',
+  'compose.yml',
+  '--service',
+  'app',
+  '--client',
+  'node client.cjs',
+  '--workload',
+  'echo',
+];
+const afterMigration = { depends_on: { migrate: { condition: 'service_completed_successfully' } } };
+
+describe.skipIf(!hasCompose || whyNoDocker !== undefined)('a stack with a client', () => {
+  test('runs every final check, reports a worker that was killed too early, and records its variables', async () => {
+    const faults = ['at 0.1 s kill worker', 'at 0.2 s slow app 50 %', 'at 0.3 s start all'];
+    const services = {
+      migrate: ["console.log('migrated')"],
+      app: [listen, { build: '.', cpus: 0.9, environment: { BUG: '$SHOP_BUG' }, ...afterMigration }],
+      worker: [idle],
+      tester: [idle, { volumes: ['./checks:/opt/antithesis/test/v1/shop:ro'] }],
+    };
+    const cwd = await scripted('checks', services, {
+      '.env': 'SHOP_BUG=on',
+      'checks/finally_a': '#!/bin/node\nprocess.exit(1)',
+      'checks/finally_b': "#!/bin/node\nrequire('fs').truncateSync(process.env.ANTITHESIS_SDK_LOCAL_OUTPUT)",
+      'faults.yaml': JSON.stringify({ 'ftest-schedule': 1, faults }),
+    });
+    const args = [...withClient, '--schedule', 'faults.yaml', '--time-limit', '1', '--concurrency', '1'];
+    const { code, stdout } = await run(args, cwd);
+    const { checkers, warnings, store } = JSON.parse(stdout);
+    expect([code, checkers['final-checks']]).toMatchObject([1, { valid: false, failed: 1, succeeded: 1 }]);
+    expect(warnings).toEqual(expect.arrayContaining([mentioning('lost', 'finally_b'), mentioning('worker', 'killed')]));
+    expect(readFileSync(join(cwd, store, 'nodes/migrate.log'), 'utf8')).toContain('migrated');
+
+    rmSync(join(cwd, '.env'));
+    for (const path of [store, join(store, 'schedule.yaml')]) {
+      const replayed = await ftestHere(['replay', path, '--client', 'node client.cjs', '--json'], { cwd });
+      expect(replayed).toMatchObject({ code: 254, stdout: mentioning('SHOP_BUG=') });
+    }
+  });
+
+  test('reports a failed migration first, stores its log, and gives no advice about the network', async () => {
+    const migrate = ["console.log('syntax error'); process.exit(3)"];
+    const cwd = await scripted('migration', { migrate, app: [listen, { expose: [8000], ...afterMigration }] });
+    const { code, stderr } = await ftestHere(withClient, { cwd });
+    expect([code, stderr]).toEqual([255, expect.stringMatching(/^ftest: migrate exited with code 3.*syntax error/m)]);
+    expect(stderr).not.toMatch(/allow-network|Container /);
+    expect(readFileSync(join(cwd, 'store/latest/nodes/migrate.log'), 'utf8')).toContain('syntax error');
   });
 });
 

@@ -4,6 +4,7 @@
  * @see https://antithesis.com/docs/using_antithesis/sdk/fallback/
  */
 import type { Verdict } from '../checkers/checker.ts';
+import { maskSecrets } from './secrets.ts';
 
 /** The process that reported an assertion. */
 export interface Origin {
@@ -62,7 +63,7 @@ export class AssertionLog {
   add(line: string, origin: Origin, timeNs: number): boolean {
     if (!/antithesis_(?:assert|setup)/.test(line)) return false;
     const { antithesis_setup: setup, antithesis_assert: record } = parse(line);
-    if (setup?.status === 'complete') this.isSetUp = true;
+    if ((typeof setup === 'string' ? setup : setup?.status) === 'complete') this.isSetUp = true;
     const kind = record && kindOf(record);
     if (!record || !kind || typeof record.message !== 'string' || record.message.startsWith(cgoNotice)) return false;
     const { message, hit = false, condition = false } = record;
@@ -93,7 +94,8 @@ interface SdkRecord {
 }
 
 interface SdkLine {
-  readonly antithesis_setup?: { readonly status?: string } | null;
+  /** The TypeScript SDK writes only the status. */
+  readonly antithesis_setup?: { readonly status?: string } | string | null;
   readonly antithesis_assert?: SdkRecord | null;
 }
 
@@ -116,7 +118,7 @@ function kindOf({ assert_type: type, must_hit: mustHit = true }: SdkRecord): Ass
 }
 
 function evidenceOf({ location, details }: SdkRecord): Pick<AssertionFailure, 'location' | 'details'> {
-  const text = JSON.stringify(details ?? {});
+  const text = maskSecrets(JSON.stringify(details ?? {}));
   return {
     ...(location?.file && { location: `${location.file}${location.begin_line ? `:${location.begin_line}` : ''}` }),
     ...(text !== '{}' && { details: text.length > detailsLengthMax ? `${text.slice(0, detailsLengthMax)}…` : text }),

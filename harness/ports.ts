@@ -1,4 +1,5 @@
 /** The harness's ports: a `Runtime` runs the nodes, and a `Journal` records the run. */
+import type { Verdict } from '../checkers/checker.ts';
 import type { ReplicaDigest } from '../checkers/properties/convergence.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
@@ -210,6 +211,8 @@ export interface Execution {
   readonly code?: LoadedCode;
   /** The assertions that the system has declared or evaluated. Absent if there are none. */
   readonly assertions?: readonly Assertion[];
+  /** The verdict on a stack's last test commands that are not in the history. Absent if there are none. */
+  readonly finalChecks?: Verdict;
   /** Coverage points that were discovered during the run, and whether each was reached. */
   readonly coverage?: Readonly<Record<string, boolean>>;
   /** The fraction of the run in which the machine had no CPU time to spare. Absent in simulated time. */

@@ -162,6 +162,7 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
     const { reason, ...counts } = verdicts.commands ?? {};
     if (reason === noCommandCompleted && verdict.evaluated > 0) verdicts.commands = { ...counts, valid: true };
   }
+  if (execution.finalChecks !== undefined) verdicts['final-checks'] = execution.finalChecks;
   if (execution.exits !== undefined) verdicts.nodes = checkExits(execution.exits);
   if (execution.misdeeds !== undefined) verdicts.nodes = checkProgramFailures(execution.misdeeds);
   if (verdicts.stats?.ok === 0 && verdicts.nodes?.valid !== false) {

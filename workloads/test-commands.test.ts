@@ -62,8 +62,9 @@ test('every run obeys the rules, and successive seeds run every command', () => 
     expect(verdict.valid).toBe(true);
     expect(new Set(runs.map(({ template, node }) => `${template} ${node}`)).size).toBe(1);
     expect(ofKind(/first/)).toEqual([runs[0]]);
-    expect(ofKind(/eventually|finally/)).toEqual([runs.at(-1)]);
-    expect(runs.at(-1).from).toBeGreaterThan(heal);
+    expect(ofKind(/eventually|finally/)).toEqual(runs.slice(-2));
+    expect(runs.slice(-2).map(({ name }) => name.slice(2))).toEqual([1, 2].map((n) => `${runs.at(-1).kind}_${n}`));
+    expect(runs.at(-2).from).toBeGreaterThan(heal);
     if (ofKind(/singleton/).length > 0) expect(ofKind(/driver/)).toHaveLength(1);
     for (const run of runs) {
       seen.add(run.name);
@@ -82,12 +83,27 @@ test('every run obeys the rules, and successive seeds run every command', () => 
 
 const killedOnce = (_, index) => [50, index > 20 && index < 30 ? { type: 'info', error: 'killed' } : {}];
 
-test('after a killed command, an eventually_ command replaces the finally_ command', () => {
+test('after a killed command, the verdict is unknown, and the eventually_ commands run instead of the finally_ commands', () => {
   const names = ['t/parallel_driver_x', 't/finally_x'];
   expect(simulate(names, 0).runs.at(-1).kind).toBe('finally');
   const { runs, verdict } = simulate(names, 0, killedOnce);
   expect([runs.at(-1).kind, verdict.valid]).toEqual(['parallel_driver', 'unknown']);
-  expect(simulate([...names, 't/eventually_x'], 0, killedOnce).runs.at(-1).kind).toBe('eventually');
+  const replaced = simulate([...names, 't/eventually_x'], 0, killedOnce);
+  expect([replaced.runs.at(-1).kind, replaced.verdict.valid]).toEqual(['eventually', 'unknown']);
+});
+
+test.each([0, 1, 2])('with seed %i, a failing final check neither hides nor is hidden by another', (seed) => {
+  const names = ['t/anytime_x', 't/finally_a', 't/finally_b', 't/finally_c'];
+  const endOf = (f) => [500, f === 't/finally_b' ? { type: 'fail', value: { exitCode: 1 } } : {}];
+  const { runs, verdict } = simulate(names, seed, endOf);
+  expect(runs.slice(-3).map(({ name }) => name)).toEqual(names.slice(1));
+  expect(verdict).toMatchObject({ valid: false, failed: 1 });
+});
+
+test('the verdict is unknown if the eventually_ commands cannot run because no driver started', () => {
+  const endOf = (f) => (/driver/.test(f) ? [0.1, { type: 'fail', error: 'not-started' }] : [500, {}]);
+  const { verdict } = simulate(['t/parallel_driver_x', 't/anytime_x', 't/eventually_x'], 0, endOf);
+  expect(verdict).toMatchObject({ valid: 'unknown', reason: expect.stringContaining('t/eventually_x') });
 });
 
 test('an eventually_ command starts at the time limit, although a driver is still running', () => {

@@ -16,60 +16,33 @@ import {
   stagger,
   timeLimit,
 } from '../harness/generators/combinators.ts';
-import type { CommandKind, Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
+import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
 import { rewrap } from '../harness/generators/ops.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { TestSpec } from '../harness/spec.ts';
+import {
+  aloneTimeoutMs,
+  isDriver,
+  onRunningNodes,
+  type Selection,
+  selectCommands,
+} from '../harness/systems/command-selection.ts';
 import { testCommands } from '../harness/systems/stack.ts';
+import { displayList } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
 import { customService } from '../protocol/services/custom-service.ts';
 
 /** How long drivers may keep running after the time limit, unless an `eventually_` command is to end the run. */
 const graceMs = 60_000;
-/** The time limit of a `first_`, `eventually_`, or `finally_` command. */
-const aloneTimeoutMs = 600_000;
-
-const isDriver = ({ kind }: TestCommand): boolean => kind.endsWith('_driver');
-
-/** The commands of one run. */
-interface Selection {
-  readonly first: TestCommand | undefined;
-  /** One singleton driver, or all parallel and serial drivers. */
-  readonly drivers: readonly TestCommand[];
-  readonly anytime: readonly TestCommand[];
-  readonly last: TestCommand | undefined;
-  /** Ends the run instead of a `finally_` command if some command was killed. */
-  readonly fallback: TestCommand | undefined;
-}
-
-/** Selects a template and its alternatives. The seed is read as a mixed-radix number, so that successive seeds try all. */
-export function selectCommands(all: readonly TestCommand[], seed: number): Selection {
-  let rest = seed;
-  const choose = <Item>(items: readonly Item[]): Item | undefined => {
-    const item = items[rest % items.length];
-    rest = Math.floor(rest / Math.max(1, items.length));
-    return item;
-  };
-  const runnable = all.filter((command) => isDriver(command) || command.kind === 'anytime');
-  const template = choose([...new Set(runnable.map((command) => command.template))].sort());
-  const of = (...kinds: readonly CommandKind[]): readonly TestCommand[] =>
-    all.filter((command) => command.template === template && kinds.includes(command.kind));
-  const last = choose(of('finally', 'eventually'));
-  const repeated = of('parallel_driver', 'serial_driver');
-  const drivers = choose([...(repeated.length > 0 ? [repeated] : []), ...of('singleton_driver').map((one) => [one])]);
-  const first = choose(of('first'));
-  return { first, drivers: drivers ?? [], anytime: of('anytime'), last, fallback: choose(of('eventually')) };
-}
 
 /** Tracks the running commands, and decides which may start. */
 class Scheduler {
   readonly #spec: TestSpec;
   readonly #running = new Map<Op['process'], TestCommand>();
-  /** The `finally_` command that could not run, if no `eventually_` command replaced it. */
-  skipped: TestCommand | undefined;
+  /** The reason why the selected last commands could not run. */
+  skipped: string | undefined;
   #selection: Selection | undefined;
   #hasDriverStarted = false;
-  #hasDriverEnded = false;
   #wasAnyKilled = false;
   #hasFirstFailed = false;
   /** While set, no parallel driver starts, so that a serial driver gets its turn. */
@@ -92,7 +65,6 @@ class Scheduler {
     this.#wasAnyKilled ||= type === 'info';
     if (!isDriver(command) || error === 'not-started' || error === 'connection-refused') return;
     this.#hasDriverStarted = true;
-    this.#hasDriverEnded ||= type !== 'info';
     if (command.kind === 'parallel_driver')
       this.#isSerialNext ||= context.stream('commands').chance(1, 2 * this.#spec.concurrency);
   }
@@ -112,7 +84,10 @@ class Scheduler {
       // The heal does not wait for running commands, which may be blocked by a fault.
       sequence(load, heal),
       phase('recovery'),
-      deferred((context) => alone(this.#lastCommand(this.#selected(context)))),
+      deferred((context) => {
+        const isRunning = (node: string): boolean => context.view.stateOf(node) === 'running';
+        return phases(...onRunningNodes(this.#lastCommands(this.#selected(context)), isRunning).map(alone));
+      }),
     );
   }
 
@@ -121,11 +96,17 @@ class Scheduler {
     return this.#selection;
   }
 
-  #lastCommand({ last, fallback }: Selection): TestCommand | undefined {
-    if (last?.kind === 'finally' && this.#hasDriverEnded && !this.#wasAnyKilled) return last;
-    const eventually = last?.kind === 'eventually' ? last : fallback;
-    if (eventually === undefined) this.skipped = last;
-    return this.#hasDriverStarted ? eventually : undefined;
+  #lastCommands({ last, fallback, drivers }: Selection): readonly TestCommand[] {
+    const hasNoDriver = drivers.length > 0 && !this.#hasDriverStarted;
+    const obstacle = this.#hasFirstFailed
+      ? 'the first_ command failed'
+      : hasNoDriver
+        ? 'no driver had started'
+        : undefined;
+    const reason = obstacle ?? (last[0]?.kind === 'finally' && this.#wasAnyKilled ? 'a command was killed' : undefined);
+    if (reason === undefined || last.length === 0) return last;
+    this.skipped = `${displayList([...new Set(last.map(({ name }) => name))])} could not run, because ${reason}`;
+    return obstacle === undefined ? fallback : [];
   }
 
   #load(endMs: number): Generator {
@@ -134,7 +115,7 @@ class Scheduler {
         const selection = this.#selected(context);
         const startable = this.#startable(selection).filter(({ node }) => context.view.stateOf(node) === 'running');
         if (context.freeCount === 0 || startable.length === 0) return ['pending', load];
-        const timeoutMs = endMs - context.time / 1e6 + (selection.last?.kind === 'eventually' ? 0 : graceMs);
+        const timeoutMs = endMs - context.time / 1e6 + (selection.last[0]?.kind === 'eventually' ? 0 : graceMs);
         return [draftOf(context.stream('commands').pick(startable), Math.max(1, Math.ceil(timeoutMs))), load];
       },
       update: () => load,
@@ -195,8 +176,7 @@ export const testCommandsWorkload: Workload = {
           check(history) {
             const verdict = commandExits.check(history);
             if (verdict.valid === false || scheduler.skipped === undefined) return verdict;
-            const reason = `${scheduler.skipped.name} was skipped, because it may run only if a driver has ended and no command was killed`;
-            return { ...verdict, valid: 'unknown', reason };
+            return { ...verdict, valid: 'unknown', reason: scheduler.skipped };
           },
         },
       ],

@@ -1,4 +1,5 @@
 /** The definition of a Compose stack as a target. runtime/compose resolves and runs it. */
+import { displayList } from '../../history/display.ts';
 import type { ServiceName } from '../../protocol/service.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
@@ -10,7 +11,7 @@ export interface StackSettings {
   readonly compose: string | readonly string[];
   /**
    * The services that clients call, each as `name` or `name:port`. The default port is the first one in the service's
-   * `ports` or `expose`.
+   * `ports` or `expose`, or else the lowest one that its image exposes.
    */
   readonly service?: string | readonly string[] | undefined;
   /** The Compose profiles to enable. */
@@ -35,6 +36,9 @@ export const unnamedStack = 'stack';
 
 /** The workload, and its service, that runs the test commands in a stack's containers. */
 export const testCommands = 'test-commands';
+
+/** The key under which `fromCompose` gives a target a sentence to append to its startup errors. */
+export const startAdvice = Symbol.for('ftest.startAdvice');
 
 const known: Readonly<Record<keyof StackDefinition, true>> = {
   ...thirdPartyFields,
@@ -88,9 +92,30 @@ export function stackSettingsIn(options: TestSpec['options']): Partial<StackSett
   return { ...Object.fromEntries(lists), ...(options['allow-network'] === 'true' && { allowNetwork: true }) };
 }
 
+/** The variables that a stack's Compose files use, by name. The value is undefined if the variable is not defined. */
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+const variablesOf = (system: object | undefined): Variables =>
+  (system as { readonly resolved?: { readonly variables: Variables } } | undefined)?.resolved?.variables ?? {};
+
+/** Returns the option that records the names of the variables that are set, or nothing if there are none. */
+export function recordedVariables(system: object | undefined): { readonly variables?: string } {
+  const names = Object.entries(variablesOf(system)).flatMap(([name, value]) => (value ? name : []));
+  return names.length === 0 ? {} : { variables: names.join(',') };
+}
+
+/** Describes the variables that the test records and that the Compose files still use, but that are not defined now. */
+export function describeMissingVariables(system: object | undefined, { options }: TestSpec): string | undefined {
+  const variables = variablesOf(system);
+  const missing =
+    options.variables?.split(',').filter((name) => name in variables && variables[name] === undefined) ?? [];
+  if (missing.length === 0) return undefined;
+  return `the test was recorded with a value for ${displayList(missing)}, but there is none now: set it again, or set an empty value, as in ${missing[0]}=, to run without it`;
+}
+
 /** Throws a `SpecError` if a test's options do not fit its resolved stack. */
 export function checkStack(
-  { name, clients, clientPorts, roles = {} }: ContainerSystem,
+  { name, clients, stack, roles = {} }: ContainerSystem,
   { workload, options }: TestSpec,
 ): void {
   const [option] = ['image', 'dockerfile', 'upgrade-to'].filter((each) => options[each] !== undefined);
@@ -105,7 +130,7 @@ export function checkStack(
       code: 'missing-value',
     });
   }
-  if (clientPorts.length > 0) return;
+  if ([stack?.service ?? []].flat().length > 0) return;
   throw new SpecError(`clients need a service to call: add --service with one of ${Object.keys(roles).join(', ')}`, {
     code: 'missing-value',
   });

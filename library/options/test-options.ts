@@ -112,6 +112,11 @@ export const testOptions = {
     commands: ['test', 'explore', 'init'],
   },
   profile: { ...stackOption, flags: '--profile <names>', help: 'the Compose profiles to enable' },
+  variables: {
+    ...stackOption,
+    flags: '--variables <names>',
+    help: 'the variables that the Compose files must get from the shell or .env (default: those that are set)',
+  },
   allowNetwork: {
     ...stackOption,
     flags: '--allow-network',

@@ -8,6 +8,7 @@ import type { Violation } from '../../exploring/violation.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { reproduceCommand } from '../../harness/results.ts';
+import { describeMissingVariables } from '../../harness/systems/stack.ts';
 import type { Session } from '../progress.ts';
 import { type RunPool, startRunPool } from '../runs/run-pool.ts';
 import type { Parts, Subject } from '../spec/parts.ts';
@@ -86,6 +87,9 @@ async function replayFile(
   try {
     signal.throwIfAborted();
     const subject = await prepare();
+    // A run without a variable that enabled the bug would look like a fix.
+    const missing = describeMissingVariables(subject.registry.targets.get(subject.spec.target), subject.spec);
+    if (missing !== undefined) return { file, valid: 'unknown', error: missing };
     await emit({ type: 'start', spec: subject.spec });
     const pool = subject.isLocal ? startRunPool(1, subject.registry) : workers;
     const {

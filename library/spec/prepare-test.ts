@@ -6,7 +6,7 @@ import { resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
 import { nodesOf } from '../../harness/systems/container-system.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
-import { unnamedStack } from '../../harness/systems/stack.ts';
+import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
 import { type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import { withVersion } from '../../harness/systems/versions.ts';
@@ -159,7 +159,7 @@ export async function prepareTest<Command extends TestCommand>(
     ...(nodeNames === undefined ? {} : { nodeNames }),
     ...(isPaced && { paced: true }),
     // Only custom parts can read an option that ftest does not know.
-    options: { ...created.options, ...(isCustom ? fromText.unknown : {}) },
+    options: { ...recordedVariables(system), ...created.options, ...(isCustom ? fromText.unknown : {}) },
     ...(typeof schedule === 'object' ? { schedule } : {}),
   };
   const spec = file?.addTo(withoutSchedule) ?? withoutSchedule;

@@ -20,7 +20,9 @@ export async function withStack(registry: Registry, { target, options, nodes }: 
       ? { ...completeStack({ name: target, compose }), kind: 'server' as const }
       : known;
   if (system?.kind !== 'server' || system.stack === undefined) {
-    const [option] = ['compose', 'service', 'profile', 'allow-network'].filter((name) => options[name] !== undefined);
+    const [option] = ['compose', 'service', 'profile', 'variables', 'allow-network'].filter(
+      (name) => options[name] !== undefined,
+    );
     if (option === undefined) return registry;
     throw new SpecError(
       `--${option} applies to Compose stacks, not to ${target}: replace the target with --compose FILE`,

@@ -489,6 +489,7 @@ const lineAt = (lines: Lines, timeNs: number): number =>
 const failures: Readonly<Record<string, string>> = {
   nodes: 'Node failed unexpectedly',
   commands: 'Test command failed',
+  'final-checks': 'Final check failed',
   stats: 'Requests never succeeded',
   'final-reads': 'Final reads failed',
 };

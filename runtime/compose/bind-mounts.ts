@@ -1,8 +1,19 @@
 /** Copies the bind mounts that a stack could write to, so that a run never changes the user's files. */
-import { createReadStream, existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, type Stats } from 'node:fs';
+import {
+  accessSync,
+  constants,
+  createReadStream,
+  existsSync,
+  lstatSync,
+  readdirSync,
+  readlinkSync,
+  realpathSync,
+  type Stats,
+} from 'node:fs';
 import { isAbsolute, join, posix, relative, sep } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Pack, pack } from 'tar-stream';
+import { archivedMode, archivedPath } from '../docker/tar.ts';
 import { type Mount, type Project, unescaped } from './project.ts';
 
 const copiedBytesMax = 1e9;
@@ -70,7 +81,8 @@ export function obstaclesToCopying(roots: readonly string[]): readonly string[] 
   let [bytes, files] = [0, 0];
   for (const root of roots) {
     try {
-      for (const { stats } of entriesBelow(root, '')) {
+      for (const { path, stats } of entriesBelow(root, '')) {
+        if (stats.isFile() && stats.size > 0) accessSync(path, constants.R_OK);
         bytes += stats.isFile() ? stats.size : 0;
         if (bytes <= copiedBytesMax && ++files <= copiedFilesMax) continue;
         return [
@@ -78,7 +90,9 @@ export function obstaclesToCopying(roots: readonly string[]): readonly string[] 
         ];
       }
     } catch (error) {
-      return [`the writable bind mount ${root} cannot be copied: ${(error as Error).message}`];
+      const { code, path, message } = error as NodeJS.ErrnoException;
+      const reason = code === 'EACCES' ? `you may not read ${path}: use a named volume, or make it readable` : message;
+      return [`the writable bind mount ${root} cannot be copied, because ${reason}`];
     }
   }
   return [];
@@ -94,9 +108,16 @@ export function archiveOfRoots(roots: readonly string[]): NodeJS.ReadableStream 
 async function fill(archive: Pack, roots: readonly string[]): Promise<void> {
   for (const [index, root] of roots.entries()) {
     for (const { path, name, stats } of entriesBelow(root, String(index))) {
-      const header = { name, mode: stats.mode & 0o7777, uid: stats.uid, gid: stats.gid, mtime: stats.mtime };
+      const header = {
+        name,
+        mode: archivedMode(stats.mode, 0o777),
+        uid: stats.uid,
+        gid: stats.gid,
+        mtime: stats.mtime,
+      };
       if (stats.isDirectory()) archive.entry({ ...header, type: 'directory' });
-      else if (stats.isSymbolicLink()) archive.entry({ ...header, type: 'symlink', linkname: readlinkSync(path) });
+      else if (stats.isSymbolicLink())
+        archive.entry({ ...header, type: 'symlink', linkname: archivedPath(readlinkSync(path)) });
       else if (stats.isFile() && stats.size === 0) archive.entry(header, '');
       else if (stats.isFile()) {
         // A running copy of the stack may append to the file while it is being read.

@@ -2,7 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { commandKinds, type TestCommand } from '../../harness/generators/generator.ts';
 import type { Completion, Invocation } from '../../harness/ports.ts';
+import { maskSecrets } from '../../harness/secrets.ts';
 import { SpecError } from '../../harness/spec.ts';
+import { isLoad } from '../../harness/systems/command-selection.ts';
 import { linesOf } from '../docker/attached.ts';
 import { dockerRequest } from '../docker/engine.ts';
 import { podProgramFolder } from '../docker/images.ts';
@@ -10,43 +12,57 @@ import { runOnce } from '../docker/run-once.ts';
 import { headersOf } from '../docker/tar.ts';
 import { RuntimeFailed } from '../failure.ts';
 import type { PodNode } from '../pods/node.ts';
+import type { FoundCommand } from './final-checks.ts';
 import type { RunningStack } from './running-stack.ts';
 import { outputEnvironment } from './sdk-output.ts';
+import type { StackContainer } from './stack.ts';
 
 const commandsFolder = '/opt/antithesis/test/v1';
 const setupTimeoutMs = 300_000;
 const outputLinesMax = 20;
+const notExecutable = 'it is not executable: run chmod +x on it';
 
 /** Docker cannot kill a command. This script kills every process that has the marker in its environment. */
 const killScript = `for round in 1 2 3; do for process in /proc/[0-9]*; do
   while IFS= read -r -d '' entry; do [[ $entry == "$1" ]] && kill -9 "\${process#/proc/}"; done < "$process/environ"
 done; done 2> /dev/null; true`;
 
+const setupAdvice = `call the SDK's setup_complete, or let an entrypoint run: echo '{"antithesis_setup":{"status":"complete"}}' >> "$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"`;
+
 export class CommandRunner {
+  /** Includes the commands that cannot run. */
+  all: readonly FoundCommand[] = [];
+  /** The commands that can run. */
   commands: readonly TestCommand[] = [];
   readonly #stack: RunningStack;
   readonly #succeeded = new Set<string>();
   /** For each running command, a function that kills it and waits for its end. */
   readonly #running = new Set<() => Promise<unknown>>();
-  /** Includes the commands in one-shot services and sidecars, which never run. */
-  #all: readonly TestCommand[] = [];
   #count = 0;
 
   constructor(stack: RunningStack) {
     this.#stack = stack;
   }
 
-  /** Whether each command has exited with 0 at least once. */
-  get coverage(): readonly (readonly [name: string, isReached: boolean])[] {
-    return this.#all.map(({ name }) => [name, this.#succeeded.has(name)]);
+  hasSucceeded({ name }: TestCommand): boolean {
+    return this.#succeeded.has(name);
   }
 
-  /** Finds the commands and waits until the stack reports that its setup is complete. */
-  async prepare(signal: AbortSignal): Promise<void> {
-    const { stack, options, output } = this.#stack;
-    this.#all = (await Promise.all(stack.containers.map(({ id }) => this.#find(id)))).flat();
-    this.commands = this.#all.filter(({ node }) => stack.containers.some(({ id, isNode }) => isNode && id === node));
-    if (!this.commands.some(({ kind }) => kind === 'anytime' || kind.endsWith('driver'))) {
+  async findCommands(): Promise<void> {
+    this.all = (await Promise.all(this.#stack.stack.containers.map((each) => this.#find(each)))).flat();
+    this.commands = this.all.filter(({ obstacle }) => obstacle === undefined);
+  }
+
+  /** Checks that the commands can drive a run, and waits until the stack reports that its setup is complete. */
+  async prepareLoad(signal: AbortSignal): Promise<void> {
+    const { options, output } = this.#stack;
+    const broken = this.all.find(({ obstacle }) => obstacle === notExecutable);
+    if (broken !== undefined) {
+      throw new SpecError(`the test command ${broken.name} in ${broken.node} is not executable: run chmod +x on it`, {
+        code: 'invalid-definition',
+      });
+    }
+    if (!this.commands.some(isLoad)) {
       throw new SpecError(
         `no container has a driver or an anytime_ command in ${commandsFolder}/TEMPLATE/: add one, or use --service, --client, and --workload`,
         { code: 'missing-value' },
@@ -54,19 +70,21 @@ export class CommandRunner {
     }
     const dueMs = performance.now() + setupTimeoutMs;
     await output.readAll();
-    if (!output.log.isSetUp)
-      options.announce('waiting for a service to report setup_complete\n', () => !output.log.isSetUp);
+    if (output.log.isSetUp) return;
+    options.announce(
+      `test commands start when a service reports that its setup is complete. If none does, ${setupAdvice}\n`,
+    );
+    options.announce('waiting for a service to report setup_complete\n', () => !output.log.isSetUp);
     while (!output.log.isSetUp) {
       if (performance.now() > dueMs) {
-        throw new RuntimeFailed(
-          `no service reported setup_complete within ${setupTimeoutMs / 1000} s: append {"antithesis_setup":{"status":"complete"}} to $ANTITHESIS_OUTPUT_DIR/sdk.jsonl from an entrypoint`,
-        );
+        const problem = `no service reported setup_complete within ${setupTimeoutMs / 1000} s: ${setupAdvice}`;
+        throw new RuntimeFailed([problem, ...output.remarks].join('\n'));
       }
       await sleep(100, undefined, { signal });
     }
   }
 
-  async #find(node: string): Promise<readonly TestCommand[]> {
+  async #find({ id: node, isNode }: StackContainer): Promise<readonly FoundCommand[]> {
     const reading = this.#stack.containerOf(node).getArchive({ path: `${commandsFolder}/.` });
     const archive = await dockerRequest(
       `read the test commands of ${node}`,
@@ -76,10 +94,9 @@ export class CommandRunner {
       const [, name, template = '', file = ''] = /^(?:\.\/)?(([^/]+)\/([^/]+))$/.exec(path) ?? [];
       const kind = commandKinds.find((each) => file.startsWith(`${each}_`));
       if (name === undefined || kind === undefined || type === 'directory' || template.startsWith('helper_')) return [];
-      if (type !== 'file' || (mode & 0o111) !== 0) return { name, template, kind, node };
-      throw new SpecError(`the test command ${name} in ${node} is not executable: run chmod +x on it`, {
-        code: 'invalid-definition',
-      });
+      const command = { name, template, kind, node };
+      if (type === 'file' && (mode & 0o111) === 0) return { ...command, obstacle: notExecutable };
+      return isNode ? command : { ...command, obstacle: `${node} is a one-shot service or a sidecar` };
     });
   }
 
@@ -143,7 +160,7 @@ export class CommandRunner {
       const tail: string[] = [];
       await linesOf(options.docker, await exec.start({ hijack: true }), (line) => {
         options.observer.log(node.id, `${name}: ${line}`);
-        if (tail.push(line.slice(0, 1000)) > outputLinesMax) tail.shift();
+        if (tail.push(maskSecrets(line).slice(0, 1000)) > outputLinesMax) tail.shift();
       });
       let state = await exec.inspect();
       // A command may close its output before it exits.

@@ -37,26 +37,48 @@ const quotedLinesMax = 20;
 
 const tailOf = (output: string): string => output.trim().split('\n').slice(-quotedLinesMax).join('\n');
 
-/**
- * Resolves Compose files, including `.env`, `env_file`, `extends`, `include`, and profiles. Throws a SpecError with
- * Compose's message if they are invalid.
- *
- * @param files none to let Compose find the files in `folder`
- */
-export async function readProject(
+/** Runs `docker compose config` on the user's files with further arguments. */
+export type Config = (...args: readonly string[]) => Promise<{ failed: boolean; stdout: string; stderr: string }>;
+
+/** @param files none to let Compose find the files in `folder` */
+export function configOf(
   { command: [program, ...before] }: Compose,
   folder: string,
   files: readonly string[],
   profiles: readonly string[],
-): Promise<Project> {
-  const args = [...files.map((file) => `--file=${file}`), ...profiles.map((profile) => `--profile=${profile}`)];
-  const { failed, stdout, stderr } = await execa(program, [...before, ...args, 'config', '--format=json'], {
-    cwd: folder,
-    reject: false,
-    stdin: 'ignore',
-  });
-  if (!failed) return { services: {}, ...JSON.parse(stdout) };
-  throw new SpecError(`Compose cannot read the stack: ${tailOf(stderr)}`, { code: 'invalid-definition' });
+): Config {
+  const selection = [...files.map((file) => `--file=${file}`), ...profiles.map((profile) => `--profile=${profile}`)];
+  return (...args) =>
+    execa(program, [...before, ...selection, 'config', ...args], { cwd: folder, reject: false, stdin: 'ignore' });
+}
+
+/**
+ * Resolves Compose files, including `.env`, `env_file`, `extends`, `include`, and profiles. Throws a SpecError with
+ * Compose's message if they are invalid.
+ */
+export async function readProject(config: Config): Promise<Project> {
+  const json = await config('--format=json');
+  if (!json.failed) return { services: {}, ...JSON.parse(json.stdout) };
+  // Compose cannot write a key path in `build.ssh` as JSON. In YAML it writes `id: path`, but it reads only `id=path`.
+  const yaml = json.stderr.includes('MarshalJSON') ? await config() : json;
+  if (yaml.failed) {
+    throw new SpecError(`Compose cannot read the stack: ${tailOf(yaml.stderr)}`, { code: 'invalid-definition' });
+  }
+  const project = (await import('yaml')).parse(yaml.stdout);
+  for (const { build } of Object.values<{ build?: { ssh?: string[] } }>(project.services)) {
+    if (build?.ssh) build.ssh = build.ssh.map((key) => key.replace(': ', '='));
+  }
+  return project;
+}
+
+/** Matches the lines in which Compose reports its progress, such as `Container db Started`. */
+const progressLine = /^\s*(?:Container|Network|Volume|Image|Service) \S+ +[A-Z]/;
+
+/** Quotes the output of a failed command. Its last line, which is Compose's error, comes first. */
+export function describeOutput(output: string): string {
+  const lines = output.split('\n').filter((line) => line.trim() !== '' && !progressLine.test(line));
+  const last = lines.pop()?.trim() ?? tailOf(output);
+  return lines.length === 0 ? last : `${last}\nThe output before that ends with:\n${tailOf(lines.join('\n'))}`;
 }
 
 /** Runs a Compose command on a project. The project goes through stdin, so that its secrets never reach the disk. */
@@ -80,5 +102,5 @@ export async function runCompose(
   const { failed, all } = await running;
   reaper?.dismiss();
   signal.throwIfAborted();
-  if (failed) throw new RuntimeFailed(`docker compose ${args[0]} failed:\n${tailOf(all)}`);
+  if (failed) throw new RuntimeFailed(`docker compose ${args[0]} failed: ${describeOutput(all)}`);
 }

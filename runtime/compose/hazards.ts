@@ -5,9 +5,10 @@ import { type Mount, type Project, type Service, unescaped } from './project.ts'
 /** Returns one sentence for each setting that ftest refuses. */
 export function hazardsOf({ services, volumes = {}, networks = {} }: Project): readonly string[] {
   return [
-    ...Object.entries(services).flatMap(([name, service]) =>
-      hazardsIn(service).map((what) => `service ${name} ${what}`),
-    ),
+    ...Object.entries(services).flatMap(([name, service]) => [
+      ...hazardsIn(service).map((what) => `service ${name} ${what}`),
+      ...(service.pre_start ?? []).flatMap(hazardsIn).map((what) => `a pre_start hook of ${name} ${what}`),
+    ]),
     ...Object.entries(volumes).flatMap(([name, { external, driver = 'local', driver_opts: options }]) => {
       if (external) return `volume ${name} is external, so it may hold your data`;
       if (driver !== 'local') return `volume ${name} uses the driver ${driver}, which may store it outside the run`;

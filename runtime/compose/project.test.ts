@@ -3,13 +3,13 @@ import { mkdirSync, realpathSync, symlinkSync, truncateSync, writeFileSync } fro
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
-import { mentioning } from '../../dev/testing/error-with.ts';
+import { errorWith, mentioning } from '../../dev/testing/error-with.ts';
 import { headersOf } from '../docker/tar.ts';
 import { archiveOfRoots, obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
 import { hazardsOf } from './hazards.ts';
 import { restartsAfter } from './project.ts';
 import { buildProjectOf, podSettingsOf, runProjectOf } from './run-project.ts';
-import { containersOf, hostNamesOf, withResolvedStack } from './stack.ts';
+import { containersOf, hostNamesOf, withImagePorts, withResolvedStack } from './stack.ts';
 
 const folder = realpathSync(temporaryFolder());
 const labels = { 'ftest.run': 'r1' };
@@ -29,6 +29,7 @@ describe('hazards', () => {
   test.each([
     [{ privileged: true }, 'privileged'],
     [{ post_start: [{ privileged: true }] }, 'privileged'],
+    [{ pre_start: [{ image: 'x', privileged: true }] }, 'pre_start'],
     [{ cap_add: ['NET_ADMIN', 'SYS_TIME'] }, 'SYS_TIME'],
     [{ network_mode: 'host' }, 'network_mode'],
     [{ network_mode: 'container:other' }, 'container:other'],
@@ -87,15 +88,18 @@ describe('nodes', () => {
     expect(hostNamesOf(stackOf({ services }), 'app-2')).toEqual(['app', 'shop-app-2']);
   });
 
+  test("a service that declares no port is called on its image's", () => {
+    const stack = stackOf({ services }, ['db', 'app']);
+    const exposed = new Map(Object.entries({ db: [5432], app: [1] }));
+    const system = withResolvedStack({}, withImagePorts(stack, exposed));
+    expect(['db', 'app-1'].map(system.clientPortsOf)).toEqual([[5432], [8080]]);
+    expect(() => withImagePorts(stack, new Map())).toThrow(errorWith('invalid-value', 'db:8080'));
+  });
+
   test('every wrong --service is reported', () => {
     const problems = [];
-    containersOf({ services }, ['apq', 'db', 'migrate', 'app:0'], undefined, problems);
-    expect(problems).toEqual([
-      mentioning('apq', 'app'),
-      mentioning('db:8080'),
-      mentioning('migrate'),
-      mentioning('app:0'),
-    ]);
+    containersOf({ services }, ['apq', 'migrate', 'app:0'], undefined, problems);
+    expect(problems).toEqual([mentioning('apq', 'app'), mentioning('migrate'), mentioning('app:0')]);
   });
 
   test.each([
@@ -136,6 +140,15 @@ describe("a run's project", () => {
     const text = JSON.stringify([rewritten(project), buildProjectOf(project, labels)]);
     expect(text).not.toMatch(/shop|traefik|18080|always/);
     expect(rewritten(project).services.worker.image).toBe(buildProjectOf(project, labels).services.app.image);
+  });
+
+  test("runs pre_start hooks once for all replicas, with the run's images", () => {
+    const pre_start = [{ image: 'shop/app' }, {}, { image: 'other' }];
+    const { services } = rewritten({ services: { app: { ...project.services.app, pre_start } } });
+    const { image } = services['app-1'];
+    expect(services['app-1'].pre_start).toEqual([{ image }, { image }, { image: 'other' }]);
+    expect(services['app-2']).not.toHaveProperty('pre_start');
+    expect(Object.keys(services['app-2'].depends_on)).toEqual(['app-1']);
   });
 
   test('has one service for each replica, in its own pod', () => {
@@ -181,6 +194,13 @@ describe('bind mounts', () => {
       { name: '0/logs', type: 'directory' },
       { name: '0/logs/a', mode: 0o640, size: 4 },
     ]);
+  });
+
+  test.skipIf(process.getuid?.() === 0)('an unreadable file is refused by name', () => {
+    const root = join(folder, 'database');
+    mkdirSync(root);
+    writeFileSync(join(root, 'table'), 'rows', { mode: 0 });
+    expect(obstaclesToCopying([root])).toEqual([mentioning(join(root, 'table'))]);
   });
 
   test('more than 1 GB is refused', () => {

@@ -10,17 +10,24 @@ export interface Mount {
   readonly read_only?: boolean;
 }
 
-type Hook = { readonly privileged?: boolean };
+/** A value is null if the variable is passed through from an environment that lacks it. */
+export type Environment = Readonly<Record<string, string | null>>;
 
 export interface Service {
   readonly [field: string]: unknown;
   readonly image?: string;
-  readonly build?: { readonly privileged?: boolean; readonly labels?: Readonly<Record<string, string>> };
+  readonly build?: {
+    readonly context?: string;
+    readonly dockerfile?: string;
+    readonly args?: Environment;
+    readonly privileged?: boolean;
+    readonly labels?: Readonly<Record<string, string>>;
+  };
   readonly platform?: string;
   readonly container_name?: string;
   readonly hostname?: string;
   readonly domainname?: string;
-  readonly environment?: Readonly<Record<string, string | null>>;
+  readonly environment?: Environment;
   readonly depends_on?: Readonly<Record<string, { readonly condition?: string }>>;
   readonly restart?: string;
   readonly scale?: number;
@@ -46,8 +53,10 @@ export interface Service {
   readonly pid?: string;
   readonly ipc?: string;
   readonly cap_add?: readonly string[];
-  readonly post_start?: readonly Hook[];
-  readonly pre_stop?: readonly Hook[];
+  /** A hook has some of a service's fields. Unlike the other hooks, each of these runs in a container of its own. */
+  readonly pre_start?: readonly Service[];
+  readonly post_start?: readonly Service[];
+  readonly pre_stop?: readonly Service[];
 }
 
 export interface Resource {
@@ -61,7 +70,7 @@ export interface Project {
   readonly services: Readonly<Record<string, Service>>;
   readonly volumes?: Readonly<Record<string, Resource>>;
   readonly networks?: Readonly<Record<string, Resource>>;
-  readonly secrets?: Readonly<Record<string, Resource>>;
+  readonly secrets?: Readonly<Record<string, Resource & { readonly file?: string; readonly environment?: string }>>;
   readonly configs?: Readonly<Record<string, Resource>>;
 }
 

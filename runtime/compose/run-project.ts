@@ -35,15 +35,21 @@ const without = (record: object, fields: readonly string[]): Record<string, unkn
   Object.fromEntries(Object.entries(record).filter(([field]) => !fields.includes(field)));
 
 /** Returns a service's image. If the project builds it, in this service or another, the tag belongs to the run. */
-export function imageOf({ services }: Project, name: string, labels: Labels): string {
-  const { image, build } = services[name]!;
-  const tagged = (text: string): string => text.replace(/:latest$/, '');
-  const index = Object.entries(services).findIndex(([other, service]) =>
-    build === undefined
-      ? service.build !== undefined && tagged(service.image ?? '') === tagged(image ?? '')
-      : other === name,
-  );
-  return index < 0 ? image! : `ftest/stack:${labels[runLabel]}-${index}`;
+export function imageOf(project: Project, name: string, labels: Labels): string {
+  const { image, build } = project.services[name]!;
+  return build === undefined ? imageInRun(project, image!, labels) : builtImageOf(project, name, labels);
+}
+
+const builtImageOf = ({ services }: Project, name: string, labels: Labels): string =>
+  `ftest/stack:${labels[runLabel]}-${Object.keys(services).indexOf(name)}`;
+
+function imageInRun(project: Project, image: string, labels: Labels): string {
+  const untagged = (text: string): string => text.replace(/:latest$/, '');
+  const [builder] =
+    Object.entries(project.services).find(
+      ([name, { build, image: built = `${project.name}-${name}` }]) => build && untagged(built) === untagged(image),
+    ) ?? [];
+  return builder === undefined ? image : builtImageOf(project, builder, labels);
 }
 
 /** Returns the project for `docker compose build`. It keeps the services' names, which build contexts may refer to. */
@@ -67,6 +73,7 @@ const droppedFields = [
   'develop',
   'label_file',
   'env_file',
+  'pre_start',
 ];
 
 /** Returns the project for `docker compose up`. */
@@ -98,9 +105,21 @@ function serviceOf({ id, name, service }: StackContainer, stack: Stack, resource
   const dependencies = Object.entries(service.depends_on ?? {}).flatMap(([other, how]) =>
     replicasOf(other).map((replica) => [replica, how]),
   );
+  const image = imageOf(stack.project, name, labels);
+  const mountsOf = ({ volumes = [] }: Service) =>
+    volumes.map((mount) => mountOf(mount, stack.copied, resources.copies));
+  const hooks = service.pre_start?.map((hook) => ({
+    ...without(hook, [...droppedFields, 'labels', 'network_mode']),
+    image: hook.image === undefined ? image : imageInRun(stack.project, hook.image, labels),
+    ...(hook.volumes && { volumes: mountsOf(hook) }),
+  }));
+  // Compose runs these hooks once for all replicas, so the first replica gets them and the others wait for it.
+  const isFirst = id === renamed(name);
+  if (hooks !== undefined && !isFirst) dependencies.push([renamed(name), { condition: 'service_started' }]);
   return {
     ...without(service, droppedFields),
-    image: imageOf(stack.project, name, labels),
+    ...(hooks !== undefined && isFirst && { pre_start: hooks }),
+    image,
     // Pulling a newer image would move a tag that the user's stack uses.
     pull_policy: 'missing',
     container_name: containerName(labels, id),
@@ -113,10 +132,7 @@ function serviceOf({ id, name, service }: StackContainer, stack: Stack, resource
     deploy: without(service.deploy ?? {}, ['replicas', 'labels']),
     sysctls: sysctlsOf(service, false),
     environment: { ...service.environment, ...outputEnvironment(id) },
-    volumes: [
-      ...(service.volumes ?? []).map((mount) => mountOf(mount, stack.copied, resources.copies)),
-      { type: 'volume', source: outputVolume, target: outputFolder },
-    ],
+    volumes: [...mountsOf(service), { type: 'volume', source: outputVolume, target: outputFolder }],
     logging: { driver: 'json-file', options: { 'max-size': '100m' } },
     // A terminal would merge the output streams. An open stdin is enough to keep an idle shell running.
     tty: false,

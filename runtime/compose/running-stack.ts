@@ -1,20 +1,22 @@
 /** Builds and starts one run's copy of a stack with Compose, inside pods that ftest has created. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
-import { quoteLog } from '../../harness/diagnostics/log-tail.ts';
+import { LogTail, quoteLog } from '../../harness/diagnostics/log-tail.ts';
 import { displayMs } from '../../history/display.ts';
 import { followOutput, hostDefaults } from '../docker/attached.ts';
 import { dockerRequest } from '../docker/engine.ts';
-import { type Announce, ensureImageOf } from '../docker/image-sources.ts';
-import { announced, exists } from '../docker/images.ts';
+import type { Announce } from '../docker/image-sources.ts';
+import { podProgramFolder } from '../docker/images.ts';
+import { runOnce } from '../docker/run-once.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
 import type { Labels } from '../os/labels.ts';
 import type { Observer } from '../real-time/observer.ts';
 import { archiveOfRoots } from './bind-mounts.ts';
 import { runCompose } from './command.ts';
+import { Fence } from './fence.ts';
 import { restartsAfter } from './project.ts';
-import { buildProjectOf, containerName, imageOf, nameInRun, runProjectOf } from './run-project.ts';
+import { containerName, nameInRun, runProjectOf } from './run-project.ts';
 import { outputFolder, SdkOutput } from './sdk-output.ts';
 import type { Stack } from './stack.ts';
 
@@ -29,13 +31,19 @@ export interface StackOptions {
 /** The time limit for dependencies, one-shot services, and health checks together. */
 const startTimeoutMs = 600_000;
 const copyTimeoutMs = 600_000;
+const voidstarPath = '/usr/lib/libvoidstar.so';
 const inspectEveryMs = 250;
+/** The number of lines that are stored from each log if the stack does not start. */
+const storedLinesMax = 10_000;
 
 export class RunningStack {
   readonly stack: Stack;
   readonly options: StackOptions;
   /** Warnings for the summary, one sentence each. */
   readonly remarks: string[] = [];
+  /** The containers that have a health check. Complete once `up` has resolved. */
+  readonly withHealthCheck = new Set<string>();
+  readonly fence = new Fence();
   #output: SdkOutput | undefined;
 
   constructor(stack: Stack, options: StackOptions) {
@@ -57,33 +65,10 @@ export class RunningStack {
     return this.options.docker.getContainer(containerName(this.options.labels, id));
   }
 
-  /** Builds and pulls the images, and returns the TCP ports that they expose. */
-  async prepareImages(signal: AbortSignal): Promise<readonly number[]> {
-    const { compose, folder, project, containers } = this.stack;
-    const { docker, labels, announce } = this.options;
-    const names = [...new Set(containers.map(({ name }) => name))];
-    const built = Object.keys(project.services).filter((name) => project.services[name]!.build !== undefined);
-    if (built.length > 0) {
-      const building = runCompose(compose, { folder, project: buildProjectOf(project, labels) }, ['build'], signal);
-      await announced(announce, `building the images of ${built.join(', ')}`, building);
-    }
-    const ports: number[] = [];
-    for (const name of names) {
-      const image = imageOf(project, name, labels);
-      // Compose pulls an image for another platform when it creates the container.
-      if (project.services[name]!.platform !== undefined && !(await exists(docker, image))) continue;
-      await unlessAborted(ensureImageOf(docker, { image }, announce), signal);
-      const { Config } = await dockerRequest(`inspect the image ${image}`, docker.getImage(image).inspect());
-      const exposed = Object.keys(Config?.ExposedPorts ?? {}).filter((port) => port.endsWith('/tcp'));
-      ports.push(...exposed.map((port) => Number.parseInt(port, 10)));
-    }
-    return ports;
-  }
-
   /** Starts the stack and waits for its health checks. From then on, Docker no longer restarts its containers. */
   async up(podOf: (id: string) => string, signal: AbortSignal): Promise<void> {
     const { compose, folder, containers } = this.stack;
-    const resources = { labels: this.options.labels, podOf, ...(await this.#createVolumes()) };
+    const resources = { labels: this.options.labels, podOf, ...(await this.#createVolumes(signal)) };
     const project = runProjectOf(this.stack, resources);
     const done = new AbortController();
     const stopping = AbortSignal.any([signal, done.signal]);
@@ -96,13 +81,34 @@ export class RunningStack {
       await Promise.all([starting, waiting]);
     } catch (error) {
       signal.throwIfAborted();
-      throw new RuntimeFailed([(error as Error).message, ...(await this.#failures())].join('\n') + this.networkHint);
+      throw await this.#startFailure(error as Error);
     } finally {
       done.abort();
       await Promise.allSettled([starting, waiting]);
     }
     const restarting = containers.filter(({ isNode, service }) => isNode && restartsAfter(service, 1));
     await settleAll(restarting.map(({ id }) => this.#disableRestarts(id, signal)));
+    await this.#noteInstrumented();
+  }
+
+  /** Warns about the containers in which the SDKs prefer Antithesis's own library to the file that ftest reads. */
+  async #noteInstrumented(): Promise<void> {
+    for (const { id } of this.stack.containers) {
+      const found = this.containerOf(id).infoArchive({ path: voidstarPath });
+      if (
+        !(await dockerRequest(
+          `inspect ${id}`,
+          found.then(
+            (response) => response.resume(),
+            () => false,
+          ),
+        ))
+      )
+        continue;
+      this.remarks.push(
+        `The assertions of ${id} may be lost, because the SDKs send them to ${voidstarPath} instead of to ftest. Remove that file from the image.`,
+      );
+    }
   }
 
   async #disableRestarts(id: string, signal: AbortSignal): Promise<void> {
@@ -117,15 +123,8 @@ export class RunningStack {
     }
   }
 
-  /** A line to append to startup errors. */
-  get networkHint(): string {
-    return this.stack.allowsNetwork
-      ? ''
-      : '\nContainers have no outbound network access unless you add --allow-network.';
-  }
-
   /** Creates the volumes for copies of bind mounts and for assertions. */
-  async #createVolumes(): Promise<{ readonly copies: string; readonly outputVolume: string }> {
+  async #createVolumes(signal: AbortSignal): Promise<{ readonly copies: string; readonly outputVolume: string }> {
     const { docker, podImage, labels, observer } = this.options;
     const [copyVolume, outputVolume] = [nameInRun(labels, 'copies'), nameInRun(labels, 'output')];
     for (const Name of [copyVolume, outputVolume]) {
@@ -144,12 +143,38 @@ export class RunningStack {
         },
       }),
     );
-    const copying = holder.putArchive(archiveOfRoots(this.stack.copied), { path: '/copies' });
-    await dockerRequest('copy the bind mounts', copying, copyTimeoutMs);
+    await this.#copyBindMounts(holder, signal);
     this.#output = new SdkOutput(holder, observer.assertions, () => observer.now());
     for (const { id } of this.stack.containers) await this.#output.open(id, { node: id });
-    const { Mountpoint } = await dockerRequest('inspect a volume', docker.getVolume(copyVolume).inspect());
-    return { copies: Mountpoint, outputVolume };
+    return { copies: await this.#pathOf(copyVolume), outputVolume };
+  }
+
+  async #copyBindMounts(holder: Docker.Container, signal: AbortSignal): Promise<void> {
+    // The upload does not end by itself if its source fails, and Docker locks the container until it does.
+    const failed = new AbortController();
+    const archive = archiveOfRoots(this.stack.copied).on('error', (error) => failed.abort(error));
+    const abortSignal = AbortSignal.any([signal, failed.signal]);
+    const copying = unlessAborted(holder.putArchive(archive, { path: '/copies', abortSignal }), abortSignal);
+    await dockerRequest('copy the bind mounts', copying, copyTimeoutMs);
+  }
+
+  /**
+   * Returns the path by which services mount parts of the volume of copies. A daemon that takes it for a path outside
+   * its virtual machine would give them empty folders without an error.
+   */
+  async #pathOf(volume: string): Promise<string> {
+    const { docker, podImage } = this.options;
+    const { Mountpoint: path } = await dockerRequest('inspect a volume', docker.getVolume(volume).inspect());
+    if (this.stack.copied.length === 0) return path;
+    const { code } = await runOnce(docker, {
+      Image: podImage,
+      Cmd: [`${podProgramFolder}/bash`, '-c', ': > /by-name/probe && [ -e /by-path/probe ]'],
+      HostConfig: { Binds: [`${volume}:/by-name`, `${path}:/by-path`] },
+    });
+    if (code === 0) return path;
+    throw new RuntimeFailed(
+      `this Docker daemon cannot mount the copies of ${this.stack.copied.join(', ')}: make these bind mounts read-only, or use named volumes`,
+    );
   }
 
   async #inspectAll(): Promise<readonly (readonly [id: string, info: Docker.ContainerInspectInfo])[]> {
@@ -181,6 +206,7 @@ export class RunningStack {
       pending = awaited;
       if (isLast && awaited.length === 0) {
         for (const [id, { State }] of all) {
+          if (State.Health) this.withHealthCheck.add(id);
           if (State.Running && State.Health?.Status === 'unhealthy')
             this.remarks.push(`${id} was unhealthy at the start.`);
         }
@@ -194,19 +220,37 @@ export class RunningStack {
     }
   }
 
-  /** Describes the containers that have failed or are unhealthy, with the end of their logs. */
-  async #failures(): Promise<readonly string[]> {
-    const failures: string[] = [];
-    for (const [id, { State }] of await this.#inspectAll()) {
-      const isUnhealthy = State.Running && State.Health?.Status === 'unhealthy';
-      if (!isUnhealthy && State.ExitCode === 0) continue;
-      const lines: string[] = [];
-      await (await followOutput(this.options.docker, this.containerOf(id), (line) => lines.push(line), 20)).ended;
-      const what = isUnhealthy
-        ? `is unhealthy: its check printed "${State.Health?.Log.at(-1)?.Output.trim()}"`
-        : `exited with code ${State.ExitCode}`;
-      failures.push(`${id} ${what}. ${quoteLog(lines)}`);
+  /** Stores the logs, and returns an error that starts with the containers that failed, the earliest first. */
+  async #startFailure(error: Error): Promise<RuntimeFailed> {
+    const { docker, observer } = this.options;
+    const failures = new Map<string, string>();
+    const all = (await this.#inspectAll()).toSorted(([, a], [, b]) =>
+      a.State.FinishedAt.localeCompare(b.State.FinishedAt),
+    );
+    for (const [id, { State }] of all) {
+      const tail = new LogTail();
+      const store = (line: string): void => {
+        tail.push(line);
+        observer.log(id, line);
+      };
+      await (await followOutput(docker, this.containerOf(id), store, storedLinesMax)).ended;
+      const failure = failureIn(State);
+      if (failure !== undefined) failures.set(id, `${id} ${failure}. ${quoteLog(tail.lines)}`);
     }
-    return failures;
+    const suspects = failures.size > 0 ? [...failures.keys()] : this.stack.containers.map(({ id }) => id);
+    const lines = [...failures.values(), error.message, ...(await this.fence.describeBlocked(suspects))];
+    return new RuntimeFailed(lines.join('\n').replaceAll(containerName(this.options.labels, ''), ''));
   }
+}
+
+function failureIn({
+  Running,
+  Health,
+  ExitCode,
+  Error: error,
+}: Docker.ContainerInspectInfo['State']): string | undefined {
+  if (Running && Health?.Status === 'unhealthy')
+    return `is unhealthy: its check printed "${Health.Log.at(-1)?.Output.trim()}"`;
+  if (error) return `could not be started: ${error}`;
+  return ExitCode === 0 ? undefined : `exited with code ${ExitCode}`;
 }

@@ -8,7 +8,8 @@ import { coverageOf } from '../../harness/assertions.ts';
 import type { TestCommand } from '../../harness/generators/generator.ts';
 import type { Completion, Execution, NodeExit } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
-import { testCommands } from '../../harness/systems/stack.ts';
+import { aloneTimeoutMs, isLast, onRunningNodes } from '../../harness/systems/command-selection.ts';
+import { describeMissingVariables, testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { plural } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -16,19 +17,21 @@ import { followOutput } from '../docker/attached.ts';
 import { Containers, type ContainersOptions } from '../docker/containers.ts';
 import { ExistingContainer } from '../docker/sandbox.ts';
 import { RuntimeFailed } from '../failure.ts';
-import { settleAll } from '../interruption.ts';
+import { settleAll, unlessAborted } from '../interruption.ts';
 import type { Attached } from '../os/shell.ts';
 import type { ClusterParts } from '../pods/cluster.ts';
 import type { PodNode } from '../pods/node.ts';
-import { fenceRuleset } from '../pods/rules.ts';
 import type { Observer } from '../real-time/observer.ts';
 import type { SystemNode, SystemSandbox } from '../third-party/system-node.ts';
 import { SystemNodes } from '../third-party/system-nodes.ts';
 import { CommandRunner } from './command-runner.ts';
+import { EarlyKills } from './early-kills.ts';
+import { FinalChecks } from './final-checks.ts';
 import { restartsAfter } from './project.ts';
 import { hasPod, podSettingsOf } from './run-project.ts';
 import { RunningStack } from './running-stack.ts';
-import { hostNamesOf, type StackContainer, type StackSystem } from './stack.ts';
+import { hostNamesOf, type StackContainer, type StackSystem, withImagePorts, withResolvedStack } from './stack.ts';
+import { prepareImages } from './stack-images.ts';
 
 /** The time limit for services that crash at first to come up. */
 const upTimeoutMs = 120_000;
@@ -38,6 +41,8 @@ const [stableMs, stableWithinMs] = [5000, 30_000];
 /** A container that Compose has created and started once. */
 class ServiceSandbox extends ExistingContainer {
   starts = 0;
+  /** Called before the first incarnation is killed. */
+  beforeFirstKill: (() => Promise<void>) | undefined;
   readonly #stack: RunningStack;
 
   constructor({ id, service }: StackContainer, stack: RunningStack) {
@@ -56,6 +61,11 @@ class ServiceSandbox extends ExistingContainer {
     return this.starts === 0 ? followOutput(this.docker, this.container, line) : super.attach(line);
   }
 
+  override async kill(): Promise<void> {
+    if (this.starts === 1) await this.beforeFirstKill?.();
+    await super.kill();
+  }
+
   override async start(): Promise<void> {
     if (this.starts++ === 0) return;
     // The next incarnation may truncate the file.
@@ -71,32 +81,42 @@ export async function prepareStack(
   observer: Observer,
   signal: AbortSignal,
 ): Promise<{ readonly containers: Containers; readonly hosting: StackNodes }> {
-  const system = test.system as TestedSystem & StackSystem;
-  const { resolved } = system;
+  const declared = test.system as TestedSystem & StackSystem;
+  const exposed = await prepareImages(declared.resolved, options, signal);
+  const resolved = withImagePorts(declared.resolved, exposed);
+  const system = withResolvedStack(declared, resolved);
   const stack = new RunningStack(resolved, { ...options, observer });
-  const peerPorts = [...new Set([...system.peerPorts, ...(await stack.prepareImages(signal))])];
+  const missing = describeMissingVariables(system, test.spec);
+  if (missing !== undefined) stack.remarks.push(`${missing.replace(/^t/, 'T')}.`);
+  const peerPorts = [...new Set([...system.peerPorts, ...[...exposed.values()].flat()])];
   const podSettings = (id: string) => podSettingsOf(resolved.containers.find((each) => each.id === id)!.service);
   const containers = new Containers({ ...options, podSettings });
-  return { containers, hosting: new StackNodes({ ...system, peerPorts }, test, stack, containers) };
+  return { containers, hosting: new StackNodes({ ...system, peerPorts }, test, stack, containers, signal) };
 }
 
 class StackNodes extends SystemNodes {
   readonly #stack: RunningStack;
   readonly #containers: Containers;
   readonly #sandboxes: ReadonlyMap<string, ServiceSandbox>;
-  readonly #commands: CommandRunner | undefined;
+  readonly #commands: CommandRunner;
+  /** Whether a client provides the load. Otherwise the test commands do. */
+  readonly #hasClient: boolean;
+  readonly #seed: number;
+  readonly #earlyKills: EarlyKills;
+  readonly #interrupt: AbortSignal;
   readonly #closing = new AbortController();
   /** The exits after which each service was restarted. Their time is 0 during startup. */
   readonly #restarts = new Map<string, NodeExit[]>();
   #nodes: readonly SystemNode[] = [];
 
-  constructor(system: StackSystem, test: Test, stack: RunningStack, containers: Containers) {
+  constructor(system: StackSystem, test: Test, stack: RunningStack, containers: Containers, interrupt: AbortSignal) {
     const sandboxes = new Map(stack.stack.containers.map((each) => [each.id, new ServiceSandbox(each, stack)]));
     const sandboxOf = async (id: string): Promise<SystemSandbox> => {
       const { ports } = stack.stack.containers.find((each) => each.id === id)!;
       return {
         sandbox: sandboxes.get(id)!,
         isUncalled: ports.length === 0,
+        openPorts: () => containers.openPortsOf(id),
         upgraded: () => Promise.reject(new RuntimeFailed('the services of a stack cannot be upgraded')),
         followLogs: async () => {},
       };
@@ -105,11 +125,15 @@ class StackNodes extends SystemNodes {
     this.#stack = stack;
     this.#containers = containers;
     this.#sandboxes = sandboxes;
-    this.#commands = test.service.name === testCommands ? new CommandRunner(stack) : undefined;
+    this.#commands = new CommandRunner(stack);
+    this.#hasClient = test.service.name !== testCommands;
+    this.#seed = test.spec.seed;
+    this.#earlyKills = new EarlyKills(containers);
+    this.#interrupt = interrupt;
   }
 
   get testCommands(): readonly TestCommand[] | undefined {
-    return this.#commands?.commands;
+    return this.#hasClient ? undefined : this.#commands.commands;
   }
 
   /** Spares the services that have finished, and those with test commands unless every service has some. */
@@ -125,14 +149,15 @@ class StackNodes extends SystemNodes {
     const others = stack.containers.filter(({ isNode }) => !isNode);
     const besides = others
       .filter(({ service }) => hasPod(service))
-      .map(({ id }) => parts.podBeside(id, [], hostNamesOf(stack, id)));
-    const pods = [...parts.pods.values(), ...(await settleAll(besides))];
-    if (!stack.allowsNetwork) {
-      const ruleset = fenceRuleset(pods.map(({ address }) => address));
-      await settleAll(pods.map((pod) => pod.feed('nft -f -', ruleset)));
-    }
+      .map(async ({ id }) => [id, await parts.podBeside(id, [], hostNamesOf(stack, id))] as const);
+    const pods = new Map([...parts.pods, ...(await settleAll(besides))]);
+    if (!stack.allowsNetwork) await this.#stack.fence.enclose(pods);
     this.#nodes = (await super.create(parts)) as readonly SystemNode[];
     await this.#stack.up((id) => this.#containers.podOf(id), signal);
+    for (const node of this.#nodes) {
+      const isAwaited = this.#containerOf(node.id).isCalled || this.#stack.withHealthCheck.has(node.id);
+      if (!isAwaited) this.#sandboxes.get(node.id)!.beforeFirstKill = () => this.#earlyKills.beforeKill(node);
+    }
     for (const { id } of others)
       await followOutput(options.docker, this.#stack.containerOf(id), (line) => options.observer.log(id, line));
     this.#stack.output.poll(signal).catch((error) => parts.callbacks.fail(error));
@@ -146,16 +171,20 @@ class StackNodes extends SystemNodes {
       const down = this.#nodes.find(({ id, up }) => !up && this.#containerOf(id).ports.length > 0);
       if (down === undefined) break;
       if (performance.now() > dueMs) {
-        throw new RuntimeFailed(`${down.id} keeps exiting. ${down.logTailText}${this.#stack.networkHint}`);
+        const blocked = await this.#stack.fence.describeBlocked([down.id]);
+        throw new RuntimeFailed([`${down.id} keeps exiting. ${down.logTailText}`, ...blocked].join('\n'));
       }
       await sleep(100, undefined, { signal });
     }
-    await this.#commands?.prepare(signal);
+    await this.#commands.findCommands();
+    if (!this.#hasClient) await this.#commands.prepareLoad(signal);
+    // A container that only holds test commands has nothing to start.
+    for (const { node } of this.#commands.commands) this.#sandboxes.get(node)!.beforeFirstKill = undefined;
     await super.setUp();
   }
 
   override ask(op: Op, node: PodNode): Promise<Completion> {
-    return this.#commands === undefined ? super.ask(op, node) : this.#commands.run(op, node);
+    return this.#hasClient ? super.ask(op, node) : this.#commands.run(op, node);
   }
 
   /**
@@ -192,19 +221,46 @@ class StackNodes extends SystemNodes {
   }
 
   override async observed(): Promise<Partial<Execution>> {
-    await this.#commands?.killAll();
+    const [commands, { output, fence }] = [this.#commands, this.#stack];
+    await commands.killAll();
     await Promise.all([...this.#restarts.values()].map((exits) => this.#checkStable(exits)));
-    await this.#stack.output.readAll();
-    const { assertions } = this.#stack.output.log;
+    const checks = new FinalChecks(commands.all, this.#seed, this.#hasClient);
+    const finalChecks = this.#interrupt.aborted ? undefined : await this.#judge(checks);
+    await output.readAll();
     const restarts = [...this.#restarts].map(
       ([id, { length }]) => `${id} exited ${plural(length, 'time')} and was restarted.`,
     );
-    const hint = this.#stack.networkHint.trim();
-    const coverage = [...(this.#commands?.coverage ?? []), ...coverageOf(assertions)];
+    const covered = commands.all.filter((command) => !this.#hasClient || isLast(command));
     return {
-      remarks: [...this.#stack.remarks, ...restarts, ...(this.exits.length > 0 && hint ? [hint] : [])],
-      coverage: Object.fromEntries(coverage),
+      ...(finalChecks && { finalChecks }),
+      remarks: [
+        ...this.#stack.remarks,
+        ...checks.remarks,
+        ...output.remarks,
+        ...(await this.#earlyKills.remarks()),
+        ...restarts,
+        ...(await fence.describeBlocked(this.exits.map(({ node }) => node))),
+      ],
+      coverage: Object.fromEntries([
+        ...covered.map((command) => [command.name, commands.hasSucceeded(command)] as const),
+        ...coverageOf(output.log.assertions),
+      ]),
     };
+  }
+
+  async #judge(checks: FinalChecks): Promise<Execution['finalChecks']> {
+    const { announce, observer } = this.#stack.options;
+    const nodeOf = (id: string | undefined): SystemNode => this.#nodes.find((node) => node.id === id)!;
+    const run = (op: Op): Promise<Completion> => {
+      announce(`running ${op.f} on ${op.node}\n`);
+      return unlessAborted(this.#commands.run({ ...op, timeoutMs: aloneTimeoutMs }, nodeOf(op.node)), this.#interrupt);
+    };
+    const due = onRunningNodes(checks.due, (id) => nodeOf(id).up);
+    return checks
+      .judge(due, run, () => observer.now())
+      .catch((error) =>
+        this.#interrupt.aborted ? this.#commands.killAll().then(() => undefined) : Promise.reject(error),
+      );
   }
 
   override close(): void {

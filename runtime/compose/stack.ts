@@ -4,12 +4,14 @@ import { dirname, resolve } from 'node:path';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
-import type { StackSettings } from '../../harness/systems/stack.ts';
+import type { StackSettings, Variables } from '../../harness/systems/stack.ts';
 import { isPort } from '../../harness/systems/validate-target.ts';
 import { obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
-import { type Compose, findCompose, readProject } from './command.ts';
+import { type Compose, configOf, findCompose, readProject } from './command.ts';
 import { hazardsOf } from './hazards.ts';
 import { declaredPorts, type Project, type Service, serviceIn } from './project.ts';
+import { registerSecretsOf } from './stack-secrets.ts';
+import { readVariables } from './variables.ts';
 
 /** One replica of a service. */
 export interface StackContainer {
@@ -19,7 +21,9 @@ export interface StackContainer {
   readonly service: Service;
   /** False for a one-shot service that others wait for, and for a sidecar in another service's namespaces. */
   readonly isNode: boolean;
-  /** The ports that clients call, the main one first. Empty if clients do not call the service. */
+  /** Whether clients call the service. */
+  readonly isCalled: boolean;
+  /** The ports that clients call, the main one first. If the files declare none, `withImagePorts` adds them. */
   readonly ports: readonly number[];
 }
 
@@ -28,6 +32,7 @@ export interface Stack {
   /** The project's directory. */
   readonly folder: string;
   readonly project: Project;
+  readonly variables: Variables;
   /** The services that clients call come first. */
   readonly containers: readonly StackContainer[];
   /** The sources of bind mounts that each run copies. */
@@ -40,15 +45,19 @@ export type StackSystem = ContainerSystem & { readonly resolved: Stack };
 const nodesMax = 99;
 
 /** Resolves the files with Compose. Throws a SpecError if they are missing or invalid. */
-export async function readStack(settings: StackSettings): Promise<Pick<Stack, 'compose' | 'folder' | 'project'>> {
+export async function readStack(
+  settings: StackSettings,
+): Promise<Pick<Stack, 'compose' | 'folder' | 'project' | 'variables'>> {
   const paths = [settings.compose].flat();
   const missing = paths.find((path) => statSync(path, { throwIfNoEntry: false }) === undefined);
   if (missing !== undefined) throw new SpecError(`cannot find the Compose file ${missing}`, { code: 'file-access' });
   const files = paths.length === 1 && statSync(paths[0]!).isDirectory() ? [] : paths.map((path) => resolve(path));
   const folder = files.length === 0 ? resolve(paths[0]!) : dirname(files[0]!);
   const compose = await findCompose();
-  const project = await readProject(compose, folder, files, [settings.profile ?? []].flat());
-  return { compose, folder, project };
+  const config = configOf(compose, folder, files, [settings.profile ?? []].flat());
+  const [project, variables] = await Promise.all([readProject(config), readVariables(config)]);
+  registerSecretsOf(project, variables);
+  return { compose, folder, project, variables };
 }
 
 /**
@@ -58,7 +67,8 @@ export async function readStack(settings: StackSettings): Promise<Pick<Stack, 'c
  */
 export async function resolveStack(settings: StackSettings, replicas?: number): Promise<Stack> {
   const paths = [settings.compose].flat();
-  const { compose, folder, project } = await readStack(settings);
+  const read = await readStack(settings);
+  const { project } = read;
   const problems = [...hazardsOf(project)];
   const copied = rootsToCopy(project);
   // A refused mount, such as /, could take long to measure.
@@ -66,7 +76,7 @@ export async function resolveStack(settings: StackSettings, replicas?: number): 
   const isRefused = problems.length > 0;
   const containers = containersOf(project, [settings.service ?? []].flat(), replicas, problems);
   if (problems.length === 0) {
-    return { compose, folder, project, containers, copied, allowsNetwork: settings.allowNetwork === true };
+    return { ...read, containers, copied, allowsNetwork: settings.allowNetwork === true };
   }
   const advice = isRefused
     ? `\nA test must not reach your data or your machine. Override these settings in a second file: --compose ${paths.join(',')},test.yml`
@@ -104,7 +114,6 @@ export function containersOf(
     }
     const all = new Set([...(port === undefined ? [] : [Number(port)]), ...declaredPorts(services[name]!)]);
     if (port !== undefined && !isPort(Number(port))) problems.push(`the port in ${text} must be from 1 to 65535`);
-    else if (all.size === 0) problems.push(`service ${name} declares no port: name one, as in ${name}:8080`);
     else ports.set(name, [...all]);
   }
   const containers = [...new Set([...ports.keys(), ...nodes, ...Object.keys(services)])].flatMap((name, index) => {
@@ -115,6 +124,7 @@ export function containersOf(
       name,
       service,
       isNode: isNode(name),
+      isCalled: ports.has(name),
       ports: ports.get(name) ?? [],
     }));
   });
@@ -123,6 +133,23 @@ export function containersOf(
   if (nodes.length === 0) problems.push('the stack has no service that keeps running: enable one with --profile');
   if (containers.length > nodesMax) problems.push(`the stack has more than ${nodesMax} containers`);
   return containers;
+}
+
+/**
+ * Gives each service that clients call, and that declares no port, the ports that its image exposes. Throws a SpecError
+ * if there are none.
+ */
+export function withImagePorts(stack: Stack, exposed: ReadonlyMap<string, readonly number[]>): Stack {
+  const containers = stack.containers.map((container) => {
+    const { name, isCalled } = container;
+    if (!isCalled || container.ports.length > 0) return container;
+    const ports = exposed.get(name) ?? [];
+    if (ports.length > 0) return { ...container, ports };
+    throw new SpecError(`neither the service ${name} nor its image declares a port: name one, as in ${name}:8080`, {
+      code: 'invalid-value',
+    });
+  });
+  return { ...stack, containers };
 }
 
 /** Adds a resolved stack's nodes and ports to its target. Each service is a role. */
@@ -138,7 +165,8 @@ export function withResolvedStack(system: ContainerSystem, stack: Stack): StackS
   const roles = services.map((role) => {
     const names = nodes.filter(({ name }) => name === role).map(({ id }) => id);
     // Test commands have no clients, but a test needs some nodes to assign its threads to.
-    const clients = clientPorts.length === 0 || portsOf(names[0]!).length > 0;
+    const clients =
+      nodes.every(({ isCalled }) => !isCalled) || nodes.some(({ name, isCalled }) => name === role && isCalled);
     return [role, { nodes: names.length, names, clients, quorum: quorums.includes(role) }] as const;
   });
   return {

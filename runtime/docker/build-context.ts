@@ -2,14 +2,15 @@
 import { createHash } from 'node:crypto';
 import { createReadStream, type Stats } from 'node:fs';
 import { lstat, readdir, readFile, readlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, posix } from 'node:path';
 import { PassThrough, type Readable } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import dockerIgnore from '@balena/dockerignore';
 import { type Headers, pack } from 'tar-stream';
+import { archivedMode, archivedPath } from './tar.ts';
 
 interface ContextFile {
-  /** Relative to the context folder. */
+  /** Relative to the context folder, with forward slashes. */
   readonly path: string;
   readonly stats: Stats;
 }
@@ -37,7 +38,7 @@ export class BuildContext {
     const files: ContextFile[] = [];
     const add = async (below: string): Promise<void> => {
       for (const name of (await readdir(join(folder, below))).sort()) {
-        const path = join(below, name);
+        const path = posix.join(below, name);
         const stats = await lstat(join(folder, path));
         if (path === dockerfile || !ignore.ignores(path)) files.push({ path, stats });
         // Descend into ignored folders too, because a later pattern may include some of their files again.
@@ -66,13 +67,17 @@ export class BuildContext {
     const write = async (): Promise<void> => {
       for (const { path, stats } of this.#files) {
         const source = join(this.#folder, path);
-        const header = { name: path, mode: stats.mode & 0o7777, mtime: stats.mtime };
+        const header = { name: path, mode: archivedMode(stats.mode, 0o755), mtime: stats.mtime };
         if (stats.isFile()) {
           const entry = archive.entry({ ...header, size: stats.size });
           await pipeline(createReadStream(source), entry);
         } else if (stats.isDirectory()) archive.entry({ ...header, type: 'directory' });
         else if (stats.isSymbolicLink())
-          archive.entry({ ...header, type: 'symlink', linkname: await readlink(source) } satisfies Headers);
+          archive.entry({
+            ...header,
+            type: 'symlink',
+            linkname: archivedPath(await readlink(source)),
+          } satisfies Headers);
       }
       archive.finalize();
     };

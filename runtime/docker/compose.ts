@@ -12,6 +12,7 @@ import { parseDocument } from 'yaml';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec.ts';
 import type { ContainerPlan, ContainerSystem, ImageSource } from '../../harness/systems/container-system.ts';
+import { startAdvice } from '../../harness/systems/stack.ts';
 import { decodedText } from '../../history/encoding.ts';
 import { interpolate, splitWords, type Variables } from './compose-text.ts';
 
@@ -65,8 +66,14 @@ export function fromCompose(file: string, options: ComposeOptions = {}): Compose
     clientPortsOf: (id) => nodeOf(id).ports,
     plan: ({ id }) => nodeOf(id).plan,
     hostNames: (id) => nodeOf(id).hostNames,
+    ...(notes.some((note) => /: (?:depends_on|healthcheck|restart) is ignored/.test(note)) && {
+      [startAdvice]: advice,
+    }),
   };
 }
+
+const advice =
+  'The deprecated fromCompose ignores depends_on, healthcheck, and restart, which this Compose file uses. To have them applied, define the target with defineStack.';
 
 /** @throws SpecError, naming the file, if it is unreadable or invalid or uses an unsupported setting */
 export function composePlans(file: string, options: ComposeOptions = {}): Composition {

@@ -8,6 +8,7 @@ import { type Labels, runLabel } from '../os/labels.ts';
 import type { Attach } from '../os/shell.ts';
 import type { PodMaker, PodSpec } from '../pods/pod.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
+import { listenersIn } from '../pods/sockets.ts';
 import { dataFolder } from '../pods/state-machine-node.ts';
 import { proxyGroupId } from '../third-party/delay-proxies.ts';
 import { fillVolumes } from '../third-party/initial-data.ts';
@@ -144,6 +145,7 @@ export class Containers implements PodMaker, SystemMaker {
         await unlessAborted(filled, signal);
       },
       source: () => latestImage.source,
+      openPorts: () => this.openPortsOf(id),
       disk,
       clock: clock === undefined ? undefined : clockOf(clock, () => made.first.container, id),
       followLogs: async (line) => {
@@ -190,6 +192,14 @@ export class Containers implements PodMaker, SystemMaker {
   /** Returns the id of the container that owns a node's network. */
   podOf(id: string): string {
     return (this.#pods.get(id) as ContainerPod).container;
+  }
+
+  /** Returns the ports on which a node listens for outside connections. Those of its proxy do not count. */
+  async openPortsOf(id: string): Promise<readonly number[]> {
+    const listeners = await listenersIn(this.#pods.get(id) as ContainerPod);
+    return [
+      ...new Set(listeners.flatMap(({ port, isLoopback, uid }) => (isLoopback || uid === proxyGroupId ? [] : port))),
+    ];
   }
 
   #name(part: string): string {

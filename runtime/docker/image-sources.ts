@@ -18,6 +18,7 @@ import { announced, ensureImageWith, ensureMachineImage, exists, follow, type Pl
 import { registryCredentials, registryOf } from './logins.ts';
 import { machineFiles } from './machine-files.ts';
 import { runOnce } from './run-once.ts';
+import { archivedPath } from './tar.ts';
 
 /** Pulls and builds can take many minutes. */
 const pullTimeoutMs = 600_000;
@@ -169,7 +170,7 @@ async function buildDockerfile(
   const file = resolve(dockerfile);
   const folder = resolve(given ?? dirname(file));
   if (!existsSync(file)) throw new DockerFailed(`the Dockerfile ${dockerfile} does not exist`);
-  const path = relative(folder, file);
+  const path = archivedPath(relative(folder, file));
   if (path.startsWith('..'))
     throw new DockerFailed(`the Dockerfile ${dockerfile} must be inside its context ${folder}`);
   const context = await BuildContext.read(folder, path);

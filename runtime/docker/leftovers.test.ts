@@ -31,6 +31,22 @@ test('the resources of an ended run are orphaned unless they were kept', () => {
   expect(orphaned(newRunLabels())).toBe(false);
 });
 
+test("the containers of a run's pre_start hooks are removed, but those of other Compose projects are not", async () => {
+  const removed: string[] = [];
+  const removable = (name: string) => ({ remove: async () => removed.push(name) });
+  const containers = ['ftest-a', 'ftest-b', 'shop'].map((Id) => ({ Id, Labels: { 'com.docker.compose.project': Id } }));
+  const docker = {
+    listContainers: async ({ filters }) => containers.filter(({ Labels }) => filters.label[0] in Labels),
+    listVolumes: async () => ({ Volumes: [{ Name: 'volume', Labels: { [runLabel]: 'a' } }] }),
+    listNetworks: async () => [],
+    listImages: async () => [],
+    getContainer: removable,
+    getVolume: removable,
+  } as unknown as Docker;
+  await remove(docker, belongsToRun('a'));
+  expect(removed).toEqual(['ftest-a', 'volume']);
+});
+
 test('a failed removal is reported after everything else has been removed', async () => {
   const removed: string[] = [];
   const removable = (name: string) => ({

@@ -12,6 +12,8 @@ export interface Removed {
   readonly images: number;
 }
 
+const projectLabel = 'com.docker.compose.project';
+
 /** Selects resources by their labels. */
 type Condition = (labels: Labels) => boolean;
 
@@ -29,10 +31,11 @@ export const everything: Condition = () => true;
 /** Removes as many of the selected resources as possible, and then throws the first failure as a DockerFailed. */
 export async function remove(docker: Docker, condition: Condition): Promise<Removed> {
   const filters = { label: [runLabel] };
-  const [containers, { Volumes: volumes }, networks, images] = await dockerRequest(
+  const [containers, ofCompose, { Volumes: volumes }, networks, images] = await dockerRequest(
     "list ftest's containers, volumes, and networks",
     Promise.all([
       docker.listContainers({ all: true, filters }),
+      docker.listContainers({ all: true, filters: { label: [projectLabel] } }),
       docker.listVolumes({ filters }),
       docker.listNetworks({ filters }),
       docker.listImages({ filters }),
@@ -40,7 +43,14 @@ export async function remove(docker: Docker, condition: Condition): Promise<Remo
   );
   const chosen = <Item extends { readonly Labels?: Labels | null | undefined }>(items: readonly Item[] | null) =>
     (items ?? []).filter((item) => condition(item.Labels ?? {}));
-  const doomed = { containers: chosen(containers), volumes: chosen(volumes), networks: chosen(networks) };
+  // The containers of Compose's pre_start hooks have only its own labels, but they keep their run's volumes in use.
+  const projects = new Set(chosen(volumes).map(({ Labels }) => `ftest-${Labels[runLabel]}`));
+  const hooks = ofCompose.filter(({ Labels }) => !(runLabel in Labels) && projects.has(Labels[projectLabel]!));
+  const doomed = {
+    containers: [...chosen(containers), ...hooks],
+    volumes: chosen(volumes),
+    networks: chosen(networks),
+  };
   const failures: unknown[] = [];
   const all = async <Item>(items: readonly Item[], act: (item: Item) => Promise<void>): Promise<void> => {
     await settleAll(items.map(act)).catch((error) => failures.push(error));

@@ -8,6 +8,8 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import { namedImage } from '../../harness/systems/container-system.ts';
+import { startAdvice } from '../../harness/systems/stack.ts';
+import { RuntimeFailed } from '../failure.ts';
 import { type Disks, disksFor } from '../fuse-disk/disks.ts';
 import { unlessAborted } from '../interruption.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
@@ -84,6 +86,8 @@ async function execute(session: Session, engine: Engine, options: DockerOptions)
     cluster = new Cluster(test, containers, hosting, observer);
     return await runOn(cluster, session, hosting, observer);
   } catch (error) {
+    const advice = (test.system as { readonly [startAdvice]?: string })[startAdvice];
+    if (advice && cluster?.begun === false && error instanceof RuntimeFailed) error.message += `\n${advice}`;
     if (signal === undefined || error !== signal.reason) throw await explain(engine, error);
     // The run was interrupted during startup.
     return { duration: 0, ...observer.observed() };

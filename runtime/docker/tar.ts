@@ -1,4 +1,5 @@
 /** Reads and writes tar archives, which Docker uses for images and for the files of containers. */
+import { sep } from 'node:path';
 import { dirname } from 'node:path/posix';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
@@ -13,6 +14,16 @@ export interface TarFile {
   /** The target, if this is a symbolic link. `content` is then ignored. */
   readonly link?: string | undefined;
 }
+
+/** Converts a relative path of this machine into its form in an archive. */
+export const archivedPath = (path: string): string => path.replaceAll(sep, '/');
+
+/**
+ * Returns the permissions that a file of this machine gets in an archive. Windows has no execute bits, so all files
+ * get `onWindows` there, as they do from Docker itself.
+ */
+export const archivedMode = (mode: number, onWindows: number): number =>
+  process.platform === 'win32' ? onWindows : mode & 0o7777;
 
 /** Archives files and their parent folders. The output is reproducible, because owners, times, and order are fixed. */
 export function tarOf(files: readonly TarFile[]): Promise<Buffer> {

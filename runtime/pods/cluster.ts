@@ -92,6 +92,8 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   readonly exits?: readonly NodeExit[];
   /** The software that the nodes of a third-party system have run so far. */
   readonly servers?: readonly Server[];
+  /** The errors that the clients have thrown. */
+  readonly thrownErrors?: readonly string[];
   /** Abandons all pending ops, either because of `error` or because the run has ended. */
   close(error: Error | undefined): void;
 }

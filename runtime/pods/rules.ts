@@ -56,12 +56,17 @@ export function fenceRuleset(peers: readonly string[]): string {
 chain outbound {
 type filter hook output priority 10; policy accept;
 ip daddr { ${inside} } accept
-tcp flags & (syn | ack) == syn reject with tcp reset
-meta l4proto != tcp drop
+tcp flags & (syn | ack) == syn counter reject with tcp reset
+meta l4proto != tcp counter drop
 }
 }
 `;
 }
+
+/** A script that lists the fence's rules for `hasFenceBlocked`. */
+export const fenceScript = 'nft list table ip ftest_fence';
+
+export const hasFenceBlocked = (listing: string): boolean => /counter packets [1-9]/.test(listing);
 
 /** Returns a script that limits a device's outgoing rates. The script fails if the kernel lacks support. */
 export function rateScript({ rate }: Rules, device = 'eth0'): string {

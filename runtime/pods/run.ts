@@ -39,6 +39,7 @@ export async function runOn(
     ...further,
     remarks: [...remarks, ...(further?.remarks ?? [])],
     servers: hosting.servers ?? [],
+    thrownErrors: hosting.thrownErrors ?? [],
     ...(exits === undefined ? {} : { exits }),
   };
 }

@@ -65,6 +65,15 @@ describe.skipIf(!hasCompose)('in a folder with a Compose file', () => {
     ]);
   });
 
+  test.each([
+    ['proxy', '{ image: proxy, ports: [80], depends_on: [backend] }', ''],
+    ['backend', '{ image: proxy }', 'FROM scratch\nEXPOSE 8000'],
+  ])('selects %s, which has a port, rather than the database', async (name, proxy, Dockerfile) => {
+    const services = `{ a-db: { image: db, ports: [5432] }, backend: { build: ., depends_on: [a-db] }, proxy: ${proxy} }`;
+    const { cwd } = project({ 'docker-compose.yml': `services: ${services}`, Dockerfile });
+    expect(await ftestHere(['init'], { cwd })).toMatchObject({ code: 0, stdout: mentioning(`--service ${name} `) });
+  });
+
   test('writes nothing for a service without a port', async () => {
     const { cwd } = project();
     expect(await ftestHere(['init', '--service', 'worker'], { cwd })).toMatchObject(
