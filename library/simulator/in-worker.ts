@@ -4,6 +4,7 @@
  */
 import { statSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
+import { ProgramHung } from '../../harness/diagnostics/failures.ts';
 import type { Execution, Session } from '../../harness/ports.ts';
 import { unpackError, workerLimits } from '../../harness/worker-pool.ts';
 import { builtFile } from '../built-file.ts';
@@ -89,12 +90,9 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
       reject(new Error("the simulation exited: the target's clients must not call process.exit()"));
     const onError = (error: Error): void => reject(new Error(`the simulation failed: ${error.message}`));
     const watchdog = watch(progress, () => {
-      const who = test.nodeIds[progress[progressSlots.node] as number] ?? "the target's client code";
-      reject(
-        new Error(
-          `${who} ran for ${stepLimitS} s without returning to the event loop; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`,
-        ),
-      );
+      const node = test.nodeIds[progress[progressSlots.node] as number];
+      const message = `${node ?? "the target's client code"} ran for ${stepLimitS} s without returning to the event loop; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`;
+      reject(node === undefined ? new Error(message) : new ProgramHung(message));
     });
     worker.on('message', onMessage).on('exit', onExit).on('error', onError).ref();
     signal?.addEventListener('abort', interrupt);

@@ -25,7 +25,7 @@ export function simulatedCommandOf(command: Command): SimulatedCommand {
   const folders = bin.includes('/') ? [''] : ['', ...(process.env.PATH ?? '').split(delimiter)];
   const file = folders.map((folder) => resolve(folder, bin)).find((each) => existsSync(each));
   if (file === undefined) throw new SpecError(`--bin ${bin} does not exist`, { code: 'file-access' });
-  if (isWebAssembly({ bin })) return { file, args, preloads: [], envFiles: [], go: goModuleOf(file) };
+  if (isWebAssembly({ bin })) return { runner: 'node', execArgv: [], file, args, go: goModuleOf(file) };
   const interpreter = interpreterOf(file) ?? (/\.[cm]?[jt]s$/.test(file) ? ['node'] : []);
   const parsed = interpreter.length === 0 ? undefined : nodeCommandOf([...interpreter, realpathSync(file), ...args]);
   if (parsed !== undefined) return parsed;

@@ -4,7 +4,6 @@
  * processes. Each machine has its own clock, and the disk of fs/machine-disk.ts. A kill alone loses no writes.
  */
 import { existsSync, readFileSync } from 'node:fs';
-import { parseEnv } from 'node:util';
 import { randomStream } from '../../../harness/random.ts';
 import type { Command } from '../../os/node-process.ts';
 import type { NodeMachine, Platform } from '../../process/platform.ts';
@@ -14,6 +13,7 @@ import { diskOf } from '../fs/machine-disk.ts';
 import { Machine } from '../incarnation.ts';
 import { linksOf } from '../network/links.ts';
 import { changeClockRate } from '../private/timers.ts';
+import { settingsOf } from '../programs/node-options.ts';
 import type { Launch } from '../programs/program.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
@@ -28,10 +28,11 @@ type Start = Omit<Launch, 'output' | 'exited'>;
 
 /** A program does not inherit ftest's environment, because a replay would depend on it. */
 function startOf(command: Command): Start {
-  const { go, envFiles, ...parsed } = simulatedCommandOf(command);
-  const variables = envFiles.filter((each) => existsSync(each)).map((each) => parseEnv(readFileSync(each, 'utf8')));
-  const env = Object.assign({ HOME: '/root', PATH: '/usr/bin:/bin' }, ...variables);
-  return { ...parsed, cwd: folder, env, ...(go && { main: goMain(parsed.file, go) }) };
+  const parsed = simulatedCommandOf(command);
+  const { file, args, go } = parsed;
+  const place = { cwd: process.cwd(), given: {}, defaults: { HOME: '/root', PATH: '/usr/bin:/bin' } };
+  const settings = settingsOf(parsed, place, (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
+  return { ...settings, file, args, cwd: folder, ...(go && { main: goMain(file, go) }) };
 }
 
 export function simulatedPlatform(world: World): Platform {

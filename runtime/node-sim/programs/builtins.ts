@@ -4,7 +4,7 @@ import { refuse } from '../escapes.ts';
 import { fsOf } from '../fs/fs.ts';
 import { builtin } from '../private/bindings.ts';
 import { runAs, type Untyped } from '../running.ts';
-import { Modules } from './modules.ts';
+import { Modules, type Provided } from './modules.ts';
 import type { Program } from './program.ts';
 
 /** Copies a module, so that a program that patches it does not affect other nodes. Accessors stay live. */
@@ -43,7 +43,7 @@ export const loadBuiltin = (id: string): unknown => (isBuiltin(id) ? runAs(undef
 
 export function modulesOf(program: Program): Modules {
   const own = new Map<string, unknown>();
-  return new Modules(program, (id) => {
+  const provided: Provided = (id) => {
     if (!isBuiltin(id)) return undefined;
     const name = id.replace('node:', '');
     if (!own.has(name)) {
@@ -51,5 +51,6 @@ export function modulesOf(program: Program): Modules {
       own.set(name, adapted[name]?.(program, real) ?? copyOf(real));
     }
     return own.get(name);
-  });
+  };
+  return new Modules(program, provided, program.launch.runner ?? { name: 'node' });
 }

@@ -1,7 +1,34 @@
-/** A Babel plugin for the class fields that jiti translates differently from TypeScript's compiler. */
+/** A Babel plugin for the class fields and decorators that jiti translates differently from TypeScript's compiler. */
 import type { Untyped } from '../running.ts';
 
-export function classFields({ types, template }: Untyped, { isDefining }: { isDefining: boolean }): object {
+interface Options {
+  /** The value of `useDefineForClassFields`. */
+  readonly isDefining: boolean;
+  /** The `compilerOptions`. They are absent if jiti is the program's real compiler, and then nothing is refused. */
+  readonly options?: Untyped;
+  refuse(feature: string): void;
+}
+
+export function classFields({ types, template }: Untyped, { isDefining, options, refuse }: Options): object {
+  /** jiti always emits metadata, but cannot derive the right types for it. */
+  function Decorator(path: Untyped): void {
+    if (options === undefined) return;
+    if (path.node.expression.left?.arguments?.[0]?.value?.startsWith?.('design:')) path.remove();
+    else if (!options.experimentalDecorators) refuse('standard decorators');
+    else if (options.emitDecoratorMetadata) refuse('decorators with emitDecoratorMetadata');
+  }
+
+  /** Assigns a field instead of defining it, so that an inherited setter runs. A private field keeps its place. */
+  function assign({ node, scope }: Untyped): unknown {
+    const field = types.memberExpression(
+      types.thisExpression(),
+      node.key,
+      node.computed || !types.isIdentifier(node.key),
+    );
+    const name = types.privateName(scope.generateUidIdentifier('field'));
+    return types.classPrivateProperty(name, types.assignmentExpression('=', field, node.value), null, node.static);
+  }
+
   /** Applies the `experimentalDecorators` of a field in a static block, which runs before those of the class. */
   function decorate(field: Untyped): void {
     const { decorators, key, computed } = field.node;
@@ -46,11 +73,16 @@ export function classFields({ types, template }: Untyped, { isDefining }: { isDe
   function ClassBody(path: Untyped): void {
     assignLate(path.get('body'));
     for (const field of path.get('body').filter((each: Untyped) => each.isClassProperty())) {
-      if (field.node.decorators) decorate(field);
+      if (field.node.decorators?.length) decorate(field);
       if (!isDefining && !field.node.value) field.remove();
+      else if (!isDefining && options !== undefined) field.replaceWith(assign(field));
     }
   }
 
   // The other plugins would otherwise reach each class first.
-  return { visitor: { Program: (program: Untyped) => program.traverse({ ClassBody }) } };
+  const Program = (program: Untyped): void => {
+    program.traverse({ Decorator });
+    program.traverse({ ClassBody });
+  };
+  return { visitor: { Program } };
 }

@@ -1,9 +1,8 @@
 /** The `Module` class of one program. Path aliases, tracing, and mocks work by replacing its private methods. */
 import { readFileSync } from 'node:fs';
 import real, { createRequire, isBuiltin } from 'node:module';
-import { dirname, join } from 'node:path';
+import { dirname } from 'node:path';
 import { runAs, type Untyped } from '../running.ts';
-import { resolveFile } from './sources.ts';
 
 export interface Module {
   readonly id: string;
@@ -23,19 +22,29 @@ export interface Loader {
   /** Returns the exports of a built-in module or a file. */
   load(id: string, parent: Module | null): unknown;
   evaluate(module: Module, text: string): unknown;
+  evaluateFile(module: Module, file: string): unknown;
+  resolve(id: string, from: string): string;
+  /** Accepts only the hooks that compile TypeScript. */
+  register(id: string): void;
+  refuse(name: string): never;
   createRequire(place: string | URL): unknown;
   /** The requirer of a module that has no parent. */
   defaultFile(): string;
 }
 
-/** Hooks for ES modules have no effect, and neither have handlers for the extensions that the simulator compiles. */
 export function moduleClassOf(loader: Loader): Untyped {
   function Module(this: object, id = '', parent: Module | null = null): void {
     const path = dirname(id);
-    const paths = [join(path, 'node_modules')];
+    const paths = (real as Untyped)._nodeModulePaths(path);
     Object.assign(this, { id, filename: null, path, paths, parent, children: [], exports: {}, loaded: false });
   }
   Object.assign(Module.prototype, {
+    isPreloading: false,
+    load(this: Module, file: string): void {
+      this.filename = file;
+      (Module as Untyped)._extensions['.js'](this, file);
+      this.loaded = true;
+    },
     require(this: Module, id: string): unknown {
       return (Module as Untyped)._load(id, this, false);
     },
@@ -45,12 +54,21 @@ export function moduleClassOf(loader: Loader): Untyped {
     },
   });
   const nothing = (): void => {};
+  const { _compile } = Module.prototype;
+  // A hook that transforms code replaces `_compile`. Any other file can use its cached compilation.
   const compileFile = (module: Module, file: string): unknown =>
-    module._compile(
-      runAs(undefined, () => readFileSync(file, 'utf8')),
-      file,
-    );
-  return Object.assign(Module, real, {
+    module._compile === _compile
+      ? loader.evaluateFile(module, file)
+      : module._compile(
+          runAs(undefined, () => readFileSync(file, 'utf8')),
+          file,
+        );
+  const refusals = ['registerHooks', 'runMain']
+    .filter((name) => name in real)
+    .map((name) => [name, () => loader.refuse(name)]);
+  // The compile cache affects only the speed of a real start.
+  const cache = { enableCompileCache: () => ({}), flushCompileCache: nothing, getCompileCacheDir: nothing };
+  return Object.assign(Module, real, Object.fromEntries(refusals), cache, {
     Module,
     _cache: loader.cache,
     _extensions: { '.js': compileFile, '.json': nothing, '.node': nothing },
@@ -58,14 +76,12 @@ export function moduleClassOf(loader: Loader): Untyped {
     _resolveFilename(id: string, parent?: Module | null, _isMain?: boolean, options?: { paths?: string[] }): string {
       if (isBuiltin(id)) return id;
       const from = parent?.filename ?? loader.defaultFile();
-      return runAs(undefined, () =>
-        options?.paths === undefined ? resolveFile(id, from, false) : createRequire(from).resolve(id, options),
-      );
+      return options?.paths === undefined
+        ? loader.resolve(id, from)
+        : runAs(undefined, () => createRequire(from).resolve(id, options));
     },
     createRequire: loader.createRequire,
-    register: nothing,
-    registerHooks: () => ({ deregister: nothing }),
-    enableCompileCache: () => ({}),
+    register: (id: unknown) => void loader.register(String(id)),
     syncBuiltinESMExports: nothing,
   });
 }

@@ -1,19 +1,35 @@
 /** The module cache of one incarnation. Each has its own, so nodes share no state and a restart forgets everything. */
 import { createHash } from 'node:crypto';
 import { createRequire, isBuiltin } from 'node:module';
-import { extname } from 'node:path';
+import { dirname, extname } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
+import { SpecError } from '../../../harness/spec.ts';
 import { refuse } from '../escapes.ts';
 import type { Incarnation } from '../incarnation.ts';
 import { runAs, type Untyped } from '../running.ts';
 import { loadedFiles } from '../stack-traces.ts';
 import type { World } from '../world.ts';
 import { type Module, moduleClassOf } from './module-class.ts';
+import { runnerOfHook } from './node-options.ts';
 import { isOptional, packageOf } from './packages.ts';
-import { compile, type Evaluate, resolveFile, type Source, sourceOf } from './sources.ts';
+import { withOwnImport } from './rewriting.ts';
+import {
+  compile,
+  type Evaluate,
+  forgetStaleSources,
+  isInModulePackage,
+  keyOfSource,
+  resolveFile,
+  type Source,
+  sourceOf,
+} from './sources.ts';
+import type { Runner } from './typescript.ts';
 
 /** The files of a run. Each is checked for changes only once, so that all incarnations run the same code. */
-const sourcesOf = (): Map<string, Source> => new Map();
+function sourcesOf(): Map<string, Source> {
+  runAs(undefined, forgetStaleSources);
+  return new Map();
+}
 
 /** The hashes of the run's code that is not JavaScript, by file. */
 const otherHashesOf = (): Map<string, string> => new Map();
@@ -50,20 +66,30 @@ export class Modules {
     cache: this.cache,
     load: (id, parent) => this.#require(id, parent),
     evaluate: (module, text) => {
-      const source = runAs(undefined, () => compile(module.filename, text));
+      const source = this.#compiling(() => compile(module.filename, text, this.#runner));
       return this.#call(source.evaluate, module, source);
     },
+    evaluateFile: (module, file) => {
+      const source = this.#sourceOf(file);
+      return this.#call(source.evaluate, module, source);
+    },
+    resolve: (id, from) => this.#resolve(id, from, false),
+    register: (id) => this.#installsRunner(id) || refuse(this.#owner, `called module.register('${id}')`),
+    refuse: (name) => refuse(this.#owner, `called module.${name}`),
     createRequire: (place) => this.requireOf(requirerOf(place)),
     defaultFile: () => this.main?.filename ?? `${process.cwd()}/index.js`,
   });
+  readonly #defaultHandler = this.Module._extensions['.js'];
   readonly #owner: Incarnation;
   readonly #provided: Provided;
   readonly #evaluations = new Map<Module, Evaluation>();
   /** The stack of modules that are being required. */
   readonly #loading: Module[] = [];
   readonly #views = new Map<unknown, object>();
+  #runner: Runner;
 
-  constructor(owner: Incarnation, provided: Provided) {
+  constructor(owner: Incarnation, provided: Provided, runner: Runner) {
+    this.#runner = runner;
     this.#owner = owner;
     this.#provided = provided;
   }
@@ -71,9 +97,11 @@ export class Modules {
   /** Evaluates the entry point. A CommonJS file runs synchronously, so that its ticks come before its microtasks. */
   run(file: string): Promise<unknown> | undefined {
     this.main = this.#create(file, null);
-    const source = this.#sourceOf(file);
-    if (source.evaluateAsync !== undefined) return this.#evaluateAsync(this.main, source, source.evaluateAsync);
-    this.#call(source.evaluate, this.main, source);
+    const handler = this.#handlerOf(file);
+    const source = handler === undefined ? this.#sourceOf(file) : undefined;
+    if (source?.evaluateAsync !== undefined) return this.#evaluateAsync(this.main, source, source.evaluateAsync);
+    if (source === undefined) handler(this.main, file);
+    else this.#call(source.evaluate, this.main, source);
     this.main.loaded = true;
     return undefined;
   }
@@ -93,6 +121,7 @@ export class Modules {
   #require(id: string, parent: Module | null): unknown {
     const provided = this.#provided(id);
     if (provided !== undefined) return provided;
+    if (id.includes('/') && this.#installsRunner(id)) return {};
     const file = this.Module._resolveFilename(id, parent, false);
     if (isBuiltin(file)) return this.#provided(file);
     const module = this.#load(file, parent);
@@ -104,6 +133,7 @@ export class Modules {
   async importModule(id: string, from: string, importer?: Module, isModule = true): Promise<Untyped> {
     const provided = this.#provided(id);
     if (provided !== undefined) return this.#viewOf(provided, isModule);
+    if (id.includes('/') && this.#installsRunner(id)) return {};
     const file = this.#resolve(id, from, usesImport(id, isModule));
     const source = this.#sourceOf(file);
     if (source.evaluateAsync === undefined) return this.#viewOf(this.#load(file, importer ?? null).exports, isModule);
@@ -120,24 +150,51 @@ export class Modules {
   }
 
   #resolve(id: string, from: string, isImport: boolean): string {
-    return runAs(undefined, () => resolveFile(id, from, isImport));
+    return runAs(undefined, () => resolveFile(id, from, isImport, packageOf(from) ? undefined : this.#runner.tsconfig));
+  }
+
+  /** If a module is a hook that compiles TypeScript, the simulator compiles as that hook would from now on. */
+  #installsRunner(id: string): boolean {
+    const name = runnerOfHook(id);
+    if (name !== undefined) this.#runner = { ...this.#runner, name, isIsolated: id.endsWith('/transpile-only') };
+    return name !== undefined;
+  }
+
+  /** A refusal ends the run, even if the program catches it. */
+  #compiling<Result>(work: () => Result): Result {
+    try {
+      return runAs(undefined, work);
+    } catch (error) {
+      if (error instanceof SpecError) this.#owner.world.fail(error);
+      throw error;
+    }
+  }
+
+  /** Returns the program's own handler for a file's extension. The simulator compiles TypeScript and ES modules itself. */
+  #handlerOf(file: string): Untyped {
+    if (/\.(?:[cm]?ts|mjs|tsx|json|node)$/.test(file)) return undefined;
+    const handler = this.Module._extensions[extname(file)];
+    return handler === this.#defaultHandler || (file.endsWith('.js') && isInModulePackage(dirname(file)))
+      ? undefined
+      : handler;
   }
 
   #sourceOf(file: string): Source {
     const owner = this.#owner;
     if (file.endsWith('.node')) this.#refuseAddon(file);
     const sources = owner.world.stateOf(sourcesOf);
-    if (!sources.has(file)) {
+    const key = keyOfSource(file, this.#runner);
+    if (!sources.has(key)) {
       owner.world.observer.progressed(owner);
       sources.set(
-        file,
-        runAs(undefined, () => sourceOf(file)),
+        key,
+        this.#compiling(() => sourceOf(file, this.#runner)),
       );
     }
     owner.stateOf(loadedFiles).add(file);
     if (this.main !== undefined && [undefined, packageOf(this.main.filename)].includes(packageOf(file)))
       usersFiles.add(file);
-    return sources.get(file) as Source;
+    return sources.get(key) as Source;
   }
 
   /**
@@ -165,7 +222,7 @@ export class Modules {
   #load(file: string, parent: Module | null): Module {
     const known = this.cache[file];
     if (known !== undefined) return known;
-    const handler = /\.(?:[cm]?[jt]s|tsx|json|node)$/.test(file) ? undefined : this.Module._extensions[extname(file)];
+    const handler = this.#handlerOf(file);
     const source = handler === undefined ? this.#sourceOf(file) : undefined;
     const module = this.#create(file, parent);
     if (source?.evaluateAsync !== undefined) this.#evaluations.set(module, { awaited: new Set() });
@@ -191,7 +248,11 @@ export class Modules {
     return done;
   }
 
-  #call(evaluate: Evaluate, module: Module, { isModule, evaluateAsync }: Omit<Source, 'sha256'>): unknown {
+  #call(
+    evaluate: Evaluate,
+    module: Module,
+    { isModule, lacksInterop, evaluateAsync }: Omit<Source, 'sha256'>,
+  ): unknown {
     const { filename, path, exports } = module;
     // ES modules test `typeof require` and `typeof module` to find out what they are.
     const commonJs =
@@ -200,9 +261,13 @@ export class Modules {
     const dynamicImport = (id: unknown): unknown =>
       Promise.resolve().then(() => this.importModule(String(id), filename));
     dynamicImport.Function = functionWith(dynamicImport);
-    if (evaluateAsync === undefined) return evaluate.call(exports, exports, require, self, name, folder, dynamicImport);
-    const link = (id: unknown): unknown => this.importModule(String(id), filename, module, isModule);
+    // In CommonJS that a compiler has emitted, jiti has translated the dynamic imports.
+    if (evaluateAsync === undefined)
+      return evaluate.call(exports, exports, require, self, name, folder, dynamicImport, dynamicImport);
+    const link = (id: unknown): unknown =>
+      lacksInterop ? module.require(String(id)) : this.importModule(String(id), filename, module, isModule);
     const linkSync = (id: string): unknown => {
+      if (lacksInterop) return module.require(id);
       const provided = this.#provided(id);
       if (provided !== undefined) return this.#viewOf(provided, isModule);
       return this.#namespaceOf(this.#load(this.#resolve(id, filename, usesImport(id, isModule)), module), isModule);
@@ -239,8 +304,7 @@ const usesImport = (id: string, isModule: boolean): boolean => isModule || id.st
 /** Returns a `Function` constructor whose functions use the given `import`. */
 function functionWith(dynamicImport: unknown): unknown {
   return function create(...args: string[]): unknown {
-    const text = String(new Function(...args)).replace(/\bimport\(/g, '$$mport(');
-    return new Function('$mport', `return ${text}`)(dynamicImport);
+    return new Function('$mport', withOwnImport(`return ${new Function(...args)}`))(dynamicImport);
   };
 }
 

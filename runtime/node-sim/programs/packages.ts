@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
+import type { Untyped } from '../running.ts';
 
 /** Returns the nearest file with this name in a folder or above it, without leaving an installed package. */
 export function nearest(name: string, folder: string): string | undefined {
@@ -22,25 +23,24 @@ export function isOptional(file: string, requirer: string): boolean {
   return own.name in Object(requirers.optionalDependencies) || requirers.peerDependenciesMeta?.[own.name]?.optional;
 }
 
-/** Returns the `compilerOptions` of a `tsconfig.json`, with those of the files that it extends. */
-function compilerOptionsOf(tsconfig: string): { target?: string; useDefineForClassFields?: boolean } {
+export const tsconfigOf = (file: string): string | undefined =>
+  packageOf(file) === undefined ? nearest('tsconfig.json', dirname(file)) : undefined;
+
+/** Returns two sections of a `tsconfig.json`, merged with those of the files that it extends. */
+export function readTsconfig(tsconfig: string | undefined): Record<'compilerOptions' | 'ts-node', Untyped> {
+  if (tsconfig === undefined) return { compilerOptions: {}, 'ts-node': {} };
   const json = readFileSync(tsconfig, 'utf8')
     .replace(/("(?:\\.|[^"\\])*")|\/\/.*|\/\*[\s\S]*?\*\//g, '$1')
     .replace(/("(?:\\.|[^"\\])*")|,(?=\s*[\]}])/g, '$1');
-  const { extends: bases = [], compilerOptions } = JSON.parse(json.trim() || '{}');
-  const inherited = [bases].flat().map((base: string) => {
+  const own = JSON.parse(json.trim() || '{}');
+  const inherited = [own.extends ?? []].flat().map((base: string) => {
     for (const id of [base.endsWith('.json') ? base : `${base}.json`, `${base}/tsconfig.json`, base]) {
       try {
-        return compilerOptionsOf(createRequire(tsconfig).resolve(id));
+        return readTsconfig(createRequire(tsconfig).resolve(id));
       } catch {}
     }
     return {};
   });
-  return Object.assign({}, ...inherited, compilerOptions);
-}
-
-/** Whether a class field without a value exists at run time, as it does in JavaScript. */
-export function definesClassFields(tsconfig: string | undefined): boolean {
-  const { target = '', useDefineForClassFields } = tsconfig === undefined ? {} : compilerOptionsOf(tsconfig);
-  return useDefineForClassFields ?? !/^es(?:[356]|201\d|202[01])$/i.test(target);
+  const merged = (section: string): object => Object.assign({}, ...[...inherited, own].map((each) => each[section]));
+  return { compilerOptions: merged('compilerOptions'), 'ts-node': merged('ts-node') };
 }

@@ -12,6 +12,7 @@ import { systemError } from '../fs/system-calls.ts';
 import { type Incarnation, Ref } from '../incarnation.ts';
 import { patch, patchValue, type Untyped } from '../running.ts';
 import { provideGlobal } from './globals.ts';
+import { isOwnZone } from './node-options.ts';
 import { exitSignal, Program } from './program.ts';
 
 /** The members that are constant, or that are simulated in the real object. */
@@ -25,6 +26,7 @@ const ignored = ['setuid', 'setgid', 'seteuid', 'setegid', 'setgroups', 'setSour
 
 export interface SimulatedProcess extends EventEmitter {
   exitCode: number | string | undefined;
+  emitWarning(warning: string, type: string): void;
   readonly stdin: StandardInput;
   readonly stdout: Writable;
   readonly stderr: Writable;
@@ -70,22 +72,27 @@ function outputOf(program: Program, fd: 1 | 2): Writable {
 }
 
 /** Converts values to strings, as the real `process.env` does. */
-const environmentOf = (variables: object): Record<string, string> =>
-  new Proxy({ ...variables }, { set: (target, name, value) => Reflect.set(target, name, String(value)) });
+function environmentOf(program: Program): Record<string, string> {
+  const set = (target: object, name: string | symbol, value: unknown): boolean => {
+    if (name === 'TZ' && !isOwnZone(String(value))) refuse(program, `set process.env.TZ to ${value}`);
+    return Reflect.set(target, name, String(value));
+  };
+  return new Proxy({ ...program.launch.env }, { set }) as Record<string, string>;
+}
 
 export function processOf(program: Program): SimulatedProcess {
   const { launch, machine, pid, world } = program;
   const process: Untyped = new EventEmitter();
-  const env = environmentOf(launch.env);
+  const env = environmentOf(program);
   for (const name of shared) process[name] = (realProcess as Untyped)[name];
   for (const name of ignored) process[name] = (): void => {};
   return Object.assign(process, {
     [Symbol.toStringTag]: 'process',
     argv: [realProcess.execPath, launch.file, ...launch.args],
     argv0: 'node',
-    execArgv: [],
+    execArgv: [...(launch.execArgv ?? [])],
     allowedNodeEnvironmentFlags: new Set(),
-    title: 'node',
+    title: launch.title ?? 'node',
     pid,
     ppid: 1,
     env,
@@ -120,7 +127,9 @@ export function processOf(program: Program): SimulatedProcess {
     emitWarning(warning: string | Error, options?: Untyped, id?: string): void {
       const { type: name = 'Warning', code = id } = typeof options === 'string' ? { type: options } : (options ?? {});
       const error = typeof warning === 'string' ? Object.assign(new Error(warning), { name, code }) : warning;
-      program.write(2, Buffer.from(`(node:${pid}) ${error.name}: ${error.message}\n`));
+      const { silenced = [] } = launch;
+      if (!['*', error.name, (error as Untyped).code].some((each) => silenced.includes(each)))
+        program.write(2, Buffer.from(`(node:${pid}) ${error.name}: ${error.message}\n`));
       realProcess.nextTick(() => process.emit('warning', error));
     },
     loadEnvFile(path = '.env'): void {

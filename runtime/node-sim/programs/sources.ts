@@ -3,15 +3,19 @@
  * incarnation. ES modules and TypeScript are translated to functions, with their line numbers preserved.
  */
 import { createHash } from 'node:crypto';
-import { readFileSync, statSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
 import type { Jiti } from 'jiti';
+import { SpecError } from '../../../harness/spec.ts';
 import { classFields } from './class-fields.ts';
-import { definesClassFields, nearest, packageOf } from './packages.ts';
+import { nearest, tsconfigOf } from './packages.ts';
+import { ownImportMeta, replaceInCode, withOwnImport } from './rewriting.ts';
+import { sourceLines } from './source-lines.ts';
 import { withCache } from './translation-cache.ts';
+import { emit, forgetStaleOutputs, projectOf, type Runner, versionOf } from './typescript.ts';
 
 /** The parameters of a module's function. `$mport` replaces `import` in CommonJS and has the same length. */
 const parameters = ['exports', 'require', 'module', '__filename', '__dirname'];
@@ -23,6 +27,8 @@ export interface Source {
   readonly sha256: string;
   /** Whether its imports follow Node's rules for ES modules. TypeScript in a CommonJS package uses `esModuleInterop`. */
   readonly isModule: boolean;
+  /** Whether an import yields what `require` does, as in TypeScript without `esModuleInterop`. */
+  readonly lacksInterop?: boolean;
   /** The function for `require`. It throws if the module has a top-level await. */
   readonly evaluate: Evaluate;
   /** The function for `import`, which awaits the module's own imports. Absent for CommonJS. */
@@ -34,17 +40,13 @@ function cached<Value>(cache: Map<string, Value>, key: string, create: () => Val
   return cache.get(key) as Value;
 }
 
-const tsconfigOf = (file: string): string | undefined =>
-  packageOf(file) === undefined ? nearest('tsconfig.json', dirname(file)) : undefined;
-
 const jitis = new Map<string, Jiti>();
 
 /**
  * Returns a jiti that knows the path aliases of a file's `tsconfig.json`. It is loaded only for programs that need it,
  * because its compiler takes half a second to load.
  */
-function jitiFor(file: string): Jiti {
-  const tsconfig = tsconfigOf(file);
+function jitiFor(file: string, tsconfig = tsconfigOf(file)): Jiti {
   const options = { fsCache: false, interopDefault: false, tsconfigPaths: tsconfig ?? false };
   return cached(jitis, tsconfig ?? '', () => createRequire(import.meta.url)('jiti').createJiti(file, options));
 }
@@ -52,10 +54,10 @@ function jitiFor(file: string): Jiti {
 const resolved = new Map<string, string>();
 
 /** Returns the file that `require(id)` or `import(id)` in the file `from` loads. Throws Node's error if there is none. */
-export function resolveFile(id: string, from: string, isImport: boolean): string {
-  return cached(resolved, `${dirname(from)}\0${id}\0${isImport}`, () => {
+export function resolveFile(id: string, from: string, isImport: boolean, tsconfig?: string): string {
+  return cached(resolved, `${dirname(from)}\0${id}\0${isImport}\0${tsconfig}`, () => {
     const asImport = (): string | undefined => {
-      const url = jitiFor(from).esmResolve(id, { parentURL: pathToFileURL(from), try: true });
+      const url = jitiFor(from, tsconfig).esmResolve(id, { parentURL: pathToFileURL(from), try: true });
       return url?.startsWith('file:') ? fileURLToPath(url) : url;
     };
     try {
@@ -71,24 +73,34 @@ export function resolveFile(id: string, from: string, isImport: boolean): string
 
 const packageTypes = new Map<string, boolean>();
 
-function isInModulePackage(folder: string): boolean {
+export function isInModulePackage(folder: string): boolean {
   return cached(packageTypes, folder, () => {
     const manifest = nearest('package.json', folder);
-    return manifest !== undefined && /"type"\s*:\s*"module"/.test(readFileSync(manifest, 'utf8'));
+    return manifest !== undefined && JSON.parse(readFileSync(manifest, 'utf8').trim()).type === 'module';
   });
 }
 
 const sources = new Map<string, Source & { readonly version: string }>();
 
+const isTypeScript = (file: string): boolean => /\.[cm]?tsx?$/.test(file);
+
+/** Call it before each run. */
+export function forgetStaleSources(): void {
+  if (forgetStaleOutputs()) sources.clear();
+}
+
+export const keyOfSource = (file: string, runner: Runner): string =>
+  isTypeScript(file) ? `${file} ${JSON.stringify(runner)}` : file;
+
 /** Returns the compiled file. It is compiled again if it has changed. */
-export function sourceOf(file: string): Source {
-  const { mtimeMs, size } = statSync(file);
-  const version = `${mtimeMs} ${size}`;
-  if (sources.get(file)?.version !== version) {
+export function sourceOf(file: string, runner: Runner): Source {
+  const [key, version] = [keyOfSource(file, runner), versionOf(file)];
+  if (sources.get(key)?.version !== version) {
     const text = readFileSync(file, 'utf8').replace(/^\uFEFF/, '');
-    sources.set(file, { version, sha256: createHash('sha256').update(text).digest('hex'), ...compile(file, text) });
+    const sha256 = createHash('sha256').update(text).digest('hex');
+    sources.set(key, { version, sha256, ...compile(file, text, runner) });
   }
-  return sources.get(file) as Source;
+  return sources.get(key) as Source;
 }
 
 /** The text that V8 compiled for each file. The offsets in its coverage refer to it. */
@@ -100,76 +112,85 @@ function compileBody(filename: string, body: string): Evaluate {
   return evaluate;
 }
 
-function isValid(body: string): boolean {
-  try {
-    return compileFunction(body) !== undefined;
-  } catch {
-    return false;
-  }
-}
-
-/** Redirects the dynamic imports of a CommonJS file. The lookahead spares methods that are named `import`. */
-function withOwnImport(source: string): string {
-  return source.replace(/(?<![\w$.#])(?:import)(?=\s*\((?!\)|[^()]*\) ?\{))/g, (keyword, at: number) => {
-    // An `@` is a syntax error in code, but not in a string. Comments need no check, because a change is harmless there.
-    const mayBeText = /^(?!\s*\/?\*).*['"`]/.test(source.slice(source.lastIndexOf('\n', at) + 1, at));
-    return mayBeText && isValid(`${source.slice(0, at)}@${source.slice(at)}`) ? keyword : '$mport';
-  });
-}
-
-/** Redirects the dynamic imports that CommonJS packages put in strings, so that their compilers leave them alone. */
-function withHiddenImports(source: string): string {
-  return source
-    .replace(/(?<![\w$.])Function(?=\((?:\s*['"`]\w+['"`],)*\s*['"`]return import\()/g, '$$mport.Function')
-    .replace(/(?<![\w$.])(eval\(['"`])import\(/g, '$1$$mport(');
-}
-
-export function compile(file: string, text: string): Omit<Source, 'sha256'> {
+export function compile(file: string, text: string, runner: Runner): Omit<Source, 'sha256'> {
   if (file.endsWith('.json')) {
     const evaluate: Evaluate = (_exports, _require, module) =>
       Object.assign(module as object, { exports: JSON.parse(text) });
     return { isModule: false, evaluate };
   }
-  const isTypeScript = /\.[cm]?tsx?$/.test(file);
   const isModule = /\.m[jt]s$/.test(file) || (!/\.c[jt]s$/.test(file) && isInModulePackage(dirname(file)));
-  const source = withHiddenImports(text.replace(/^#!/, '//'));
-  if (isTypeScript || isModule) return { isModule, ...translate(file, source, isTypeScript) };
+  const source = text.replace(/^#!/, '//');
+  if (isTypeScript(file)) return { isModule, ...compileTypeScript(file, source, isModule, runner) };
+  if (isModule) return { isModule, ...moduleOf(file, source, translateOnce(file, source)) };
   try {
     return { isModule, evaluate: compileBody(file, withOwnImport(source)) };
   } catch (error) {
     // Node also retries a file as an ES module if it has that syntax.
     if (file.endsWith('.cjs') || !/^\s*(?:import|export)\b|\bawait\b|\bimport\.meta\b/m.test(source)) throw error;
-    return { isModule: true, ...translate(file, source, false) };
+    return { isModule: true, ...moduleOf(file, source, translateOnce(file, source)) };
   }
 }
 
-function translate(file: string, source: string, ts: boolean): Pick<Source, 'evaluate' | 'evaluateAsync'> {
-  const options = { source, filename: file, async: true, retainLines: true };
+/** Uses the project's compiler if there is one. Otherwise it uses jiti, and refuses what jiti would compile differently. */
+function compileTypeScript(
+  file: string,
+  source: string,
+  isModule: boolean,
+  runner: Runner,
+): Omit<Source, 'sha256' | 'isModule'> {
+  const project = projectOf(file, isModule, runner);
+  const { options, emitsCommonJs } = project;
+  const emitted = runner.name === 'jiti' ? undefined : emit(file, source, project);
+  if (emitted !== undefined) {
+    const babel = { comments: false, sourceType: emitsCommonJs ? 'script' : 'module' };
+    const code = translate(file, emitted.code, [[sourceLines, { mappings: emitted.mappings }]], { babel });
+    return emitsCommonJs ? { evaluate: compileBody(file, withOwnImport(code)) } : moduleOf(file, source, code);
+  }
+  let refusal: SpecError | undefined;
+  const refuse = (feature: string): void => {
+    const message = `${file} uses ${feature}, which the simulator can compile only with the project's TypeScript: install it with npm install --save-dev typescript`;
+    refusal ??= new SpecError(message, { code: 'unsupported' });
+  };
+  const isDefining = options.useDefineForClassFields ?? /^es(?:202[2-9]|next)$/i.test(options.target);
+  const fields = runner.name === 'jiti' ? { isDefining } : { isDefining, options, refuse };
+  const lacksInterop = emitsCommonJs && !(options.esModuleInterop ?? /^node/i.test(options.module));
+  const code = translate(file, source, [[classFields, fields]], { ts: true });
+  if (refusal !== undefined) throw refusal;
+  return { lacksInterop, ...moduleOf(file, source, code) };
+}
+
+/** Increase it whenever `translate` changes its output. */
+const translationVersion = '2';
+
+function translateOnce(file: string, source: string): string {
   const { version } = createRequire(import.meta.url)('jiti/package.json');
-  const code = ts
-    ? jitiFor(file).transform({
-        ...options,
-        ts,
-        babel: { plugins: [[classFields, { isDefining: definesClassFields(tsconfigOf(file)) }]] },
-      })
-    : withCache(file, [version, JSON.stringify(options)], () => jitiFor(file).transform(options));
+  return withCache(file, [version, translationVersion, source], () => translate(file, source));
+}
+
+function translate(file: string, source: string, plugins: unknown[] = [], { ts = false, babel = {} } = {}): string {
+  const options = { source, filename: file, async: true, retainLines: true, ts };
+  const code = jitiFor(file).transform({ ...options, babel: { ...babel, plugins: [...plugins, ownImportMeta] } });
   const [, failure] = /^exports\.__JITI_ERROR__ = (.*)/s.exec(code) ?? [];
   if (failure !== undefined) {
     const { message, line, column } = JSON.parse(failure);
     throw new SyntaxError(`${message.trim()} (${file}:${line}:${column + 1})`);
   }
-  const body = code.replace(/(?<![\w$.'"`])import\.meta\b/g, '$$mport_meta');
+  return code;
+}
+
+function moduleOf(file: string, source: string, code: string): Pick<Source, 'evaluate' | 'evaluateAsync'> {
+  const body = withOwnImport(`'use strict'; return (async () => {${code}\n})()`);
+  const [imports, replacementOf] = [/await jitiImport\(/g, (): string => '  jitiImportSync('];
+  const withoutAwait = (): string =>
+    source.includes('jitiImport') ? replaceInCode(body, imports, replacementOf) : body.replace(imports, replacementOf);
   let sync: Evaluate | undefined;
-  const asynchronous = compileBody(file, `'use strict'; return (async () => {${body}\n})()`);
+  const asynchronous = compileBody(file, body);
   return {
     evaluateAsync: asynchronous,
     evaluate(...args) {
       try {
         // Both forms have the same offsets.
-        sync ??= compileBody(
-          file,
-          `'use strict'; return (      () => {${body.replaceAll('await jitiImport(', '  jitiImportSync(')}\n})()`,
-        );
+        sync ??= compileBody(file, withoutAwait().replace('async', '     '));
       } catch {
         const message = `require() cannot load ${file}, because it has a top-level await`;
         throw Object.assign(new Error(message), { code: 'ERR_REQUIRE_ASYNC_MODULE' });

@@ -22,7 +22,7 @@ export async function freshTarget(
   name: string,
   ftest: unknown,
 ): Promise<ContainerSystem | undefined> {
-  const modules = new Modules(harness, (id) => (id === 'ftest' ? ftest : loadBuiltin(id)));
+  const modules = new Modules(harness, (id) => (id === 'ftest' ? ftest : loadBuiltin(id)), { name: 'jiti' });
   const rule = harness.stateOf(escapeRule);
   rule.isTolerated = true;
   try {

@@ -1,15 +1,16 @@
 /** Runs small programs on simulated machines, for the tests of faults. */
 import { createHash } from 'node:crypto';
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { afterAll } from 'vitest';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { diskOf } from '../fs/machine-disk.ts';
 import { Machine } from '../incarnation.ts';
 import { type Links, linksOf } from '../network/links.ts';
-import { Program } from '../programs/program.ts';
+import { type Launch, Program } from '../programs/program.ts';
 import { runAs } from '../running.ts';
+import { launchOf } from '../servers/launch.ts';
 import { simulate } from '../simulate.ts';
 import type { World } from '../world.ts';
 
@@ -38,12 +39,16 @@ export class TestNode {
     const source = `(${main})(...${JSON.stringify(args)})`;
     const file = join(this.#folder, `program-${createHash('sha1').update(source).digest('hex')}.cjs`);
     runAs(undefined, () => existsSync(file) || writeFileSync(file, source));
+    return this.launch({ file, args: [], env: {}, cwd: '/data' });
+  }
+
+  launch(launch: Omit<Launch, 'output' | 'exited'>): Promise<number> {
     const output = (_: number, bytes: Buffer): void => {
       this.lines.push(String(bytes).trimEnd());
       this.timesMs.push(this.machine.world.now / nsPerMs);
     };
     return new Promise((exited) => {
-      this.program = new Program(this.machine, { file, args: [], preloads: [], env: {}, cwd: '/data', output, exited });
+      this.program = new Program(this.machine, { ...launch, output, exited });
     });
   }
 
@@ -87,5 +92,16 @@ export function useCluster() {
       await scenario(cluster);
       return cluster;
     });
-  return { inCluster, folder };
+  let projects = 0;
+  /** Writes a project, and returns the lines that a command prints in it. */
+  const outputOf = async (command: string, files: Record<string, string>, environment = {}): Promise<string[]> => {
+    const workingFolder = join(folder, `project-${++projects}`);
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(workingFolder, name)), { recursive: true });
+      writeFileSync(join(workingFolder, name), text);
+    }
+    const launch = launchOf('n1', { command: command.split(' '), workingFolder, environment });
+    return (await inCluster(({ n1 }) => n1.launch(launch))).n1.lines;
+  };
+  return { inCluster, outputOf, folder };
 }

@@ -31,7 +31,7 @@ async function run([file, ...args]: [string, ...string[]]): Promise<Outcome> {
         outcome[fd === 1 ? 'stdout' : 'stderr'] += bytes;
         outcome.times.push(world.now);
       };
-      const program = new Program(machine, { file, args, preloads: [], env, cwd: dirname(file), output, exited });
+      const program = new Program(machine, { file, args, env, cwd: dirname(file), output, exited });
       program.after(0, () => {
         program.process.stdin.push(input);
         program.process.stdin.push(null);
