@@ -6,6 +6,7 @@ import { installClocks } from './apis/clocks.ts';
 import { installDns } from './apis/dns.ts';
 import { installMachineFacts } from './apis/machine-facts.ts';
 import { installMessageChannel } from './apis/message-channel.ts';
+import { installPerformanceEntries } from './apis/performance-entries.ts';
 import { installRandomness } from './apis/randomness.ts';
 import { installRefusals } from './apis/refusals.ts';
 import { installSubscriptions } from './apis/subscriptions.ts';
@@ -27,6 +28,7 @@ const installers = [
   installTimers,
   installErrorRouting,
   installClocks,
+  installPerformanceEntries,
   installRandomness,
   installThreadPool,
   installWeakReferences,

@@ -54,32 +54,26 @@ function installDate(): void {
   });
 }
 
-/** Marks and measures are stored for the whole thread, so the next run would see them. */
-const clearEntriesAtEnd = (harness: Incarnation): unknown =>
-  harness.onEnd(() => {
-    performance.clearMarks();
-    performance.clearMeasures();
-  });
-
 function installPerformance(): void {
   const prototype = Object.getPrototypeOf(performance);
   patch(prototype, 'now', (incarnation) => uptimeNs(incarnation) / nsPerMs);
   patchValue(prototype, 'timeOrigin', (incarnation) => incarnation.stateOf(originOf));
-  const mark = patch(prototype, 'mark', function ({ world }, name, options) {
-    world.harness.stateOf(clearEntriesAtEnd);
-    return mark.call(this, name, { startTime: performance.now(), ...options });
-  });
-  const measure = patch(prototype, 'measure', function ({ world }, name, start, end) {
-    world.harness.stateOf(clearEntriesAtEnd);
-    const isOpen = typeof start !== 'object' && end === undefined;
-    return measure.call(this, name, isOpen ? { start: start ?? 0, end: performance.now() } : start, end);
-  });
   // The buffer of resource timings is shared by all nodes.
   patch(prototype, 'markResourceTiming', () => {});
   patch(prototype, 'eventLoopUtilization', () => ({ idle: performance.now(), active: 0, utilization: 0 }));
 }
 
+/** `Temporal` reads the system's clock itself. */
+function installTemporal({ Now, Instant }: Untyped): void {
+  patch(Now, 'instant', () => Instant.fromEpochMilliseconds(Date.now()));
+  patch(Now, 'zonedDateTimeISO', (_, zone = Now.timeZoneId()) => Now.instant().toZonedDateTimeISO(zone));
+  for (const kind of ['DateTime', 'Date', 'Time']) {
+    patch(Now, `plain${kind}ISO`, (_, zone) => Now.zonedDateTimeISO(zone)[`toPlain${kind}`]());
+  }
+}
+
 export function installClocks(): void {
+  if ('Temporal' in globalThis) installTemporal((globalThis as Untyped).Temporal);
   installDate();
   installPerformance();
   patch(process, 'uptime', (incarnation) => uptimeNs(incarnation) / 1e9);

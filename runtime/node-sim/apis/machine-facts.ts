@@ -56,5 +56,4 @@ export function installMachineFacts(): void {
   patch(perfHooks, 'monitorEventLoopDelay', () =>
     Object.assign(perfHooks.createHistogram(), { enable: () => true, disable: () => true }),
   );
-  patch(perfHooks.PerformanceObserver.prototype, 'observe', () => {});
 }

@@ -80,6 +80,12 @@ export function installRandomness(): void {
     return min + Math.floor(fraction(incarnation) * (max - min));
   });
   patch(crypto, 'randomUUID', uuid);
+  if ('randomUUIDv7' in crypto) {
+    patch(crypto, 'randomUUIDv7', (incarnation) => {
+      const time = Date.now().toString(16).padStart(12, '0');
+      return `${time.slice(0, 8)}-${time.slice(8)}-7${uuid(incarnation).slice(15)}`;
+    });
+  }
   const web = Object.getPrototypeOf(crypto.webcrypto);
   patch(web, 'randomUUID', uuid);
   const getValues = patch(web, 'getRandomValues', function (incarnation, target) {

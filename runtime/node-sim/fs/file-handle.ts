@@ -10,7 +10,7 @@ export type Run = (name: string, ...args: unknown[]) => Promise<Untyped>;
 /** The methods that only pass the descriptor to an operation, with that operation's name. */
 const forwarded = {
   ...{ sync: 'fsync', datasync: 'fdatasync', truncate: 'ftruncate', stat: 'fstat' },
-  ...{ chmod: 'fchmod', chown: 'fchown', utimes: 'futimes', readFile: 'readFile', appendFile: 'appendFile' },
+  ...{ chmod: 'fchmod', chown: 'fchown', utimes: 'futimes', readFile: 'readFile', appendFile: 'appendPieces' },
 };
 
 export class FileHandle extends EventEmitter {
@@ -67,6 +67,23 @@ export class FileHandle extends EventEmitter {
 
   createWriteStream(options?: object): Untyped {
     return this.#fs.createWriteStream('', { ...options, fd: this });
+  }
+
+  getAsyncId(): number {
+    return this.fd;
+  }
+
+  readableWebStream({ type, autoClose }: Untyped = {}): ReadableStream {
+    const yieldsArrayBuffers = type !== 'bytes' && process.versions.node.startsWith('20.');
+    const pull = async (controller: Untyped): Promise<void> => {
+      const buffer = new Uint8Array(16_384);
+      const bytes = buffer.slice(0, await this.#call('read', buffer));
+      if (bytes.length > 0) return controller.enqueue(yieldsArrayBuffers ? bytes.buffer : bytes);
+      controller.close();
+      controller.byobRequest?.respond(0);
+      if (autoClose) await this.close();
+    };
+    return new ReadableStream({ pull, ...(!yieldsArrayBuffers && { type: 'bytes' }) } as Untyped, { highWaterMark: 0 });
   }
 
   readLines(options?: object): unknown {

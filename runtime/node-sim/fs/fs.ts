@@ -62,12 +62,13 @@ class Driver {
     }
     const steps = stepsOf(this.operations[name] as Operation, args);
     let { signal } = Object(args.at(-1)) as { signal?: AbortSignal | undefined };
-    const advance = (): void => {
+    const advance = (given?: unknown): void => {
       try {
         const error = signal?.aborted && abortError(signal);
         if (error) signal = undefined;
-        const { done, value } = error ? steps.throw(error) : steps.next();
+        const { done, value } = error ? steps.throw(error) : steps.next(given);
         if (done) program.complete(() => callback(null, value));
+        else if (value instanceof Promise) value.then(advance, callback);
         else program.complete(advance, value === 'sync' ? this.#syncNs() : undefined);
       } catch (error) {
         program.complete(() => callback(error));
@@ -154,14 +155,15 @@ function addPromises(fs: Untyped, { operations, run }: Driver): void {
   for (const name of Object.keys(operations).filter((each) => each in promises)) {
     promises[name] = (...args: unknown[]) => run(name, ...args);
   }
+  promises.appendFile = (...args: unknown[]) => run('appendPieces', ...args);
   promises.open = async (...args: unknown[]) => new FileHandle(await run('open', ...args), run, fs);
   promises.writeFile = async (target: Untyped, data: Untyped, options: unknown) => {
     const isStreamed = typeof data === 'object' && data !== null && !ArrayBuffer.isView(data);
     if (!isStreamed || !(data[Symbol.asyncIterator] ?? data[Symbol.iterator]))
-      return run('writeFile', target, data, options);
+      return run('writePieces', target, data, options);
     const { encoding, flag = 'w', mode, flush } = optionsOf(options);
     const fd = target?.fd ?? (await run('open', target, flag, mode));
-    for await (const chunk of data) await run('writeFile', fd, chunk, { encoding });
+    for await (const chunk of data) await run('writePieces', fd, chunk, { encoding });
     if (flush) await run('fsync', fd);
     return target?.fd === undefined ? run('close', fd) : undefined;
   };
@@ -172,7 +174,7 @@ export function fsOf(incarnation: Incarnation): typeof realFs {
   const driver = new Driver(program);
   const fs = refusing(program, 'fs.', realFs);
   fs.promises = refusing(program, 'fs.promises.', realFs.promises);
-  for (const name of Object.keys(driver.operations)) {
+  for (const name of Object.keys(driver.operations).filter((each) => each in realFs)) {
     fs[name] = withCallback(driver, name);
     fs[`${name}Sync`] = (...args: unknown[]) => driver.runSync(name, args);
   }

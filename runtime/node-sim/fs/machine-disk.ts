@@ -14,10 +14,12 @@ import { type DiskFault, FaultyDisk } from '../../fuse-disk/faulty-disk.ts';
 import type { Machine } from '../incarnation.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
+import { diskPathOf, nativePathOf } from './paths.ts';
 
 /** How long a machine stays silent after a power failure. It then resets its old connections. */
 const rebootNs = 1000 * nsPerMs;
 const symbolicLinksMax = 40;
+const nameBytesMax = 255;
 
 /** The real contents of these folders would differ between runs. */
 const hiddenFolders = ['/proc', '/sys', '/dev'];
@@ -25,7 +27,8 @@ const hiddenFolders = ['/proc', '/sys', '/dev'];
 /** Real files all get this time, because a fresh checkout changes theirs. */
 const importedMs = Date.UTC(2025, 0, 1);
 
-export const attributesOf = (mode: number, timeMs = Date.now()): Attributes => ({
+export const attributesOf = (mode: number, timeMs = Date.now()): Attributes & { readonly bornMs: number } => ({
+  bornMs: timeMs,
   mode,
   uid: 0,
   gid: 0,
@@ -77,8 +80,8 @@ export class MachineDisk implements NodeDisk {
   }
 
   addVolume(path: string): void {
-    this.#volumes.add(posix.resolve(path));
-    this.makeFolders(path, 0o755, provide);
+    this.#volumes.add(diskPathOf('/', path));
+    this.makeFolders(diskPathOf('/', path), 0o755, provide);
   }
 
   /** Creates a folder and its parents, and returns the first one that was missing. */
@@ -96,7 +99,8 @@ export class MachineDisk implements NodeDisk {
   }
 
   /** Writes a file of the plan, durably. */
-  put(path: string, bytes: Buffer): void {
+  put(given: string, bytes: Buffer): void {
+    const path = diskPathOf('/', given);
     this.makeFolders(posix.dirname(path), 0o755, provide);
     const { folder, name, node = new File(attributesOf(constants.S_IFREG | 0o644)) } = this.find(path);
     if (!(node instanceof File)) throw new FileError('EISDIR');
@@ -113,6 +117,8 @@ export class MachineDisk implements NodeDisk {
     for (const [i, name] of names.entries()) {
       const folder = place.node;
       if (!(folder instanceof Folder)) throw new FileError(folder === undefined ? 'ENOENT' : 'ENOTDIR');
+      if (Buffer.byteLength(name) > nameBytesMax)
+        throw Object.assign(new FileError('EINVAL'), { code: 'ENAMETOOLONG' });
       const parent = place.path;
       place = { path: `${parent}/${name}`, folder, name, node: this.#entryOf(folder, parent, name) };
       if (place.node instanceof Special && (followsLast || i < names.length - 1)) {
@@ -204,7 +210,7 @@ export class MachineDisk implements NodeDisk {
   #readReal<Result>(path: string, read: (path: string) => Result): Result | undefined {
     if ([...hiddenFolders, ...this.#volumes].some((hidden) => `${path}/`.startsWith(`${hidden}/`))) return undefined;
     try {
-      return runAs(undefined, () => read(path));
+      return runAs(undefined, () => read(nativePathOf(path)));
     } catch {
       return undefined;
     }

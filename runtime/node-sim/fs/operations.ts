@@ -3,15 +3,19 @@
  * every `yield` of an asynchronous call. For example, `writeFile` truncates the file before it writes, as it does in Node.
  */
 import { constants, type Dirent, type Stats } from 'node:fs';
-import { posix } from 'node:path';
+import { dirname, join, posix, resolve, sep } from 'node:path';
 import { type Attributes, File, FileError, Folder } from '../../fuse-disk/disk.ts';
 import type { Untyped } from '../running.ts';
 import { contentOf } from './machine-disk.ts';
+import { nativePathOf } from './paths.ts';
 import { direntOf, statsOf } from './stats.ts';
 import { flagsOf, type Path, type SystemCalls, systemError, textOf } from './system-calls.ts';
 
-/** `sync` precedes a call that waits for the disk. */
-export type Steps<Result> = Generator<'sync' | undefined, Result, undefined>;
+/** `sync` precedes a call that waits for the disk. An asynchronous call waits for a promise, and gets its value. */
+export type Steps<Result> = Generator<'sync' | Promise<unknown> | undefined, Result, unknown>;
+
+/** `fs/promises` writes in pieces of this size, between which other writers and faults can come. */
+const pieceBytes = 512 * 1024;
 
 export type Operation = (...args: Untyped[]) => unknown;
 
@@ -98,14 +102,20 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     return count;
   }
 
-  const writeWhole = (defaultFlag: string) => (target: Target, data: unknown, given?: unknown) => {
-    const { encoding, flag = defaultFlag, mode, flush } = optionsOf(given);
-    const bytes = bytesOf(data, encoding);
-    return withFile(target, flag, mode, function* (fd) {
-      yield* write(fd, bytes, -1);
-      if (flush) yield* sync(fd);
-    });
-  };
+  const writeWhole =
+    (defaultFlag: string, bytesMax = Number.POSITIVE_INFINITY) =>
+    (target: Target, data: unknown, given?: unknown) => {
+      const { encoding, flag = defaultFlag, mode, flush } = optionsOf(given);
+      const bytes = bytesOf(data, encoding);
+      return withFile(target, flag, mode, function* (fd) {
+        yield* write(fd, bytes.subarray(0, bytesMax), -1);
+        for (let at = bytesMax; at < bytes.length; at += bytesMax) {
+          yield;
+          yield* write(fd, bytes.subarray(at, at + bytesMax), -1);
+        }
+        if (flush) yield* sync(fd);
+      });
+    };
 
   function* readFile(target: Target, given?: unknown): Steps<Buffer | string> {
     const { encoding, flag = 'r' } = optionsOf(given);
@@ -153,12 +163,43 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     return writeWhole('w')(target, bytes);
   }
 
-  function* cp(source: Path, target: Path): Steps<void> {
-    const isFolder = calls.inode('lstat', source) instanceof Folder;
-    calls.mkdir(isFolder ? target : posix.dirname(textOf(target)), 0o777, true);
-    if (!isFolder) return yield* copyFile(source, target);
-    for (const name of calls.readdir(source))
-      yield* cp(posix.join(textOf(source), name), posix.join(textOf(target), name));
+  function* cp(source: string, target: string, options: Untyped): Steps<void> {
+    const {
+      force = true,
+      errorOnExist,
+      filter,
+      recursive,
+      dereference,
+      preserveTimestamps,
+      verbatimSymlinks,
+    } = options;
+    const fail = (code: string, reason: string): never => {
+      throw Object.assign(new Error(`Cannot copy ${source} to ${target}: ${reason}`), { code, syscall: 'cp' });
+    };
+    const isWanted = filter === undefined || filter(source, target);
+    if (!(isWanted instanceof Promise ? yield isWanted : isWanted)) return;
+    const statOf = stat('lstat', Boolean(dereference));
+    const [from, to] = [statOf(source) as Stats, statOf(target, { throwIfNoEntry: false })];
+    if (`${resolve(target)}${sep}`.startsWith(`${resolve(source)}${sep}`))
+      fail('ERR_FS_CP_EINVAL', 'it contains the target');
+    if (to !== undefined && from.isDirectory() !== to.isDirectory())
+      fail(to.isDirectory() ? 'ERR_FS_CP_NON_DIR_TO_DIR' : 'ERR_FS_CP_DIR_TO_NON_DIR', 'only one is a directory');
+    if (from.isDirectory() && !recursive) fail('ERR_FS_EISDIR', 'it is a directory, and recursive is not set');
+    calls.mkdir(from.isDirectory() ? target : dirname(target), 0o777, true);
+    if (from.isDirectory()) {
+      for (const name of calls.readdir(source)) yield* cp(join(source, name), join(target, name), options);
+      return;
+    }
+    if (to !== undefined && !force && from.isFile())
+      return errorOnExist ? fail('ERR_FS_CP_EEXIST', 'it exists') : undefined;
+    if (to !== undefined) calls.unlink(target);
+    if (from.isSymbolicLink()) {
+      const content = calls.readlink(source);
+      return calls.symlink(verbatimSymlinks ? content : resolve(dirname(source), content), target);
+    }
+    yield* copyFile(source, target, options.mode);
+    chmod(target, from.mode & 0o7777);
+    if (preserveTimestamps) utimes(target, from.atime, from.mtime);
   }
 
   return {
@@ -187,8 +228,10 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     readFile,
     writeFile: writeWhole('w'),
     appendFile: writeWhole('a'),
+    writePieces: writeWhole('w', pieceBytes),
+    appendPieces: writeWhole('a', pieceBytes),
     copyFile,
-    cp: (source, target) => cp(source, target),
+    cp: (source, target, options) => cp(textOf(source), textOf(target), options ?? {}),
     stat: stat('stat', true),
     fstat: stat('stat', true),
     lstat: stat('lstat', false),
@@ -202,7 +245,8 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
       ffree: 2 ** 19,
     }),
     access: (path) => void calls.inode('access', path),
-    realpath: (path) => calls.call('realpath', [path], (resolved) => calls.existing(resolved).path || '/'),
+    realpath: (path) =>
+      calls.call('realpath', [path], (resolved) => nativePathOf(calls.existing(resolved).path || '/')),
     readdir: (path, options) => readdir(path, options),
     mkdir: (path, options) =>
       calls.mkdir(path, modeOf((typeof options === 'object' ? options?.mode : options) ?? 0o777), options?.recursive),

@@ -31,7 +31,7 @@ export function statsOf(node: Node, ino: number, isBigInt = false): Stats {
     atime: readMs,
     mtime: changedMs,
     ctime: changedMs,
-    birthtime: changedMs,
+    birthtime: (node.attributes as Untyped).bornMs ?? changedMs,
   })) {
     Object.assign(fields, { [name]: new Date(ms), [`${name}Ms`]: isBigInt ? BigInt(Math.floor(ms)) : ms });
     if (isBigInt) fields[`${name}Ns`] = BigInt(Math.floor(ms)) * 1_000_000n;

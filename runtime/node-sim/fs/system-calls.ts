@@ -1,12 +1,12 @@
 /** The system calls of one process on its machine's disk. Each is atomic, and throws errors as Node reports them. */
 import { constants } from 'node:fs';
-import { posix } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { getSystemErrorMap } from 'node:util';
 import { File, FileError, Folder, type Node, Special } from '../../fuse-disk/disk.ts';
 import { refuse } from '../escapes.ts';
 import type { Program } from '../programs/program.ts';
 import { attributesOf, diskOf, type MachineDisk, type Place } from './machine-disk.ts';
+import { diskPathOf } from './paths.ts';
 
 const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
 
@@ -42,6 +42,10 @@ export function systemError(code: string, syscall: string, path?: Path, dest?: P
 }
 
 export function textOf(path: Path): string {
+  if (String(path).includes('\0')) {
+    const message = "The argument 'path' must be a string, Uint8Array, or URL without null bytes.";
+    throw Object.assign(new TypeError(message), { code: 'ERR_INVALID_ARG_VALUE' });
+  }
   if (typeof path === 'string' || Buffer.isBuffer(path)) return String(path);
   if (path instanceof URL) return fileURLToPath(path);
   const message = `The "path" argument must be of type string or an instance of Buffer or URL. Received ${path}`;
@@ -79,9 +83,7 @@ export class SystemCalls {
   call<Result>(syscall: string, paths: readonly Path[], act: (...places: string[]) => Result): Result {
     try {
       if (!this.#program.isAlive) fail('EIO');
-      return act(
-        ...paths.map((path) => (textOf(path) ? posix.resolve(this.#program.cwd, textOf(path)) : fail('ENOENT'))),
-      );
+      return act(...paths.map((path) => (textOf(path) ? diskPathOf(this.#program.cwd, textOf(path)) : fail('ENOENT'))));
     } catch (error) {
       throw error instanceof FileError ? systemError(error.code, syscall, ...paths) : error;
     }
@@ -132,7 +134,9 @@ export class SystemCalls {
     if (found instanceof Folder ? flags & (O_WRONLY | O_RDWR) : flags & O_DIRECTORY) {
       fail(found instanceof Folder ? 'EISDIR' : 'ENOTDIR');
     }
-    const node = found ?? this.#create(folder, name, new File(attributesOf(constants.S_IFREG | (mode & 0o755))));
+    const node =
+      found ??
+      this.#create(folder, name, new File(attributesOf(constants.S_IFREG | (mode & 0o777 & ~this.#program.umask))));
     if (flags & O_TRUNC && node instanceof File) this.#resize(node, 0);
     return { path, flags, node, position: 0 };
   }
@@ -206,9 +210,9 @@ export class SystemCalls {
 
   mkdir(target: Path, mode: number, isRecursive: boolean): string | undefined {
     return this.call('mkdir', [target], (path) => {
-      if (isRecursive) return this.machine.makeFolders(path, mode & 0o755);
+      if (isRecursive) return this.machine.makeFolders(path, mode & 0o777 & ~this.#program.umask);
       const { folder, name } = this.machine.find(path, false);
-      this.#create(folder, name, new Folder(attributesOf(constants.S_IFDIR | (mode & 0o755))));
+      this.#create(folder, name, new Folder(attributesOf(constants.S_IFDIR | (mode & 0o777 & ~this.#program.umask))));
       return undefined;
     });
   }

@@ -20,7 +20,7 @@ function refusing(program: Program, module: string, real: Untyped, names: readon
     const refusal = (): never => refuse(program, `called ${module}.${name}`);
     return new Proxy(real[name], { apply: refusal, construct: refusal });
   };
-  return copyOf(real, Object.fromEntries(names.map((name) => [name, refusalOf(name)])));
+  return copyOf(real, Object.fromEntries(names.filter((name) => name in real).map((name) => [name, refusalOf(name)])));
 }
 
 const adapted: Readonly<Record<string, (program: Program, real: Untyped) => unknown>> = {
@@ -33,7 +33,8 @@ const adapted: Readonly<Record<string, (program: Program, real: Untyped) => unkn
   inspector: (program, real) => refusing(program, 'inspector', real, ['open', 'Session']),
   'inspector/promises': (program, real) => refusing(program, 'inspector', real, ['open', 'Session']),
   wasi: (program, real) => refusing(program, 'wasi', real, ['WASI']),
-  sqlite: (program, real) => refusing(program, 'sqlite', real, ['DatabaseSync']),
+  sqlite: (program, real) => refusing(program, 'sqlite', real, ['DatabaseSync', 'Database']),
+  ffi: (program, real) => refusing(program, 'ffi', real, ['DynamicLibrary', 'dlopen']),
   // Node reads `globalAgent` from this object itself.
   https: (_, real) => real,
 };

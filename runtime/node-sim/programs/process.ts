@@ -2,7 +2,7 @@
 import { Console } from 'node:console';
 import { EventEmitter } from 'node:events';
 import { isBuiltin } from 'node:module';
-import { constants } from 'node:os';
+import os, { constants } from 'node:os';
 import realProcess from 'node:process';
 import { Readable, Writable } from 'node:stream';
 import { parseEnv } from 'node:util';
@@ -22,7 +22,7 @@ const shared = [
   ...['getuid', 'geteuid', 'getgid', 'getegid', 'getgroups'],
 ];
 
-const ignored = ['setuid', 'setgid', 'seteuid', 'setegid', 'setgroups', 'setSourceMapsEnabled', 'ref', 'unref'];
+const ignored = ['setuid', 'setgid', 'seteuid', 'setegid', 'setgroups', 'setSourceMapsEnabled', 'initgroups'];
 
 export interface SimulatedProcess extends EventEmitter {
   exitCode: number | string | undefined;
@@ -84,6 +84,17 @@ export function processOf(program: Program): SimulatedProcess {
   const { launch, machine, pid, world } = program;
   const process: Untyped = new EventEmitter();
   const env = environmentOf(program);
+  // Each function that is not simulated below is refused.
+  for (const name of Object.keys(realProcess).filter((each) => !each.startsWith('_') && !(each in process))) {
+    if (typeof Object.getOwnPropertyDescriptor(realProcess, name)?.value === 'function')
+      process[name] = () => refuse(program, `called process.${name}`);
+  }
+  const refusals = (owner: string, names: string): object =>
+    Object.fromEntries(
+      names.split(' ').map((name) => [name, () => refuse(program, `called process.${owner}.${name}`)]),
+    );
+  if ('finalization' in realProcess)
+    process.finalization = refusals('finalization', 'register registerBeforeExit unregister');
   for (const name of shared) process[name] = (realProcess as Untyped)[name];
   for (const name of ignored) process[name] = (): void => {};
   return Object.assign(process, {
@@ -100,7 +111,28 @@ export function processOf(program: Program): SimulatedProcess {
     stdin: new StandardInput(program),
     stdout: outputOf(program, 1),
     stderr: outputOf(program, 2),
-    umask: () => 0o022,
+    sourceMapsEnabled: false,
+    report: {
+      ...refusals('report', 'writeReport'),
+      // Libraries read the header to find out which C library the machine has.
+      getReport: () => ({
+        header: { glibcVersionRuntime: '2.36', nodejsVersion: realProcess.version },
+        sharedObjects: [],
+      }),
+    },
+    constrainedMemory: () => 0,
+    availableMemory: () => os.freemem(),
+    openStdin: () => process.stdin.resume(),
+    ref: (target: Untyped) => void (target?.[Symbol.for('nodejs.ref')] ?? target?.ref)?.call(target),
+    unref: (target: Untyped) => void (target?.[Symbol.for('nodejs.unref')] ?? target?.unref)?.call(target),
+    umask(mask: number | string = program.umask): number {
+      const before = program.umask;
+      program.umask = typeof mask === 'string' ? Number.parseInt(mask, 8) : mask;
+      return before;
+    },
+    setUncaughtExceptionCaptureCallback(callback: Program['captureException'] | null): void {
+      program.captureException = callback ?? undefined;
+    },
     cwd: () => program.cwd,
     chdir(folder: string): void {
       const fs = program.stateOf(fsOf);
@@ -138,7 +170,7 @@ export function processOf(program: Program): SimulatedProcess {
     getBuiltinModule: (id: string) =>
       isBuiltin(id) ? (program.modules.requireOf(launch.file) as Untyped)(id) : undefined,
     getActiveResourcesInfo: () => [],
-    hasUncaughtExceptionCaptureCallback: () => false,
+    hasUncaughtExceptionCaptureCallback: () => program.captureException !== undefined,
     binding(name: string): unknown {
       // Old libraries read constants and the names of built-in modules this way.
       if (['constants', 'natives', 'buffer', 'uv', 'util'].includes(name))

@@ -152,3 +152,41 @@ probe('opendir', async () => {
 probe('own files', () => fs.readFileSync(require('node:url').pathToFileURL(__filename)).length);
 probe('abort', () => failure(() => promises.readFile('long', { signal: AbortSignal.abort() }), ['name']));
 probe('missing callback', () => failure(() => fs.readFile('long')));
+
+probe('options of cp', async () => {
+  fs.mkdirSync('seed');
+  for (const name of ['seed/a', 'seed/b', 'kept']) fs.writeFileSync(name, name);
+  await promises.cp('seed/a', 'kept', { force: false });
+  await promises.cp('seed', 'filtered', { recursive: true, filter: async (path) => !path.endsWith('b') });
+  const exists = await failure(() => promises.cp('seed/a', 'kept', { force: false, errorOnExist: true }));
+  return [
+    fs.readFileSync('kept', 'utf8'),
+    fs.readdirSync('filtered'),
+    exists,
+    await failure(() => promises.cp('seed', 'flat')),
+  ];
+});
+
+probe('a large write has several pieces', async () => {
+  const sizes = new Set();
+  let isDone = false;
+  fs.writeFileSync('pieces', '');
+  promises.appendFile('pieces', Buffer.alloc(2 ** 22)).then(() => (isDone = true));
+  for (; !isDone; await new Promise(setImmediate)) sizes.add(fs.statSync('pieces').size);
+  return sizes.size > 2;
+});
+
+probe('birthtime', () => {
+  const { birthtimeMs } = fs.statSync('kept');
+  fs.appendFileSync('kept', 'more');
+  return fs.statSync('kept').birthtimeMs === birthtimeMs;
+});
+
+probe('invalid names', () =>
+  Promise.all(['a'.repeat(300), 'a\0b'].map((name) => failure(() => fs.writeFileSync(name, '')))),
+);
+
+probe('readableWebStream', async () => {
+  const file = await promises.open('kept');
+  return text(file.readableWebStream()).finally(() => file.close());
+});

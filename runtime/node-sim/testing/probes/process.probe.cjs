@@ -63,3 +63,16 @@ probe('globals', () => {
 });
 
 probe('machine', () => [typeof os.hostname(), os.cpus().length > 0, os.tmpdir(), process.memoryUsage().rss > 0]);
+
+probe('members', () => ['report', 'availableMemory', 'constrainedMemory'].map((name) => typeof process[name]));
+
+probe('observer', async () => {
+  const seen = new Promise((resolve) => new PerformanceObserver(resolve).observe({ entryTypes: ['measure'] }));
+  performance.mark('a', { startTime: 1 });
+  performance.mark('b', { startTime: 3 });
+  performance.measure('m', 'a', 'b');
+  return [
+    (await seen).getEntries().map(({ name, duration }) => [name, duration]),
+    performance.getEntriesByType('mark').length,
+  ];
+});
