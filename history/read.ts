@@ -9,6 +9,7 @@ import { withEtcdWatches } from './etcd-watches.ts';
 import { AwditTestReader } from './formats/awdit-test.ts';
 import { CsvReader, isOtherTable } from './formats/csv.ts';
 import { DbcopReader } from './formats/dbcop.ts';
+import { DbcopTextReader } from './formats/dbcop-text.ts';
 import { EdnReader } from './formats/edn.ts';
 import { type Format, formatOf } from './formats/format-of.ts';
 import { JepsenTextReader } from './formats/jepsen-text.ts';
@@ -214,6 +215,7 @@ const readers: Readonly<Record<Exclude<Format, 'none'>, new (options: ReadOption
   json: JsonReader,
   porcupine: PorcupineReader,
   dbcop: DbcopReader,
+  'dbcop-text': DbcopTextReader,
   csv: CsvReader,
   'jepsen-text': JepsenTextReader,
   'session-text': SessionTextReader,

@@ -5,6 +5,7 @@
 import type { Verdict } from '../checkers/checker.ts';
 import type { TimeOrder } from '../history/by-time.ts';
 import type { History } from '../history/history.ts';
+import { Keyword } from '../history/value.ts';
 import { findWorkload } from './find-workload.ts';
 import { byTimeIfConcatenated, describeAmbiguity, otherInterpretations } from './interpretations.ts';
 import type { Judge, SuppliedFacts } from './judge.ts';
@@ -42,7 +43,11 @@ type Steps<Result> = Generator<CheckerCall, Result, Verdict>;
 export function* decide(lines: TimeOrder, question: Question): Steps<Answer> {
   const { file, models, given } = question;
   // Object options, such as an initial value, imply an object workload.
-  const isOfObjects = models.length === 0 && Object.keys(given.objects).length > 0;
+  // Transactions on registers take a single initial value too.
+  const { initial, ...others } = given.objects;
+  const isSingle = initial !== undefined && (typeof initial !== 'object' || initial instanceof Keyword);
+  const isShared = isSingle && lines.history.fNames.includes('txn') && Object.keys(others).length === 0;
+  const isOfObjects = models.length === 0 && Object.keys(given.objects).length > 0 && !isShared;
   const workload = question.workload ?? findWorkload(lines.history, isOfObjects ? ['linearizable'] : models, file);
   if (workload === null)
     return { verdict: limitToProven(lines.history, noOps, false), history: lines.history, notes: [] };
@@ -51,7 +56,7 @@ export function* decide(lines: TimeOrder, question: Question): Steps<Answer> {
   const proved = limitToProven(history, found, question.isRun);
   const verdict = question.isStrict ? applyStrictMode(proved, judge) : proved;
   const lookalike = verdict.valid === false ? lookalikeIn(history) : undefined;
-  const all = [...lines.history.notes, ...notes, verdict.note, lookalike];
+  const all = [...lines.history.notes, ...notes, verdict.note, verdict.warning, lookalike];
   return { verdict, history, judge, notes: all.filter((note) => typeof note === 'string') };
 }
 

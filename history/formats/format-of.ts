@@ -9,6 +9,7 @@ export type Format =
   | 'json'
   | 'porcupine'
   | 'dbcop'
+  | 'dbcop-text'
   | 'csv'
   | 'jepsen-text'
   | 'session-text'
@@ -31,6 +32,10 @@ export function formatOf(bytes: Buffer, final: boolean, promised: 'edn' | 'json'
   const undecided = isEnough ? (promised ?? 'edn') : undefined;
   let at = skipComments(bytes, 0, isEnough);
   if (at === bytes.length) return undecided;
+  const head = bytes.toString('utf8', at, at + tagLengthMax);
+  if (/^(?:[-\s]|\/\/.*\n)*\[\s*[\p{L}\p{N}_]+[:=]=/u.test(head)) return 'dbcop-text';
+  if (!isEnough && /^[-\s]*(?:\[\s*(?:[\p{L}\p{N}_]+[:=]?)?)?$/u.test(head) && head.length < tagLengthMax)
+    return undefined;
   if (!brackets.has(bytes[at]!) && !beginsEdn(bytes, at)) {
     return (
       textFormat(bytes, at, final) ?? (final || bytes.length > logHeadLengthMax ? (promised ?? 'none') : undefined)

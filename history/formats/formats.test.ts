@@ -77,9 +77,18 @@ const formats: readonly (readonly [name: string, text: string, ops: readonly str
     'the text of Plume and PolySI',
     'w(1,5,7,1)\nr(2,0,7,1)\nw(1,9,0,-1)\nr(1,5,8,2)\n',
     transactions(
-      [0, '[["w",1,5],["r",2,null]]'],
-      [1, '[["w",1,9]]', '[["w",1,9]]', 'fail'],
-      [2, '[["r",1,null]]', '[["r",1,5]]'],
+      [7, '[["w",1,5],["r",2,null]]'],
+      [0, '[["w",1,9]]', '[["w",1,9]]', 'fail'],
+      [8, '[["r",1,null]]', '[["r",1,5]]'],
+    ),
+  ],
+  [
+    "dbcop's text",
+    '// a comment\n[x:=1 y==?] [x:=2]!\n---\n[x==1]\n',
+    transactions(
+      [0, '[["w","x",1],["r","y",null]]'],
+      [0, '[["w","x",2]]', '[["w","x",2]]', 'fail'],
+      [1, '[["r","x",null]]', '[["r","x",1]]'],
     ),
   ],
   [

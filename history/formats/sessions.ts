@@ -73,8 +73,15 @@ export class Sessions {
       if (isWrite[m] === 0 && !this.#zeros.has(key[m]!)) value[m] = values.find(null);
     }
     const packed = { start: this.#starts(), transaction, isWrite, key, value, keys, values };
-    const history = packedHistory(packed, { process: this.#process, line: this.#line, type: this.#type });
-    return history.revised({ realTime: false, nilWasZero: true });
+    const sessions = this.#sessions.values as readonly number[];
+    // A session keeps its number, unless one of them is not a valid process number.
+    const keepsNumbers = sessions.every((session) => session >= 0 && session < 2 ** 31);
+    const process = keepsNumbers ? this.#process.map((id) => sessions[id] ?? 0) : this.#process;
+    const notes = keepsNumbers
+      ? []
+      : ['the processes are numbered from 0, in the order in which their sessions appear'];
+    const history = packedHistory(packed, { process, line: this.#line, type: this.#type });
+    return history.revised({ realTime: false, nilWasZero: true, notes });
   }
 
   /** Returns the number of events of all earlier transactions, for each transaction and for the end. */
