@@ -54,7 +54,7 @@ const event = {
   Key: 'text',
   Value: stored,
   Revision: 'integer',
-  IsCreate: 'boolean',
+  IsCreate: 'answer',
   PrevValue: { Value: stored, ModRevision: 'integer', Version: 'ignored' },
 } as const;
 

@@ -3,7 +3,7 @@ import { entriesOf, isArray, Keyword, nameOf, type Value } from './value.ts';
 
 /**
  * The type of a field. An `integer` that is 0 counts as absent, as in Go. A `measure` keeps 0, because there an absent
- * field means that it was not recorded. An `id` is an integer of any size, and is read as text.
+ * field means that it was not recorded. An `answer` keeps false for the same reason. An `id` is an integer of any size, and is read as text.
  */
 export type Shape =
   | 'text'
@@ -11,6 +11,7 @@ export type Shape =
   | 'measure'
   | 'id'
   | 'boolean'
+  | 'answer'
   | 'ignored'
   | readonly [element: Shape]
   | { readonly [field: string]: Shape };
@@ -20,8 +21,10 @@ export type Shaped<S> = S extends 'text' | 'id'
   ? string
   : S extends 'integer' | 'measure'
     ? number
-    : S extends 'boolean'
-      ? true
+    : S extends 'boolean' | 'answer'
+      ? S extends 'answer'
+        ? boolean
+        : true
       : S extends 'ignored'
         ? never
         : S extends readonly [infer Element]
@@ -47,6 +50,7 @@ export function readShape<S extends Shape>(
 
 function read(value: Value, shape: Shape, path: string, onUnknown: (path: string) => void): Value | undefined {
   if (shape === 'measure' && value === 0) return 0;
+  if (shape === 'answer' && typeof value === 'boolean') return value;
   if (shape === 'ignored' || isZero(value)) return undefined;
   if (typeof shape === 'string') {
     const scalar = scalarOf(value, shape);
@@ -94,6 +98,7 @@ function scalarOf(value: Value, shape: Shape): Value | undefined {
       return typeof value === 'string' || value instanceof Keyword ? String(value) : undefined;
     case 'id':
       return typeof value === 'string' || typeof value === 'bigint' || Number.isInteger(value) ? `${value}` : undefined;
+    case 'answer':
     case 'boolean':
       return value === true || undefined;
     default:

@@ -80,6 +80,15 @@ test.each([
     'wrong-previous',
   ],
   ['a wrong IsCreate', { Key: 'a', Revision: 2 }, [at(2), at(3), at(6, { IsCreate: false })], 'wrong-previous'],
+  ['a first event with the right previous value', { Key: 'a', Revision: 3 }, [at(3)], true],
+  ['a first event that creates a deleted key', { Key: 'a', Revision: 4 }, [at(6)], true],
+  ['a first event that denies a creation', { Key: 'a', Revision: 2 }, [at(2, { IsCreate: false })], 'wrong-previous'],
+  [
+    'a first event with a previous value that was deleted',
+    { Key: 'a', Revision: 4 },
+    [at(6, { IsCreate: false, PrevValue: events[3].PrevValue })],
+    'wrong-previous',
+  ],
   ['an unknown field', { ...all, NoDelete: true }, [at(2), at(4)], 'unknown'],
 ])('a report whose watch has %s', async (_, Request, Responses, expected) => {
   const history = await read(`{"Request": {"Key": "c"}}\n${JSON.stringify({ Request, Responses }, null, 2)}\n`);

@@ -27,6 +27,8 @@ interface Witness {
   readonly message: number;
   readonly op: LogOp;
   readonly did: 'sent' | 'polled';
+  /** The crashed transaction that sent the message, if `op` only shows that it committed. */
+  readonly crashed?: LogOp;
 }
 
 /** One process's progress in one log. */
@@ -63,6 +65,8 @@ export interface FinalPollsOptions {
   readonly oneReaderIsEnough: boolean;
   /** For each message, 1 if any poll returned it. */
   readonly isPolled: Uint8Array;
+  /** Returns the only op that may have sent a message, or NONE. */
+  readonly writerOf: (message: number) => number;
 }
 
 /** Messages that final polls neither returned nor proved lost. */
@@ -141,6 +145,22 @@ class FinalPolls {
       if (op.ends !== OK || op.completion > this.#options.begin) continue;
       for (let send = op.sendsFrom; send < op.sendsTo; send++) note(op, 'sent', sends, send);
       for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) note(op, 'polled', polls, poll);
+    }
+    // A transaction is atomic, so one polled message shows that all of its messages are in their logs.
+    const committed = new Set<LogOp>();
+    for (const op of ops) {
+      for (let poll = op.pollsFrom; poll < op.pollsTo && op.ends === OK; poll++) {
+        const crashed = ops[this.#options.writerOf(polls.message[poll]!)];
+        if (crashed?.ends !== CRASHED || committed.has(crashed) || this.#history.f(crashed.invocation) !== 'txn')
+          continue;
+        committed.add(crashed);
+        for (const message of sends.message.slice(crashed.sendsFrom, crashed.sendsTo)) {
+          if (isDue[message] !== 0 || message === polls.message[poll]) continue;
+          isDue[message] = 1;
+          const log = this.#logOf(messages.keys[messages.keyOf[message]!]!);
+          log.due.push({ offset: undefined, message, op, did: 'polled', crashed });
+        }
+      }
     }
   }
 
@@ -225,7 +245,11 @@ class FinalPolls {
   /** Returns whether the end of the log is lost. */
   #checkEnd({ readers, last }: Log, missing: readonly Witness[]): boolean {
     const patient = [...readers].filter(([, { empty }]) => empty !== undefined && this.#hasWaited(empty));
-    const awaits = ({ next }: Reader, { offset }: Witness): boolean => offset === undefined || offset >= next;
+    const awaits = ({ next, empty }: Reader, { offset, op }: Witness): boolean =>
+      (offset === undefined || offset >= next) &&
+      // Empty polls count only once the message is known to be in the log.
+      (op.completion < empty!.first.invocation ||
+        (op.completion < empty!.last.invocation && this.#waitedNs({ ...empty!, first: op }) >= timeoutNs));
     for (const [process, reader] of patient) {
       const lost = missing.filter((witness) => awaits(reader, witness));
       // The successor of a crashed process may have got the message from the same node.
@@ -240,7 +264,7 @@ class FinalPolls {
           ? 'Another reader got it.'
           : `No final poll returned ${lost.length === 1 ? 'it' : `it or ${plural(lost.length - 1, 'other message')} of this key`}.`;
       this.#findings.add('lost-end', () => ({
-        lines: [...linesOf(witness.op), ...linesOf(empty.last)],
+        lines: [witness.crashed ?? [], witness.op, empty.last].flat().flatMap(linesOf),
         focus: this.#logOps.messages.focusOn([witness.message], empty.last, 'the message is missing'),
         sentence: `${this.#describe(witness)}, but process ${process} polled for it ${waited} and got nothing, last ${formatWhen(this.#history, empty.last.completion)}. ${scope}`,
       }));
@@ -258,7 +282,9 @@ class FinalPolls {
     return this.#history.time(last.invocation) - this.#history.time(first.invocation);
   }
 
-  #describe({ op, did, message, offset }: Witness): string {
+  #describe({ op, did, message, offset, crashed }: Witness): string {
+    if (crashed !== undefined)
+      return `Process ${crashed.process} sent ${this.#logOps.messages.describe(message)} in a transaction of unknown outcome, and process ${op.process} polled another of its messages ${formatWhen(this.#history, op.completion)}`;
     const place = offset === undefined ? '' : ` at offset ${offset}`;
     return `Process ${op.process} ${did} ${this.#logOps.messages.describe(message)}${place} ${formatWhen(this.#history, op.completion)}`;
   }

@@ -578,3 +578,27 @@ class PlayedLogs implements SimulatedObject {
     return this.#draw(2) === 0 ? 'x' : 'y';
   }
 }
+
+test.each([
+  ['all of it', { x: [[0, 1]], y: [[0, 2]] }, 9, true],
+  ['none of it', {}, 9, true],
+  ['half of it', { x: [[0, 1]] }, 9, false],
+  ['half of it, and stop early', { x: [[0, 1]] }, 1, 'unknown'],
+])('the final polls after a crashed transaction return %s', (_, polled, emptyPolls, valid) => {
+  const lines = [
+    ...did(0, 'info', 'txn', send('x', 1), send('y', 2)),
+    ...assigned(1, 'assign', 'ok', 'x', 'y'),
+    ...[polled, ...Array(emptyPolls).fill({})].flatMap((each) => did(1, 'ok', 'poll', ['poll', each])),
+  ];
+  const ops = lines.map(([process, type, f, value], index) =>
+    JSON.stringify({
+      time: index * 1e9,
+      process,
+      type,
+      f,
+      value,
+      ...(f === 'assign' && { 'seek-to-beginning?': true }),
+    }),
+  );
+  expect(checkKafka(parseHistory(ops.join('\n'))).valid).toBe(valid);
+});

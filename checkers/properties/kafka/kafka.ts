@@ -38,7 +38,7 @@ import { Findings } from '../findings.ts';
 import { checkAllKeys, conclusion, type ObjectVerdict, type Undecided } from '../object-checker.ts';
 import { lineOfPhase } from '../phases.ts';
 import { checkCycles } from './cycles.ts';
-import { checkFinalPolls, lineOfFinalPolls } from './final-polls.ts';
+import { checkFinalPolls, type FinalPollsOptions, lineOfFinalPolls } from './final-polls.ts';
 import {
   type Accesses,
   type Assignment,
@@ -203,7 +203,10 @@ class Judge {
     this.#checkOrder();
     const possiblyLostCount = this.#checkLost();
     const begin = lineOfFinalPolls(this.#history, this.#logOps);
-    const unfinished = begin === undefined ? undefined : this.#checkFinalPolls(begin, oneReaderIsEnough);
+    const unfinished =
+      begin === undefined
+        ? undefined
+        : this.#checkFinalPolls({ begin, oneReaderIsEnough, writerOf, isPolled: this.#isPolled });
     const unseen = this.#judgeUnseen(finalPolls);
     const wrong = finalPolls ? [...alwaysWrong, 'unseen'] : alwaysWrong;
     const found = [...alwaysWrong, ...neverWrong, 'unseen'].filter((kind) => this.#findings.count(kind) > 0);
@@ -231,8 +234,7 @@ class Judge {
   }
 
   /** Returns the reason if the final polls leave the verdict unknown. */
-  #checkFinalPolls(begin: number, oneReaderIsEnough: boolean): string | undefined {
-    const options = { begin, oneReaderIsEnough, isPolled: this.#isPolled };
+  #checkFinalPolls(options: FinalPollsOptions): string | undefined {
     const unverified = checkFinalPolls(this.#history, this.#logOps, this.#findings, options);
     if (unverified.length === 0) return undefined;
     const count = unverified.reduce((sum, log) => sum + log.count, 0);

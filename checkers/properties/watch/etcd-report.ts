@@ -3,13 +3,11 @@ import {
   branchOf,
   type EtcdEvent,
   type EtcdOperation,
-  type EtcdValue,
   type EtcdWatch,
   etcdWatchF,
   eventsOf,
   firstRevisionOf,
   operationsOf,
-  valueText,
   watchShape,
 } from '../../../history/etcd-messages.ts';
 import type { History } from '../../../history/history.ts';
@@ -19,10 +17,12 @@ import { exchangesOf } from '../../models/etcd/exchanges.ts';
 import { ModelMismatch } from '../../models/model.ts';
 import { objectsOf } from '../../models/objects.ts';
 import type { Findings } from '../findings.ts';
+import { FirstEvents, storedValueOf, wrongAfter } from './etcd-previous.ts';
 import {
   type Change,
   checkStreams,
   describeEvent,
+  keyTopic,
   type Watch,
   type WatchEvent,
   type WatchVerdict,
@@ -64,22 +64,26 @@ export function checkEtcdWatches(history: History, requests: History): WatchVerd
     const record = readShape(history.value(line), watchShape, 'Watch', refuse);
     return [{ record, watch: watchOf(record, line) }];
   });
+  const prefixes = recorded.flatMap(({ record: { Request } }) => (Request?.WithPrefix ? [Request.Key ?? ''] : []));
+  const prefixLengths = [...new Set(prefixes.map(({ length }) => length))];
   const streams = {
+    topicsOf: (key: Value) => [
+      keyTopic(key),
+      ...prefixLengths.flatMap((length) =>
+        length > String(key).length ? [] : `prefix ${String(key).slice(0, length)}`,
+      ),
+    ],
     writes,
     watches: recorded.map(({ watch }) => watch),
     isExternal: ({ revision, key, value }: WatchEvent) =>
       revision <= firstRevision || (value === null && leased.has(key)),
   };
-  const findings = checkStreams(history, streams);
+  const { findings, known } = checkStreams(history, streams);
   // Early reports lack this field.
-  const hasIsCreate = recorded.some(({ record }) => eventsOf(record).some(({ IsCreate }) => IsCreate));
-  for (const { record, watch } of recorded) checkPrevious(record, watch, hasIsCreate, findings);
+  const hasIsCreate = recorded.some(({ record }) => eventsOf(record).some(({ IsCreate }) => IsCreate !== undefined));
+  const first = new FirstEvents(known, writes, leased, firstRevision);
+  for (const { record, watch } of recorded) checkPrevious(record, watch, hasIsCreate, first, findings);
   return watchVerdict(streams, findings);
-}
-
-function storedValueOf(stored: EtcdValue | undefined): string {
-  const text = valueText(stored);
-  return text.startsWith('"') ? (stored?.Value ?? '') : text;
 }
 
 function changeOf({ Type, Put, Delete }: EtcdOperation): Change[] {
@@ -100,7 +104,7 @@ function watchOf({ Request = {}, Responses = [], Source = 'the report' }: EtcdWa
     name: `The watch at ${Source}`,
     start: Revision,
     isTotal: WithPrefix === true && Key === '',
-    matches: (key) => (WithPrefix ? String(key).startsWith(Key) : key === Key),
+    topic: WithPrefix ? `prefix ${Key}` : keyTopic(Key),
     responses: Responses.map(({ Events = [], IsProgressNotify, Revision: progress }) => ({
       line,
       events: Events.map(eventOf),
@@ -109,22 +113,28 @@ function watchOf({ Request = {}, Responses = [], Source = 'the report' }: EtcdWa
   };
 }
 
-/** Checks `IsCreate` and `PrevValue` against the watch's previous event of the same key. A compaction removes `PrevValue`. */
-function checkPrevious(record: EtcdWatch, { line, name }: Watch, hasIsCreate: boolean, findings: Findings): void {
+/** Checks `IsCreate` and `PrevValue` against the watch's previous event of the same key, or else against the writes. */
+function checkPrevious(
+  record: EtcdWatch,
+  { line, name }: Watch,
+  hasIsCreate: boolean,
+  first: FirstEvents,
+  findings: Findings,
+): void {
   const latest = new Map<Value, WatchEvent>();
   for (const each of eventsOf(record)) {
-    const { IsCreate = false, PrevValue } = each;
     const event = eventOf(each);
-    const before = latest.get(event.key);
+    const isCreate = hasIsCreate ? each.IsCreate === true : undefined;
+    const delivered = latest.get(event.key);
     latest.set(event.key, event);
-    if (before === undefined) continue;
-    const isPrevious =
-      PrevValue === undefined ||
-      (PrevValue.ModRevision === before.revision && storedValueOf(PrevValue.Value) === before.value);
-    if (isPrevious && (!hasIsCreate || IsCreate === (before.value === null))) continue;
+    const [field, before] = delivered
+      ? [wrongAfter(delivered, each, isCreate), delivered]
+      : first.check(event, each, isCreate);
+    if (field === undefined) continue;
+    const fact = before === undefined ? 'the writes before that revision' : describeEvent(before);
     findings.add('wrong-previous', () => ({
       lines: [line],
-      sentence: `${name} delivered ${describeEvent(event)}, but its ${isPrevious ? 'IsCreate' : 'PrevValue'} contradicts ${describeEvent(before)}.`,
+      sentence: `${name} delivered ${describeEvent(event)}, but its ${field} contradicts ${fact}.`,
     }));
   }
 }

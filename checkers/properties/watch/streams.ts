@@ -54,15 +54,28 @@ export interface Watch {
   readonly startMax?: number;
   /** Whether it watches the whole store, so that every revision has an event for it. */
   readonly isTotal?: boolean;
-  matches(key: Value): boolean;
+  /** Names the keys that it watches. See `Streams.topicsOf`. */
+  readonly topic: string;
   readonly responses: readonly WatchResponse[];
 }
 
 export interface Streams {
   readonly writes: readonly Write[];
   readonly watches: readonly Watch[];
+  /** Returns the topics of the watches that must deliver a key's changes. */
+  topicsOf(key: Value): readonly string[];
   /** Whether an event may have a cause that is not among the writes, such as the expiry of a lease. */
   isExternal?(event: WatchEvent): boolean;
+}
+
+/** The topic of a watch of one key. */
+export const keyTopic = (key: Value): string => `key ${valueKey(key)}`;
+
+export interface KnownChanges {
+  /** In ascending order. */
+  readonly revisions: readonly Revision[];
+  /** The changes of each topic in revision order, with the line that shows each. */
+  readonly byTopic: ReadonlyMap<string, readonly (WatchEvent & { readonly line: number })[]>;
 }
 
 export interface WatchVerdict extends ObjectVerdict {
@@ -100,18 +113,27 @@ export function watchVerdict({ watches }: Streams, findings: Findings, unknown?:
   };
 }
 
-/** Finds the violations. The time is linear in the number of revisions that each watch spans, summed over the watches. */
-export function checkStreams(history: History, streams: Streams): Findings {
+/** Finds the violations, in O(n log n) time for n changes and events. */
+export function checkStreams(history: History, streams: Streams): { findings: Findings; known: KnownChanges } {
   const findings = new Findings();
-  const known = knownChanges(history, streams, findings);
+  const revisions = knownChanges(history, streams, findings);
+  const byTopic = new Map<string, (WatchEvent & { line: number })[]>();
+  for (const { revision, changes, line } of revisions) {
+    for (const { key, value } of changes.values()) {
+      const event = { revision, key, value, line };
+      for (const topic of streams.topicsOf(key))
+        if (byTopic.get(topic)?.push(event) === undefined) byTopic.set(topic, [event]);
+    }
+  }
+  const known = { revisions, byTopic };
   const compactions = new Set(
     streams.watches.flatMap(({ responses }) => responses.flatMap(({ compacted }) => compacted ?? [])),
   );
   for (const watch of streams.watches) {
-    checkOrder(watch, findings);
+    checkOrder(watch, streams, findings);
     checkCompleteness(watch, known, compactions, findings);
   }
-  return findings;
+  return { findings, known };
 }
 
 export const describeEvent = ({ key, value, revision }: WatchEvent): string =>
@@ -209,7 +231,7 @@ function knownChanges(history: History, { writes, watches, isExternal }: Streams
 const eventIdOf = ({ revision, key }: WatchEvent): string => `${revision} ${valueKey(key)}`;
 
 /** Checks the properties that one stream shows by itself. */
-function checkOrder(watch: Watch, findings: Findings): void {
+function checkOrder(watch: Watch, { topicsOf }: Streams, findings: Findings): void {
   const { name, start = 0 } = watch;
   const delivered = new Set<string>();
   let [last, bookmark] = [0, 0];
@@ -224,7 +246,8 @@ function checkOrder(watch: Watch, findings: Findings): void {
       if (delivered.has(id)) wrong('duplicate', ` again, after it had reached revision ${last}`);
       else if (revision < last) wrong('reordered', ` after revision ${last}`);
       else if (revision < start) wrong('unrequested', `, although it started at revision ${start}`);
-      else if (!watch.matches(event.key)) wrong('unrequested', ', although it does not watch that key');
+      else if (!topicsOf(event.key).includes(watch.topic))
+        wrong('unrequested', ', although it does not watch that key');
       else if (revision === before) wrong('split-revision', ' in a later response than other events of that revision');
       else if (revision <= bookmark) wrong('wrong-progress', ` after reporting progress up to revision ${bookmark}`);
       delivered.add(id);
@@ -245,7 +268,7 @@ function checkOrder(watch: Watch, findings: Findings): void {
 /** Reports the first known change that a watch passed without delivering it. */
 function checkCompleteness(
   watch: Watch,
-  known: readonly Revision[],
+  { byTopic }: KnownChanges,
   compactions: ReadonlySet<number>,
   findings: Findings,
 ): void {
@@ -273,14 +296,12 @@ function checkCompleteness(
   };
 
   const delivered = new Set(responses.flatMap(({ events = [] }) => events.map(eventIdOf)));
-  for (let i = firstIndexFrom(known, start); i < known.length && known[i]!.revision <= end; i++) {
-    const { revision, changes, line } = known[i]!;
-    for (const { key, value } of changes.values()) {
-      const event = { revision, key, value };
-      if (!watch.matches(key) || delivered.has(eventIdOf(event))) continue;
-      report(revision, describeEvent(event), line);
-      return;
-    }
+  const due = byTopic.get(watch.topic) ?? [];
+  for (let i = firstIndexFrom(due, start); i < due.length && due[i]!.revision <= end; i++) {
+    const event = due[i]!;
+    if (delivered.has(eventIdOf(event))) continue;
+    report(event.revision, describeEvent(event), event.line);
+    return;
   }
   if (!watch.isTotal) return;
   const revisions = new Set(reports.flatMap(({ revision, isEvent }) => (isEvent ? [revision] : [])));
@@ -290,7 +311,8 @@ function checkCompleteness(
   if (missing <= end) report(missing, `an event of revision ${missing}`);
 }
 
-function firstIndexFrom(known: readonly Revision[], revision: number): number {
+/** Returns the index of the first item with this revision or a later one. */
+export function firstIndexFrom(known: readonly { readonly revision: number }[], revision: number): number {
   let [low, high] = [0, known.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

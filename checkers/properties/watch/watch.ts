@@ -7,6 +7,7 @@ import { checkAllKeys, UncheckableOp, unknownCall } from '../object-checker.ts';
 import { checkWatchLogs } from './logs.ts';
 import {
   checkStreams,
+  keyTopic,
   type Watch,
   type WatchResponse,
   type WatchVerdict,
@@ -64,15 +65,15 @@ function checkWatches(history: History): WatchVerdict {
         start,
         startMax,
         responses,
-        matches: (other) => key === null || valueKey(other) === valueKey(key),
+        topic: key === null ? 'all' : keyTopic(key),
       });
     } else {
       for (const response of result.list('responses'))
         open.get(id)?.push(responseOf(new Fields(history, line, response)));
     }
   }
-  const streams = { writes, watches };
-  return watchVerdict(streams, checkStreams(history, streams), stalled);
+  const streams = { writes, watches, topicsOf: (key: Value) => ['all', keyTopic(key)] };
+  return watchVerdict(streams, checkStreams(history, streams).findings, stalled);
 }
 
 function responseOf(fields: Fields): WatchResponse {
