@@ -11,6 +11,7 @@ import type { Judge, SuppliedFacts } from '../../judging/judge.ts';
 import { runCheckers } from '../../judging/judge-history.ts';
 import type { OpNames } from '../../judging/prepare.ts';
 import { readChecked } from '../../judging/read-history.ts';
+import { withinTime } from '../../judging/time-limit.ts';
 import { type CustomWorkloads, judgedWorkloads, judgeFor, workloadOfRun } from '../../judging/workloads.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Session } from '../progress.ts';
@@ -98,7 +99,11 @@ async function judgeLines(
   const workload = options.workload ?? (hasOtherAccounts ? 'bank' : run && workloadOfRun(run.spec.workload));
   if (run !== undefined && workload === undefined) {
     const { judgeByRun } = await import('./judge-run.ts');
-    return { verdict: await judgeByRun(history, run), byRun: run.spec.workload, history };
+    return {
+      verdict: await judgeByRun(history, run, (work) => deadline.limit(work)),
+      byRun: run.spec.workload,
+      history,
+    };
   }
   // The availability of a run depends on its faults and on the target's guarantees.
   const ofRun =
@@ -111,7 +116,8 @@ async function judgeLines(
     judgeOf(name) {
       const judge = judgeFor(history, name, models, given, own);
       reportIdleOptions(judge, plan);
-      return ofRun === undefined ? judge : { ...judge, check: ofRun.check };
+      const checker = ofRun ?? judge;
+      return { ...judge, check: (checked, effort) => deadline.limit(() => checker.check(checked, effort)) };
     },
     isKeyOpen: options.key === undefined,
     isOrderOpen: options.order === undefined && run === undefined && logs === undefined,
@@ -150,7 +156,7 @@ function reportIdleOptions({ workload, model, fs }: Judge, { options, warned, em
     );
   }
   const idle = [
-    ...(options.budget !== undefined && model === null ? ['--budget'] : []),
+    ...(options.budget !== undefined && !hasOrder && model !== 'strong-session-causal' ? ['--budget'] : []),
     ...(options.workers !== undefined && model !== 'linearizable' ? ['--workers'] : []),
     ...(options.observeFailedCas && !fs.includes('cas') ? ['--observe-failed-cas'] : []),
   ].filter((option) => !warned.has(option));
@@ -172,6 +178,11 @@ class Deadline {
 
   isOver(): boolean {
     return this.#signal.aborted || nowMs() - this.#beganMs > this.#timeoutMs;
+  }
+
+  /** Runs synchronous work, and throws CheckAbandoned if it outlasts the timeout. */
+  limit<Result>(work: () => Result): Result {
+    return withinTime(this.#beganMs + this.#timeoutMs - nowMs(), this.cause(), work);
   }
 
   cause(): string {

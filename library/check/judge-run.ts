@@ -13,8 +13,12 @@ import { createRegistry } from '../registry.ts';
 export const availabilityOfRun = ({ spec }: RecordedRun): Checker =>
   availabilityOf(spec, createRegistry().targets.get(spec.target));
 
-/** Runs the checkers of the run's workload. Throws a BadInput if the workload is unknown. */
-export async function judgeByRun(history: History, run: RecordedRun): Promise<Verdict> {
+/** Runs the checkers of the run's workload, each through `inTime`. Throws a BadInput if the workload is unknown. */
+export async function judgeByRun(
+  history: History,
+  run: RecordedRun,
+  inTime: <Result>(work: () => Result) => Result,
+): Promise<Verdict> {
   const { spec, path } = run;
   const known = spec.program === undefined ? workloads.get(spec.workload) : undefined;
   const workload = known ?? (await registryOf(spec)).workloads.get(spec.workload);
@@ -27,10 +31,10 @@ export async function judgeByRun(history: History, run: RecordedRun): Promise<Ve
   const nodeIds = nodeIdsOf(spec);
   const parts = workload.create({ spec, nodeIds });
   const judges = [...parts.checkers, ...(parts.wholeRun ? [] : [availabilityOfRun(run)]), ...thresholdsOf(spec)];
-  const verdicts = judges.map((checker) => [checker.name, checkSafely(checker, history)] as const);
+  const verdicts = judges.map((checker) => [checker.name, inTime(() => checkSafely(checker, history))] as const);
   // These verdicts depend on more than the history, so the stored ones apply.
   const stored = Object.entries(run.results?.checkers ?? {}).filter(
-    ([name]) => name === 'assertions' || (name === 'commands' && parts.wholeRun),
+    ([name]) => name === 'assertions' || name === 'final-checks' || (name === 'commands' && parts.wholeRun),
   );
   const checkers = Object.fromEntries([...verdicts, ...stored]);
   const valid: Validity = worst(Object.values(checkers).map((verdict) => verdict.valid));
