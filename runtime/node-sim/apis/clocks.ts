@@ -1,5 +1,5 @@
 /** The clocks that a program can read. Computing takes no simulated time, except in a loop that waits for the clock. */
-import { performance } from 'node:perf_hooks';
+import perfHooks, { performance } from 'node:perf_hooks';
 import process from 'node:process';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { epochMs } from '../../sim/clock.ts';
@@ -61,6 +61,8 @@ function installPerformance(): void {
   // The buffer of resource timings is shared by all nodes.
   patch(prototype, 'markResourceTiming', () => {});
   patch(prototype, 'eventLoopUtilization', () => ({ idle: performance.now(), active: 0, utilization: 0 }));
+  if ('eventLoopUtilization' in perfHooks)
+    patch(perfHooks, 'eventLoopUtilization', () => performance.eventLoopUtilization());
 }
 
 /** `Temporal` reads the system's clock itself. */

@@ -2,6 +2,8 @@
 import childProcess from 'node:child_process';
 import cluster from 'node:cluster';
 import fs from 'node:fs';
+import net from 'node:net';
+import perfHooks from 'node:perf_hooks';
 import process from 'node:process';
 import v8 from 'node:v8';
 import vm from 'node:vm';
@@ -24,12 +26,19 @@ const refused: readonly (readonly [prefix: string, owner: object, names: string]
   ['fs.promises.', fs.promises, namesIn(fs.promises, (name) => name !== 'constants')],
   ['fs.', fs, 'watch watchFile'],
   ['process.', process, 'dlopen'],
-  ['v8.', v8, 'getHeapSnapshot writeHeapSnapshot'],
+  [
+    'v8.',
+    v8,
+    namesIn(v8, (name) => /Snapshot$|NearHeapLimit|Profiler?$|queryObjects/.test(name) && name !== 'startupSnapshot'),
+  ],
+  ['perf_hooks.', perfHooks, namesIn(perfHooks, (name) => name === 'createSlidingWindowHistogram')],
+  ['worker_threads.', threads, namesIn(threads, (name) => name === 'postMessageToThread')],
+  ['net.', net, namesIn(net, (name) => name === 'BoundSocket')],
 ];
 
 export function installRefusals(): void {
   for (const [prefix, owner, names] of refused) {
-    for (const name of names.split(' ')) {
+    for (const name of names.split(' ').filter(Boolean)) {
       patch(owner, name, (incarnation) => refuse(incarnation, `called ${prefix}${name}`));
     }
   }

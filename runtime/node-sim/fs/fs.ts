@@ -173,6 +173,8 @@ export function fsOf(incarnation: Incarnation): typeof realFs {
   const program = incarnation as Program;
   const driver = new Driver(program);
   const fs = refusing(program, 'fs.', realFs);
+  // Node 24 has these deprecated constants too, but not as enumerable properties.
+  for (const name of ['F_OK', 'R_OK', 'W_OK', 'X_OK'] as const) if (name in realFs) fs[name] = realFs.constants[name];
   fs.promises = refusing(program, 'fs.promises.', realFs.promises);
   for (const name of Object.keys(driver.operations).filter((each) => each in realFs)) {
     fs[name] = withCallback(driver, name);

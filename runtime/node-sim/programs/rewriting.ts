@@ -33,7 +33,7 @@ export function replaceInCode(body: string, pattern: RegExp, replacementOf: (mat
 
 /** `import(`, and the calls of `Function` and `eval` with which packages hide a dynamic import from their compilers. */
 const dynamicImports =
-  /(?<![\w$#]|[^.]\.)(?:import(?=\s*(?:\/\*[^*]*\*\/\s*)?\()|Function(?=\((?:\s*['"`]\w+['"`],)*\s*['"`]return import\()|eval\(['"`]import(?=\())/g;
+  /(?<![\w$#]|[^.]\.)(?:(?:import)(?=\s*(?:\/\*[^*]*\*\/\s*)?\()|Function(?=\((?:\s*['"`]\w+['"`],)*\s*['"`]return import\()|eval\(['"`](?:import)(?=\())/g;
 
 /** Redirects dynamic imports to the variable `$mport`, which is as long as the keyword. */
 export const withOwnImport = (body: string): string =>
