@@ -137,12 +137,11 @@ export interface Exchange {
   readonly end: number;
 }
 
-/** Whether the request certainly changed a key. A put with a lease changes nothing if the lease does not exist. */
+/** Whether the request certainly changed a key. */
 export const createsRevision = ({ request, response }: Exchange): boolean =>
   response !== undefined &&
   branchOf(request, response.Txn?.Failure).some(
-    ({ Type, Put }, i) =>
-      (Type === 'put-operation' && Put?.LeaseID === undefined) || response.Txn?.Results?.[i]?.Deleted !== undefined,
+    ({ Type }, i) => Type === 'put-operation' || response.Txn?.Results?.[i]?.Deleted !== undefined,
   );
 
 /** The time of the first response that has a revision. */

@@ -47,7 +47,12 @@ export class BeamBacktracking {
 
   /** Returns the beam width at an event. The beam stays widened until the search passes the dead end. */
   widthAt(at: number): number {
-    return at > this.deadAt ? this.width : this.width * 4 ** this.attempts;
+    return this.width * 4 ** this.retriesAt(at);
+  }
+
+  /** Returns how often the search has returned to an event because of the current dead end. */
+  retriesAt(at: number): number {
+    return at > this.deadAt ? 0 : this.attempts;
   }
 
   /** Records a dead end at `at`. Returns the snapshot to resume from, or undefined if no retries remain. */

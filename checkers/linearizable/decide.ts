@@ -56,6 +56,11 @@ export function decide(
     const small = attempt({ budget: Math.min(left, smallBudget) });
     if (small.outcome !== 'exhausted' || isOutOfResources(small, left)) return small;
   }
+  if (crashed && problem.hasManyStates) {
+    // An op that timed out usually takes effect soon or never, and this keeps the cost of each event constant.
+    const recent = attempt({ budget: left / 2, width: firstWidth, excess: 'dropped', retries: 6, prefersRecent: true });
+    if (recent.outcome === 'linearizable' || isOutOfResources(recent, left)) return recent;
+  }
   const first = attempt({ width: firstWidth, excess: 'dropped', retries: 3 });
   if (first.outcome !== 'impossible' || !first.narrowed) return first;
   for (let width = firstWidth; ; width *= widening) {

@@ -23,6 +23,11 @@ export interface SearchOptions {
   readonly excess?: 'dropped' | 'joined';
   /** How often to backtrack and widen the beam at each dead end that dropping may have caused. Default: 0. */
   readonly retries?: number;
+  /**
+   * Makes a beam search try only recently crashed ops. Each retry admits older ones, and also tries the most recent
+   * ones where no return needs them yet. Only `linearizable` is then conclusive.
+   */
+  readonly prefersRecent?: boolean;
   /** Whether to record the path to each configuration. */
   readonly trace?: boolean;
   /** The possible start states. Default: the automaton's initial state. */
@@ -77,6 +82,17 @@ const classesPerConfiguration = 64;
 
 /** The memory limit for the configurations of one return, in integers (256 MiB). */
 const integersMax = 1 << 26;
+
+/** The memory limit for an automaton's states once ops have crashed. Very long histories get an amount per call. */
+const stateBytesMin = 400_000_000;
+const stateBytesPerCall = 2000;
+
+/** With `prefersRecent`, the age in events up to which a crashed op is tried if needed, and speculatively. */
+const neededAge = 128;
+const speculativeAge = 32;
+
+/** With `prefersRecent`, the configurations for one dead end. A real violation must leave room for the other searches. */
+const deadEndBudget = 250_000;
 
 /** `goOn` is called once every `ticksMask + 1` events or configurations. */
 const ticksMask = (1 << 12) - 1;
@@ -134,6 +150,7 @@ export class Search {
   private rules!: Rules;
   private crashedRepeat = false;
   private width = NEVER;
+  private stateBytesMax = 0;
   /** The event positions of each call's invocation and return. A crashed call returns at NEVER. */
   private invoked = new Int32Array(0);
   private returned = new Int32Array(0);
@@ -143,6 +160,9 @@ export class Search {
   private returningWord = 0;
   private returningBit = 0;
   private wantedCount = 0;
+  /** How often the beam search has returned to the current event. */
+  private retried = 0;
+  private exploredBeforeRetries = 0;
 
   private explored = 0;
   private exploredAtLastPoll = 0;
@@ -172,7 +192,9 @@ export class Search {
         return this.result('exhausted', call);
       }
       if (op === UNCONSTRAINED) continue;
-      if (retries?.isDue(at, crashed.op.length) === true) {
+      this.retried = retries?.retriesAt(at) ?? 0;
+      if (this.retried === 0) this.exploredBeforeRetries = this.explored;
+      if (retries?.isDue(at, crashed.op.length / (options.prefersRecent ? 16 : 1)) === true) {
         this.width = retries.widthAt(at);
         retries.push(this.snapshot(at));
       }
@@ -221,6 +243,7 @@ export class Search {
     this.rules = options.rules;
     this.crashedRepeat = options.crashedRepeat === true;
     this.width = options.width ?? NEVER;
+    this.stateBytesMax = Math.max(stateBytesMin, stateBytesPerCall * opOf.length);
     this.trace = options.trace === true ? new Trace() : undefined;
     this.explored = 0;
     this.exploredAtLastPoll = 0;
@@ -381,16 +404,24 @@ export class Search {
         if (!this.isWithinLimits()) return false;
       }
       if (this.crashedRepeat || crashed.open.length === 0) continue;
-      if (this.options.excess === 'dropped' && this.wantedCount > 0) {
-        this.dominance.isLossy = true;
-        continue;
-      }
-      for (let index = levelBegin; index < expanded; index++) {
-        if (!this.isDone(index)) this.expandCrashed(index);
+      const classes = this.classesToTry();
+      for (let index = levelBegin; index < expanded && classes.length > 0; index++) {
+        if (!this.isDone(index)) this.expandCrashed(index, classes);
         if (!this.isWithinLimits()) return false;
       }
     }
     return true;
+  }
+
+  /** Returns the classes of crashed ops to try at the next level. A beam search omits some. */
+  private classesToTry(): readonly number[] {
+    const { crashed, options, retried, invoked } = this;
+    const isNeeded = options.excess !== 'dropped' || this.wantedCount === 0;
+    if (isNeeded && !options.prefersRecent) return crashed.open;
+    this.dominance.isLossy = true;
+    if (!isNeeded && (!options.prefersRecent || retried === 0)) return [];
+    const since = this.at - (isNeeded ? neededAge * 4 ** retried : speculativeAge * 2 ** retried);
+    return crashed.open.filter((of) => invoked[crashed.calls[of]!.at(-1)!]! >= since);
   }
 
   /** Whether the returning call is settled and not open in this configuration. */
@@ -404,9 +435,14 @@ export class Search {
     const { found, deferred } = this;
     const explored = this.explored + found.compared;
     if (explored + deferred.count > this.options.budget) return this.exhaust('configurations');
+    if (this.options.prefersRecent && this.explored - this.exploredBeforeRetries > deadEndBudget)
+      return this.exhaust('configurations');
     if ((++this.ticks & ticksMask) === 0 || explored - this.exploredAtLastPoll > ticksMask) {
       this.exploredAtLastPoll = explored;
       if (this.options.goOn?.(this.at) === false) return this.exhaust('time');
+    }
+    if (this.crashed.op.length > 0 && (this.automaton.bytes?.() ?? 0) > this.stateBytesMax) {
+      return this.exhaust('memory');
     }
     if ((found.count + deferred.count) * this.layout.stride > integersMax) return this.exhaust('memory');
     return true;
@@ -471,20 +507,26 @@ export class Search {
     }
     for (let i = 0; i < this.optionalOps.length; i++) this.repeat(index, this.optionalOps[i]!, UNCONSTRAINED);
     if (!this.crashedRepeat) return;
+    if (this.problem.hasManyStates) this.explored += this.costOf(crashed.open);
     for (const of of crashed.open) this.repeat(index, crashed.op[of]!, crashed.calls[of]![0]!);
   }
 
+  /** Returns the cost of trying these classes, in configurations. With many states, few steps are memoized. */
+  private costOf({ length }: readonly number[]): number {
+    return Math.floor((this.problem.hasManyStates ? 8 * length : length) / classesPerConfiguration);
+  }
+
   /** Queues the successors of a configuration for each available crashed op. */
-  private expandCrashed(index: number): void {
+  private expandCrashed(index: number, classes: readonly number[]): void {
     const { automaton, found, crashed } = this;
     const { stride, stateAt, usageAt } = this.layout;
     const base = index * stride;
     const state = found.data[base + stateAt]!;
     const usage = found.data[base + usageAt]!;
     const unread = (found.flags[index]! & UNREAD) !== 0;
-    this.explored += Math.floor(crashed.open.length / classesPerConfiguration);
-    for (let i = 0; i < crashed.open.length; i++) {
-      const of = crashed.open[i]!;
+    this.explored += this.costOf(classes);
+    for (let i = 0; i < classes.length; i++) {
+      const of = classes[i]!;
       const op = crashed.op[of]!;
       if (unread && automaton.overwrites(op)) continue;
       const calls = crashed.calls[of]!;

@@ -28,6 +28,8 @@ export interface Automaton {
    * Whether `op` is total and always produces the same state, like a write. It hides the effect of the preceding op.
    */
   overwrites(op: number): boolean;
+  /** Returns the approximate memory of the states so far, if that can grow large. */
+  bytes?(): number;
   /** Formats a state for explanations. */
   describe(state: number): string;
 }
@@ -47,4 +49,6 @@ export interface Problem {
   readonly matters: Int32Array;
   /** The invocations and returns in order, encoded as `2 * call`, plus 1 for a return. Crashed calls have no return. */
   readonly events: Int32Array;
+  /** Whether ops change only parts of the state, so that old crashed ops combine into very many states. */
+  readonly hasManyStates?: boolean;
 }

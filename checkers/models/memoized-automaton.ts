@@ -8,6 +8,10 @@ export interface Machine<State> {
   readonly ops: number;
   /** Returns the op's successor states: none if it is illegal, and at most one unless it is branching. */
   after(state: State, op: number): readonly State[];
+  /** A cheap test for steps that the search need not try. They count as illegal, and are not memoized. */
+  refuses?(state: State, op: number): boolean;
+  /** Returns the approximate memory of a state. */
+  bytesOf?(state: State): number;
   branching(op: number): boolean;
   readOnly(op: number): boolean;
   total(op: number): boolean;
@@ -83,6 +87,8 @@ export class MachineAutomaton<State> implements Automaton {
   /** Maps a state and an op to the next state or, for a branching op, to an index into `lists`. */
   private readonly steps = new PairTable();
   private readonly lists: number[][] = [];
+  private newest = 0;
+  private stateBytes = 0;
 
   constructor(machine: Machine<State>, numbers: StateNumbers<State>) {
     this.machine = machine;
@@ -91,11 +97,16 @@ export class MachineAutomaton<State> implements Automaton {
     this.ops = machine.ops;
   }
 
+  bytes(): number {
+    return this.stateBytes;
+  }
+
   step(state: number, op: number): number {
+    if (this.machine.refuses?.(this.numbers.state(state), op) === true) return ILLEGAL;
     const known = this.steps.get(state, op);
     if (known !== ABSENT) return known;
     const next = this.after(state, op)[0] ?? ILLEGAL;
-    this.steps.set(state, op, next);
+    this.steps.cache(state, op, next);
     return next;
   }
 
@@ -128,6 +139,11 @@ export class MachineAutomaton<State> implements Automaton {
   }
 
   private after(state: number, op: number): number[] {
-    return this.machine.after(this.numbers.state(state), op).map((next) => this.numbers.of(next));
+    return this.machine.after(this.numbers.state(state), op).map((next) => {
+      const number = this.numbers.of(next);
+      if (number > this.newest) this.stateBytes += this.machine.bytesOf?.(next) ?? 0;
+      this.newest = Math.max(this.newest, number);
+      return number;
+    });
   }
 }

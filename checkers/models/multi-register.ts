@@ -246,7 +246,7 @@ class Compilation {
     }
     const mattersOfOp = new Int32Array(registers.ops).fill(ALWAYS);
     if (rules.dropUnobservable) mattersOfOp.set(matters);
-    return { automaton: registers, op, matters: mattersOfOp, events: calls.events };
+    return { automaton: registers, op, matters: mattersOfOp, events: calls.events, hasManyStates: true };
   }
 
   /**
@@ -401,8 +401,12 @@ class Registers implements Automaton {
     if (known !== ABSENT) return known;
     const vector = this.after(this.states.vector(state), this.list[op]!);
     const next = vector === ILLEGAL ? ILLEGAL : this.states.of(vector);
-    this.steps.set(state, op, next);
+    this.steps.cache(state, op, next);
     return next;
+  }
+
+  bytes(): number {
+    return this.vectors.bytes;
   }
 
   readOnly(op: number): boolean {

@@ -1,6 +1,8 @@
 /** The result of looking up a missing pair. */
 export const ABSENT = -2;
 
+const cachedMax = 2_000_000;
+
 /**
  * An open-addressing hash map from pairs of 32-bit integers to integers of at least -1. It does not support deletion.
  */
@@ -22,6 +24,15 @@ export class PairTable {
     this.entries[entry + 1] = b;
     this.entries[entry + 2] = value - ABSENT;
     if (this.count * 2 > this.mask) this.grow();
+  }
+
+  /** Like `set`, for a table that is only a cache. Forgets all pairs rather than growing beyond 50 MB. */
+  cache(a: number, b: number, value: number): void {
+    if (this.count >= cachedMax) {
+      this.entries.fill(0);
+      this.count = 0;
+    }
+    this.set(a, b, value);
   }
 
   /** Returns the offset of the pair's entry, or of the free entry for it. A free entry has 0 as its third integer. */

@@ -14,6 +14,7 @@ export class Vectors {
   private readonly lefts = new IntList();
   private readonly rights = new IntList();
   private readonly nodes = new PairTable();
+  private count = 0;
 
   /** Creates a store for vectors of one fixed length. */
   constructor(length: number) {
@@ -21,6 +22,11 @@ export class Vectors {
     while (2 ** depth < length) depth++;
     this.depth = depth;
     this.nodes.set(0, 0, this.node(0, 0));
+  }
+
+  /** The approximate memory in use, including the tables that are indexed by vector. */
+  get bytes(): number {
+    return 100 * this.count;
   }
 
   at(vector: number, index: number): number {
@@ -55,6 +61,7 @@ export class Vectors {
     if (known !== ABSENT) return known;
     const node = this.lefts.push(left);
     this.rights.push(right);
+    this.count++;
     this.nodes.set(left, right, node);
     return node;
   }

@@ -7,6 +7,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { serialHistory } from '../../checkers/testing/serial-history.ts';
+import { etcdText, multiRegisterText } from '../../checkers/testing/timeout-histories.ts';
+import { randomStream } from '../../harness/random.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
@@ -105,6 +107,23 @@ function staleSessions(ops: number): string {
   return jsonLines(History.from(lines));
 }
 
+function withTimeouts(workload: string, text: typeof etcdText): Case {
+  const textOf = (ops: number): string => {
+    const random = randomStream(1, workload);
+    return text(ops, (limit) => random.below(limit));
+  };
+  return generated(`${workload} with 1% timeouts`, textOf, { workload });
+}
+
+/** Each key is written, and then watched from the first revision. */
+function watchesOfOneKey(n: number): readonly [f: string, input: Value, output: Value] {
+  const key = Math.floor(n / 15) * 5 + (n % 5);
+  const change = { changes: [[key, key]] };
+  if (n % 15 < 5) return ['change', change, { ...change, revision: key + 2 }];
+  if (n % 15 < 10) return ['watch', { id: key, key, from: 2 }, { revision: key + 2 }];
+  return ['poll', { id: key }, { responses: [{ events: [[key + 2, key, key]] }] }];
+}
+
 const weakLevels = ['monotonic-atomic-view', 'read-atomic', 'causal'].map((level) => `strong-session-${level}`);
 
 const cases: readonly Case[] = [
@@ -121,6 +140,9 @@ const cases: readonly Case[] = [
   generated('kv', (ops) => jsonLines(strings(ops))),
   generated('counter', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', 1, 1] : ['read', null, (n + 1) / 2]))),
   generated('set', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', n, n] : ['contains', n - 1, [n - 1, true]]))),
+  generated('watches of one key each', (ops) => inTurns(ops, watchesOfOneKey), { workload: 'watch' }),
+  withTimeouts('etcd-store', etcdText),
+  withTimeouts('multi-register', multiRegisterText),
   container('queue', 'enqueue', 'dequeue'),
   container('unordered-queue', 'enqueue', 'dequeue'),
   container('stack', 'push', 'pop'),

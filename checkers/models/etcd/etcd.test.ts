@@ -91,3 +91,18 @@ test('keys are ordered by their bytes, and the end "\\0" includes all of them', 
   );
   expect(verdictOf(inOrder(put(keys[1]!, '1', 2), put(keys[0]!, '2', 3), range)).valid).toBe(true);
 });
+
+test('an acknowledged put with a lease took effect, even if the grant timed out', () => {
+  const Put = { Key: 'a', Value: { Value: '1' }, LeaseID: 7 };
+  const verdictWith = (KVs) =>
+    verdictOf(
+      inOrder(
+        get({ Start: 'a' }, [], 1),
+        [{ Type: 'leaseGrant', LeaseGrant: { LeaseID: 7 } }, { Error: 'timed out' }],
+        [put('b', '1', 2)[0], { Error: 'timed out' }],
+        [{ Type: 'txn', Txn: { OperationsOnSuccess: [{ Type: 'put-operation', Put }] } }, put('a', '1', 2)[1]],
+        get({ Start: 'a', Revision: 2 }, KVs, 2),
+      ),
+    ).valid;
+  expect([verdictWith([{ Key: 'a', Value: { Value: '1' } }]), verdictWith([])]).toEqual([true, false]);
+});

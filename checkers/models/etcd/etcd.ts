@@ -7,11 +7,12 @@
  * an earlier revision is checked against the linearization, whereas etcd checks it against the write-ahead log.
  */
 import { createsRevision, type Exchange, etcdFs, firstRevisionOf, isRead } from '../../../history/etcd-messages.ts';
-import { ALWAYS, type Problem, UNCONSTRAINED } from '../automaton.ts';
+import { type Problem, UNCONSTRAINED } from '../automaton.ts';
 import type { Calls } from '../calls.ts';
 import { HashedStates, MachineAutomaton } from '../memoized-automaton.ts';
 import type { Model } from '../model.ts';
 import { exchangesOf } from './exchanges.ts';
+import { relevanceOf } from './relevance.ts';
 import { type Entry, emptyStore, execute, returns, type Store } from './store.ts';
 import { describeStore, etcdWords } from './words.ts';
 
@@ -23,6 +24,9 @@ interface State {
    */
   readonly refuted: readonly number[];
 }
+
+/** The memory of a state with its new entry, apart from its lists. */
+const stateBytes = 500;
 
 export function etcdStore(): Model {
   return {
@@ -50,12 +54,16 @@ function compile(calls: Calls): Problem {
     const { refuted } = state;
     const store = refuted.includes(call) ? undefined : execute(state.store, request, response);
     if (store === undefined) return [];
+    // Keeping a lease that has no keys allows everything that revoking it does.
+    if (response === undefined && request.Type === 'leaseRevoke' && store.revision === state.store.revision) return [];
     if (store.revision === state.store.revision) return [store === state.store ? state : { store, refuted }];
-    if (response === undefined && isTaken(store.revision)) return [];
     const more = refutedBy(store, store.revision);
     return [{ store, refuted: more.length === 0 ? refuted : [...refuted, ...more] }];
   };
 
+  const isUncertainWrite = exchanges.map(
+    ({ request: { Type }, response }) => response === undefined && (Type === 'txn' || Type === 'leaseRevoke'),
+  );
   const store = emptyStore(firstRevisionOf(exchanges));
   const refuted = [...readsAt.keys()].flatMap((read) => (read <= store.revision ? refutedBy(store, read) : []));
   const automaton = new MachineAutomaton<State>(
@@ -63,6 +71,8 @@ function compile(calls: Calls): Problem {
       initial: { store, refuted },
       ops: calls.length,
       after,
+      refuses: ({ store }, call) => isUncertainWrite[call] === true && isTaken(store.revision + 1),
+      bytesOf: ({ store }) => stateBytes + 8 * (store.entries.length + store.leases.length),
       branching: () => false,
       readOnly: (call) => isRead(exchanges[call]!.request),
       total: () => false,
@@ -74,7 +84,7 @@ function compile(calls: Calls): Problem {
   const op = Int32Array.from(exchanges, ({ request, response }, call) =>
     response === undefined && isRead(request) ? UNCONSTRAINED : call,
   );
-  return { automaton, op, matters: new Int32Array(calls.length).fill(ALWAYS), events: calls.events };
+  return { automaton, op, matters: relevanceOf(calls, exchanges), events: calls.events, hasManyStates: true };
 }
 
 /**

@@ -89,6 +89,9 @@ function transact(store: Store, request: EtcdRequest, response: EtcdResponse | u
   const results = response?.Txn?.Results ?? [];
   if (response !== undefined && hasFailed !== (response.Txn?.Failure === true)) return undefined;
   if (results.length > 0 && results.length !== operations.length) return undefined;
+  // etcd rejects the whole transaction if a put names a lease that does not exist.
+  if (operations.some(({ Put }) => Put?.LeaseID !== undefined && !store.leases.includes(Put.LeaseID)))
+    return response === undefined ? store : undefined;
   let { entries } = store;
   for (const [i, operation] of operations.entries()) {
     const before = entries;
@@ -110,7 +113,6 @@ function written(store: Store, entries: readonly Entry[], { Type, Put, Delete }:
   const old = entries[at]?.key === key ? entries[at] : undefined;
   if (Type === 'delete-operation') return old === undefined ? entries : entries.toSpliced(at, 1);
   const lease = Put?.LeaseID;
-  if (lease !== undefined && !store.leases.includes(lease)) return entries;
   const version = (old?.version ?? 0) + 1;
   const [value, modRevision] = [valueText(Put?.Value), store.revision + 1];
   const entry = { key, value, modRevision, version, lease, hash: hashOf(`${key} ${value} ${modRevision} ${version}`) };

@@ -78,11 +78,14 @@ function execute(state: State, request: Request): Response {
           ? keys[Key]?.Version === ExpectedVersion
           : (keys[Key]?.ModRevision ?? 0) === ExpectedRevision,
       );
-      const Results = request.Txn[holds ? 'OperationsOnSuccess' : 'OperationsOnFailure'].map((step) => {
+      const branch = request.Txn[holds ? 'OperationsOnSuccess' : 'OperationsOnFailure'];
+      // Reports record this refusal as an error, like a timeout.
+      if (branch.some((step) => 'Put' in step && ![0, ...state.leases].includes(step.Put.LeaseID)))
+        return etcdServer.timeout;
+      const Results = branch.map((step) => {
         if (step.Type === 'range-operation') return range(keys, step.Range);
         if (step.Type === 'delete-operation') return { Deleted: remove(step.Delete.Key) };
         const { Key, Value, LeaseID } = step.Put;
-        if (LeaseID !== 0 && !state.leases.includes(LeaseID)) return {};
         keys[Key] = {
           value: Value.Value,
           ModRevision: revision + 1,
