@@ -7,6 +7,7 @@ import { followOutput, hostDefaults } from '../docker/attached.ts';
 import { dockerRequest } from '../docker/engine.ts';
 import type { Announce } from '../docker/image-sources.ts';
 import { podProgramFolder } from '../docker/images.ts';
+import { projectLabel } from '../docker/leftovers.ts';
 import { runOnce } from '../docker/run-once.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
@@ -153,6 +154,8 @@ export class RunningStack {
     // The upload does not end by itself if its source fails, and Docker locks the container until it does.
     const failed = new AbortController();
     const archive = archiveOfRoots(this.stack.copied).on('error', (error) => failed.abort(error));
+    // tar-stream closes without an error if an entry fails or is shorter than its header says.
+    archive.on('close', () => failed.abort(new Error('a file changed or became unreadable while it was being copied')));
     const abortSignal = AbortSignal.any([signal, failed.signal]);
     const copying = unlessAborted(holder.putArchive(archive, { path: '/copies', abortSignal }), abortSignal);
     await dockerRequest('copy the bind mounts', copying, copyTimeoutMs);
@@ -186,6 +189,19 @@ export class RunningStack {
       ),
     );
     return (await Promise.all(inspected)).flat();
+  }
+
+  /** Inspects the containers of pre_start hooks, which Compose keeps only if they fail. */
+  async #inspectHooks(): Promise<readonly (readonly [id: string, info: Docker.ContainerInspectInfo])[]> {
+    const { docker, labels } = this.options;
+    const filters = { label: [`${projectLabel}=${nameInRun(labels)}`, 'com.docker.compose.hook'] };
+    const hooks = await dockerRequest('list containers', docker.listContainers({ all: true, filters }));
+    return Promise.all(
+      hooks.map(async ({ Id, Labels }) => {
+        const id = `${Labels['com.docker.compose.service']}-pre_start`;
+        return [id, await dockerRequest(`inspect ${id}`, docker.getContainer(Id).inspect())] as const;
+      }),
+    );
   }
 
   /** Waits until Compose has started everything and no health check is pending, and announces what it waits for. */
@@ -224,21 +240,22 @@ export class RunningStack {
   async #startFailure(error: Error): Promise<RuntimeFailed> {
     const { docker, observer } = this.options;
     const failures = new Map<string, string>();
-    const all = (await this.#inspectAll()).toSorted(([, a], [, b]) =>
-      a.State.FinishedAt.localeCompare(b.State.FinishedAt),
-    );
-    for (const [id, { State }] of all) {
+    const all = [...(await this.#inspectAll()), ...(await this.#inspectHooks())];
+    all.sort(([, a], [, b]) => a.State.FinishedAt.localeCompare(b.State.FinishedAt));
+    for (const [id, { Id, State }] of all) {
       const tail = new LogTail();
       const store = (line: string): void => {
         tail.push(line);
         observer.log(id, line);
       };
-      await (await followOutput(docker, this.containerOf(id), store, storedLinesMax)).ended;
+      await (await followOutput(docker, docker.getContainer(Id), store, storedLinesMax)).ended;
       const failure = failureIn(State);
       if (failure !== undefined) failures.set(id, `${id} ${failure}. ${quoteLog(tail.lines)}`);
     }
-    const suspects = failures.size > 0 ? [...failures.keys()] : this.stack.containers.map(({ id }) => id);
-    const lines = [...failures.values(), error.message, ...(await this.fence.describeBlocked(suspects))];
+    const suspects = [...failures.keys()].map((id) => id.replace(/-pre_start$/, ''));
+    // Compose says that it keeps a failed hook's container, but the run removes it.
+    const reported = error.message.replace(/ \(hook container \w+ retained for inspection\)/, '');
+    const lines = [...failures.values(), reported, ...(await this.fence.describeBlocked(suspects))];
     return new RuntimeFailed(lines.join('\n').replaceAll(containerName(this.options.labels, ''), ''));
   }
 }

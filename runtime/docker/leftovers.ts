@@ -12,7 +12,7 @@ export interface Removed {
   readonly images: number;
 }
 
-const projectLabel = 'com.docker.compose.project';
+export const projectLabel = 'com.docker.compose.project';
 
 /** Selects resources by their labels. */
 type Condition = (labels: Labels) => boolean;
