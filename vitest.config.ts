@@ -23,6 +23,7 @@ const processes = [
   'cli/commands/{clean,check/follow-history}.test.ts',
   'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace,stack}.test.ts',
   'cli/{client-command,custom-parts,explore-real,program-assertions,program-run,simulated-program}.test.ts',
+  'cli/service-verdicts.test.ts',
 ];
 
 /** Those of them that need Docker, root, or a browser, or that wait for many seconds. */

@@ -9,12 +9,22 @@
  *
  * Runs in real time follow the same scheme, but their results and therefore the later rounds vary.
  */
+import { errorsChecker } from '../harness/errors-without-faults.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
 import { hasMark, phrasePrefix } from './coverage-features.ts';
 import { InconclusiveSettings } from './inconclusive-settings.ts';
-import { addInconclusiveRun, type Finding, type InconclusiveRun, isShorter, type Job, type JobReport } from './job.ts';
+import {
+  addInconclusiveRun,
+  addRunError,
+  type Finding,
+  type InconclusiveRun,
+  isShorter,
+  type Job,
+  type JobReport,
+  type RunError,
+} from './job.ts';
 import { drawProgramRun, scenarioOf } from './program-settings.ts';
 import { drawRealRun, type RealSpace, realRunsPerRound } from './real-settings.ts';
 import { crossover, drawLongRun, drawShortRun, type SearchSpace } from './settings.ts';
@@ -80,6 +90,8 @@ export class Exploration {
   readonly #findings = new Map<string, Finding>();
   /** The first inconclusive run of each kind and checker. */
   readonly doubts: InconclusiveRun[] = [];
+  /** The first error without a fault of each kind. */
+  readonly errors: RunError[] = [];
   #planned = 0;
   #progress: Progress;
 
@@ -170,6 +182,7 @@ export class Exploration {
       if (isNovel) this.#corpus.push(spec);
       if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
       for (const doubt of report.doubts) addInconclusiveRun(this.doubts, doubt);
+      for (const error of report.errors ?? []) addRunError(this.errors, error);
       for (const finding of report.findings) {
         const name = nameOf(finding, report);
         if (isShorter(finding, this.#findings.get(name))) this.#findings.set(name, finding);
@@ -208,7 +221,7 @@ const includesShortRuns = ({ anyOrder, fixed }: SearchSpace): boolean =>
 
 /** Findings with the same name count as one. */
 function nameOf({ spec, violation: { checker, kind } }: Finding, { faults }: JobReport): string {
-  if (checker === 'invariants' || checker === 'nodes') return `${checker} ${kind}`;
+  if (['invariants', 'nodes', errorsChecker].includes(checker)) return `${checker} ${kind}`;
   // A program that loses data in a crash would otherwise hide every other bug that the same checker detects.
   const hasCrashes = spec.simulator !== undefined && ['kill', 'lose-unfsynced', 'torn-write'].some((f) => f in faults);
   return hasCrashes ? `${checker} with crashes` : checker;

@@ -1,6 +1,9 @@
 /** A job of `explore`: a series of runs with the same settings and consecutive seeds. */
 
+import { worst } from '../checkers/checker.ts';
+import type { StatsVerdict } from '../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../harness/diagnostics/failures.ts';
+import { type ErrorWithoutFault, kindOfError } from '../harness/errors-without-faults.ts';
 import type { Journal, LineCoverage } from '../harness/ports.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import type { Results } from '../harness/results.ts';
@@ -45,6 +48,11 @@ export interface InconclusiveRun {
   readonly reason: string;
 }
 
+/** An error without a fault, and a run that has it. */
+export interface RunError extends ErrorWithoutFault {
+  readonly spec: TestSpec;
+}
+
 export interface JobReport {
   readonly runs: number;
   readonly simulatedMs: number;
@@ -56,6 +64,10 @@ export interface JobReport {
   readonly validWhole: number;
   /** The first inconclusive run of each kind and checker. */
   readonly doubts: readonly InconclusiveRun[];
+  /** The first error without a fault of each kind. Absent if there is none. */
+  readonly errors?: readonly RunError[];
+  /** The kinds of op that the system served in no attempt of the last complete run. Absent if there is none. */
+  readonly unservedOps?: readonly string[];
   readonly traits: readonly string[];
   /** The number of injected faults, by kind. */
   readonly faults: Readonly<Record<string, number>>;
@@ -152,6 +164,19 @@ export function addInconclusiveRun(doubts: InconclusiveRun[], doubt: Inconclusiv
   if (!doubts.some(({ kind, checker }) => kind === doubt.kind && checker === doubt.checker)) doubts.push(doubt);
 }
 
+const errorsMax = 20;
+
+export function addRunError(errors: RunError[], error: RunError): void {
+  if (errors.length < errorsMax && !errors.some((each) => kindOfError(each) === kindOfError(error))) errors.push(error);
+}
+
+/** No single run of a search has to cover everything, so `--strict` applies only to its errors. */
+function withoutCoverageCheck(results: Results): Results {
+  const { strict, ...checkers } = results.checkers;
+  if (strict === undefined) return results;
+  return { ...results, checkers, valid: worst(Object.values(checkers).map(({ valid }) => valid)) };
+}
+
 export class Tally {
   readonly lines = new CoveredLines();
   readonly #traits = new CoverageFeatures();
@@ -162,14 +187,20 @@ export class Tally {
   #unknown = 0;
   #limits = 0;
   #validWhole = 0;
+  #unservedOps: readonly string[] = [];
   readonly #doubts: InconclusiveRun[] = [];
+  readonly #errors: RunError[] = [];
 
-  addWhole(spec: TestSpec, results: Results, overlaps: Iterable<string> = []): void {
+  addWhole(spec: TestSpec, given: Results, overlaps: Iterable<string> = []): void {
+    const results = withoutCoverageCheck(given);
+    for (const error of results.errorsWithoutFaults ?? []) addRunError(this.#errors, { ...error, spec });
     this.add(results, results.simulatedMs);
     for (const trait of overlaps) this.#traits.names.add(trait);
     const { valid, expected, checkers, tested, servers = [], load } = results;
     for (const { version } of servers) if (version !== null && load !== undefined) this.#versions.add(version);
     if (spec.simulator !== undefined) for (const mark of tested?.marksNotReached ?? []) this.#missedMarks.add(mark);
+    const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
+    this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
     if (valid === true) this.#validWhole++;
     if (valid === true || (valid === false && expected !== 'limit')) return;
     if (valid === false) this.#limits++;
@@ -203,6 +234,8 @@ export class Tally {
       limits: this.#limits,
       validWhole: this.#validWhole,
       doubts: this.#doubts,
+      ...(this.#errors.length > 0 && { errors: this.#errors }),
+      ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),
       traits: [...this.#traits.names],
       faults: this.#faults,
       missedMarks: [...this.#missedMarks],

@@ -5,7 +5,7 @@
  */
 import type { Random } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
-import { drawFaults, drawNodes, drawn, type SearchSpace, withoutUnusedOptions } from './settings.ts';
+import { drawFaults, drawNodes, drawn, type SearchSpace, withDiskModel, withoutUnusedOptions } from './settings.ts';
 
 export interface Scenario {
   /** The lists of nemeses to choose from. If absent, the faults are random. */
@@ -83,5 +83,6 @@ export function drawProgramRun(random: Random, space: SearchSpace, scenario: Sce
       ? spec.workload === 'register'
       : name !== 'partition' || space.hasPrimaries;
   const options = Object.entries(scenario.options ?? {}).filter(([name]) => applies(name) && !(name in base.options));
-  return withoutUnusedOptions({ ...spec, options: { ...spec.options, ...Object.fromEntries(options) } });
+  const complete = withoutUnusedOptions({ ...spec, options: { ...spec.options, ...Object.fromEntries(options) } });
+  return base.program === undefined ? withDiskModel(random, complete) : complete;
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { loadOf, withOverloadNoted } from '../harness/load.ts';
+import { loadOf } from '../harness/load.ts';
 import { readTimedFault } from '../harness/schedule/fault-syntax.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { History } from '../history/history.ts';
@@ -74,8 +74,8 @@ describe('a job', () => {
     const report = await runRealJob({ spec, runs: 1, before: 0 }, async (each, journal) => {
       const checker = failing[specs.push(each) - 1];
       journal.log('n1', 1, 'a1b2 became leader at term 3');
-      const load = loadOf(each, history, cpuSaturation);
-      const checkers = withOverloadNoted(checker ? { [checker]: { valid: false, reason: 'bad' } } : {}, load);
+      const load = loadOf(each, history, { cpuSaturation });
+      const checkers = checker ? { [checker]: { valid: false, reason: 'bad' } } : {};
       const rest = { expected: null, marks: {}, nodeChanges: [], faults: {}, simulatedMs: 1 };
       return { history, results: { valid: checker === undefined, checkers, load, ...rest } };
     });
@@ -89,10 +89,10 @@ describe('a job', () => {
     }
   });
 
-  test('repeats the faults of a failed recovery on an overloaded machine before it reports it', async () => {
+  test('repeats the faults of a failed recovery on a saturated machine before it reports it', async () => {
     const confirmed = await jobWith(0.9, 'recovery', undefined, 'recovery');
     expect(confirmed.specs[1]).toMatchObject({ nemesis: [], schedule: { faults: ['at 1 s kill n1'] } });
-    expect(confirmed.findings[0].violation.reason).toMatch(/overloaded.* 90%/);
+    expect(confirmed.findings[0].violation.reason).toBe('bad');
     expect(await jobWith(0.9, 'recovery')).toMatchObject({
       findings: [],
       unknown: 1,

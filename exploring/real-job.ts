@@ -3,7 +3,7 @@
  * whole run.
  */
 import { isDefinitionFailure } from '../harness/diagnostics/failures.ts';
-import { isOverloaded, timingCheckers } from '../harness/load.ts';
+import { isSaturated, timingCheckers } from '../harness/load.ts';
 import type { Journal } from '../harness/ports.ts';
 import type { Results } from '../harness/results.ts';
 import type { RunOutcome } from '../harness/run.ts';
@@ -28,7 +28,7 @@ type Perform = (spec: TestSpec, journal: Journal) => Promise<RunOutcome>;
 /** The number of log phrases and error kinds that one run can contribute. */
 const featuresMax = 500;
 
-/** How often a failure that depends on speed is repeated if the machine was overloaded. */
+/** How often a failure that depends on speed is repeated if the machine was saturated. */
 const confirmationsMax = 2;
 
 /** Stands in for the checker of a run that began and then ended in an error, as when a state machine throws. */
@@ -43,7 +43,7 @@ export function realViolationOf(results: Results, includeLimitations: boolean): 
 
 /**
  * Runs a job. With `wanted`, known limitations count as violations. Without it, a violation that depends on speed counts on
- * an overloaded machine only if the same faults cause a violation again. An error makes the run inconclusive, unless it
+ * a saturated machine only if the same faults cause a violation again. An error makes the run inconclusive, unless it
  * comes from the test's definition.
  */
 export async function runRealJob({ spec, wanted }: Job, perform: Perform): Promise<JobReport> {
@@ -55,7 +55,7 @@ export async function runRealJob({ spec, wanted }: Job, perform: Perform): Promi
   tally.addWhole(spec, results, run.features);
   if (finding === undefined) return report();
   const { checker, reason } = finding.violation;
-  if (wanted !== undefined || !timingCheckers.has(checker) || !isOverloaded(results.load)) return report(finding);
+  if (wanted !== undefined || !timingCheckers.has(checker) || !isSaturated(results.load)) return report(finding);
   const same = withRecordedFaults(spec, history, results.nodeChanges);
   for (let i = 0; i < confirmationsMax; i++) {
     const again = await attempt(same, perform, false);

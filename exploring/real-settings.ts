@@ -12,7 +12,7 @@ import { isKnownLimitation } from '../harness/systems/guarantees.ts';
 import { holdsSyncs } from '../harness/systems/server-triggers.ts';
 import { testCommands } from '../harness/systems/stack.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf, valueSizeName } from '../protocol/system.ts';
-import { drawTuning, serverNemeses, withGivenOptions } from './settings.ts';
+import { drawTuning, serverNemeses, withDiskModel, withGivenOptions } from './settings.ts';
 
 /** The settings that a search in real time can choose from. */
 export interface RealSpace {
@@ -175,6 +175,7 @@ export function drawRealRun(random: Random, space: RealSpace, run: number, exper
     const usable = values.filter((value) => hasPrimaries(test) || !/primaries|status:/.test(value));
     if (spec.nemesis.includes(nemesis)) apply(random.shuffle(usable).map((value) => set({ [name]: value })));
   }
+  if (test.system.kind === 'server') spec = withDiskModel(random, spec);
   return { ...withTiming(spec, random, space, scenario), seed: random.below(2 ** 31) };
 }
 

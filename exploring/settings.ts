@@ -207,6 +207,13 @@ export function drawFaults(random: Random, { nemeses, defaultNemeses }: SearchSp
   return mayKill && random.chance(1, 2) ? [...chosen, 'kill'] : chosen;
 }
 
+/** Gives half of a server's runs with power failures the disk model of XFS, which keeps less than the default. */
+export function withDiskModel(random: Random, spec: TestSpec): TestSpec {
+  const losesPower = spec.nemesis.some((name) => name === 'lose-unfsynced' || name === 'torn-write');
+  if (!losesPower || spec.options['disk-model'] !== undefined || random.chance(1, 2)) return spec;
+  return { ...spec, options: { ...spec.options, 'disk-model': 'xfs' } };
+}
+
 /** Maps each option that targets or times faults to the nemesis that reads it. */
 const nemesisByOption: Readonly<Record<string, string>> = {
   partition: 'partition',

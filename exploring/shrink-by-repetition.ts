@@ -97,7 +97,11 @@ export function candidatesOf(spec: TestSpec): readonly Candidate[] {
   const sizes = [faults.length];
   while (sizes.at(-1)! > 1) sizes.push(Math.ceil(sizes.at(-1)! / 2));
   const [all = [], halves = [], ...finer] = faults.length === 0 ? [] : sizes.map(without);
-  if (spec.schedule?.ops !== undefined || spec.schedule?.addedOps !== undefined) return [all, halves, ...finer].flat();
+  const { 'disk-model': diskModel, ...options } = spec.options;
+  const onExt4 = diskModel === undefined ? [] : [{ name: 'ext4', spec: { ...spec, options } }];
+  if (spec.schedule?.ops !== undefined || spec.schedule?.addedOps !== undefined) {
+    return [onExt4, all, halves, ...finer].flat();
+  }
   const shorter =
     faults.length === 0
       ? withLimit(spec, Math.max(marginNs, (spec.timeLimitMs * nsPerMs) / 2))
@@ -105,6 +109,7 @@ export function candidatesOf(spec: TestSpec): readonly Candidate[] {
   // Some workloads need an even number of clients on each node.
   const concurrency = Math.max(1, Math.floor(spec.concurrency / (4 * spec.nodes))) * 2 * spec.nodes;
   return [
+    ...onExt4,
     ...all,
     ...halves,
     ...(shorter.timeLimitMs <= 0.8 * spec.timeLimitMs ? [{ name: 'less time', spec: shorter }] : []),

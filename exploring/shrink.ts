@@ -107,6 +107,7 @@ export async function shrink(finding: Finding, given: Shrinking): Promise<Findin
   };
   while (breaksBeforeHeal(smallest)) {
     smallest = await minimize(smallest, beforeHeal);
+    if (shrinking.isOver()) return smallest;
     // A fault is needed only if the violation disappears altogether without it.
     const milder = await firstOf(withMilderFaultStep(smallest.spec), shrinking, 1);
     if (milder === undefined) return smallest;
@@ -150,11 +151,13 @@ async function shrinkToFixpoint(
   seeds = seedsFor(finding.spec),
 ): Promise<Finding> {
   let smallest = finding;
-  for (;;) {
+  // Listing the candidates of a long schedule takes time too.
+  while (!shrinking.isOver()) {
     const found = await firstOf(smaller(smallest.spec), shrinking, seeds);
-    if (found === undefined) return smallest;
+    if (found === undefined) break;
     smallest = found;
   }
+  return smallest;
 }
 
 /** Tries `width` specs at a time and returns the first success in list order. */
@@ -189,6 +192,7 @@ async function firstAmong(
 async function removeKindsOfSteps(finding: Finding, shrinking: Shrinking): Promise<Finding> {
   let smallest = finding;
   for (const kind of kindsOfSteps(finding.spec)) {
+    if (shrinking.isOver()) break;
     smallest = (await firstOf([withoutSteps(kind, smallest.spec)], shrinking, 1)) ?? smallest;
   }
   return smallest;
@@ -197,7 +201,7 @@ async function removeKindsOfSteps(finding: Finding, shrinking: Shrinking): Promi
 /** Replaces each entry of one list with its mildest form that keeps the violation. */
 async function makeMilder(list: List, finding: Finding, shrinking: Shrinking): Promise<Finding> {
   let smallest = finding;
-  for (let i = 0; i < itemsOf(smallest.spec, list).length; i++) {
+  for (let i = 0; i < itemsOf(smallest.spec, list).length && !shrinking.isOver(); i++) {
     const milder = (spec: TestSpec): readonly TestSpec[] => {
       const items = itemsOf(spec, list);
       return milderEntries(list, items[i] as string, spec).map((text) => withList(spec, list, items.with(i, text)));
@@ -329,7 +333,7 @@ const isBefore = (text: string, ms: number, spec: TestSpec): boolean =>
   readTimedFault(text, nodeIdsOf(spec), spec.roles).at < ms * 1e6;
 
 /** Without these options, a run could fail for behaviour that the user has allowed. */
-const allowances = new Set(['consistency-models', 'settle']);
+const allowances = new Set(['consistency-models', 'settle', 'settle-timeout']);
 
 /** Without these options, a run would test another release. */
 const releases = new Set(['program-dir', 'image', 'dockerfile']);

@@ -1,8 +1,10 @@
 /** Classifies the violation of a run, so that findings can be compared. */
+
 import type { Verdict } from '../checkers/checker.ts';
 import type { Finding } from '../checkers/properties/findings.ts';
 import type { RecoveryVerdict } from '../checkers/properties/recovery.ts';
 import type { AssertionsVerdict } from '../harness/assertions.ts';
+import { errorsChecker, kindOfError } from '../harness/errors-without-faults.ts';
 import type { NodeExit } from '../harness/ports.ts';
 import type { Results } from '../harness/results.ts';
 
@@ -32,11 +34,9 @@ const isOutage = (checker: string, verdict: Verdict): boolean =>
  * Returns the violation of a run, preferring one that clients can observe. Returns undefined if there is none. Known
  * limitations are ignored unless `includeLimitations` is set.
  */
-export function violationOf(
-  { valid, expected, checkers, brokenInvariants }: Results,
-  includeLimitations = false,
-): Violation | undefined {
-  if (valid !== false || (expected === 'limit' && !includeLimitations)) return undefined;
+export function violationOf(results: Results, includeLimitations = false): Violation | undefined {
+  const { valid, expected, checkers, brokenInvariants } = results;
+  if (valid !== false || (expected === 'limit' && !includeLimitations)) return strictErrorOf(results);
   // A program fails `stats` if some kind of op never succeeded, as any program does in a short enough run.
   const violated = Object.keys(checkers).filter((name) => checkers[name]?.valid === false && name !== 'stats');
   const outage = violated.find((name) => isOutage(name, checkers[name] as Verdict));
@@ -47,6 +47,13 @@ export function violationOf(
   const kind = (checker === 'invariants' ? brokenInvariants[0]?.name : kindOf(verdict)) ?? '';
   const isVisible = !internalCheckers.has(checker) || checker === outage;
   return { checker, kind, reason, isVisible, ...(expected === 'limit' ? { isLimit: true } : {}) };
+}
+
+/** With `--strict`, an error without a fault makes a run unknown, but it is a finding of a search. */
+function strictErrorOf({ checkers, errorsWithoutFaults: [first] = [] }: Results): Violation | undefined {
+  const reason = checkers[errorsChecker]?.reason;
+  if (first === undefined || reason === undefined) return undefined;
+  return { checker: errorsChecker, kind: kindOfError(first), reason, isVisible: true };
 }
 
 /** Returns the first invariant that the run broke, even if clients observed a violation too. */

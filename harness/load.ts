@@ -2,6 +2,7 @@
 import type { Verdict } from '../checkers/checker.ts';
 import { lineOfHeal } from '../checkers/properties/phases.ts';
 import type { History } from '../history/history.ts';
+import type { Execution } from './ports.ts';
 import type { TestSpec } from './spec.ts';
 
 /** The load of a run in real time. */
@@ -12,14 +13,24 @@ export interface Load {
   readonly reachedRate: number;
   /** The fraction of the run, from 0 to 1, in which the machine had no CPU time to spare. */
   readonly cpuSaturation: number;
+  /**
+   * The fraction of the run, from 0 to 1, in which ftest's own process was kept waiting for a CPU. Absent in runs stored by
+   * older versions of ftest.
+   */
+  readonly cpuStarvation?: number;
 }
 
 /** The checkers whose verdict depends on how fast the nodes are. */
 export const timingCheckers: ReadonlySet<string> = new Set(['recovery', 'availability', 'thresholds']);
 
-export const isOverloaded = (load: Load | undefined): load is Load => load !== undefined && load.cpuSaturation >= 0.5;
+/** Whether other work may have slowed the nodes. It may also be the nodes' own work, or have a lower priority. */
+export const isSaturated = (load: Load | undefined): boolean => load !== undefined && load.cpuSaturation >= 0.5;
 
-export function loadOf({ rate, timeLimitMs }: TestSpec, history: History, cpuSaturation: number): Load {
+const isOverloaded = (load: Load | undefined): load is Required<Load> => (load?.cpuStarvation ?? 0) >= 0.5;
+
+export function loadOf({ rate, timeLimitMs }: TestSpec, history: History, execution: Execution): Load | undefined {
+  const { cpuSaturation, cpuStarvation = 0 } = execution;
+  if (cpuSaturation === undefined) return undefined;
   const heal = lineOfHeal(history);
   const invoked = history.clientInvocations().filter((line) => line < heal).length;
   const loadMs = heal < history.length ? Math.min(timeLimitMs, history.time(heal) / 1e6) : timeLimitMs;
@@ -27,21 +38,24 @@ export function loadOf({ rate, timeLimitMs }: TestSpec, history: History, cpuSat
     requestedRate: rate,
     reachedRate: Number(((invoked * 1000) / Math.max(1, loadMs)).toFixed(1)),
     cpuSaturation: Number(cpuSaturation.toFixed(2)),
+    cpuStarvation: Number(cpuStarvation.toFixed(2)),
   };
 }
 
-export const describeLoad = ({ requestedRate, reachedRate, cpuSaturation }: Load): string =>
-  `${reachedRate} of ${requestedRate} ops/s; the CPU was saturated for ${Math.round(100 * cpuSaturation)}% of the run`;
+const describeStarvation = ({ cpuStarvation }: Required<Load>): string =>
+  `ftest was kept waiting for a CPU during ${Math.round(100 * cpuStarvation)}% of the run`;
+
+export const describeLoad = (load: Load): string =>
+  `${load.reachedRate} of ${load.requestedRate} ops/s${isOverloaded(load) ? `; ${describeStarvation(load)}` : ''}`;
 
 /** The verdicts stay invalid, because a system that spins overloads the machine by itself. */
-export function withOverloadNoted(
+export function overloadWarnings(
   verdicts: Readonly<Record<string, Verdict>>,
   load: Load | undefined,
-): Readonly<Record<string, Verdict>> {
-  if (!isOverloaded(load)) return verdicts;
-  const note = `the machine was overloaded, with no CPU time to spare for ${Math.round(100 * load.cpuSaturation)}% of the run, so repeat the run on an idle machine`;
-  const noted = Object.entries(verdicts)
-    .filter(([name, { valid }]) => timingCheckers.has(name) && valid === false)
-    .map(([name, verdict]) => [name, { ...verdict, reason: `${verdict.reason}; ${note}` }]);
-  return { ...verdicts, ...Object.fromEntries(noted) };
+): readonly string[] {
+  const failed = [...timingCheckers].find((name) => verdicts[name]?.valid === false);
+  if (failed === undefined || !isOverloaded(load)) return [];
+  return [
+    `The machine was overloaded: ${describeStarvation(load)}. The ${failed} check depends on speed, so repeat the run on an idle machine.`,
+  ];
 }

@@ -81,6 +81,10 @@ function recoveryPhases(
   { probes, finalReads }: WorkloadParts,
   { recoveryMs, scanRecoveryMs, probeTimeoutMs, scanTimeoutMs }: RecoveryLimits,
 ): readonly Generator[] {
+  const pauseMs = pauseBetweenRoundsMs(spec, system);
+  const { 'settle-timeout': timeout } = spec.options;
+  // Three rounds must fit, because the first often precedes the end of the system's work.
+  const settleWithinMs = timeout === undefined ? Math.max(scanRecoveryMs, 2 * (pauseMs ?? 0)) : Number(timeout) * 1000;
   const withTimeout = (timeoutMs: number, generator: Generator): Generator =>
     timeoutMs === spec.opTimeoutMs ? generator : map((op) => ({ ...op, timeoutMs }), generator);
   // Probes that retry in lockstep keep conflicting, so only one succeeds in each round. Simulated histories must not change.
@@ -93,14 +97,13 @@ function recoveryPhases(
   const probing = hasScans ? reserve([scannersOf(spec), inTurn(probes)], inTurn(cheap)) : inTurn(probes);
   const reading = (reads: Generator): Generator => {
     const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, reads)));
-    const pauseMs = pauseBetweenRoundsMs(spec, system);
-    return pauseMs === undefined ? round : untilRoundsAgree(round, scanRecoveryMs, pauseMs);
+    return pauseMs === undefined ? round : untilRoundsAgree(round, settleWithinMs, pauseMs);
   };
   return [
     timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing)),
     system.kind === 'state-machine' && system.convergesWithinMs !== undefined && hasFixedLimits(spec, system)
       ? nemesis(sleep(system.convergesWithinMs))
-      : untilConverged(scanRecoveryMs),
+      : untilConverged(settleWithinMs),
     finalReads === undefined ? nothing : sequence(phase('final-reads'), reading(finalReads)),
   ];
 }

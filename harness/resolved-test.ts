@@ -564,7 +564,7 @@ function checkRuntimeAndSize(
       const [program, first = ''] = [...entrypoint, ...command];
       const given = program === undefined ? '' : `, but it starts with ${`${program} ${first}`.trim()}`;
       throw new SpecError(
-        `${name} can run in the simulator only if the command of its plan is node FILE${given}: if it is a Node.js program, name its file in the command; otherwise use --runtime ${orList(runtimes)}`,
+        `${name} can run in the simulator only if the command of its plan is node FILE or npm run SCRIPT${given}: if it is a Node.js program, name its file in the command; otherwise use --runtime ${orList(runtimes)}`,
         { code: 'unsupported' },
       );
     }

@@ -10,7 +10,8 @@ import { nsAsSeconds } from '../history/time-units.ts';
 import type { Guarantee } from '../protocol/system.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { shellWord } from './diagnostics/shell-word.ts';
-import { type Load, loadOf, withOverloadNoted } from './load.ts';
+import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
+import { type Load, loadOf, overloadWarnings } from './load.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from './ports.ts';
 import type { Test } from './resolved-test.ts';
 import { defaultNemesisIntervalMs, defaultSpec, programDefaults, type RuntimeName, type TestSpec } from './spec.ts';
@@ -113,6 +114,8 @@ export interface Results {
   readonly limits?: readonly string[];
   /** Caveats that the verdict does not reflect, such as a long outage, one sentence each. */
   readonly warnings?: readonly string[];
+  /** The errors, other than timeouts, that clients threw after the first successful op and before any fault. Absent if none. */
+  readonly errorsWithoutFaults?: readonly ErrorWithoutFault[];
   /** The verdict of each checker, by name. */
   readonly checkers: Readonly<Record<string, Verdict>>;
   /** The coverage of the run. Absent in runs stored by older versions of ftest. */
@@ -158,28 +161,32 @@ export interface FinishedRun {
   readonly checkers: Readonly<Record<string, Verdict>>;
   readonly interrupted: boolean;
   readonly wallMs: number;
+  readonly errors?: readonly ErrorWithoutFault[];
 }
 
 /** Summarizes a run. `store` and `report` are null until the store fills them in. */
 export function resultsOf(run: FinishedRun, digest: Results['history']): Results {
-  const { test, history, execution } = run;
+  const { test, history, execution, errors = [] } = run;
   const { spec, laterPromises = [] } = test;
   const bug = bugOf(spec);
   const faults = countFaults(history);
   const { byType } = execution.traffic ?? {};
   const tested = testedBy(test, history, execution);
   const { servers = [] } = execution;
-  const warnings = [
+  const load = loadOf(spec, history, execution);
+  const caveats = [
     ...untestedWarnings(test.system),
     ...(run.checkers.availability === undefined ? [] : warningsOf(history, run.checkers.availability)),
     ...(execution.remarks ?? []),
+    ...Object.values(run.checkers).flatMap(({ warning }) => (typeof warning === 'string' ? `${warning}.` : [])),
+    ...overloadWarnings(run.checkers, load),
   ];
-  const load = execution.cpuSaturation === undefined ? undefined : loadOf(spec, history, execution.cpuSaturation);
-  const verdicts = withOverloadNoted(run.checkers, load);
-  const checkers =
-    spec.options.strict === 'true'
-      ? { ...verdicts, strict: strictVerdict([...warnings, ...gapsOf(tested)]) }
-      : verdicts;
+  const warnings = [...warningsOfErrors(errors), ...caveats];
+  const strict = {
+    ...(errors.length > 0 && { [errorsChecker]: strictVerdict(warningsOfErrors(errors)) }),
+    strict: strictVerdict([...caveats, ...gapsOf(tested)]),
+  };
+  const checkers = spec.options.strict === 'true' ? { ...run.checkers, ...strict } : run.checkers;
   const outcomeBy = (promises: readonly Guarantee[]) =>
     expectedOutcome(bug, guaranteesUnderDrift(promises, history), checkers, Object.keys(faults));
   // A mixed-version cluster has only the guarantees of its weakest version.
@@ -200,6 +207,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     expected,
     ...(limits.length === 0 ? {} : { limits }),
     ...(warnings.length === 0 ? {} : { warnings }),
+    ...(errors.length === 0 ? {} : { errorsWithoutFaults: errors }),
     checkers,
     tested,
     ...(byType === undefined

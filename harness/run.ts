@@ -9,6 +9,7 @@ import type { Op } from '../history/op.ts';
 import { judgeAssertions } from './assertions.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { quoteLog } from './diagnostics/log-tail.ts';
+import { ErrorsWithoutFaults } from './errors-without-faults.ts';
 import type { ClusterView } from './generators/generator.ts';
 import { Interpreter } from './interpreter.ts';
 import type { RecordedMessages } from './message-log.ts';
@@ -49,12 +50,18 @@ export async function runTest(
   checkFaults(test, runtime);
   const beganMs = performance.now();
   const builder = new HistoryBuilder();
+  const errorWatch = test.system.kind === 'state-machine' ? undefined : new ErrorsWithoutFaults();
   const recording: Journal = {
     record(op: Op) {
       builder.push(op);
+      errorWatch?.record(op);
       journal.record(op);
     },
-    log: (node, time, text) => journal.log(node, time, maskSecrets(text)),
+    log(node, time, given) {
+      const text = maskSecrets(given);
+      errorWatch?.log(node, time, text);
+      journal.log(node, time, text);
+    },
     flush: () => journal.flush(),
     nodeChanged: (change) => journal.nodeChanged?.(change),
     invariantBroken: (broken) => journal.invariantBroken?.(broken),
@@ -84,7 +91,15 @@ export async function runTest(
     const checkers = checkRun(test, history, execution, interrupted);
     const wallMs = Math.round(performance.now() - beganMs);
     const results = resultsOf(
-      { test, history, execution, checkers, interrupted, wallMs },
+      {
+        test,
+        history,
+        execution,
+        checkers,
+        interrupted,
+        wallMs,
+        errors: errorWatch?.errors(isThrownIn(test, execution)) ?? [],
+      },
       await digestOf(journal, history),
     );
     return { results, history, ...(execution.messages === undefined ? {} : { messages: execution.messages }) };
@@ -140,6 +155,12 @@ export function interpret(test: Test, view: ClusterView, journal: Journal): Inte
     nemeses: test.nemeses,
     onLog: (time, text) => journal.log('harness', time, text),
   });
+}
+
+/** A `--client` program cannot throw. It reports an unexpected error as `info`. */
+function isThrownIn({ spec }: Test, { thrownErrors }: Execution): (completion: Op) => boolean {
+  const thrown = new Set<unknown>(thrownErrors);
+  return ({ type, error }) => thrown.has(error) || (type === 'info' && spec.options.client !== undefined);
 }
 
 /** Adds the violations and warnings that the polls of the nodes' terms show. */

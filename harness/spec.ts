@@ -112,6 +112,13 @@ export type NemesisBudget = (typeof nemesisBudgets)[number];
 export const budgetOf = ({ options }: Pick<TestSpec, 'options'>): NemesisBudget =>
   options['nemesis-budget'] === 'none' ? 'none' : 'recoverable';
 
+/** The rules for what a server's files keep in a power failure. runtime/fuse-disk/disk.ts describes them. */
+export const diskModels = ['ext4', 'xfs', 'posix'] as const;
+export type DiskModel = (typeof diskModels)[number];
+
+export const diskModelOf = ({ options }: Pick<TestSpec, 'options'>): DiskModel =>
+  diskModels.find((model) => model === options['disk-model']) ?? 'ext4';
+
 /** The default interval: 10 s, or a quarter of a short run, so that faults both begin and end in it. */
 export const defaultNemesisIntervalMs = (timeLimitMs: number): number => Math.min(10_000, timeLimitMs / 4);
 

@@ -156,6 +156,11 @@ export interface Target {
   readonly services: readonly ServiceName[];
   /** The workload to run if `--workload` is not given. */
   readonly defaultWorkload: string;
+  /**
+   * The other workloads that `explore` may choose. By default it uses each workload of the target's services that passes a
+   * short trial without faults.
+   */
+  readonly workloads?: readonly string[];
   /** The bugs that `--bug` can enable. */
   readonly bugs: readonly Pick<Bug<unknown>, 'name' | 'summary' | 'source'>[];
   /** The invariants that the simulator checks. */

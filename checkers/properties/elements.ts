@@ -1,5 +1,5 @@
 /** Helpers for reading and reporting the elements of sets and queues. */
-import { isArray, type Json, toJson, type Value, ValueSet } from '../../history/value.ts';
+import { formatValue, isArray, type Json, toJson, type Value, ValueSet } from '../../history/value.ts';
 import { formatWhen } from '../event-times.ts';
 import type { ObjectCalls } from './object-checker.ts';
 
@@ -16,16 +16,24 @@ export function elementsIn(value: Value): readonly Value[] | undefined {
 }
 
 /**
- * Explains an element that no successful op inserted, as `no client tried to add it` or `its add failed at 2.1 s`, and
- * returns the relevant lines.
+ * Explains an element that no successful op inserted, as `no client tried to add it`, `its add failed at 2.1 s`, or
+ * `its add at 1.2 s was on another key, 3`, and returns the relevant lines. The last has its own variant of the finding.
  */
 export function originOf(
   { history, key, failed }: ObjectCalls,
   f: string,
   element: Value,
-): { readonly what: string; readonly lines: readonly number[] } {
+): { readonly what: string; readonly lines: readonly number[]; readonly variant?: string } {
   const line = failed.find(f, key, element);
-  if (line === undefined) return { what: `no client tried to ${f} it`, lines: [] };
-  const completion = history.completionOf(line);
-  return { what: `its ${f} failed ${formatWhen(history, completion)}`, lines: [line, completion] };
+  if (line !== undefined) {
+    const completion = history.completionOf(line);
+    return { what: `its ${f} failed ${formatWhen(history, completion)}`, lines: [line, completion] };
+  }
+  const elsewhere = history.keys.length > 1 ? failed.findOnAnyKey(f, element) : undefined;
+  if (elsewhere === undefined) return { what: `no client tried to ${f} it`, lines: [] };
+  return {
+    what: `its ${f} ${formatWhen(history, elsewhere)} was on another key, ${formatValue(history.key(elsewhere) ?? null)}`,
+    lines: [elsewhere, history.completionOf(elsewhere)],
+    variant: 'read-of-an-element-of-another-key',
+  };
 }

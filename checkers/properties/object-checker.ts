@@ -24,6 +24,7 @@ export interface ObjectCalls {
 export class FailedOps {
   readonly #history: History;
   #lines: Map<string, number> | undefined;
+  #linesOfAnyKey: Map<string, number> | undefined;
 
   constructor(history: History) {
     this.#history = history;
@@ -33,6 +34,14 @@ export class FailedOps {
   find(f: string, key: Value, value: Value): number | undefined {
     this.#lines ??= this.#index();
     return this.#lines.get(valueKey([f, key, value]));
+  }
+
+  /** Like `find`, but for an op on any key and with any outcome. */
+  findOnAnyKey(f: string, value: Value): number | undefined {
+    const history = this.#history;
+    const entryOf = (line: number) => [valueKey([history.f(line), history.value(line)]), line] as const;
+    this.#linesOfAnyKey ??= new Map(Array.from(history.clientInvocations(), entryOf).reverse());
+    return this.#linesOfAnyKey.get(valueKey([f, value]));
   }
 
   #index(): Map<string, number> {
@@ -53,6 +62,8 @@ export interface ObjectVerdict extends Verdict {
   readonly findings: readonly Finding[];
   /** Set if the verdict is unknown because the object's state was never observed. */
   readonly untested?: true;
+  /** An observation that is suspicious but allowed, as a sentence without a final period. */
+  readonly warning?: string;
 }
 
 /** An unknown verdict without evidence, because no op succeeded or an op was not understood. */
@@ -112,7 +123,9 @@ export function checkObjects<V extends ObjectVerdict>(
   const results = (tested.length > 0 ? tested : all).filter(({ verdict }) => verdict.valid !== true);
   const invalid = results.filter(({ verdict }) => verdict.valid === false);
   const shown = invalid.length > 0 ? invalid : results;
+  const warned = all.find(({ verdict }) => verdict.warning !== undefined);
   const details = {
+    ...(warned && { warning: `On key ${formatValue(warned.key)}, ${warned.verdict.warning}` }),
     keys: keys.length,
     untestedKeys: keys.length - tested.length,
     results: [...new Set([...shown, ...results])]

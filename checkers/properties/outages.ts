@@ -1,5 +1,7 @@
 /** Finds outages in a history. */
+
 import { type History, invokeCode, okCode } from '../../history/history.ts';
+import { isOk } from './final-round.ts';
 import { idleSettling, lineAfterLoad, lineOfHeal } from './phases.ts';
 
 /** An interval in which ops were invoked but none succeeded. */
@@ -67,15 +69,28 @@ const partMin = 1 / 50;
 /** In a very short run, even the normal latency of an op exceeds that fraction. */
 const durationNsMin = 50_000_000;
 
+/** A system that answers in batches is silent between them for about twice its median latency. */
+const latenciesMin = 5;
+
+function medianLatencyNs(history: History, end: number): number {
+  const latencies = Float64Array.from(
+    history.clientInvocations().filter((line) => line < end && isOk(history, line)),
+    (line) => history.time(history.completionOf(line)) - history.time(line),
+  );
+  return latencies.sort()[(latencies.length - 1) >> 1] ?? 0;
+}
+
 /** Summarizes the outages during the load. Returns undefined if there were none. */
 export function unservedUnderLoad(history: History): Unserved | undefined {
   const end = lineAfterLoad(history);
   const [first = end] = history.clientInvocations();
   if (first >= end) return undefined;
   const loadNs = history.time(end - 1) - history.time(first);
-  const outages = [...outagesOf(history, end)].filter(
+  const long = [...outagesOf(history, end)].filter(
     ({ durationNs = 0 }) => durationNs > Math.max(durationNsMin, loadNs * partMin),
   );
+  const normalNs = long.length === 0 ? 0 : Math.min(latenciesMin * medianLatencyNs(history, end), loadNs / 4);
+  const outages = long.filter(({ durationNs = 0 }) => durationNs > normalNs);
   const longest = longestOf(outages);
   if (longest === undefined) return undefined;
   return { loadNs, unservedNs: outages.reduce((sum, { durationNs = 0 }) => sum + durationNs, 0), longest };

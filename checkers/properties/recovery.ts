@@ -4,6 +4,7 @@ import { nameOf } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { idleSettling, lineOfPhase, lineOfSettled } from './phases.ts';
 import type { PastLoad, RecoveryLimits } from './recovery-limits.ts';
+import { isStillGrowing, stillGrowing } from './still-growing.ts';
 import { describeUnreadKeys } from './unread.ts';
 
 export interface RecoveryOptions {
@@ -94,10 +95,11 @@ export function checkRecovery(history: History, options: RecoveryOptions): Recov
       : { convergedAfterMs: (times[settled]! - times[begun]!) / 1e6 }),
     ...(limits?.backoffMs ? { limitMs: limits.recoveryMs, backoffMs: limits.backoffMs } : {}),
   };
-  const differ = lineOfPhase(history, 'not-converged') !== undefined;
+  const isGrowing = isStillGrowing(history);
+  const differ = !isGrowing && lineOfPhase(history, 'not-converged') !== undefined;
   if (ofOne && late.length < concurrency) return { valid: true, ...recovered, notRecovered: late };
   if (late.length === 0 && apart === undefined && !differ) {
-    const reason = describeUnreadKeys(history);
+    const reason = isGrowing ? stillGrowing : describeUnreadKeys(history);
     return {
       ...(reason === undefined ? { valid: true } : { valid: 'unknown', reason }),
       ...recovered,

@@ -11,6 +11,7 @@
  * Ordering uses line indexes, and timestamps are only used for latencies. Unlike Jepsen, the checker also rejects
  * *unexpected* elements, which no client had tried to add before the read completed.
  */
+
 import type { History } from '../../history/history.ts';
 import { formatValue, type Json, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
@@ -30,6 +31,7 @@ import {
   unexpectedResult,
 } from './object-checker.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
+import { awaited, isStillGrowing } from './still-growing.ts';
 
 export interface SetFullOptions {
   /** Whether a stale read is a violation. Defaults to false. */
@@ -81,7 +83,8 @@ export interface StaleElement {
 export function checkSetFull(history: History, options: SetFullOptions = {}): ObjectsVerdict<SetFullVerdict> {
   const round = finalRound(history, 'ordinary');
   const final = new Set(round);
-  const verdict = checkObjects(history, (object) => check(object, final, options));
+  const isGrowing = isStillGrowing(history);
+  const verdict = checkObjects(history, (object) => check(object, final, isGrowing, options));
   const unread = verdict.valid === true ? withoutFinalRead(history, round) : undefined;
   return notingSilentReaders(history, round, { ...verdict, ...unread });
 }
@@ -112,7 +115,12 @@ interface Element {
   timesMax: number;
 }
 
-function check(object: ObjectCalls, final: ReadonlySet<number>, options: SetFullOptions): SetFullVerdict {
+function check(
+  object: ObjectCalls,
+  final: ReadonlySet<number>,
+  isGrowing: boolean,
+  options: SetFullOptions,
+): SetFullVerdict {
   const { history, calls } = object;
   const { invocation, completion, fate, process } = calls;
   expectCalls(calls, 'set-full', ['add', 'read']);
@@ -151,6 +159,7 @@ function check(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
           const why =
             element === undefined ? origin.what : `its add began later, ${formatWhen(history, element.begun)}`;
           return {
+            ...(element === undefined && origin.variant !== undefined && { variant: origin.variant }),
             lines: [began, ended, element?.begun ?? NONE, ...origin.lines],
             sentence: `${who()} returned ${formatValue(value)}, but ${why}.`,
           };
@@ -194,6 +203,7 @@ function check(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
   const stableLatencies: number[] = [];
   const lostLatencies: number[] = [];
   let stableCount = 0;
+  let awaitedCount = 0;
   let isAcknowledgedLost = false;
   for (const element of elements) {
     const { value, begun, acknowledged, seen, lastRead } = element;
@@ -217,7 +227,9 @@ function check(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
     }
     const lacking = finalRead ?? (isMissed ? reads[missing]! : NONE);
     const absent = lacking === NONE ? NONE : invocation[lacking]!;
-    if (known === NONE || absent < known) {
+    const isAwaited = isGrowing && known !== NONE && seen === NONE;
+    if (isAwaited) awaitedCount++;
+    if (known === NONE || absent < known || isAwaited) {
       neverRead.push(value);
       continue;
     }
@@ -269,7 +281,7 @@ function check(object: ObjectCalls, final: ReadonlySet<number>, options: SetFull
   const stableLatencyNs = quantilesOf(stableLatencies);
   const lostLatencyNs = quantilesOf(lostLatencies);
   return {
-    ...conclusion(wrong, { untested }),
+    ...conclusion(wrong, { unknown: awaited(awaitedCount), untested }),
     attemptCount: elements.length,
     stableCount,
     lostCount: lost.length,

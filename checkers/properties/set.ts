@@ -2,6 +2,7 @@
  * Checks a set that is read at the end of the run (Jepsen, checker.clj, `set`). Each final read must contain every
  * element that was acknowledged before it began, and no element that was never added or whose add failed.
  */
+import { plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { formatValue, type Json, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
@@ -21,6 +22,7 @@ import {
   Untested,
   unexpectedResult,
 } from './object-checker.ts';
+import { awaited, isStillGrowing } from './still-growing.ts';
 
 /** Lists of elements are truncated to 100 entries. */
 export interface SetVerdict extends ObjectVerdict {
@@ -39,6 +41,9 @@ export interface SetVerdict extends ObjectVerdict {
   /** Elements in the final read whose adds crashed. */
   readonly recoveredCount: number;
   readonly recovered: readonly Json[];
+  /** Elements that the final read has more often than they were added. They cause a warning. */
+  readonly duplicatedCount: number;
+  readonly duplicated: readonly Json[];
 }
 
 /**
@@ -48,8 +53,9 @@ export interface SetVerdict extends ObjectVerdict {
 export function checkSet(history: History): ObjectsVerdict<SetVerdict> {
   return checkFinalRound(history, (round) => {
     const final = new Set(round);
+    const isGrowing = isStillGrowing(history);
     const verdict =
-      withoutFinalRead(history, round) ?? checkObjects(history, (object) => checkFinalReads(object, final));
+      withoutFinalRead(history, round) ?? checkObjects(history, (object) => checkFinalReads(object, final, isGrowing));
     return notingSilentReaders(history, round, verdict);
   });
 }
@@ -58,29 +64,31 @@ export const set: Checker = { name: 'set', check: checkSet };
 
 const NONE = -1;
 
-function checkFinalReads(object: ObjectCalls, final: ReadonlySet<number>): SetVerdict {
+function checkFinalReads(object: ObjectCalls, final: ReadonlySet<number>, isGrowing: boolean): SetVerdict {
   const { calls } = object;
   expectCalls(calls, 'set', ['add', 'read']);
   const reads = [...calls.f.keys()]
     .filter((call) => calls.f[call] === 'read' && calls.fate[call] === RETURNED)
     .sort((a, b) => calls.completion[b]! - calls.completion[a]!);
   if (reads.length === 0) throw new Untested('the set was never read');
-  const verdict = checkRead(object, reads[0]!);
-  if (verdict.valid !== true) return verdict;
+  let worst = checkRead(object, reads[0]!, isGrowing);
   for (const read of reads.slice(1).filter((call) => final.has(calls.invocation[call]!))) {
-    const other = checkRead(object, read);
-    if (other.valid !== true) return other;
+    if (worst.valid === false) break;
+    const other = checkRead(object, read, isGrowing);
+    const isWorse = worst.valid === true && (other.valid !== true || other.duplicatedCount > worst.duplicatedCount);
+    if (isWorse || other.valid === false) worst = other;
   }
-  return verdict;
+  return worst;
 }
 
-function checkRead(object: ObjectCalls, finalRead: number): SetVerdict {
+function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): SetVerdict {
   const { history, calls } = object;
   const elements = new ValueNumbers();
   const values: Value[] = [];
   /** For each element, the first add that did not fail, and the first one to return. */
   const addOf: number[] = [];
   const returnedAddOf: number[] = [];
+  const addCountOf: number[] = [];
   for (let call = 0; call < calls.length; call++) {
     const isReturned = calls.fate[call] === RETURNED;
     if (calls.f[call] === 'read') continue;
@@ -90,6 +98,7 @@ function checkRead(object: ObjectCalls, finalRead: number): SetVerdict {
       addOf.push(call);
       returnedAddOf.push(NONE);
     }
+    addCountOf[element] = (addCountOf[element] ?? 0) + 1;
     const known = returnedAddOf[element]!;
     if (isReturned && (known === NONE || calls.completion[call]! < calls.completion[known]!)) {
       returnedAddOf[element] = call;
@@ -104,12 +113,14 @@ function checkRead(object: ObjectCalls, finalRead: number): SetVerdict {
   const findings = new Findings();
   const unexpected: Value[] = [];
   const recovered: Value[] = [];
-  const isRead = new Uint8Array(attemptCount + read.length);
+  const duplicated: Value[] = [];
+  const timesRead = new Uint32Array(attemptCount + read.length);
   let okCount = 0;
   for (const value of read) {
     const element = elements.of(value);
-    if (isRead[element] === 1) continue;
-    isRead[element] = 1;
+    const times = ++timesRead[element]!;
+    if (times === (addCountOf[element] ?? 1) + 1) duplicated.push(value);
+    if (times > 1) continue;
     const wasAdded = element < attemptCount && calls.invocation[addOf[element]!]! < readEnded;
     if (wasAdded) {
       okCount++;
@@ -122,6 +133,7 @@ function checkRead(object: ObjectCalls, finalRead: number): SetVerdict {
       const origin = originOf(object, 'add', value);
       const why = add === NONE ? origin.what : `its add began later, ${formatWhen(history, add)}`;
       return {
+        ...(add === NONE && origin.variant !== undefined && { variant: origin.variant }),
         lines: [readBegan, readEnded, add, ...origin.lines],
         sentence: `The final read ${formatWhen(history, readEnded)} returned ${formatValue(value)}, but ${why}.`,
       };
@@ -135,9 +147,10 @@ function checkRead(object: ObjectCalls, finalRead: number): SetVerdict {
     if (add === NONE) continue;
     acknowledgedCount++;
     const [began, ended] = [calls.invocation[add]!, calls.completion[add]!];
-    if (isRead[element] === 1 || ended > readBegan) continue;
+    if (timesRead[element]! > 0 || ended > readBegan) continue;
     const value = values[element]!;
     lost.push(value);
+    if (isGrowing) continue;
     findings.add('lost', () => ({
       lines: [began, ended, readBegan, readEnded],
       sentence: `Process ${calls.process[add]} added ${formatValue(value)} ${formatWhen(history, ended)}, but the final read of ${readerOf(history, readBegan)}, which began ${formatWhen(history, readBegan)}, does not have it.`,
@@ -145,16 +158,21 @@ function checkRead(object: ObjectCalls, finalRead: number): SetVerdict {
   }
 
   return {
-    ...conclusion(findings.reason(['lost', 'unexpected'])),
+    ...conclusion(findings.reason(['lost', 'unexpected']), { unknown: awaited(isGrowing ? lost.length : 0) }),
+    ...(duplicated.length > 0 && {
+      warning: `${plural(duplicated.length, 'element')} appeared in the final read more often than ${duplicated.length === 1 ? 'it was' : 'they were'} added, such as ${formatValue(duplicated[0]!)}, so adds may have been applied twice`,
+    }),
     attemptCount,
     acknowledgedCount,
     okCount,
-    lostCount: lost.length,
-    lost: listed(lost),
+    lostCount: isGrowing ? 0 : lost.length,
+    lost: isGrowing ? [] : listed(lost),
     unexpectedCount: unexpected.length,
     unexpected: listed(unexpected),
     recoveredCount: recovered.length,
     recovered: listed(recovered),
+    duplicatedCount: duplicated.length,
+    duplicated: listed(duplicated),
     findings: findings.reported,
   };
 }

@@ -1,9 +1,11 @@
 /** `ftest explore` */
+
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
 import type { InconclusiveRun } from '../../exploring/job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { describeError, kindOfError } from '../../harness/errors-without-faults.ts';
 import { describeUnreached } from '../../harness/tested.ts';
 import { displayText, plural } from '../../history/display.ts';
 import { type ExploreFinding, type ExploreResults, explore } from '../../library/explore/explore.ts';
@@ -60,6 +62,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     if (unreached.length > 0) transcript.write(describeMarks(unreached, marks));
     transcript.write(describeCode(results.unreachedCode));
   }
+  transcript.write(describeErrors(results));
   if (options.json) printJson(results);
   const code = exitCodeOf(valid);
   const messages = findings.length > 0 ? findings.map(describeFound) : ['unknown ? no violation found'];
@@ -78,6 +81,16 @@ const describeMarks = (unreached: readonly string[], marks: Readonly<Record<stri
   ]
     .map((line) => `${displayText(line)}\n`)
     .join('');
+
+/** Lists the errors that are not findings themselves. */
+function describeErrors({ errorsWithoutFaults = [], findings }: ExploreResults): string {
+  const errors = errorsWithoutFaults.filter(
+    (error) => !findings.some(({ violation }) => violation.kind === kindOfError(error)),
+  );
+  if (errors.length === 0) return '';
+  const rows = errors.map((error) => `  ${describeError(error)}\n    ${asTyped(error.reproduce)}\n`);
+  return `Warning: clients threw these errors before any fault was injected. With --strict, they are findings.\n${rows.join('')}`;
+}
 
 const filesListedMax = 20;
 const rangesListedMax = 12;

@@ -8,6 +8,8 @@ const crashLine = /^(?:panic: |fatal error: |thread '.*panicked at |Exception in
 /** Stack frames and blank lines, which are less informative than the error itself. */
 const stackLine = /^\s*(?:at\s.*)?$/;
 
+export const isInformative = (line: string): boolean => !stackLine.test(line) && !isAssertionLine(line);
+
 const tailLinesMax = 20;
 const quotedLinesMax = 5;
 const quotedLengthMax = 500;
@@ -38,7 +40,7 @@ export class LogTail {
 /** Quotes the last crash report, or otherwise the last lines, in one sentence without a final period. */
 export function quoteLog(log: readonly string[], whose = 'its'): string {
   if (log.length === 0) return `${whose.charAt(0).toUpperCase()}${whose.slice(1)} log is empty`;
-  const informative = log.filter((line) => !stackLine.test(line));
+  const informative = log.filter(isInformative);
   const crash = informative.findLastIndex((line) => crashLine.test(line));
   const quote = (lines: readonly string[]): string =>
     lines.map((line) => line.trim().slice(0, quotedLengthMax)).join(' | ');

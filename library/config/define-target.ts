@@ -79,27 +79,35 @@ export function defineCluster(definition: ClusterDefinition<FaultDefinitions>): 
 }
 
 /**
- * Throws a SpecError if the default workload is unknown or needs a service that the target lacks. `own` is undefined
- * while the custom workloads are not known yet, and a workload that is named like one of the target's services is then
- * accepted.
+ * Throws a SpecError if one of the target's workloads is unknown or needs a service that the target lacks. `own` is
+ * undefined while the custom workloads are not known yet, and a workload that is named like one of the target's services
+ * is then accepted.
  */
-export function checkDefaultWorkload({ name, defaultWorkload, services }: Target, own?: readonly Workload[]): void {
-  if (typeof defaultWorkload !== 'string') {
-    throw new SpecError(`the target ${name} must have a defaultWorkload, the name of a workload such as register`, {
-      code: 'invalid-definition',
-    });
+export function checkDefaultWorkload(target: Target, own?: readonly Workload[]): void {
+  if (typeof target.defaultWorkload !== 'string') {
+    throw new SpecError(
+      `the target ${target.name} must have a defaultWorkload, the name of a workload such as register`,
+      {
+        code: 'invalid-definition',
+      },
+    );
   }
-  const workload = own?.find((each) => each.name === defaultWorkload) ?? workloads.get(defaultWorkload);
+  checkWorkload(target, target.defaultWorkload, own);
+  if (own !== undefined) for (const name of target.workloads ?? []) checkWorkload(target, name, own);
+}
+
+function checkWorkload({ name, defaultWorkload, services }: Target, wanted: string, own?: readonly Workload[]): void {
+  const workload = own?.find((each) => each.name === wanted) ?? workloads.get(wanted);
   if (workload === undefined) {
-    if (own === undefined && services.includes(defaultWorkload)) return;
+    if (own === undefined && services.includes(wanted)) return;
     const known = [...workloads.keys(), ...(own ?? []).map((each) => each.name)];
-    throw new SpecError(`the target ${name}: ${unknownName('workload', defaultWorkload, known)}`, {
+    throw new SpecError(`the target ${name}: ${unknownName('workload', wanted, known)}`, {
       code: 'invalid-definition',
     });
   }
   if (services.includes(workload.service)) return;
   throw new SpecError(
-    `the target ${name}: its default workload ${defaultWorkload} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
+    `the target ${name}: its ${wanted === defaultWorkload ? 'default ' : ''}workload ${wanted} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
     { code: 'invalid-definition' },
   );
 }

@@ -1,4 +1,5 @@
 /** `explore`: searches for a violation in rounds of many runs, shrinks what it finds, and stores it. */
+
 import { availableParallelism } from 'node:os';
 import type { Validity } from '../../checkers/checker.ts';
 import type { UnreachedCode } from '../../exploring/code-coverage.ts';
@@ -12,11 +13,13 @@ import type { HitRate } from '../../exploring/shrink-by-repetition.ts';
 import type { Violation } from '../../exploring/violation.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import type { ErrorWithoutFault } from '../../harness/errors-without-faults.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
 import { checkFaults } from '../../harness/run.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import type { Body } from '../../protocol/message.ts';
 import type { Description } from '../../protocol/node.ts';
+import { nodeSupportOf } from '../../runtime/node-sim/node-support.ts';
 import type { LibraryOptions } from '../options/table.ts';
 import { type Controls, type Session, splitControls } from '../progress.ts';
 import { createRegistry } from '../registry.ts';
@@ -28,6 +31,7 @@ import { realShrinkMs, shrinkRealRun, storeRecording } from './real-finding.ts';
 import { RealRuns } from './real-runs.ts';
 import { Search, type Searchers } from './search.ts';
 import { type ShrunkFinding, shrinkFinding, startWorkers, storeFinding, type Workers } from './shrink-finding.ts';
+import { describeSkipped, type SkippedWorkload, skippedWorkloads } from './workload-trials.ts';
 
 /** The options of `ftest explore`. The search chooses the load and the faults at random, except for those given here. */
 export interface ExploreOptions<State, Config, B extends Body, D extends Description>
@@ -80,6 +84,10 @@ export interface ExploreResults {
   readonly unreachedCode?: readonly UnreachedCode[];
   /** For each checker, the first run that was unknown or showed a known limitation. */
   readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
+  /** For each kind of error that a client threw before any fault, the first run that had it. Absent if there is none. */
+  readonly errorsWithoutFaults?: readonly (ErrorWithoutFault & { readonly reproduce: string })[];
+  /** The workloads of the target's services that the search left out. Absent if there is none. */
+  readonly skippedWorkloads?: readonly SkippedWorkload[];
   /** The first violation, followed by a broken invariant if there is one. With `keepGoing`, one of each kind. */
   readonly findings: readonly ExploreFinding[];
   /** Whether the search was aborted. */
@@ -117,6 +125,10 @@ export async function explore<State, Config, B extends Body, D extends Descripti
   checkStore(options.store);
   const space = isRealTime ? await realSpaceOf(prepared) : await simulatedSpaceOf(prepared);
   await session.emit({ type: 'start', spec });
+  const nodeSupport = nodeSupportOf();
+  if (spec.simulator !== undefined && nodeSupport.status === 'untested') {
+    session.emit({ type: 'warning', message: nodeSupport.message });
+  }
   const skipsAnyOrder = 'anyOrder' in space && !space.anyOrder && !space.fixed.has('nemesis');
   if (!options.quiet && system.kind === 'state-machine' && skipsAnyOrder) {
     session.emit({ type: 'notice', message: `skipping any-order, which ${spec.target} does not claim to tolerate` });
@@ -133,7 +145,15 @@ export async function explore<State, Config, B extends Body, D extends Descripti
     if (queue !== undefined) searchers = await startQueuedJobs(queue, isRealTime ? 1 : jobsPerBlock, session);
     const breadth = options.breadth ?? (queue === undefined ? 1 : isRealTime ? queuedRealBreadth : queuedBreadth);
     const forMs = prepared.given.forMs ?? (isRealTime ? realSearchMs : options.forMs);
-    const search = new Search(new Exploration(space, spec.seed, breadth), searchers, { ...options, forMs }, session);
+    const skipped = await skippedWorkloads(prepared, searchers, session.signal);
+    for (const each of options.quiet ? [] : skipped) session.emit({ type: 'notice', message: describeSkipped(each) });
+    const names = skipped.map(({ workload }) => workload);
+    const search = new Search(
+      new Exploration(withoutWorkloads(space, names), spec.seed, breadth),
+      searchers,
+      { ...options, forMs },
+      session,
+    );
     const emitSnapshot = (): unknown => session.emit({ type: 'search', snapshot: search.snapshot() });
     const timer = session.isObserved && !options.quiet ? setInterval(emitSnapshot, snapshotEveryMs) : undefined;
     await search.run().finally(() => clearInterval(timer));
@@ -147,10 +167,31 @@ export async function explore<State, Config, B extends Body, D extends Descripti
       const message = `abandoned a run that did not end; to reproduce it: ${again}`;
       session.emit({ type: 'notice', message });
     }
-    return resultsOf(search, await shrinkFindings(search, workers, prepared, session), prepared, session.signal);
+    const results = resultsOf(
+      search,
+      await shrinkFindings(search, workers, prepared, session),
+      prepared,
+      session.signal,
+    );
+    return skipped.length === 0 ? results : { ...results, skippedWorkloads: skipped };
   } finally {
     await Promise.all([...new Set([workers, searchers])].map((pool) => pool.close()));
   }
+}
+
+function withoutWorkloads(space: SearchSpace | RealSpace, names: readonly string[]): SearchSpace | RealSpace {
+  const kept = (workloads: readonly string[]): readonly string[] => workloads.filter((name) => !names.includes(name));
+  if ('test' in space) {
+    const workloads = new Map([...space.registry.workloads].filter(([name]) => !names.includes(name)));
+    return { ...space, registry: { ...space.registry, workloads } };
+  }
+  const services = space.services.map(kept).filter(({ length }) => length > 0);
+  const fallback = [space.base.workload];
+  return {
+    ...space,
+    workloads: services.length > 0 ? kept(space.workloads) : fallback,
+    services: services.length > 0 ? services : [fallback],
+  };
 }
 
 async function simulatedSpaceOf({ spec, registry, given, test }: PreparedTest<'explore'>): Promise<SearchSpace> {
@@ -190,11 +231,12 @@ async function startQueuedJobs(url: string, perBlock: number, { emit }: Session)
       const report = await pool.run(job, signal);
       // A worker uses its own config file and installation, which the results must not name.
       const { config, options } = job.spec;
-      const local = <Run extends Finding | InconclusiveRun>(run: Run): Run => ({
+      const local = <Run extends { readonly spec: TestSpec }>(run: Run): Run => ({
         ...run,
         spec: { ...run.spec, ...(config !== undefined && { config }), options },
       });
-      return { ...report, findings: report.findings.map(local), doubts: report.doubts.map(local) };
+      const { findings, doubts, errors = [] } = report;
+      return { ...report, findings: findings.map(local), doubts: doubts.map(local), errors: errors.map(local) };
     },
   };
 }
@@ -277,11 +319,14 @@ function resultsOf(
     progress,
     unreached,
     ...(unreachedCode.length === 0 ? {} : { unreachedCode }),
-    doubts: exploration.doubts.map(({ spec: doubted, ...doubt }) => ({
-      ...doubt,
-      reproduce: reproduceCommand(doubted),
-    })),
+    doubts: exploration.doubts.map(withCommand),
+    ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
     findings,
     interrupted: signal.aborted,
   };
 }
+
+const withCommand = <Run extends { readonly spec: TestSpec }>({ spec, ...run }: Run) => ({
+  ...run,
+  reproduce: reproduceCommand(spec),
+});

@@ -5,6 +5,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import type { Results } from '../../harness/results.ts';
 import { maskSecrets } from '../../harness/secrets.ts';
+import { diskModelOf } from '../../harness/spec.ts';
 import { displayText, plural } from '../../history/display.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
@@ -45,6 +46,7 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
     'Trace:',
     ...events.map((sentence) => `  ${sentence}`),
     ...causeOf(small),
+    ...diskModelNeeded(small),
     ...(states.length === 0 ? [] : ['', ...states]),
   ];
   const summary =
@@ -56,11 +58,12 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
 
 /** A real run has thousands of ops, and repetition cannot prove that a fault is needed, so this shows only the schedule. */
 function describeRealFinding(
-  { small: { spec, isSmallest, isInterrupted }, stored: { outcome, schedule } }: ShrunkFinding,
+  { small, stored: { outcome, schedule } }: ShrunkFinding,
   { hits, runs }: HitRate,
   terminal: Terminal,
   hasCommands: boolean,
 ): string {
+  const { spec, isSmallest, isInterrupted } = small;
   const faults = spec.schedule?.faults ?? [];
   const client = spec.options.client === undefined ? '' : ` --client ${shellWord(maskSecrets(spec.options.client))}`;
   const more = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
@@ -76,6 +79,7 @@ function describeRealFinding(
     runs === 0
       ? 'There was no time to measure its hit rate.'
       : `It reproduced the violation in ${hits} of ${plural(runs, 'run')}.`,
+    ...diskModelNeeded(small),
     ...(outcome?.spec.schedule?.file === schedule ? [] : ['This is the original run:']),
     '',
     summaryOf(outcome!, schedule, terminal, hasCommands),
@@ -105,6 +109,15 @@ function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: Shr
   return isSmallest
     ? [`Each ${what} is needed: the violation disappears if any one is removed.`]
     : [`Shrinking ${early}, so some of these faults may be unnecessary.`];
+}
+
+/** Shrinking tries the default model, so a minimal run keeps another one only if it needs it. */
+function diskModelNeeded({ spec, isSmallest }: ShrunkRun): readonly string[] {
+  const model = diskModelOf(spec);
+  if (model === 'ext4') return [];
+  return isSmallest
+    ? [`It needs --disk-model ${model}: the violation did not recur with the model of ext4.`]
+    : [`It was found with --disk-model ${model}, and may not occur on ext4.`];
 }
 
 /** The first broken invariant is usually closer to the bug than the symptom that clients see. */

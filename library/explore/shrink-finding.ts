@@ -8,6 +8,7 @@ import type { RecordedSchedule } from '../../exploring/recorded-schedule.ts';
 import { shrink } from '../../exploring/shrink.ts';
 import type { HitRate } from '../../exploring/shrink-by-repetition.ts';
 import type { Violation } from '../../exploring/violation.ts';
+import { violationOf } from '../../exploring/violation.ts';
 import { withDeadline } from '../../harness/deadline.ts';
 import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
@@ -137,7 +138,7 @@ export async function storeFinding(
     const explainer = new FindingExplainer(named, circumstances);
     const outcome = await rerunStored(named, registry, options, session, explainer);
     const { history, results } = outcome;
-    if (results.valid === false || violation.checker === 'determinism')
+    if (results.valid === false || violationOf(results) !== undefined || violation.checker === 'determinism')
       return { outcome, history, schedule, violation, explanation: explainer.explanation };
     const difference = firstDifference([...history.ops()], [...(await historyUntilError(named, registry)).ops()], spec);
     return { outcome, history, schedule, violation: difference };

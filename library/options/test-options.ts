@@ -4,7 +4,14 @@ import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
 import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
-import { balancePolicies, defaultSpec, nemesisBudgets, runtimeNames, type TestSpec } from '../../harness/spec.ts';
+import {
+  balancePolicies,
+  defaultSpec,
+  diskModels,
+  nemesisBudgets,
+  runtimeNames,
+  type TestSpec,
+} from '../../harness/spec.ts';
 import { selectors } from '../../nemesis/node-selectors.ts';
 import { partitionNames, restarts } from '../../nemesis/options.ts';
 import type { OptionDefinition, OptionTable } from './definition.ts';
@@ -42,7 +49,6 @@ const transactionOption = {
   group: 'Workload',
   commands: everyTest,
   goesTo: 'spec.options',
-  isExplored: true,
   misuse: needsWorkload('transactions', transactional),
 } as const;
 
@@ -168,6 +174,7 @@ export const testOptions = {
   keyCount: {
     ...transactionOption,
     flags: '--key-count <n>',
+    isExplored: true,
     help: 'the number of active keys (default: 10 for transactions, 4 for kafka, 5 for causal); 1 selects a single register',
     misuse: needsWorkload('transactions', transactional, ['register', 'kafka', 'causal']),
   },
@@ -200,11 +207,13 @@ export const testOptions = {
   maxTxnLength: {
     ...transactionOption,
     flags: '--max-txn-length <n>',
+    isExplored: true,
     help: 'the maximum number of micro-ops in a transaction (default: 4)',
   },
   maxWritesPerKey: {
     ...transactionOption,
     flags: '--max-writes-per-key <n>',
+    isExplored: true,
     help: 'the number of writes after which a key is retired (default: 32)',
     variants: {
       bin: { help: 'the number of writes after which a key or log is retired (default: 16)' },
@@ -488,6 +497,19 @@ export const testOptions = {
     commands: ['test'],
     goesTo: 'spec.options',
   },
+  diskModel: {
+    flags: '--disk-model <name>',
+    type: types.oneOf(diskModels),
+    group: 'Faults',
+    help: "what a server's files keep in a power failure: ext4, xfs, or posix (only what POSIX guarantees) (default: ext4)",
+    commands: ['test', 'explore'],
+    variants: {
+      explore: { help: "what a server's files keep in a power failure: ext4, xfs, or posix (default: ext4 and xfs)" },
+    },
+    goesTo: 'spec.options',
+    misuse: (_, system) =>
+      system?.kind === 'server' ? undefined : 'applies only to the files of servers that ftest starts',
+  },
   partition: {
     ...aim,
     flags: '--partition <shapes>',
@@ -637,13 +659,23 @@ export const testOptions = {
         ? undefined
         : `has no effect, because ftest can tell when ${system.name} has converged: remove it`,
   },
+  settleTimeoutMs: {
+    flags: '--settle-timeout <s>',
+    type: types.duration(86_400),
+    group: 'Verdict',
+    help: "the time that nodes get to converge or to finish their backlog after recovery (default: the target's recoveryMs, usually 30, or twice --settle)",
+    commands: ['test', 'explore'],
+    goesTo: 'spec.options',
+    misuse: ({ program }) => (program === undefined ? undefined : 'does not apply to a program: use --settle'),
+  },
   strict: {
     flags: '--strict',
     type: types.flag,
     group: 'Verdict',
-    help: 'report unknown instead of valid if coverage is incomplete',
-    commands: ['test', 'bin', 'merge', 'check'],
+    help: 'report unknown instead of valid if coverage is incomplete, or if clients threw errors without a fault',
+    commands: ['test', 'bin', 'explore', 'merge', 'check'],
     variants: {
+      explore: { help: 'treat an error that a client throws before any fault as a finding' },
       merge: { help: 'report unknown instead of valid if the combined coverage is incomplete' },
       check: { group: 'Model', help: 'report unknown instead of valid unless an order that proves validity was found' },
     },

@@ -1,6 +1,8 @@
 /** Aggregates the results of many runs. */
+
 import { writeFileSync } from 'node:fs';
 import { type Validity, worst } from '../../checkers/checker.ts';
+import { warningsOfErrors } from '../../harness/errors-without-faults.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { describeUnreached } from '../../harness/tested.ts';
@@ -72,9 +74,14 @@ export class RunsSum {
   #marksNotReached: readonly string[] | undefined;
   /** The warnings of the run that had the fewest. */
   #warnings: readonly string[] | undefined;
+  /** The first warning about errors without faults. Unlike a gap in coverage, another run does not make up for it. */
+  #errors: readonly string[] = [];
 
   add(results: Results): void {
-    const { valid, seed, expected, reproduce, tested, warnings = [] } = results;
+    const { valid, seed, expected, reproduce, tested, errorsWithoutFaults = [] } = results;
+    const errors = warningsOfErrors(errorsWithoutFaults);
+    const warnings = results.warnings?.filter((warning) => !errors.includes(warning)) ?? [];
+    if (this.#errors.length === 0) this.#errors = errors.map((warning) => `With seed ${seed}, ${warning}`);
     this.#runs++;
     const range = this.#seeds.at(-1);
     if (range?.last === seed - 1) this.#seeds.splice(-1, 1, { first: range.first, last: seed });
@@ -116,7 +123,7 @@ export class RunsSum {
   #untested(): readonly string[] {
     const marks = this.#marksNotReached ?? [];
     const reached = marks.length === 0 ? [] : [describeUnreached('No run has', marks)];
-    return [...(this.#warnings ?? []), ...reached];
+    return [...this.#errors, ...(this.#warnings ?? []), ...reached];
   }
 }
 

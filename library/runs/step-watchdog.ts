@@ -8,17 +8,21 @@ import { Worker } from 'node:worker_threads';
 export const stepLimitS = Number(process.env.FTEST_STEP_LIMIT) || 30;
 const beatEveryMs = 1000;
 
-/** The watchdog's code. `beats[0]` counts heartbeats, and `beats[1]` is 1 while a run is in progress. */
+/**
+ * The watchdog's code. `beats[0]` counts heartbeats, and `beats[1]` is 1 while a run is in progress. A step may be slow only
+ * because the machine is busy, so it must also have used that much CPU time, or have been blocked ten times as long.
+ */
 const watcher = `
 const { workerData: { beats, limitMs, message } } = require('node:worker_threads');
-for (let last = -1; ; ) {
+for (let last = -1, cpu, waits = 0; ; waits++) {
   const now = Atomics.load(beats, 0);
-  if (now === last && Atomics.load(beats, 1) === 1) {
+  if (now !== last) [last, cpu, waits] = [now, process.cpuUsage(), 0];
+  const { user, system } = process.cpuUsage(cpu);
+  if (waits >= 4 && Atomics.load(beats, 1) === 1 && ((user + system) / 1000 >= limitMs || waits >= 40)) {
     require('node:fs').writeSync(2, message);
     process.kill(process.pid, 'SIGKILL');
   }
-  last = now;
-  Atomics.wait(beats, 0, now, limitMs);
+  Atomics.wait(beats, 0, now, limitMs / 4);
 }`;
 
 let beats: Int32Array | undefined;

@@ -5,10 +5,11 @@ import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { type ProgramSpec, type ScheduleSpec, SpecError, type TestSpec } from '../../harness/spec.ts';
 import { nodesOf } from '../../harness/systems/container-system.ts';
+import { runsScript } from '../../harness/systems/node-command.ts';
 import { checkProgramDir } from '../../harness/systems/program-dir.ts';
 import { recordedVariables, unnamedStack } from '../../harness/systems/stack.ts';
-import { type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
-import { runtimesFor } from '../../harness/systems/validate-target.ts';
+import { type RegisteredSystem, type TestedSystem, withKind } from '../../harness/systems/target-kind.ts';
+import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
 import { withVersion } from '../../harness/systems/versions.ts';
 import { nemeses } from '../../nemesis/index.ts';
 import { workloads } from '../../workloads/index.ts';
@@ -134,8 +135,7 @@ export async function prepareTest<Command extends TestCommand>(
   const clients = needsContention && !given.concurrency && { concurrency: contendingClients };
   const programArgs = args ?? program?.args ?? (givenBin === undefined ? file?.program?.args : undefined) ?? [];
   const programSpec = bin === undefined ? undefined : { bin, args: programArgs };
-  const mayBeSimulated =
-    programSpec === undefined ? system && runtimesFor(system).includes('sim') : isSimulable(programSpec);
+  const mayBeSimulated = programSpec === undefined ? system && prefersSimulator(system) : isSimulable(programSpec);
   const needsRealTime = ['client', 'image', 'dockerfile', 'programDir'].some((field) => field in given);
   const simulated = command === 'explore' && mayBeSimulated && !needsRealTime && { runtime: options.runtime ?? 'sim' };
   const created = await createSpec(
@@ -176,6 +176,10 @@ export async function prepareTest<Command extends TestCommand>(
     seeds,
   } as PreparedTest<Command>;
 }
+
+/** A package's script may need a real runtime, which shows only when it is launched. */
+const prefersSimulator = (system: RegisteredSystem): boolean =>
+  runtimesFor(system).includes('sim') && !(system.kind === 'server' && runsScript(firstPlan(system)));
 
 const isCustomWorkload = (name: unknown): boolean => typeof name === 'string' && !workloads.has(name);
 

@@ -162,6 +162,10 @@ export class ClusterInUse implements ClusterView {
     return this.#clients.ask(op, node.endpoint);
   }
 
+  get thrownErrors(): readonly string[] {
+    return [...this.#clients.thrownErrors];
+  }
+
   /** Stops all requests to the nodes, and waits for the fault in flight to finish. */
   async close(): Promise<void> {
     this.#over = true;

@@ -78,7 +78,13 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
     const watch = new EventLoopWatch();
     const invoke = (op: Parameters<ClusterInUse['invoke']>[0]) => inUse.invoke(op, signal);
     const duration = await driveRealTime({ decider: begin(inUse), journal, signal, clock: machineNs, invoke });
-    return { duration, ...observer.observed(), remarks: watch.end(), servers: serversOf(versions) };
+    return {
+      duration,
+      ...observer.observed(),
+      remarks: watch.end(),
+      thrownErrors: inUse.thrownErrors,
+      servers: serversOf(versions),
+    };
   } catch (error) {
     if (signal === undefined || error !== signal.reason) throw error;
     // The run was interrupted during startup.

@@ -1,5 +1,5 @@
 /** Compares the disk with a model in which all synced changes survive a power failure. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
 import { randomStream } from '../../harness/random.ts';
 import { compareWithModel, type DiskStep, type Files, type Subject } from '../testing/disk-model.ts';
@@ -103,4 +103,63 @@ test('matches the model after random operations', async () => {
     failures += await compareWithModel(new DiskOfPaths(), randomStream(seed, 'steps'), 60);
   }
   expect(failures).toBeGreaterThan(900);
+});
+
+describe.each([
+  // Each column is the content of `a` after a power failure, or undefined if it does not exist.
+  ['ext4', 'new', 'new', 'new', 'new'],
+  ['xfs', '', '', 'new', 'new'],
+  ['posix', '', 'old', undefined, 'old'],
+])('the model %s', (model, renamed, truncated, created, renamedElsewhere) => {
+  function survivor(steps: (disk: Disk, volume: Folder, write: (name: string, text: string) => File) => void) {
+    const disk = new Disk(attributes());
+    disk.model = model;
+    const volume = new Folder(attributes());
+    disk.root.set('1', volume);
+    steps(disk, volume, (name, text) => {
+      if (!volume.entries.has(name)) disk.link(volume, name, new File(attributes()));
+      const file = volume.get(name);
+      disk.resize(file, 0);
+      disk.write(file, 0, Buffer.from(text));
+      return file;
+    });
+    disk.failPower();
+    return volume.entries.has('a') ? Buffer.from(contentOf(volume.get('a'))).toString() : undefined;
+  }
+
+  test('after a rename over a file, and a sync of only the folder', () => {
+    const content = survivor((disk, volume, write) => {
+      write('a', 'old');
+      disk.syncAll();
+      write('b', 'new');
+      disk.rename(volume, 'b', volume, 'a', true);
+      disk.sync(volume);
+    });
+    expect(content).toBe(renamed);
+  });
+
+  test('after an overwrite, and a sync of only a newer file', () => {
+    const content = survivor((disk, _, write) => {
+      write('a', 'old');
+      disk.syncAll();
+      write('a', 'new');
+      disk.sync(write('b', 'other'));
+    });
+    expect(content).toBe(truncated);
+  });
+
+  test('after a sync of only a new file', () => {
+    expect(survivor((disk, _, write) => disk.sync(write('a', 'new')))).toBe(created);
+  });
+
+  test.each([false, true])('after a rename of a synced file, with a sync of the folder: %s', (syncsFolder) => {
+    const content = survivor((disk, volume, write) => {
+      write('a', 'old');
+      disk.syncAll();
+      disk.sync(write('b', 'new'));
+      disk.rename(volume, 'b', volume, 'a', true);
+      disk.sync(syncsFolder ? volume : write('c', 'other'));
+    });
+    expect(content).toBe(syncsFolder ? 'new' : renamedElsewhere);
+  });
 });

@@ -1,17 +1,21 @@
 /**
  * One node's disk: an in-memory file system that loses unsynced changes in a power failure.
  *
- * It preserves at least what Linux's journaling file systems (ext4, XFS) preserve:
+ * The model `xfs` preserves what XFS does:
  * - Syncing a file persists its content, and all directory changes up to the last one that involved it.
  * - Syncing a folder persists all directory changes up to the last one in that folder.
  * - Directory changes (create, link, rename, remove) and truncations are persisted in order, so each one implies all
  *   earlier ones.
- * - A file that was truncated or renamed over another is persisted with its content. Otherwise both the old and the new
- *   content would be lost. ext4 does this by default (`auto_da_alloc`).
- * - Owners, modes, and times are never lost.
  *
- * Directory entries and content that no sync covers are lost; see fsync(2).
+ * The model `ext4` adds that a file that was truncated or renamed over another is persisted with its content
+ * (`auto_da_alloc`). On XFS, both the old and the new content can be lost.
+ *
+ * The model `posix` has only the guarantees of fsync(2): syncing a file persists its content but not its name, and syncing
+ * a folder persists only the entries of that folder.
+ *
+ * Owners, modes, and times are never lost. Everything else that no sync covers is.
  */
+import type { DiskModel } from '../../harness/spec.ts';
 import { FileContent } from './file-content.ts';
 
 /** The errors that the file system returns, named as in errno(3). */
@@ -119,13 +123,16 @@ interface Edit {
 
 interface Change {
   readonly edits: readonly Edit[];
-  /** A file whose content is persisted together with this change. */
+  /** A file that was truncated or renamed over another. */
   readonly file?: File | undefined;
+  /** The size to which `file` was truncated. Absent if it was renamed. */
+  readonly size?: number | undefined;
 }
 
 export class Disk {
   /** Contains one folder for each of the node's volumes. */
   readonly root: Folder;
+  model: DiskModel = 'ext4';
   /** Directory changes that have not been persisted yet. */
   #journal: Change[] = [];
   #changes = 0;
@@ -185,18 +192,20 @@ export class Disk {
   resize(file: File, size: number): void {
     const isShorter = size < file.content.size;
     file.content.resize(size);
-    if (isShorter) this.#change([], [file], file);
+    if (isShorter) this.#change([], [file], file, size);
   }
 
   /** @param misdirected Whether one page is written to the wrong offset in the file. */
   sync(node: Node, misdirected = false): void {
     this.#persistUpTo(node.lastChange, node);
     if (node instanceof File) node.content.sync(misdirected);
+    else if (node instanceof Folder && this.model === 'posix') persistEntries(node);
   }
 
   /** Persists all changes. */
   syncAll(): void {
     this.#persistUpTo(this.#changes);
+    if (this.model === 'posix') persistEntries(this.root, true);
     for (const { content } of this.files()) content.sync();
   }
 
@@ -227,9 +236,9 @@ export class Disk {
     for (const { node } of this.root.entries.values()) revive(node as Folder, node as Folder, revived);
   }
 
-  #change(edits: readonly Edit[], concerned: readonly Node[], file?: File): void {
+  #change(edits: readonly Edit[], concerned: readonly Node[], file?: File, size?: number): void {
     this.#changes++;
-    this.#journal.push({ edits, file });
+    if (this.model !== 'posix') this.#journal.push({ edits, file, size });
     for (const { folder, name, node } of edits) {
       if (node === undefined) folder.entries.delete(name);
       else folder.set(name, node);
@@ -247,13 +256,23 @@ export class Disk {
   #persistUpTo(change: number, writing?: Node): void {
     const kept = this.#journal.length - (this.#changes - change);
     if (kept <= 0) return;
-    for (const { edits, file } of this.#journal.splice(0, kept)) {
+    for (const { edits, file, size } of this.#journal.splice(0, kept)) {
       for (const { folder, name, node } of edits) {
         if (node === undefined) folder.onDisk.delete(name);
         else folder.onDisk.set(name, node);
       }
-      if (file !== writing) file?.content.sync();
+      if (file === undefined || file === writing) continue;
+      if (this.model === 'ext4') file.content.sync();
+      else if (size !== undefined) file.content.truncateOnDisk(size);
     }
+  }
+}
+
+function persistEntries(folder: Folder, isRecursive = false): void {
+  folder.onDisk.clear();
+  for (const [name, { node }] of folder.entries) {
+    folder.onDisk.set(name, node);
+    if (isRecursive && node instanceof Folder) persistEntries(node, true);
   }
 }
 
@@ -263,6 +282,8 @@ function revive(from: Folder, to: Folder, revived: Map<Node, Node>): void {
   to.entries.clear();
   to.onDisk.clear();
   for (const [name, old] of onDisk) {
+    // Without a journal, a folder that was moved may be in two places, but it can have only one parent.
+    if (old instanceof Folder && revived.has(old)) continue;
     const node = revived.get(old) ?? revivedOf(old);
     if (!revived.has(old)) {
       revived.set(old, node);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Test } from '../../harness/resolved-test.ts';
-import { SpecError } from '../../harness/spec.ts';
+import { type DiskModel, diskModelOf, SpecError } from '../../harness/spec.ts';
 import { holdsSyncs } from '../../harness/systems/server-triggers.ts';
 import { RuntimeFailed } from '../failure.ts';
 import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
@@ -61,7 +61,7 @@ export const diskFaults: ReadonlySet<FaultName> = new Set<FaultName>([
 export async function disksFor(test: Test, program: string, labels: Labels): Promise<Disks | undefined> {
   const fault = test.system.kind === 'server' ? test.faults?.find((each) => diskFaults.has(each)) : undefined;
   if (fault === undefined && !holdsSyncs(test.moments)) return undefined;
-  if (labels[keptLabel] === undefined) return Disks.open(program, labels);
+  if (labels[keptLabel] === undefined) return Disks.open(program, labels, diskModelOf(test.spec));
   throw new SpecError(
     `--keep cannot be combined with ${fault === undefined ? 'fsync triggers' : `the fault ${fault}`}, because the disks disappear when ftest exits: omit one of them`,
     { code: 'conflict' },
@@ -77,6 +77,7 @@ export class Disks {
   readonly #waiting: (() => void)[];
   /** The callback of each node whose sync is to be held. */
   readonly #held = new Map<string, () => void>();
+  #model: DiskModel = 'ext4';
 
   private constructor(labels: Labels, folder: string, program: Program, said: string[], waiting: (() => void)[]) {
     this.#labels = labels;
@@ -90,7 +91,7 @@ export class Disks {
    * @param program The path of a bundle of cli/disks.ts.
    * @param labels The run's labels.
    */
-  static async open(program: string, labels: Labels): Promise<Disks> {
+  static async open(program: string, labels: Labels, model: DiskModel = 'ext4'): Promise<Disks> {
     await removeDisks(isOrphan);
     const folder = join(tmpdir(), `ftest-disks-${labels[runLabel]}`);
     const said: string[] = [];
@@ -101,12 +102,13 @@ export class Disks {
       else said.push(line);
     });
     const disks: Disks = new Disks(labels, folder, started, said, waiting);
+    disks.#model = model;
     await disks.#answer();
     return disks;
   }
 
   async add(node: string, volumes: number): Promise<NodeDisk> {
-    await this.#command({ do: 'add', node, volumes });
+    await this.#command({ do: 'add', node, volumes, model: this.#model });
     let hasLost = false;
     return {
       ended: this.#program.ended,

@@ -88,7 +88,7 @@ export class FileContent {
    * @param misdirected Whether one page is written to the wrong offset.
    */
   sync(misdirected = false): void {
-    this.#cutOnDisk();
+    this.truncateOnDisk(this.#cutTo);
     const page = misdirected ? [...this.#unsynced].find((each) => this.#pages.has(each)) : undefined;
     const old = page === undefined ? undefined : this.#onDisk.get(page);
     const isLonger = [...this.#unsynced].some((each) => (each + 1) * pageBytes > this.#sizeOnDisk);
@@ -141,7 +141,7 @@ export class FileContent {
   tear(): void {
     const torn = this.#lastWrite;
     if (this.isSynced || torn === undefined) return;
-    this.#cutOnDisk();
+    this.truncateOnDisk(this.#cutTo);
     const middle = Math.round((torn.start + torn.end) / 2 / sectorBytes) * sectorBytes;
     const start = Math.min(torn.end, Math.max(torn.start, middle));
     const missing = slices(start, torn.end - start).map((slice) => {
@@ -163,9 +163,8 @@ export class FileContent {
     if (rest > 0 && this.#pages.has(last)) this.#writable(last).fill(0, rest);
   }
 
-  /** Applies a pending truncation to the disk, so that old data cannot reappear if a later write is lost. */
-  #cutOnDisk(): void {
-    const size = this.#cutTo;
+  /** Persists a truncation without the later writes, so that old data cannot reappear if they are lost. */
+  truncateOnDisk(size: number): void {
     if (size === Number.POSITIVE_INFINITY) return;
     for (const [page, old] of this.#onDisk) {
       const kept = Math.max(0, size - page * pageBytes);

@@ -8,7 +8,9 @@
  * The kernel caches file pages. It forwards writes immediately, and changes to a memory mapping at the next sync. It
  * does not cache directory entries, because a power failure changes them.
  */
+
 import { constants } from 'node:os';
+import type { DiskModel } from '../../harness/spec.ts';
 import { type Attributes, File, FileError, Folder, type Node, Special } from './disk.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { opcodes, Reply, Request, writeBytesMax } from './fuse-messages.ts';
@@ -129,8 +131,9 @@ export class FileSystem {
   }
 
   /** Adds a node's disk, with a folder for each volume named 1, 2, and so on. */
-  addDisk(name: string, volumes: number): void {
+  addDisk(name: string, volumes: number, model: DiskModel = 'ext4'): void {
     const disk = new FaultyDisk(newAttributes(kinds.folder | 0o755));
+    disk.model = model;
     for (let volume = 1; volume <= volumes; volume++) {
       disk.root.set(String(volume), new Folder(newAttributes(kinds.folder | 0o755)));
     }

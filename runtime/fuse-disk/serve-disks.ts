@@ -2,10 +2,12 @@
  * The disk server. It runs in a separate process so that the harness never blocks on it. When its stdin closes, it
  * unmounts the disks and exits.
  */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, openSync, read, rmdirSync, writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
+import type { DiskModel } from '../../harness/spec.ts';
 import type { Labels } from '../os/labels.ts';
 import type { DiskFault } from './faulty-disk.ts';
 import { FileSystem } from './file-system.ts';
@@ -15,7 +17,7 @@ import { fuseDevice } from './prerequisites.ts';
 
 /** A command from the harness, sent as one line of JSON and acknowledged with the line `done`. */
 export type DiskCommand =
-  | { readonly do: 'add'; readonly node: string; readonly volumes: number }
+  | { readonly do: 'add'; readonly node: string; readonly volumes: number; readonly model: DiskModel }
   | { readonly do: 'keep' | 'reread' | 'cut-power' | 'restart'; readonly node: string }
   | { readonly do: 'hold'; readonly node: string; readonly nth: number }
   | { readonly do: 'inject'; readonly node: string; readonly fault: DiskFault };
@@ -41,7 +43,7 @@ export async function serveDisks(folder: string, labels: Labels): Promise<void> 
 
 function execute(system: FileSystem, order: DiskCommand): void {
   const { node } = order;
-  if (order.do === 'add') system.addDisk(node, order.volumes);
+  if (order.do === 'add') system.addDisk(node, order.volumes, order.model);
   if (order.do === 'keep') system.diskOf(node).syncAll();
   if (order.do === 'reread') system.diskOf(node).reread();
   if (order.do === 'cut-power') system.cutPower(node);

@@ -36,20 +36,38 @@ function throttledPeriods(): number {
   }
 }
 
-/** Adds `cpuSaturation` to the runtime's executions. Start-up does not count, because it is meant to use every core. */
+/** ftest's process is starved if it spends this fraction of a sample waiting for a CPU. */
+const starvedAbove = 0.1;
+
+/** The total time for which the main thread has been ready to run but had no CPU. Undefined except on Linux. */
+function runQueueMs(): number | undefined {
+  try {
+    return Number(readFileSync('/proc/self/schedstat', 'utf8').split(' ')[1]) / 1e6;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Adds `cpuSaturation` and `cpuStarvation` to the runtime's executions. Start-up does not count, because it is meant to use every core. */
 export const withCpuWatch = (runtime: Runtime): Runtime => ({
   ...runtime,
   async execute(session) {
-    let [saturatedMs, totalMs] = [0, 0];
+    let [saturatedMs, starvedMs, totalMs] = [0, 0, 0];
     let timer: NodeJS.Timeout | undefined;
     const watch = (): void => {
       const utilization = cpuMeter();
-      let lastMs = performance.now();
+      let [lastMs, lastQueuedMs] = [performance.now(), runQueueMs()];
       timer = setInterval(() => {
         const ms = performance.now() - lastMs;
         lastMs += ms;
         totalMs += ms;
-        if (utilization() > saturatedAbove) saturatedMs += ms;
+        const queuedMs = runQueueMs();
+        // Without the kernel's count, a late timer is the best sign.
+        const waitedMs = queuedMs === undefined ? ms - sampleEveryMs : queuedMs - (lastQueuedMs ?? 0);
+        lastQueuedMs = queuedMs;
+        if (utilization() <= saturatedAbove) return;
+        saturatedMs += ms;
+        if (waitedMs > starvedAbove * ms) starvedMs += ms;
       }, sampleEveryMs).unref();
     };
     const execution = await runtime
@@ -61,6 +79,7 @@ export const withCpuWatch = (runtime: Runtime): Runtime => ({
         },
       })
       .finally(() => clearInterval(timer));
-    return { ...execution, cpuSaturation: totalMs === 0 ? 0 : saturatedMs / totalMs };
+    const shareOf = (ms: number): number => (totalMs === 0 ? 0 : ms / totalMs);
+    return { ...execution, cpuSaturation: shareOf(saturatedMs), cpuStarvation: shareOf(starvedMs) };
   },
 });

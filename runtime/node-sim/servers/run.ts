@@ -1,6 +1,8 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
+
 import type { Execution, Session } from '../../../harness/ports.ts';
 import { driveRealTime } from '../../../harness/real-time-driver.ts';
+import { diskModelOf } from '../../../harness/spec.ts';
 import { type ContainerSystem, mainPortOf } from '../../../harness/systems/container-system.ts';
 import { RuntimeFailed } from '../../failure.ts';
 import { Cluster } from '../../pods/cluster.ts';
@@ -15,7 +17,7 @@ import { listeningHints, missingServerHints } from './port-hints.ts';
 export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
-  const machines = new SimulatedMachines(world);
+  const machines = new SimulatedMachines(world, diskModelOf(test.spec));
   const hosting = new SystemNodes(system, test, machines);
   const cluster = new Cluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
@@ -44,6 +46,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
       ...traffic.observed(),
       remarks: missingServerHints(world),
       servers: hosting.servers.filter(({ version }) => version !== null),
+      thrownErrors: hosting.thrownErrors,
       exits: hosting.exits,
     };
   } finally {
