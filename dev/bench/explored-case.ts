@@ -11,7 +11,7 @@ import { run } from '../../library/runs/run.ts';
 import type { NodeSystem } from '../../protocol/system.ts';
 import { targets } from '../../targets/index.ts';
 import { cpuSeconds } from './cpu-time.ts';
-import type { Detection, Explored, Shrunk } from './explored-table.ts';
+import type { Detection, Explored, Shrunk } from './explored-figures.ts';
 
 /** Time limits in seconds. */
 export interface Limits {

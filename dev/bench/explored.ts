@@ -1,20 +1,18 @@
 /**
- * `npm run explored -- [TARGET …] [--bug NAME] [--as-is] [--limit SECONDS] [--shrink SECONDS]
- * [--write]`: measures the single-threaded CPU time that `ftest explore` needs to find each named bug without hints,
+ * `npm run explored -- [TARGET …] [--bug NAME] [--as-is] [--limit SECONDS] [--shrink SECONDS]`:
+ * measures the single-threaded CPU time that `ftest explore` needs to find each named bug without hints,
  * and the size of the shrunk finding. `--as-is` searches the targets with no bug enabled. `--patches [NAME …]` measures
- * the bugs in testdata/patches/ instead. `--write` updates testdata/ and the manual.
+ * the bugs in testdata/patches/ instead.
  *
  * Exits with 1 if a bug was not found, a schedule did not reproduce its violation, or `--as-is` found a violation.
  * Exits with 254 for an unknown target or patch.
  */
-import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { exitCodes } from '../../cli/exit.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { targets } from '../../targets/index.ts';
 import { type Limits, measureExploring } from './explored-case.ts';
-import type { Detection, Explored, ExploredFigures } from './explored-table.ts';
-import { measured, writeMeasured } from './measured.ts';
+import type { Detection, Explored } from './explored-figures.ts';
 import { measurePatched, type Patch, readPatches } from './patches.ts';
 
 interface Case {
@@ -49,7 +47,6 @@ async function main(): Promise<number> {
       limit: { type: 'string', default: '120' },
       shrink: { type: 'string', default: '30' },
       bug: { type: 'string' },
-      write: { type: 'boolean', default: false },
     },
   });
   if (values.patches && (values['as-is'] || values.bug !== undefined)) {
@@ -70,7 +67,6 @@ async function main(): Promise<number> {
       : names.map((name) => patchedCase(patches.get(name) as Patch));
   const limits = { searchS: Number(values.limit), shrinkS: Number(values.shrink) };
   let isAsExpected = true;
-  const figures: ExploredFigures[] = [];
   for (const { target, bug, measure } of cases) {
     const { first, visible, shrunk } = await measure(limits);
     console.log(`${target} ${bug ?? 'without a bug'}: ${shown(first)}; clients: ${shown(visible)}`);
@@ -79,22 +75,8 @@ async function main(): Promise<number> {
     if ((sighting === null) === (bug !== null)) isAsExpected = false;
     if (shrunk !== null) console.log(`  shrunk: ${JSON.stringify(shrunk)}`);
     if (shrunk?.isSeenAgain === false) isAsExpected = false;
-    if (bug !== null) figures.push({ target, bug, first, visible, shrunk });
   }
-  if (values.write) write(values.patches ? 'patched' : 'explored', figures, limits.searchS);
   return isAsExpected ? exitCodes.valid : exitCodes.invalid;
-}
-
-/** Stores the new results and keeps those of the other bugs. */
-function write(part: 'explored' | 'patched', figures: readonly ExploredFigures[], limitS: number): void {
-  const commit = execFileSync('git', ['rev-parse', '--short', 'HEAD'], { encoding: 'utf8' }).trim();
-  const date = new Date().toISOString().slice(0, 10);
-  const others = measured()[part].filter(
-    ({ target, bug }) => !figures.some((each) => each.target === target && each.bug === bug),
-  );
-  const names = [...targets.keys()];
-  const all = [...others, ...figures.map((each) => ({ ...each, date, commit, limitS }))];
-  writeMeasured({ [part]: all.sort((a, b) => names.indexOf(a.target) - names.indexOf(b.target)) });
 }
 
 process.exitCode = await main();

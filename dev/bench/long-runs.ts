@@ -1,9 +1,8 @@
 /**
  * `npm run long -- soak|safe|findings [TARGET …] [--minutes N] [--workers N]`: runs checks that take hours, through the
- * command line. `soak` and `safe` update testdata/ and the manual after each target.
+ * command line. `safe` updates testdata/ and the manual after each target.
  *
  * - `soak` explores each reference target for 20 minutes of CPU time, so that machine load does not shorten the search.
- *   If earlier valid searches total less than that, it runs only the remainder.
  * - `safe` runs each third-party system with its documented safe settings under partitions, kills, and pauses, three
  *   times for one minute.
  * - `findings` runs each command of the findings page until it shows a violation, at most five times.
@@ -82,12 +81,9 @@ const inOrder = <Row extends { target: string }>(rows: readonly Row[], order: re
   rows.toSorted((a, b) => order.indexOf(a.target) - order.indexOf(b.target));
 
 async function soak(target: string, minutes: number, workers: number): Promise<boolean> {
-  const earlier = measured().soaks.filter((row) => row.target === target);
-  const remainingS = 60 * minutes - earlier.reduce((sum, { cpuS }) => sum + cpuS, 0);
-  const resumes = remainingS > 0 && earlier.every(({ valid }) => valid === true);
   const seed = requestedSeeds({}).first;
   const args = ['explore', target, '--for=24h', `--workers=${workers}`, `--seed=${seed}`];
-  const { exitCode, json, cpuS } = await ftest(args, interruptedAfter(resumes ? remainingS : 60 * minutes));
+  const { exitCode, json, cpuS } = await ftest(args, interruptedAfter(60 * minutes));
   if (exitCode > exitCodes.unknown) return false;
   const { progress, doubts, findings, unreached, interrupted } = JSON.parse(json);
   // A search that stops with neither a finding nor an interrupt has hit a run that does not terminate.
@@ -96,8 +92,6 @@ async function soak(target: string, minutes: number, workers: number): Promise<b
   const runs = { shortRuns, longRuns, unknown, limits, simulatedMs };
   const row = { target, valid, seed, rounds, cpuS: Math.round(cpuS), ...runs, measured: stamp };
   console.log(JSON.stringify({ ...row, unreached, doubts, findings }));
-  const kept = measured().soaks.filter((each) => resumes || each.target !== target);
-  writeMeasured({ soaks: inOrder([...kept, row], [...targets.keys()]) });
   return valid === true;
 }
 

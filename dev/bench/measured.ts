@@ -4,16 +4,12 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CampaignFigures } from './campaign-tables.ts';
-import type { ExploredFigures } from './explored-table.ts';
 import type { Finding } from './findings.ts';
-import type { SafeFigures, SoakFigures } from './long-run-tables.ts';
+import type { SafeFigures } from './long-run-tables.ts';
 
 export interface Measured {
   readonly findings: readonly Finding[];
   readonly campaigns: readonly CampaignFigures[];
-  readonly explored: readonly ExploredFigures[];
-  readonly patched: readonly ExploredFigures[];
-  readonly soaks: readonly SoakFigures[];
   readonly safe: readonly SafeFigures[];
 }
 
@@ -23,9 +19,6 @@ export const root = join(here, import.meta.url.endsWith('.ts') ? '../..' : '../.
 const fileOf = {
   findings: 'bugs.json',
   campaigns: 'campaigns.json',
-  explored: 'explored.json',
-  patched: 'patched.json',
-  soaks: 'soaks.json',
   safe: 'safe.json',
 } as const;
 const pathOf = (part: keyof Measured): string => join(root, 'dev/bench/testdata', fileOf[part]);
@@ -33,9 +26,6 @@ const pathOf = (part: keyof Measured): string => join(root, 'dev/bench/testdata'
 export const measured = (): Measured => ({
   findings: JSON.parse(readFileSync(pathOf('findings'), 'utf8')),
   campaigns: JSON.parse(readFileSync(pathOf('campaigns'), 'utf8')),
-  explored: JSON.parse(readFileSync(pathOf('explored'), 'utf8')),
-  patched: JSON.parse(readFileSync(pathOf('patched'), 'utf8')),
-  soaks: JSON.parse(readFileSync(pathOf('soaks'), 'utf8')),
   safe: JSON.parse(readFileSync(pathOf('safe'), 'utf8')),
 });
 

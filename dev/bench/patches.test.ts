@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { targets } from '../../targets/index.ts';
-import { measured, root } from './measured.ts';
+import { root } from './measured.ts';
 import { applyPatch, readPatches } from './patches.ts';
 
 const patches = readPatches();
@@ -37,8 +37,4 @@ describe.each([...patches.values()])('$name', (patch) => {
     expect([...targets.keys()]).toContain(patch.target);
     expect(targets.get(patch.target)?.bugs.map(({ name }) => name)).not.toContain(patch.name);
   });
-});
-
-test('docs/validation.md lists only patches that exist', () => {
-  expect(measured().patched.filter(({ bug }) => !patches.has(bug))).toEqual([]);
 });

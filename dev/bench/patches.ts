@@ -7,7 +7,7 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, sym
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import type { Limits } from './explored-case.ts';
-import type { Explored } from './explored-table.ts';
+import type { Explored } from './explored-figures.ts';
 import { root } from './measured.ts';
 
 export interface Patch {

@@ -13,24 +13,20 @@ import {
   tuningParametersOf,
 } from '../../protocol/system.ts';
 import { campaignsTable } from '../bench/campaign-tables.ts';
-import { exploredTable, patchedTable } from '../bench/explored-table.ts';
 import type { Finding } from '../bench/findings.ts';
-import { safeTable, soaksTable } from '../bench/long-run-tables.ts';
+import { safeTable } from '../bench/long-run-tables.ts';
 import type { Measured } from '../bench/measured.ts';
 import { medianText } from '../bench/median-runs.ts';
 import { code, markdownTable } from './markdown.ts';
 
 /** Returns the generated part called `name`. Throws if the name is unknown. */
 export function targetPart(name: string, registry: Registry, measured: Measured): string {
-  const { findings, campaigns, explored, patched, soaks, safe } = measured;
+  const { findings, campaigns, safe } = measured;
   const systems = [...registry.targets.values()];
   const isUntested = (system: RegisteredSystem): boolean => system.kind !== 'state-machine' && system.untested === true;
   if (name === 'overview') return overview(systems.filter((system) => !isUntested(system)));
   if (name === 'untested') return overview(systems.filter(isUntested));
   if (name === 'campaigns') return campaignsTable(campaigns);
-  if (name === 'explored') return exploredTable(explored);
-  if (name === 'patched') return patchedTable(patched);
-  if (name === 'soaks') return soaksTable(soaks);
   if (name === 'safe') return safeTable(safe);
   const system = registry.targets.get(name);
   if (system === undefined) throw new Error(`a page refers to the unknown generated part ${name}`);

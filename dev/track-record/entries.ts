@@ -15,6 +15,8 @@ export interface Entry {
   readonly about: string;
   /** The arguments of `ftest`, without `--program-dir`. */
   readonly command: string;
+  /** How it was found, if the command does not show that. */
+  readonly foundBy?: string;
   readonly affected: Release;
   /** The measured result on the affected release, with the time or the number of runs. */
   readonly onAffected: string;
@@ -125,6 +127,7 @@ export const entries: readonly Entry[] = [
       [names 2.10.23](https://jepsen.io/analyses/nats-2.12.1) as the fix. A first search missed the bug in ten minutes. The
       scenario that kills all nodes at once was added to \`explore\` after that.`,
     command: 'explore nats --runtime namespace --for 10m',
+    foundBy: '`explore`, with a scenario that was added for it',
     affected: nats('2.10.22'),
     onAffected: 'found in the second run of one search, within 150 s.',
     fixed: nats('2.10.23'),

@@ -19,7 +19,11 @@ export function trackRecordPart(name: string): string | undefined {
 const overview = (found: readonly Entry[]): string =>
   markdownTable([
     ['bug', 'entry', 'found by'],
-    ...found.map(({ name, title, command }) => [`[${title}](#${anchorOf(title)})`, code(name), finderOf(command)]),
+    ...found.map(({ name, title, command, foundBy = finderOf(command) }) => [
+      `[${title}](#${anchorOf(title)})`,
+      code(name),
+      foundBy,
+    ]),
   ]);
 
 function finderOf(command: string): string {
