@@ -1,8 +1,19 @@
 import { createHash } from 'node:crypto';
-import { chmodSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
-import { loadScript } from './cached-script.ts';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { cacheModules, loadScript } from './cached-script.ts';
 import { ftest, temporaryFolder } from './testing/ftest.ts';
 
 const root = temporaryFolder();
@@ -41,6 +52,46 @@ describe.skipIf(process.platform === 'win32')('the code cache', () => {
     const { load, cache } = saved();
     writeFileSync(cache, readFileSync(cache).subarray(0, length));
     expect(load().exports).toBe('1\n');
+  });
+
+  test.each([72, 150, -20])('is replaced if a bit at offset %i is flipped', (offset) => {
+    const { load, cache } = saved();
+    const bytes = readFileSync(cache);
+    bytes[(offset + bytes.length) % bytes.length] ^= 1;
+    writeFileSync(cache, bytes);
+    expect(load()).toMatchObject({ exports: '1\n', isCached: false });
+    load().save();
+    expect(load().isCached).toBe(true);
+  });
+
+  /** Replaces Node's function, which would affect this process, with one that only creates its subfolder. */
+  function mockCompileCache() {
+    const module = process.getBuiltinModule('node:module');
+    const { enableCompileCache } = module;
+    module.enableCompileCache = (at) => mkdirSync(join(at, 'node'), { recursive: true });
+    onTestFinished(() => void Object.assign(module, { enableCompileCache }));
+  }
+
+  test('is not group-writable under umask 002', () => {
+    const { load, file, folder } = saved();
+    rmSync(folder, { recursive: true });
+    mockCompileCache();
+    const umask = process.umask(0o002);
+    cacheModules(file, folder);
+    load().save();
+    expect(process.umask(umask)).toBe(0o002);
+    expect([folder, join(folder, 'node')].map((path) => statSync(path).mode & 0o777)).toEqual([0o755, 0o755]);
+    expect(load().isCached).toBe(true);
+  });
+
+  test.runIf(process.geteuid?.() === 0)("is not created by root in another user's package", () => {
+    const { load, file, folder } = saved();
+    rmSync(folder, { recursive: true });
+    mockCompileCache();
+    chownSync(file, 65534, 65534);
+    cacheModules(file, folder);
+    load().save();
+    expect(existsSync(folder)).toBe(false);
   });
 
   test.each(['folder', 'cache'])('is ignored if others can write the %s', (part) => {

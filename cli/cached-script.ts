@@ -23,13 +23,41 @@ interface CachePlace {
 /** The files that a script may import, by its name for them. V8 does not let a cached script use `import()` itself. */
 type Imports = Readonly<Record<string, () => Promise<object>>>;
 
-/** The cache starts with the hash on the script's first line, and then the CPU seconds of the run that wrote it. */
+/** The header has the hash on the script's first line, the CPU seconds of the run that wrote it, and a checksum. */
 const hashLength = 64;
-const headerLength = hashLength + 8;
+const checksumOffset = hashLength + 8;
+const headerLength = checksumOffset + 8;
+
+/** V8 does not check the content of a cache, and crashes if it is damaged. */
+const checksumOf = (code: Buffer): number => process.getBuiltinModule('node:zlib').crc32(code);
+
+const isPrivate = ({ uid, mode }: Stats, owner: number): boolean => uid === owner && (mode & 0o022) === 0;
+
+/** Creates the cache folder, unless another user such as root runs ftest. Returns whether it may be written. */
+function prepareFolder(folder: string, owner: number): boolean {
+  const fs = process.getBuiltinModule('node:fs');
+  if (process.geteuid?.() !== owner) return false;
+  fs.mkdirSync(folder, { recursive: true, mode: 0o755 });
+  return isPrivate(fs.lstatSync(folder), owner);
+}
+
+/** Lets Node 22.8 or later cache ES modules in `folder`, if this user owns the package's `file`. Never throws. */
+export function cacheModules(file: string, folder: string): void {
+  const { enableCompileCache } = process.getBuiltinModule('node:module') as { enableCompileCache?(at: string): void };
+  if (enableCompileCache === undefined) return;
+  attempt(() => {
+    const owner = process.getBuiltinModule('node:fs').statSync(file).uid;
+    if (process.platform !== 'win32' && !prepareFolder(folder, owner)) return;
+    // Node creates a subfolder with the permissions that the umask allows.
+    const umask = process.umask(0o022);
+    attempt(() => enableCompileCache(folder));
+    process.umask(umask);
+  });
+}
 
 /**
- * Evaluates `file`, which `dev/packaging/build.js` wrote. The cache in `folder` is ignored if it is missing or stale,
- * or if anyone but the script's owner could have written it.
+ * Evaluates `file`, which `dev/packaging/build.js` wrote. The cache in `folder` is ignored if it is missing, stale,
+ * or damaged, or if anyone but the script's owner could have written it.
  */
 export function loadScript<Exports>(
   file: string,
@@ -43,11 +71,13 @@ export function loadScript<Exports>(
   // V8 checks its own version and flags, but only the length of the source.
   const hash = source.slice('//'.length, '//'.length + hashLength);
   const owner = fs.statSync(file).uid;
-  const isPrivate = ({ uid, mode }: Stats): boolean => uid === owner && (mode & 0o022) === 0;
   const cache = attempt(() => {
-    const bytes = isPrivate(fs.lstatSync(folder)) && isPrivate(fs.lstatSync(cacheFile)) && fs.readFileSync(cacheFile);
-    if (bytes === false || bytes.toString('latin1', 0, hashLength) !== hash) return undefined;
-    return { cpuS: bytes.readDoubleLE(hashLength), cachedData: bytes.subarray(headerLength) };
+    if (![folder, cacheFile].every((path) => isPrivate(fs.lstatSync(path), owner))) return undefined;
+    const bytes = fs.readFileSync(cacheFile);
+    const cachedData = bytes.subarray(headerLength);
+    if (bytes.toString('latin1', 0, hashLength) !== hash) return undefined;
+    if (bytes.readDoubleLE(checksumOffset) !== checksumOf(cachedData)) return undefined;
+    return { cpuS: bytes.readDoubleLE(hashLength), cachedData };
   });
   const script = new Script(source, { filename: file, ...(cache && { cachedData: cache.cachedData }) });
   const isCached = cache !== undefined && script.cachedDataRejected !== true;
@@ -55,15 +85,15 @@ export function loadScript<Exports>(
   const save = (): void => {
     const cpuS = process.cpuUsage().user / 1e6;
     // V8 compiles a function when it is first called, so a much longer run has probably compiled more.
-    if ((isCached && cpuS < 2 * cache.cpuS) || process.geteuid?.() !== owner) return;
-    fs.mkdirSync(folder, { recursive: true, mode: 0o755 });
-    if (!isPrivate(fs.lstatSync(folder))) return;
+    if ((isCached && cpuS < 2 * cache.cpuS) || !prepareFolder(folder, owner)) return;
+    const code = script.createCachedData();
     const header = Buffer.alloc(headerLength, hash, 'latin1');
     header.writeDoubleLE(cpuS, hashLength);
+    header.writeDoubleLE(checksumOf(code), checksumOffset);
     const partial = `${cacheFile}.${process.pid}`;
     const opened = fs.openSync(partial, 'wx', 0o644);
     try {
-      fs.writeFileSync(opened, Buffer.concat([header, script.createCachedData()]));
+      fs.writeFileSync(opened, Buffer.concat([header, code]));
       fs.fsyncSync(opened);
       fs.renameSync(partial, cacheFile);
     } finally {

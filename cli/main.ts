@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /** Entry point of the `ftest` program. */
 import { commandNames } from '../library/command-names.ts';
-import { loadScript } from './cached-script.ts';
+import { cacheModules, loadScript } from './cached-script.ts';
 import type { ExitCode } from './exit.ts';
 import { flushOutput, tolerateClosedPipes } from './terminal/output.ts';
 
@@ -45,8 +45,8 @@ async function load([command, ...args]: readonly string[]): Promise<Program> {
     process.on('exit', script.save);
     return script.exports;
   }
-  // The other commands are ES modules, which Node can cache since 22.8.
-  (process.getBuiltinModule('node:module') as { enableCompileCache?(at: string): void }).enableCompileCache?.(folder);
+  // The other commands are ES modules.
+  cacheModules(fileURLToPath(import.meta.url), folder);
   return import('./execute.ts');
 }
 
