@@ -1,12 +1,14 @@
 /** Bundles the playground: the simulator, the built-in targets, and the UI. */
+import { resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { embeddedFiles, licenceComment } from '../dev/packaging/licences.js';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 
-/** @returns {Promise<{ script: string, style: string }>} */
+/** @returns {Promise<{ script: string, style: string, embedded: string[] }>} */
 export async function bundlePlayground() {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     absWorkingDir: here,
     entryPoints: ['main.ts', 'style.css'],
     bundle: true,
@@ -21,8 +23,10 @@ export async function bundlePlayground() {
     define: { 'import.meta.url': '"file:///"' },
     alias: { 'node:timers/promises': './of-node/timers-promises.ts' },
     outdir: 'out',
+    metafile: true,
     write: false,
   });
   const text = (ending) => outputFiles.find(({ path }) => path.endsWith(ending)).text;
-  return { script: text('main.js'), style: text('style.css') };
+  const embedded = embeddedFiles(metafile).map((file) => resolve(here, file).replaceAll(sep, '/'));
+  return { script: text('main.js') + licenceComment(here, embedded), style: text('style.css'), embedded };
 }

@@ -36,9 +36,14 @@ export async function replayCommand(run: string, { json, ...options }: GivenOpti
   return code;
 }
 
-function describe({ lines, sha256, difference, cutShort, versions, code }: ReplayResults): string {
-  const { recorded, replaying } = versions;
-  const other = recorded === replaying ? [] : [`recorded by ftest ${recorded}, replayed by ftest ${replaying}`];
+function describe({ lines, sha256, difference, cutShort, versions, builds, code }: ReplayResults): string {
+  const [recorded, replaying] = (['recorded', 'replaying'] as const).map((side) =>
+    displayText(`ftest ${versions[side]} (build ${builds[side] ?? 'unknown'})`),
+  );
+  const other = recorded === replaying ? [] : [`recorded by ${recorded}, replayed by ${replaying}`];
+  if (difference !== null && recorded !== replaying) {
+    other.push('a seed determines the history only within one build: replay with the build that recorded the run');
+  }
   if (code?.recorded.node !== code?.replaying.node) {
     other.push(`recorded on Node ${code?.recorded.node}, replayed on Node ${code?.replaying.node}`);
   }

@@ -12,8 +12,10 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { bundlePlayground } from '../../playground/build.js';
 import { bundleClient } from '../../reports/client/build.js';
+import { buildHashOf } from './build-hash.js';
 import { declareTypes } from './declarations.js';
-import { bundleDocker, dockerPackages, licencesOf, requiredBuiltins } from './third-party.js';
+import { licencesOf } from './licences.js';
+import { bundleDocker, dockerPackages, requiredBuiltins } from './third-party.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const dist = join(root, 'dist');
@@ -82,6 +84,12 @@ const installed = Object.keys({ ...dependencies, ...peerDependencies }).filter((
 /** The files that went into the bundles. */
 const inputs = [];
 
+/** The text of each bundle by its path, as a function of the build hash, which is known only after bundling. */
+const outputs = new Map();
+
+/** See library/version.ts. */
+const withHash = (text, hash) => text.replaceAll('FTEST_BUILD_HASH', `"${hash}"`);
+
 /** Programs that modules start by path. Each must be an entry in `bundles`. */
 const started = new Set();
 
@@ -131,8 +139,7 @@ async function bundle(entryPoints) {
   inputs.push(...Object.keys(metafile.inputs));
   for (const { path, text } of outputFiles) {
     const up = relative(dirname(path), dist).replaceAll(sep, '/') || '.';
-    mkdirSync(dirname(path), { recursive: true });
-    writeFileSync(path, text.replaceAll(distMark, `${up}/`));
+    outputs.set(path, (hash) => withHash(text.replaceAll(distMark, `${up}/`), hash));
   }
 }
 
@@ -188,7 +195,7 @@ async function buildLauncher() {
 
 /** Builds one command as a script in the form that cli/cached-script.ts loads. */
 async function buildScript(name, selection) {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     absWorkingDir: root,
     entryPoints: ['cli/execute.ts'],
     bundle: true,
@@ -200,16 +207,21 @@ async function buildScript(name, selection) {
     define: { 'import.meta.url': 'scriptUrl' },
     external: [...installed, 'ftest'],
     plugins: [selection, separateViews, ownPlace, requiredBuiltins],
+    metafile: true,
     write: false,
   });
-  const body = outputFiles[0].text
-    .replaceAll(distMark, '../')
+  inputs.push(...Object.keys(metafile.inputs));
+  const code = outputFiles[0].text
+    // `lineLimit` can continue a string on the next line, even within the placeholder.
+    .replace(new RegExp([...distMark].join(String.raw`(?:\\\n)?`), 'g'), '../')
     .replace(/(?<![\w.$'"`])import\((?=\s*")/g, 'importExternal(')
     // The script is read as Latin-1. esbuild escapes other characters, except in regular expressions.
     .replace(/[\u0080-\uffff]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`);
-  const hash = createHash('sha256').update(body).digest('hex');
-  const script = `//${hash}\n(function(module,require,importExternal,scriptUrl){${body}})`;
-  writeFileSync(join(dist, `cli/${name}.cjs`), script);
+  outputs.set(join(dist, `cli/${name}.cjs`), (buildHash) => {
+    const body = withHash(code, buildHash);
+    const hash = createHash('sha256').update(body).digest('hex');
+    return `//${hash}\n(function(module,require,importExternal,scriptUrl){${body}})`;
+  });
 }
 
 /** `ftest/assert` runs in users' programs, which may be CommonJS and may use an older Node than ftest does. */
@@ -228,22 +240,25 @@ await buildScript('check', onlyCheck);
 await buildScript('run', onlyRun);
 inputs.push(...(await bundleDocker(root, 'dist/vendor/docker.cjs')));
 await buildAssertions();
+const buildHash = buildHashOf(root, [...inputs, 'assert.ts']);
+for (const [path, textOf] of outputs) {
+  mkdirSync(dirname(path), { recursive: true });
+  writeFileSync(path, textOf(buildHash));
+}
 for (const path of started)
   if (!existsSync(path)) throw new Error(`${path} is started by path, but is missing from the bundles`);
 if (isProgramsOnly) process.exit(0);
 cpSync(join(dist, 'assert.d.ts'), join(dist, 'assert.d.cts'));
 mkdirSync(join(dist, 'reports'), { recursive: true });
-for (const [name, { script, style }] of [
+for (const [name, { script, style, embedded }] of [
   ['client', await bundleClient()],
   ['playground', await bundlePlayground()],
 ]) {
+  inputs.push(...embedded);
   writeFileSync(join(dist, `reports/${name}.js`), script);
   writeFileSync(join(dist, `reports/${name}.css`), style);
 }
 cpSync(join(root, 'cli/templates'), join(dist, 'cli/templates'), { recursive: true });
 for (const name of ['main.js', 'main.cjs']) chmodSync(join(dist, 'cli', name), 0o755);
 // Written last, because prepare.js takes it as the sign of a complete build.
-writeFileSync(
-  join(dist, 'THIRD-PARTY-LICENCES.txt'),
-  licencesOf(root, [...inputs, 'node_modules/uplot/', 'node_modules/yaml/']),
-);
+writeFileSync(join(dist, 'THIRD-PARTY-LICENCES.txt'), licencesOf(root, inputs));

@@ -2,9 +2,7 @@
  * Bundles third-party packages. Installed, ink and dockerode would bring 40 MB of dependencies and compile two native
  * add-ons.
  */
-import { readdirSync, readFileSync } from 'node:fs';
 import { builtinModules } from 'node:module';
-import { join } from 'node:path';
 import { build } from 'esbuild';
 
 /**
@@ -70,16 +68,4 @@ export async function bundleDocker(root, outfile) {
     metafile: true,
   });
   return Object.keys(metafile.inputs);
-}
-
-/** Returns the licences of the packages that contain the given files, which must be distributed with them. */
-export function licencesOf(root, files) {
-  const folders = new Set(files.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []));
-  const texts = [...folders].sort().map((folder) => {
-    const read = (name) => readFileSync(join(root, folder, name), 'utf8').trim();
-    const { name, version, license } = JSON.parse(read('package.json'));
-    const notices = readdirSync(join(root, folder)).filter((file) => /^(licen[cs]e|notice)/i.test(file));
-    return `${name} ${version}\n\n${notices.length === 0 ? `Licence: ${license}` : notices.map(read).join('\n\n')}`;
-  });
-  return `${texts.join('\n\n\n')}\n`;
 }

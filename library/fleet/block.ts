@@ -10,7 +10,7 @@ import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { WorkerReply } from '../../harness/worker-pool.ts';
 import { optionsOf } from '../options/table.ts';
-import { version } from '../version.ts';
+import { build, version } from '../version.ts';
 
 /** The kinds of work: `runs` are complete runs, and `jobs` are parts of a search. */
 export interface Tasks {
@@ -22,6 +22,8 @@ export type TaskName = keyof Tasks;
 export interface Block<Task extends TaskName = TaskName> {
   /** The coordinator's version. Another version may produce a different run from the same seed. */
   readonly ftest: string;
+  /** The coordinator's build hash, if it has one. */
+  readonly build?: string | undefined;
   readonly task: Task;
   /** Whether the test uses custom parts, which each worker loads from its own config file. */
   readonly isOwn: boolean;
@@ -43,7 +45,7 @@ export function blockOf<Task extends TaskName>(task: Task, questions: readonly T
   const specs = questions.map((question): TestSpec => ('spec' in question ? question.spec : question));
   const isOwn = specs.some(({ config }) => config !== undefined);
   const hasProgramDir = specs.some(({ options }) => options['program-dir'] !== undefined);
-  return { ftest: version, task, isOwn, hasProgramDir, questions: questions.map(withoutPath) };
+  return { ftest: version, build, task, isOwn, hasProgramDir, questions: questions.map(withoutPath) };
 }
 
 function withoutPath<Question extends TestSpec | Job>(question: Question): Question {
@@ -92,6 +94,9 @@ export function refusalOf(
   const { ftest, task, isOwn, questions } = block;
   if (ftest !== version) {
     return `a worker runs ftest ${version}, but the coordinator runs ${ftest}: install the same version everywhere`;
+  }
+  if (build !== undefined && block.build !== undefined && block.build !== build) {
+    return `a worker runs build ${build} of ftest ${version}, but the coordinator runs build ${block.build}: install the same build everywhere`;
   }
   if ((task !== 'runs' && task !== 'jobs') || !Array.isArray(questions))
     return `a worker received the unknown task ${String(task)}`;

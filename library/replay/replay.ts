@@ -20,7 +20,7 @@ import { filesBelow } from '../runs/files-below.ts';
 import { perform } from '../runs/perform.ts';
 import { scheduledTestOf } from '../runs/run-schedule.ts';
 import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenClient } from '../spec/parts.ts';
-import { version } from '../version.ts';
+import { build, version } from '../version.ts';
 import { prepareSchedule, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
 
 /** The first line that differs. A side is null if its history has already ended. */
@@ -43,6 +43,8 @@ export interface ReplayResults {
   readonly cutShort: boolean;
   /** The versions of ftest that recorded and replayed the run. */
   readonly versions: { readonly recorded: string; readonly replaying: string };
+  /** The hashes of the code of those two builds. A run stored before 0.3.0 has none. */
+  readonly builds: { readonly recorded: string | null; readonly replaying: string | null };
   /** The Node.js version and the files of both runs. Present only for Node.js programs. */
   readonly code?: { readonly recorded: LoadedCode; readonly replaying: LoadedCode };
 }
@@ -101,6 +103,7 @@ export async function replay<State, Config, B extends Body, D extends Descriptio
     difference,
     cutShort,
     versions: { recorded: run.versions.ftest, replaying: version },
+    builds: { recorded: run.versions.build ?? null, replaying: build ?? null },
     ...(code && run.results?.code && { code: { recorded: run.results.code, replaying: code } }),
   };
 }

@@ -11,7 +11,7 @@ import { maskedSpec } from '../../harness/spec-secrets.ts';
 import { renderJunit } from '../../reports/ci/junit.ts';
 import { createRun, type StoredRun } from '../../reports/store/store.ts';
 import type { Session } from '../progress.ts';
-import { version } from '../version.ts';
+import { build, version } from '../version.ts';
 import { perform, type TestedRun } from './perform.ts';
 import { scheduledTestOf } from './run-schedule.ts';
 
@@ -86,7 +86,7 @@ export async function withMessagesNearViolation(
 export function createStoredRun(spec: TestSpec, options: StoreOptions, { commandLine }: Origin): StoredRun {
   const run = createRun(options.store, {
     spec: maskedSpec(spec),
-    versions: { ftest: version, node: process.versions.node },
+    versions: { ftest: version, ...(build && { build }), node: process.versions.node },
     commandLine: maskSecrets(commandLine ?? reproduceCommand(spec)),
     startedAt: new Date().toISOString(),
   });

@@ -2,15 +2,16 @@
  * Bundles the HTML report's script and style. `node reports/client/build.js [folder]` writes client.js and client.css.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
+import { embeddedFiles, licenceComment } from '../../dev/packaging/licences.js';
 
 const here = fileURLToPath(new URL('.', import.meta.url));
 
-/** @returns {Promise<{ script: string, style: string }>} The assets that html.ts inlines in the report. */
+/** @returns {Promise<{ script: string, style: string, embedded: string[] }>} The assets of a report, and their inputs. */
 export async function bundleClient() {
-  const { outputFiles } = await build({
+  const { outputFiles, metafile } = await build({
     absWorkingDir: here,
     entryPoints: ['main.ts', 'report.css'],
     bundle: true,
@@ -20,10 +21,12 @@ export async function bundleClient() {
     charset: 'ascii',
     legalComments: 'none',
     outdir: 'out',
+    metafile: true,
     write: false,
   });
   const text = (ending) => outputFiles.find(({ path }) => path.endsWith(ending)).text;
-  return { script: text('main.js'), style: text('report.css') };
+  const embedded = embeddedFiles(metafile).map((file) => resolve(here, file).replaceAll(sep, '/'));
+  return { script: text('main.js') + licenceComment(here, embedded), style: text('report.css'), embedded };
 }
 
 if (process.argv[1] === fileURLToPath(import.meta.url)) {

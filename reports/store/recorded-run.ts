@@ -9,7 +9,8 @@ import type { TestSpec } from '../../harness/spec.ts';
 /** The contents of test.json: the spec, and how and when the run was started. */
 export interface RunOrigin {
   readonly spec: TestSpec;
-  readonly versions: { readonly ftest: string; readonly node: string };
+  /** `build` is a hash of ftest's code. It is absent in runs stored before 0.3.0. */
+  readonly versions: { readonly ftest: string; readonly build?: string; readonly node: string };
   /** The command line, as a user would type it. */
   readonly commandLine: string;
   /** An ISO 8601 timestamp in UTC, with milliseconds. */
