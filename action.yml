@@ -57,7 +57,7 @@ runs:
           *) fail "ftest ended with exit code $code before there was a verdict." ;;
         esac
     - if: ${{ always() && inputs.artifact != '' }}
-      uses: actions/upload-artifact@v4
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: ${{ inputs.working-directory }}/store/

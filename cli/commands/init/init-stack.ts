@@ -118,7 +118,7 @@ interface Job {
 function jobOf({ args, build, store, isInstalled }: Job): string {
   const test = `${args} --time-limit 300`;
   const steps = [
-    '- uses: actions/checkout@v4',
+    '- uses: actions/checkout@v7',
     '- run: sudo apt-get update && sudo apt-get install -y nftables iproute2',
     ...(build === undefined ? [] : [`- run: ${build}`]),
     ...(isInstalled
@@ -130,7 +130,7 @@ function jobOf({ args, build, store, isInstalled }: Job): string {
           `    run: ${test}`,
           "    artifact: ''",
         ]),
-    '- uses: actions/upload-artifact@v4',
+    '- uses: actions/upload-artifact@v7',
     '  if: always()',
     `  with: { name: ftest, path: ${store}/ }`,
   ];
