@@ -37,7 +37,7 @@ const commands: Commands = {
   serve: async (_, options) => (await import('./commands/serve.ts')).serveCommand(withDefaults('serve', options)),
   list: async (...call) => (await import('./commands/list.ts')).listCommand(...call),
   init: async (_, options) => (await import('./commands/init/init.ts')).initCommand(options),
-  doctor: async (_, options) => (await import('./commands/doctor.ts')).doctorCommand(options),
+  doctor: async ([target], options) => (await import('./commands/doctor.ts')).doctorCommand(target, options),
   clean: async (_, options) => (await import('./commands/clean.ts')).cleanCommand(options),
 };
 

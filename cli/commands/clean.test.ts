@@ -110,7 +110,7 @@ describe('if Docker is unreachable', () => {
   test('ftest doctor exits with 1 and suggests a fix', async () => {
     const { code, stdout } = await ftest(['doctor'], { environment: nowhere });
     expect(code).toBe(1);
-    expect(stdout).toMatch(/^docker +missing: .*install Docker/ms);
-    expect(stdout).toMatch(/^nemesis +sim +process(?! +docker)/m);
+    expect(stdout).toMatch(/^ +docker +install Docker/m);
+    expect(stdout).toMatch(/^ +runtimes +sim, process(?!, docker)/m);
   });
 });

@@ -1,33 +1,51 @@
 import { expect, test } from 'vitest';
+import { inspectMachine } from '../../library/machine/inspect-machine.ts';
+import { nodeSupportOf } from '../../runtime/node-sim/node-support.ts';
 import { describeMachine } from './doctor.ts';
 
 const systems = Array.from({ length: 30 }, (_, i) => `store-${i}`);
-const refusedBy = (some, reasonOf) =>
-  Object.fromEntries(['sim', 'process', ...systems].map((host) => [host, some.includes(host) ? reasonOf(host) : null]));
 const program = (name, found) => ({ name, found, otherwise: `apt-get install ${name}` });
+const machine = {
+  general: [program('node', '24.1.0'), program('docker', null), program('kernel: netem', null)],
+  bySystem: new Map(systems.map((name, i) => [name, [program('sh', '/bin/sh'), program(name, i === 3 ? null : '/')]])),
+  runtimes: ['sim', 'process', 'namespace'],
+  faults: [],
+  nodeSupport: nodeSupportOf('24.1.0'),
+};
 
-const text = describeMachine(
-  {
-    general: [],
-    bySystem: new Map(
-      systems.map((name, i) => [name, [program('sh', '/bin/sh'), program(name, i === 3 ? null : '/')]]),
-    ),
-    runtimes: ['sim', 'process'],
-    faults: [
-      { nemesis: 'membership', refusals: refusedBy(systems.slice(1), (host) => `all nodes of ${host} stay`) },
-      { nemesis: 'hold', refusals: refusedBy(['process', 'store-2'], () => 'nothing is held') },
-    ],
-  },
-  80,
-);
-
-test('doctor fits 80 columns, however many systems there are', () => {
-  expect(Math.max(...text.split('\n').map((line) => line.length))).toBeLessThanOrEqual(80);
-  expect(text).toMatch(/^hold +yes +no \(1\)\n\n\(1\) +nothing is held$/m);
-  expect(text).toMatch(/^membership +all except store-0: all nodes stay\nhold +store-2: nothing is held$/m);
+test('doctor fits one screen, with what works, what is missing, and the remedy', () => {
+  const text = describeMachine(machine, 80);
+  const lines = text.split('\n');
+  expect(lines.length).toBeLessThanOrEqual(24);
+  expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
+  expect(text).toMatch(/^Works\n.*the simulator supports.* store-2, store-4,/s);
+  expect(text).toMatch(/^Missing\n +docker +apt-get install docker\n +servers +store-3\n\n/m);
 });
 
-test('doctor reports whether each system is installed', () => {
-  expect(text).toMatch(/^store-2 +installed\nstore-3 +missing: apt-get install store-3$/m);
-  expect(text).toMatch(/Missing: store-3\.\n$/);
+test.each(['23.1.0', '99.0.0'])('doctor reports that the simulator does not support Node %s', (version) => {
+  const text = describeMachine({ ...machine, nodeSupport: nodeSupportOf(version) }, 200);
+  expect(text).not.toContain('the simulator supports');
+  expect(text).toContain(nodeSupportOf(version).message);
+});
+
+test('doctor shows how to install a target, and its faults in each runtime', () => {
+  const target = {
+    name: 'store-3',
+    runtimes: ['docker', 'namespace', 'process'],
+    programs: machine.bySystem.get('store-3'),
+    faults: [
+      { nemesis: 'kill', refusals: { namespace: null, process: null } },
+      { nemesis: 'rate', refusals: { namespace: null, process: 'it shares the network' } },
+      ...['hold', 'reorder'].map((nemesis) => ({ nemesis, refusals: { namespace: 'TCP', process: 'TCP' } })),
+    ],
+  };
+  const text = describeMachine({ ...machine, target }, 80).replace(/ +/g, ' ');
+  expect(text).toContain('store-3 apt-get install store-3');
+  expect(text).toContain('--runtime docker\n docker apt-get install docker');
+  expect(text).toContain(' faults kill\n faults in namespace rate\n');
+  expect(text).toContain(' rate in process: it shares the network\n hold, reorder TCP\n');
+});
+
+test('doctor rejects an unknown target', async () => {
+  await expect(inspectMachine(undefined, 'rfat')).rejects.toThrow('did you mean raft?');
 });

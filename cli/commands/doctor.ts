@@ -1,93 +1,118 @@
 /** `ftest doctor`: prints what this machine can do. */
-import type { RuntimeName } from '../../harness/spec.ts';
-import { displayList } from '../../history/display.ts';
-import { type Finding, inspectMachine, type Machine, type NemesisRow } from '../../library/machine/inspect-machine.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import {
+  type Finding,
+  inspectMachine,
+  type Machine,
+  type TargetSupport,
+} from '../../library/machine/inspect-machine.ts';
 import type { Options } from '../../library/options/table.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import { lineWidth, table, wrap } from '../terminal/layout.ts';
+import { indented, lineWidth, table, wrap } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';
 
 /** The exit code is 0 if tests can run in containers, and otherwise 1. */
-export async function doctorCommand({ json, config }: Options<'doctor'>): Promise<ExitCode> {
-  const machine = await inspectMachine(config);
-  const { general, bySystem, faults, runtimes } = machine;
+export async function doctorCommand(name: string | undefined, { json, config }: Options<'doctor'>): Promise<ExitCode> {
+  const machine = await inspectMachine(config, name);
+  const { general, bySystem, faults, runtimes, nodeSupport, target } = machine;
   const [docker, namespace] = [runtimes.includes('docker'), runtimes.includes('namespace')];
-  if (json) printJson({ docker, namespace, findings: [...general, ...[...bySystem.values()].flat()], faults });
+  const findings = [...general, ...[...bySystem.values()].flat()];
+  if (json) printJson({ docker, namespace, findings, faults, nodeSupport, ...(target && { target }) });
   else process.stdout.write(describeMachine(machine, lineWidth()));
   return docker ? exitCodes.valid : exitCodes.invalid;
 }
 
-/** netem is optional, and the other two can need root, which doctor should not require. */
-const isNeeded = (name: string): boolean => !['kernel: netem', 'namespaces', 'disks'].includes(name);
+type Row = readonly [label: string, text: string];
+type Section = readonly [title: string, rows: readonly Row[]];
 
-export function describeMachine({ general, bySystem, faults: rows, runtimes }: Machine, width: number): string {
-  // The JSON values "there" and "any, at a moment" are stable, so only their display text is reworded.
-  const faults = rows.map((row) => (row.nemesis === 'any, at a moment' ? { ...row, nemesis: 'at a trigger' } : row));
-  const findings = [...general, ...[...bySystem].flatMap(asOne)];
-  const found = findings.map(({ name, found, otherwise }) => [
-    name,
-    found?.replace(/^there\b/, 'available') ?? (isNeeded(name) ? `missing: ${otherwise}` : otherwise),
-  ]);
-  const parts = [
-    table(found, width),
-    ...faultsOfRuntimes(faults, runtimes).map((rows) => table(rows, width)),
-    table(faultsOfSystems(faults, [...bySystem.keys()]), width),
-    wrap(summaryOf(findings, runtimes), width).join('\n'),
+/** Describes the named target if there is one, and otherwise the machine. */
+export function describeMachine(machine: Machine, width: number): string {
+  const { target } = machine;
+  const sections = (target === undefined ? overviewOf(machine) : detailsOf(target, machine)).flatMap(([title, all]) => {
+    const rows = all.filter(([, text]) => text !== '');
+    return rows.length === 0 ? [] : [`${title}\n${indented(table(rows, width - 2))}`];
+  });
+  const hint = `${asTyped('ftest doctor TARGET')} shows a target's faults and how to install it.`;
+  return `${[...sections, ...(target === undefined ? [wrap(hint, width).join('\n')] : [])].join('\n\n')}\n`;
+}
+
+function overviewOf({ general, bySystem, runtimes, nodeSupport }: Machine): readonly Section[] {
+  const systems = [...bySystem].filter(([, programs]) => programs.length > 0);
+  const [installed, absent] = [false, true].map((lacksOne) =>
+    systems.filter(([, programs]) => programs.some(isMissing) === lacksOne).map(([name]) => name),
+  ) as [string[], string[]];
+  const found = new Map(general.map(({ name, found }) => [name, found]));
+  const tools = ['docker', 'compose'].flatMap((name) => (found.get(name) ? [`${name} ${found.get(name)}`] : []));
+  const faults = Object.entries({ 'kernel: nftables': 'network', libfaketime: 'clock', disks: 'disk' });
+  const isSupported = nodeSupport.status === 'supported';
+  const works: Row[] = [
+    ['runtimes', runtimes.join(', ')],
+    ['node', `${found.get('node')}${isSupported ? ', which the simulator supports' : ''}`],
+    ['tools', tools.join(', ')],
+    ['server faults', ['process', ...faults.flatMap(([name, kind]) => (found.get(name) ? [kind] : []))].join(', ')],
+    ['servers', installed.join(', ')],
   ];
-  return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
+  const missing: Row[] = [
+    ['node', isSupported ? '' : nodeSupport.message],
+    // ftest implements delays itself, so it never needs netem.
+    ...remediesOf(general.filter(({ name }) => name !== 'kernel: netem')),
+    ['servers', absent.join(', ')],
+  ];
+  return [
+    ['Works', works],
+    ['Missing', missing],
+  ];
 }
 
-/** Merges the findings for a system's programs into one. Systems that exist only as images get none. */
-function asOne([name, programs]: readonly [string, readonly Finding[]]): readonly Finding[] {
-  const missing = programs.filter(({ found }) => found === null);
-  const otherwise = [...new Set(missing.map((each) => each.otherwise))].join('; ');
-  return programs.length === 0 ? [] : [{ name, found: missing.length === 0 ? 'installed' : null, otherwise }];
+function detailsOf({ name, runtimes, image, programs, faults }: TargetSupport, machine: Machine): readonly Section[] {
+  const usable = Object.keys(faults[0]!.refusals);
+  const refusing = (refusals: Readonly<Record<string, string | null>>, reason: string | null): string[] =>
+    usable.filter((runtime) => refusals[runtime] === reason);
+  const inRuntimes = (some: readonly string[]): string => (some.length < usable.length ? `in ${some.join(', ')}` : '');
+  // The JSON value "any, at a moment" is stable, so only its display text is reworded.
+  const rows = faults.map(({ nemesis, refusals }) => ({
+    nemesis: nemesis.replace('any, at a moment', 'triggers'),
+    refusals,
+  }));
+  const supported = rows.flatMap(({ nemesis, refusals }): Row[] => {
+    const some = refusing(refusals, null);
+    return some.length === 0 ? [] : [[nemesis, `faults ${inRuntimes(some)}`.trimEnd()]];
+  });
+  const refused = rows.flatMap(({ nemesis, refusals }) =>
+    [...new Set(Object.values(refusals))].flatMap((reason): Row[] =>
+      reason === null ? [] : [[nemesis, [inRuntimes(refusing(refusals, reason)), reason].filter(Boolean).join(': ')]],
+    ),
+  );
+  const works: Row[] = [
+    ['runtimes', usable.join(', ')],
+    ['image', image === undefined ? '' : `${image}, which Docker must have or be able to pull`],
+    ['programs', programs.flatMap(({ found }) => found ?? []).join(', ')],
+    ...grouped(supported).map(([nemeses, label]): Row => [label, nemeses]),
+  ];
+  const unusable = runtimes.filter((runtime) => !usable.includes(runtime));
+  const causes = { docker: ['docker', 'pod image', 'kernel: nftables'], namespace: ['namespaces'] };
+  const needed = Object.entries(causes).flatMap(([runtime, names]) =>
+    unusable.some((each) => each === runtime) ? names : [],
+  );
+  return [
+    [`Missing for ${name}, unless you use an image`, remediesOf(programs)],
+    [
+      `Missing for --runtime ${unusable.join(', ')}`,
+      remediesOf(machine.general.filter((each) => needed.includes(each.name))),
+    ],
+    [programs.some(isMissing) ? 'Works once it is installed' : `Works for ${name}`, works],
+    ['Unsupported faults', grouped(refused)],
+  ];
 }
 
-/** Returns a table with one column per runtime, and a table of its footnotes. */
-function faultsOfRuntimes(faults: readonly NemesisRow[], runtimes: readonly string[]): readonly string[][][] {
-  const reasons = [...new Set(faults.flatMap(({ refusals }) => runtimes.flatMap((name) => refusals[name] ?? [])))];
-  const cell = (reason: string | null = null): string =>
-    reason === null ? 'yes' : `no (${reasons.indexOf(reason) + 1})`;
-  const can = faults.map(({ nemesis, refusals }) => [nemesis, ...runtimes.map((name) => cell(refusals[name]))]);
-  return [[['nemesis', ...runtimes], ...can], reasons.map((reason, index) => [`(${index + 1})`, reason])];
-}
+const isMissing = ({ found }: Finding): boolean => found === null;
 
-/** Groups refusals by reason, because there are too many systems for one column each. */
-function faultsOfSystems(faults: readonly NemesisRow[], all: readonly string[]): readonly string[][] {
-  const systems = all.filter((name) => faults.some(({ refusals }) => name in refusals));
-  const nemesesBy = new Map<string, string[]>();
-  for (const { nemesis, refusals } of faults) {
-    const reasonOf = (name: string): string | undefined => refusals[name]?.replace(` of ${name} `, ' ');
-    for (const reason of new Set(systems.flatMap((name) => reasonOf(name) ?? []))) {
-      const refusing = systems.filter((name) => reasonOf(name) === reason);
-      const sentence = `${someOf(refusing, systems)}: ${reason}`;
-      nemesesBy.set(sentence, [...(nemesesBy.get(sentence) ?? []), nemesis]);
-    }
-  }
-  const rows = [...nemesesBy].map(([sentence, nemeses]) => [nemeses.join(', '), sentence]);
-  return rows.length === 0 ? [] : [['nemesis', 'third-party systems that do not support it'], ...rows];
-}
+const remediesOf = (findings: readonly Finding[]): readonly Row[] =>
+  grouped(findings.filter(isMissing).map(({ name, otherwise }) => [name, otherwise]));
 
-/** Names a subset directly or by its complement, whichever is shorter. */
-function someOf(some: readonly string[], all: readonly string[]): string {
-  const others = all.filter((name) => !some.includes(name));
-  if (others.length >= some.length) return displayList(some);
-  return others.length === 0 ? 'all' : `all except ${displayList(others)}`;
-}
-
-const places: Readonly<Record<RuntimeName, string>> = {
-  sim: 'in the simulator',
-  process: 'in processes',
-  docker: 'in containers',
-  namespace: 'in namespaces',
-  external: 'in existing clusters',
-};
-
-/** Summarizes the available runtimes and the missing tools in one line. */
-function summaryOf(findings: readonly Finding[], runtimes: readonly RuntimeName[]): string {
-  const where = runtimes.map((name) => places[name]);
-  const all = `tests can run ${where.slice(0, -1).join(', ')}${where.length > 2 ? ',' : ''} and ${where.at(-1)}.`;
-  const missing = findings.filter(({ name, found }) => found === null && isNeeded(name)).map(({ name }) => name);
-  return missing.length === 0 ? `Nothing is missing: ${all}` : `T${all.slice(1)} Missing: ${missing.join(', ')}.`;
+/** Merges the rows that have the same text, and lists their labels. */
+function grouped(rows: readonly Row[]): readonly Row[] {
+  const labels = new Map<string, string[]>();
+  for (const [label, text] of rows) labels.set(text, [...(labels.get(text) ?? []), label]);
+  return [...labels].map(([text, all]) => [all.join(', '), text]);
 }

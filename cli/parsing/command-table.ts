@@ -145,7 +145,8 @@ export const commandTable: Readonly<Record<CommandName, CommandDefinition>> = {
   doctor: {
     summary: 'check which runtimes and faults work here',
     description:
-      'Shows which tools this machine has, which are missing, and which faults each runtime can inject. Exits with 1 if tests cannot run in containers.',
+      'Shows what works on this machine, what is missing, and how to install it. For a target, it shows the programs that it needs and the faults that each runtime can inject into it. Exits with 1 if tests cannot run in containers.',
+    arguments: [['[target]', 'a built-in target, or one from the config file']],
   },
   clean: {
     summary: 'remove leftover containers and files',

@@ -2,6 +2,8 @@
 import { execFile } from 'node:child_process';
 import { release } from 'node:os';
 import { promisify } from 'node:util';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Runtime } from '../../harness/ports.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
@@ -18,10 +20,11 @@ import { missingDiskPrerequisite } from '../../runtime/fuse-disk/prerequisites.t
 import { faketimePackage, findLibfaketime, findProgram } from '../../runtime/installed.ts';
 import { missingNamespacePrerequisite, namespaceAlternatives } from '../../runtime/namespace/prerequisites.ts';
 import { probeKernel as probeLocalKernel } from '../../runtime/namespace/runtime.ts';
+import { type NodeSupport, nodeSupportOf } from '../../runtime/node-sim/node-support.ts';
 import { isRoot } from '../../runtime/os/root.ts';
 import type { Kernel } from '../../runtime/pods/kernel.ts';
 import { findConfig } from '../config/config.ts';
-import { createRegistry } from '../registry.ts';
+import { createRegistry, fullTargetName } from '../registry.ts';
 
 /** A program or kernel feature that a runtime needs or can use. */
 export interface Finding {
@@ -45,10 +48,32 @@ export interface Machine {
   readonly faults: readonly NemesisRow[];
   /** The runtimes that work on this machine. */
   readonly runtimes: readonly RuntimeName[];
+  /** Whether the simulator can run programs on this release of Node.js. */
+  readonly nodeSupport: NodeSupport;
+  /** Present if a target was named. */
+  readonly target?: TargetSupport;
 }
 
-export async function inspectMachine(config: string | undefined): Promise<Machine> {
+/** The support for one target on this machine. */
+export interface TargetSupport {
+  readonly name: string;
+  /** The runtimes that can host the target in principle. */
+  readonly runtimes: readonly RuntimeName[];
+  /** The image that Docker pulls for it, if it is not built on this machine. */
+  readonly image?: string;
+  /** The local programs that it needs. `otherwise` has the instructions for installing each. */
+  readonly programs: readonly Finding[];
+  /** The refusals of those runtimes that work on this machine. */
+  readonly faults: readonly NemesisRow[];
+}
+
+/** Throws a BadInput if `targetName` is given and unknown. */
+export async function inspectMachine(config: string | undefined, targetName?: string): Promise<Machine> {
   const registry = createRegistry({ own: (await findConfig(config)) ?? {} });
+  const system = targetName === undefined ? undefined : registry.targets.get(fullTargetName(targetName));
+  if (targetName !== undefined && system === undefined) {
+    throw new BadInput(unknownName('target', targetName, registry.targets.keys()), { code: 'unknown-name' });
+  }
   const tools = process.platform === 'linux' ? [...Object.entries(podPrograms), ['ldd', 'libc-bin'] as const] : [];
   const programs = await Promise.all(tools.map(findNeeded));
   const docker = await findDocker();
@@ -73,10 +98,35 @@ export async function inspectMachine(config: string | undefined): Promise<Machin
   const runtimes: RuntimeName[] = ['sim', 'process'];
   if (usable) runtimes.push('docker');
   if (namespaces.kernel !== undefined) runtimes.push('namespace');
-  const faults = await findFaults(runtimes, registry);
+  const opened = new Map<RuntimeName, Runtime>();
+  for (const name of [...runtimes, 'external' as const]) opened.set(name, await registry.runtimes.get(name)!());
+  const hostsOf = (each: RegisteredSystem): readonly Host[] =>
+    runtimesFor(each).flatMap((name) => (opened.has(name) ? [[name, opened.get(name)!, each] as const] : []));
+  // Each runtime gets a column, and so does each third-party system, in its preferred available runtime.
+  const faults = findFaults([
+    ...runtimes.map((name): Host => [name, opened.get(name)!]),
+    ...containerSystems(registry).flatMap((each) =>
+      hostsOf(each)
+        .slice(0, 1)
+        .map(([, runtime]): Host => [each.name, runtime, each]),
+    ),
+  ]);
+  const source = system?.kind === 'server' ? firstPlan(system).image : undefined;
+  const target = system && {
+    name: system.name,
+    runtimes: runtimesFor(system),
+    ...(source && 'image' in source && { image: source.image }),
+    programs: system.kind === 'server' ? findPrograms(system) : [],
+    faults: findFaults(hostsOf(system)),
+  };
   const general = [...findings, ...findOfOptions()];
-  const bySystem = new Map(containerSystems(registry).map((system) => [system.name, findPrograms(system)]));
-  return { general, bySystem, faults, runtimes };
+  const bySystem = new Map(
+    containerSystems(registry).map((system) => [
+      system.name,
+      findPrograms(system).map((each) => qualified(each, system.name)),
+    ]),
+  );
+  return { general, bySystem, faults, runtimes, nodeSupport: nodeSupportOf(), ...(target && { target }) };
 }
 
 /** Containers work without these, although some faults and the namespace runtime do not. */
@@ -99,11 +149,18 @@ function findPrograms(system: ContainerSystem): readonly Finding[] {
   const { image } = firstPlan(system);
   if (image === undefined || !('programs' in image)) return [];
   return image.programs.map((program) => ({
-    name: `${system.name}: ${program.name}`,
+    name: program.name,
     found: findProgram(program.name) ?? null,
-    otherwise: `the target ${system.name} needs its image or this program: ${installInstructions(program)}`,
+    otherwise: installInstructions(program),
   }));
 }
+
+/** Names the system in the finding for one of its programs. */
+const qualified = ({ name, found, otherwise }: Finding, system: string): Finding => ({
+  name: `${system}: ${name}`,
+  found,
+  otherwise: `the target ${system} needs its image or this program: ${otherwise}`,
+});
 
 /** Finds the programs that single options need. Each is in the Debian package of the same name. */
 const findOfOptions = (): readonly Finding[] =>
@@ -199,23 +256,11 @@ const findingsOf = (kernel: Kernel): readonly Finding[] =>
     return { name: `kernel: ${name}`, found: words === undefined ? 'there' : null, otherwise };
   });
 
-/** Builds a column for each runtime, and one for each third-party system in its preferred available runtime. */
-async function findFaults(names: readonly RuntimeName[], registry: Registry): Promise<readonly NemesisRow[]> {
-  const hosts: (readonly [name: string, runtime: Runtime, system?: RegisteredSystem])[] = [];
-  const opened = new Map<RuntimeName, Runtime>();
-  for (const name of names) {
-    const runtime = (await registry.runtimes.get(name)?.()) as Runtime;
-    opened.set(name, runtime);
-    hosts.push([name, runtime]);
-  }
-  for (const system of containerSystems(registry)) {
-    const runtime = runtimesFor(system)
-      .map((name) => opened.get(name))
-      .find((each) => each !== undefined);
-    if (runtime !== undefined) hosts.push([system.name, runtime, system]);
-  }
+type Host = readonly [column: string, runtime: Runtime, system?: RegisteredSystem];
+
+function findFaults(hosts: readonly Host[]): readonly NemesisRow[] {
   const moments = hosts.map(([host, runtime, system]) => {
-    const none = system === undefined ? null : 'it has no triggers';
+    const none = system === undefined || system.kind === 'state-machine' ? null : 'it has no triggers';
     return [host, runtime.refusesMoments ?? none] as const;
   });
   return [
