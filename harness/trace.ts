@@ -1,5 +1,5 @@
 /** An observer of every simulator step. All times are in nanoseconds since the run began. */
-import type { Message } from '../protocol/message.ts';
+import type { Body, Message } from '../protocol/message.ts';
 import type { Description, Effect, Event } from '../protocol/node.ts';
 
 /** The outcome of an in-flight message. A delayed message is reported as sent again. */
@@ -13,6 +13,10 @@ export interface Trace {
    * immutable. The description may be a live object, so it must be read immediately.
    */
   stepped(atNs: number, node: string, event: Event, effects: readonly Effect[], description: Description): void;
+  /** Called when a node hands a message to the network, if the network may drop it before `left`. */
+  sent?(message: Message): void;
+  /** Called when a client accepts a reply to the op with this history index. */
+  answered?(atNs: number, invocation: number, reply: Body): void;
   /** Called when a message between nodes is sent. `dueNs` is its arrival time, or Infinity if a later step decides. */
   left(atNs: number, message: Message, dueNs: number): void;
   /** Called when the message is no longer in flight. `dueNs` distinguishes it from its duplicates. */

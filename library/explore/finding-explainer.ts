@@ -19,6 +19,8 @@ const eventsInTerminal = 70;
 /** For a long trace of a symptom of a broken invariant, which is a finding with a trace of its own. */
 const eventsOfSymptom = 40;
 const eventsInFile = 5000;
+/** Values in the file may be this many times as long as in the terminal. */
+const scaleInFile = 50;
 
 export interface Explanation {
   /** The events that led to the violation. */
@@ -60,7 +62,12 @@ export class FindingExplainer implements Explainer {
     const usual = traceOfRun(run, eventsInTerminal);
     const { lines, omitted } = isSymptom && usual.omitted > 0 ? traceOfRun(run, eventsOfSymptom) : usual;
     const states = describeStates(run.log, run.past);
-    const file = stored.writeTrace(`${[...traceOfRun(run, eventsInFile).lines, '', ...states].join('\n').trimEnd()}\n`);
+    const whole = [
+      ...traceOfRun(run, eventsInFile, scaleInFile).lines,
+      '',
+      ...describeStates(run.log, run.past, scaleInFile),
+    ];
+    const file = stored.writeTrace(`${whole.join('\n').trimEnd()}\n`);
     const rest = omitted === 0 ? [] : [`This omits ${plural(omitted, 'event')}. A longer trace is in ${file}`];
     this.explanation = { trace: [...lines, ...rest], states };
     const headline = { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };

@@ -40,17 +40,13 @@ export function causalPastOf(results: CheckedResults, history: Lines, log: reado
   const { lines = [], endNs } = evidenceExtent(results, history) ?? {};
   const shown = new Set(lines);
   const ops = readSpans(history).filter(({ index, completion = index }) => shown.has(index) || shown.has(completion));
-  const steps = log.filter(isStep);
   const broken = log.find((entry) => entry.is === 'broken');
   const lastLine = ops.reduce((last, { index, completion = index }) => Math.max(last, completion), -1);
   const lastPosition = ops.length > 0 ? lastLine : broken && positionOf(broken);
   const end = endNs === undefined || lastPosition === undefined ? Number.POSITIVE_INFINITY : lastPosition;
 
-  const replies = ops.map((op) =>
-    steps.findLast(
-      (step) => isDuring(op, step) && step.effects.some((each) => each.type === 'send' && each.to === clientOf(op)),
-    ),
-  );
+  const answers = log.filter((entry) => entry.is === 'answer');
+  const replies = ops.map((op) => answers.find((each) => each.invocation === op.index && isDuring(op, each))?.sentBy);
   const anchors = replies.filter((step) => step !== undefined);
   const roots: NodeStep[] = [];
   if (broken !== undefined && positionOf(broken) <= end) {

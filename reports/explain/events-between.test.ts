@@ -34,3 +34,17 @@ test('lists a new leader after a fault in the same instant', () => {
     '3.000 s: n1 becomes leader in term 4',
   ]);
 });
+
+test('omits the effects of a heal in the instant of the last response', () => {
+  const ops = [0, 1, 2, 3].map((index) => lines.op(index));
+  const heal = { index: 4, time: 4e9 + 1, process: 'nemesis', type: 'info', f: 'phase', value: 'heal' };
+  const changes = [{ ...change, time: 4e9, node: 'n1' }];
+  expect(eventsBetween(failure, [], changes, lines)).toHaveLength(1);
+  expect(eventsBetween(failure, [], changes, linesOf([...ops, heal]))).toEqual([]);
+});
+
+test('does not say that a leader that resumes becomes the leader', () => {
+  const paused = { ...change, role: 'paused', primary: false };
+  const changes = [change, paused, change].map((each, i) => ({ ...each, node: 'n1', time: 1.5e9 + i * 1e9 }));
+  expect(eventsBetween(failure, [], changes, lines)).toEqual([]);
+});

@@ -3,10 +3,8 @@ import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { displayText, displayTime } from '../../history/display.ts';
 import type { FaultWindow } from './fault-windows.ts';
+import { certainUntilNs, describePromotion, instantNs, promotionsIn, titlesOf } from './roles.ts';
 import type { Lines } from './spans.ts';
-
-/** History entries of the same simulated instant are a few nanoseconds apart, always less than this. */
-export const instantNs = 1000;
 
 /** Only this many of the latest events are listed. */
 const eventsMax = 10;
@@ -31,9 +29,12 @@ export function eventsBetween(
     { timeNs: window.startNs, text: window.detail === '' ? window.label : `${window.label}: ${window.detail}` },
     ...(window.healed && !continues(window) ? [{ timeNs: window.endNs, text: `${window.label} ends` }] : []),
   ]);
-  const taken = changes.flatMap(({ time, node, role, term, primary }) =>
-    primary ? [{ timeNs: time, text: `${node} becomes ${role}${term > 0 ? ` in term ${term}` : ''}` }] : [],
-  );
+  const [titleOf, untilNs] = [titlesOf(changes), certainUntilNs(lines, completion)];
+  const taken = promotionsIn(changes)
+    .filter(({ time }) => fromNs < time && time <= untilNs)
+    .map((change) => ({ timeNs: change.time, text: describePromotion(change, titleOf(change)) }))
+    // In some systems every request makes a node a primary, which must not displace the faults.
+    .slice(-Math.max(eventsMax / 2, eventsMax - faults.filter(({ timeNs }) => isBetween(timeNs)).length));
   // Within one instant, sort a node's reaction after the fault that caused it.
   return [...faults.map((each) => ({ ...each, lagNs: 0 })), ...taken.map((each) => ({ ...each, lagNs: instantNs }))]
     .filter(({ timeNs }) => isBetween(timeNs))

@@ -16,12 +16,12 @@ import { haproxyId } from '../../harness/systems/haproxy.ts';
 import { cut, displayList, displayMs, displayText, displayTime, displayValue } from '../../history/display.ts';
 import { isArray, type Value, valuesEqual } from '../../history/value.ts';
 import { describeAnomaly, partsOf } from './anomaly-definitions.ts';
-import { instantNs } from './events-between.ts';
 import { describeContext, faultsWithin } from './fault-clause.ts';
 import { readFaults } from './fault-windows.ts';
 import { nodesIn } from './finding-trace.ts';
 import { missedWrite } from './missed-write.ts';
 import { describeRecentEvents, type TimeRange } from './recent-events.ts';
+import { certainUntilNs, instantNs, primariesAt, titlesOf } from './roles.ts';
 import { firstWhere, invocationOf, type Lines, readSpans, type Span } from './spans.ts';
 import { casesOf, isTransactional, violationsOf } from './verdict.ts';
 import {
@@ -88,7 +88,8 @@ export function headlineOf(judged: CheckedResults, lines: Lines): Headline | und
   const hasWindow = from !== undefined && to !== undefined;
   const context = hasWindow && windows.length > 0 && describeContext(faultsWithin(windows, from, to));
   const stretch = timeRangeOf(found, lines);
-  const before = stretch && describeRecentEvents(nodes, stretch, judged.nodeChanges ?? [], windows);
+  const certainNs = stretch && (found.timeNs ?? certainUntilNs(lines, lineAt(lines, stretch.toNs)));
+  const before = stretch && describeRecentEvents(nodes, stretch, judged.nodeChanges ?? [], windows, certainNs);
   return {
     line: `${violation.name}${named}${on}`,
     evidence: cut(displayText(evidence), evidenceMax),
@@ -335,11 +336,23 @@ function fromLinearizability(judged: CheckedResults, lines: Lines): Candidate | 
   if (clash.kind === 'never-written') return { ...common, violationKind: phantomRead, evidence, nodes };
   if (clash.kind === 'failed-write') return { ...common, violationKind: failedWriteSeen, evidence, nodes };
   const violation = kindOfOverwritten(clash, failure, judged, lines);
-  const leaders = violation === staleRead ? leadersAt(nodeChanges, lines.op(completion).time) : [];
-  const all = leaders.length === 2 ? 'both' : 'all';
-  const split =
-    leaders.length > 1 ? ` ${displayList(leaders)} ${all} believed they were the leader (split brain).` : '';
+  const split = violation === staleRead ? describeSplitBrain(nodeChanges, lines, completion) : '';
   return { ...common, violationKind: violation, evidence: `${evidence}${split}`, nodes };
+}
+
+/** The roles that only one node should have at a time, unlike a coordinator or a proposer. */
+const exclusiveRoles: ReadonlySet<string> = new Set(['leader', 'primary', 'master', 'active']);
+
+/** Returns a sentence with a leading space if several nodes claimed an exclusive role at a history line. */
+function describeSplitBrain(changes: readonly NodeChange[], lines: Lines, line: number): string {
+  const rivals = primariesAt(changes, certainUntilNs(lines, line));
+  const [title = '', ...others] = new Set(rivals.map(titlesOf(changes)));
+  if (rivals.length < 2 || others.length > 0 || !exclusiveRoles.has(title)) return '';
+  // A system that has several leaders before any fault has one for each shard.
+  const [fault] = readFaults(lines, []).windows;
+  if (fault !== undefined && primariesAt(changes, fault.startNs).length > 1) return '';
+  const all = rivals.length === 2 ? 'both' : 'all';
+  return ` ${displayList(rivals.map(({ node }) => node))} ${all} believed they were the ${title} (split brain).`;
 }
 
 /**
@@ -452,11 +465,8 @@ function finalReadsIn(lines: Lines): number {
 }
 
 /** Returns the nodes that believed they were the leader at `timeNs`. */
-function leadersAt(changes: readonly NodeChange[], timeNs: number): readonly string[] {
-  const last = new Map<string, boolean>();
-  for (const { time, node, primary } of changes) if (time <= timeNs) last.set(node, primary);
-  return [...last].flatMap(([node, primary]) => (primary ? [node] : []));
-}
+const leadersAt = (changes: readonly NodeChange[], timeNs: number): readonly string[] =>
+  primariesAt(changes, timeNs).map(({ node }) => node);
 
 /** Describes the first invariant violation, which is detected in the nodes' internal state. */
 function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lines: Lines): Candidate | undefined {

@@ -1,4 +1,5 @@
 /** A node's description as a flat map from paths to short texts, so that any two states can be compared. */
+import { cut } from '../../history/display.ts';
 import type { Description } from '../../protocol/node.ts';
 
 /** Values by path, such as `commitIndex` or `groups[1].role`. */
@@ -18,11 +19,11 @@ export const appliedName = 'applied';
 const itemsMax = 24;
 const depthMax = 4;
 const fieldsMax = 600;
-const valueMax = 100;
+const valueMax = 2000;
 
 /**
  * Formats a message, a record, or a value like JSON without the quotes of field names, in at most `most` characters. To
- * fit, it first leaves out the deepest objects, and then the end.
+ * fit, it first leaves out the deepest objects, then the ends of lists and strings, and only then the last fields.
  */
 export function compactText(value: unknown, most: number): string {
   let text = '';
@@ -30,28 +31,39 @@ export function compactText(value: unknown, most: number): string {
     text = textToDepth(value, depth, most);
     if (text.length <= most) return text;
   }
+  for (let items = most >> 2; items >= 1; items >>= 1) {
+    text = textToDepth(value, 2, most, items);
+    if (text.length <= most) return text;
+  }
   return `${text.slice(0, most - 1)}…`;
 }
 
-/** Stops soon after `most` characters. Lists do not count as a level, unless they are directly nested. */
-function textToDepth(value: unknown, depthMax: number, most: number): string {
+/**
+ * Stops soon after `most` characters. Lists do not count as a level, unless they are directly nested. Lists end after
+ * `items` items, and strings after a proportional length.
+ */
+function textToDepth(value: unknown, depthMax: number, most: number, items = most): string {
   let text = '';
   const add = (item: unknown, depth: number, isInList: boolean): void => {
     if (typeof item !== 'object' || item === null) {
-      text += typeof item === 'string' ? JSON.stringify(item.slice(0, most)) : String(item);
+      text += typeof item === 'string' ? JSON.stringify(cut(item, Math.min(most, 16 * items))) : String(item);
       return;
     }
     const isList = Symbol.iterator in item;
     text += isList ? '[' : '{';
-    let separator = '';
+    let count = 0;
     if (depth >= depthMax) text += '…';
     else {
       for (const each of isList ? (item as Iterable<unknown>) : Object.entries(item)) {
         if (text.length > most) return;
+        const separator = count++ === 0 ? '' : ', ';
+        if (isList && count > items) {
+          text += ', …';
+          break;
+        }
         const [name, field] = isList ? [undefined, each] : (each as [string, unknown]);
         text += name === undefined ? separator : `${separator}${name}: `;
         add(field, isList && !isInList ? depth : depth + 1, isList);
-        separator = ', ';
       }
     }
     text += isList ? ']' : '}';
@@ -130,7 +142,7 @@ function unlessThrown<Result>(read: () => Result): Result | undefined {
 
 /** Returns the text of a value, or undefined if its parts should get paths of their own. */
 function summaryOf(value: unknown, isDeepest: boolean): string | undefined {
-  if (isScalar(value)) return typeof value === 'string' ? value.slice(0, valueMax) : String(value);
+  if (isScalar(value)) return typeof value === 'string' ? cut(value, valueMax) : String(value);
   const { size, length = size } = value as { size?: unknown; length?: unknown };
   const isCollection = Symbol.iterator in (value as object);
   if (isCollection && !(typeof length === 'number' && length <= itemsMax)) return `${length ?? 'many'} items`;

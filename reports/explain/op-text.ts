@@ -1,4 +1,4 @@
-/** Describes an op's request and response in a trace. */
+/** Describes an op's request and response in a trace. A `scale` multiplies the limits on length. */
 import { cut, displayValue } from '../../history/display.ts';
 import { isArray, nameOf, type Value, valuesEqual } from '../../history/value.ts';
 import type { Span } from './spans.ts';
@@ -12,29 +12,34 @@ const microOpsIn = ({ f }: Span, value: Value): readonly (readonly Value[])[] | 
     : undefined;
 
 /** Formats an op, as in `read of key 3` or `write 7 on key 3`. */
-function opText(f: string, key: Value | undefined, value: Value): string {
-  const what = value === null ? f : `${f} ${displayValue(value, valueMax)}`;
+function opText(f: string, key: Value | undefined, value: Value, scale: number): string {
+  const what = value === null ? f : `${f} ${displayValue(value, scale * valueMax)}`;
   return key === undefined ? what : `${what} ${value === null ? 'of' : 'on'} key ${displayValue(key, 40)}`;
 }
 
-export function describeRequest(span: Span): string {
+export function describeRequest(span: Span, scale = 1): string {
   const texts = microOpsIn(span, span.input)?.map((microOp) => {
     const [f = null, key, value = null] = microOp;
-    return isRead(microOp) ? opText('read', key, null) : opText(nameOf(f) ?? displayValue(f), key, value);
+    return isRead(microOp) ? opText('read', key, null, scale) : opText(nameOf(f) ?? displayValue(f), key, value, scale);
   });
-  return texts === undefined ? opText(span.f, span.key, span.input) : `txn (${cut(texts.join(', '), 2 * valueMax)})`;
+  return texts === undefined
+    ? opText(span.f, span.key, span.input, scale)
+    : `txn (${cut(texts.join(', '), 2 * scale * valueMax)})`;
 }
 
 /** Describes an op's outcome as a verb phrase whose subject is the request. */
-export function describeResponse(span: Span): string {
+export function describeResponse(span: Span, scale = 1): string {
   const { type, input, output, error } = span;
-  const why = error === undefined ? '' : ` (${typeof error === 'string' ? cut(error, 60) : displayValue(error, 60)})`;
+  const why =
+    error === undefined
+      ? ''
+      : ` (${typeof error === 'string' ? cut(error, scale * 60) : displayValue(error, scale * 60)})`;
   if (type === 'info') return `has an unknown outcome${why}`;
   if (type !== 'ok') return `${type === 'refused' ? 'is refused' : 'fails'}${why}`;
   const reads = microOpsIn(span, output)
     ?.filter(isRead)
-    .map(([, key = null, value = null]) => `${displayValue(value, valueMax)} for key ${displayValue(key, 40)}`);
+    .map(([, key = null, value = null]) => `${displayValue(value, scale * valueMax)} for key ${displayValue(key, 40)}`);
   if (reads !== undefined)
-    return `returns ${reads.length === 0 ? 'ok' : cut([...new Set(reads)].join(', '), 2 * valueMax)}`;
-  return `returns ${input !== null && valuesEqual(input, output) ? 'ok' : displayValue(output, valueMax)}`;
+    return `returns ${reads.length === 0 ? 'ok' : cut([...new Set(reads)].join(', '), 2 * scale * valueMax)}`;
+  return `returns ${input !== null && valuesEqual(input, output) ? 'ok' : displayValue(output, scale * valueMax)}`;
 }

@@ -38,7 +38,20 @@ test("names the most recently healed fault, unless a node's clause covers it", (
   const kill = { f: 'kill', label: 'kill n2', nodes: ['n2'], healed: true, endNs: 9.95e9 };
   const windows = [partition, kill, { ...partition, endNs: 11e9 }];
   expect(describeRecentEvents(['n2'], stretch, changesOf('9000 n2 down, 9950 n2 follower'), windows)).toMatch(
-    /^The partition .* 80 ms [^;]*; n2 .* 50 ms [^;]*$/,
+    /, the partition .* 80 ms [^;]*; n2 .* 50 ms [^;]*$/,
   );
   expect(describeRecentEvents(['n2'], stretch, [], windows)).toMatch(/^[^;]*"kill n2" .* 50 ms [^;]*$/);
+});
+
+test('calls a primary by its role only if the role implies it', () => {
+  const flips = (role, ...times) => times.map((ms, i) => ({ time: ms * 1e6, node: 'n2', role, primary: i % 2 === 1 }));
+  const sentenceOf = (changes) => describeRecentEvents(['n2'], stretch, changes, []);
+  expect(sentenceOf(flips('broker', 0, 9902))).toContain('n2 had been a primary for 98 ms');
+  expect(sentenceOf(flips('broker', 0, 9902, 9990))).toContain('n2 had stopped being a primary 10 ms earlier');
+  expect(sentenceOf([...flips('acceptor', 0), flips('proposer', 0, 9902)[1]])).toContain('been proposer for 98 ms');
+});
+
+test('says nothing about changes that may have followed the violation', () => {
+  const changes = changesOf('0 n1 follower, 9000 n2 down, 9900 n1 leader, 10000 n1 follower, 10000 n2 follower');
+  expect(describeRecentEvents(['n2'], stretch, changes, [], 10e9 - 1000)).toMatch(/\), n2 had crashed 1 s earlier\.$/);
 });

@@ -1,9 +1,9 @@
 /** Describes the restarts, leader changes, and healed faults that immediately preceded a violation. */
 import { inverses } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
-import { displayMs, displayText } from '../../history/display.ts';
-import { instantNs } from './events-between.ts';
+import { displayMs, displayText, displayTime } from '../../history/display.ts';
 import type { FaultWindow } from './fault-windows.ts';
+import { anyPrimary, instantNs, titlesOf } from './roles.ts';
 
 /** Events more than this long before the first op of a violation are unlikely to be related. */
 const recentNs = 2e9;
@@ -24,17 +24,21 @@ interface RecentEvent {
 }
 
 /**
- * Returns a sentence such as `n2 had restarted 3 ms earlier; the partition had healed 8 ms
- * earlier.`, with times measured back from `toNs`, or undefined if nothing happened. Covers `nodes` and the current
- * leaders.
+ * Returns a sentence such as `At the violation (4.100 s), the partition had healed 8 ms earlier; n2 had restarted 3 ms
+ * earlier.`, or undefined if nothing happened. Covers `nodes` and the current primaries.
+ *
+ * @param certainNs Role changes between this time and `toNs` may have followed the violation.
  */
 export function describeRecentEvents(
   nodes: readonly string[],
   { fromNs, toNs }: TimeRange,
   changes: readonly NodeChange[],
   windows: readonly FaultWindow[],
+  certainNs = toNs,
 ): string | undefined {
-  const past = changes.filter(({ time }) => time <= toNs);
+  const past = changes.filter(({ time }) => time <= certainNs);
+  const uncertain = new Set(changes.filter(({ time }) => certainNs < time && time <= toNs).map(({ node }) => node));
+  const titleOf = titlesOf(changes);
   const changesOf = (node: string): readonly NodeChange[] => past.filter((change) => change.node === node);
   const all = [...new Set(past.map(({ node }) => node))];
   // Leaders are relevant because the named nodes depend on them.
@@ -43,8 +47,8 @@ export function describeRecentEvents(
     const nodeChanges = changesOf(node);
     return [
       ...(relevant.includes(node) ? lastOutage(nodeChanges) : []),
-      ...(nodes.includes(node) ? lastStepDown(nodeChanges) : []),
-      ...currentLeadership(nodeChanges),
+      ...(nodes.includes(node) ? lastStepDown(nodeChanges, titleOf) : []),
+      ...(uncertain.has(node) ? [] : currentLeadership(nodeChanges, titleOf)),
     ];
   });
   const clauses = [...lastHealedFault(windows, toNs, relevant), ...ofNodes]
@@ -52,16 +56,25 @@ export function describeRecentEvents(
     .sort((a, b) => a.timeNs + (a.lagNs ?? 0) - (b.timeNs + (b.lagNs ?? 0)))
     .slice(-clausesMax)
     .map(({ timeNs, clause }) => clause(toNs - timeNs < instantNs ? undefined : displayMs((toNs - timeNs) / 1e6)));
-  return clauses.length === 0 ? undefined : displayText(`${clauses.join('; ').replace(/^the /, 'The ')}.`);
+  if (clauses.length === 0) return undefined;
+  return displayText(`At the violation (${displayTime(toNs)}), ${clauses.join('; ')}.`);
 }
+
+type TitleOf = (change: NodeChange) => string;
 
 const isOut = ({ role }: NodeChange): boolean => role === 'down' || role === 'paused';
 
-const ago = (age: string | undefined): string => (age === undefined ? 'at the same instant' : `${age} earlier`);
+/** Times do not order the events of one instant, so the clause for the violation's instant claims no order. */
+const clauseOf =
+  (subject: string, verb: string): RecentEvent['clause'] =>
+  (age) =>
+    age === undefined
+      ? `${subject} ${verb.replace(/^been /, 'was ')} in that instant`
+      : `${subject} had ${verb} ${age} earlier`;
 
-const done = ({ node, time }: NodeChange, what: string): RecentEvent => ({
+const done = ({ node, time }: NodeChange, verb: string): RecentEvent => ({
   timeNs: time,
-  clause: (age) => `${node} had ${what} ${ago(age)}`,
+  clause: clauseOf(node, verb),
 });
 
 function lastOutage(nodeChanges: readonly NodeChange[]): readonly RecentEvent[] {
@@ -72,20 +85,22 @@ function lastOutage(nodeChanges: readonly NodeChange[]): readonly RecentEvent[] 
   return [done(back, out.role === 'down' ? 'restarted' : 'resumed')];
 }
 
-function lastStepDown(nodeChanges: readonly NodeChange[]): readonly RecentEvent[] {
+function lastStepDown(nodeChanges: readonly NodeChange[], titleOf: TitleOf): readonly RecentEvent[] {
   const place = nodeChanges.findLastIndex(({ primary }) => primary);
-  const next = nodeChanges[place + 1];
-  return place < 0 || next === undefined || isOut(next) ? [] : [done(next, 'stepped down')];
+  const [last, next] = [nodeChanges[place], nodeChanges[place + 1]];
+  if (last === undefined || next === undefined || isOut(next)) return [];
+  return [done(next, titleOf(last) === 'leader' ? 'stepped down' : `stopped being ${titleOf(last)}`)];
 }
 
-/** Describes how long a node has been the leader, counting pauses. Ignores a node that started as the primary. */
-function currentLeadership(nodeChanges: readonly NodeChange[]): readonly RecentEvent[] {
+/** Describes how long a node has been a primary, counting pauses. Ignores a node that started as one. */
+function currentLeadership(nodeChanges: readonly NodeChange[], titleOf: TitleOf): readonly RecentEvent[] {
   const awake = nodeChanges.filter(({ role }) => role !== 'paused');
   const place = awake.findLastIndex(({ primary }) => !primary);
   const since = awake[place + 1];
   if (place < 0 || since === undefined || awake[place]?.role === 'down') return [];
+  const title = awake.slice(place + 1).every(({ role }) => role === since.role) ? titleOf(since) : anyPrimary;
   const clause = (age?: string): string =>
-    `${since.node} had ${age === undefined ? 'become leader at the same instant' : `been leader for ${age}`}`;
+    `${since.node} ${age === undefined ? `became ${title} in that instant` : `had been ${title} for ${age}`}`;
   return [{ timeNs: since.time, clause }];
 }
 
@@ -102,7 +117,8 @@ function lastHealedFault(
     .filter(({ f, nodes }) => !(isOutage(f) && nodes.some((node) => relevant.includes(node))))
     .sort((a, b) => b.endNs - a.endNs);
   if (last === undefined) return [];
-  const what = last.f === 'partition' ? 'the partition had healed' : `the fault "${last.label}" had ended`;
+  const clause =
+    last.f === 'partition' ? clauseOf('the partition', 'healed') : clauseOf(`the fault "${last.label}"`, 'ended');
   // Sort it before the nodes' reactions in the same instant.
-  return [{ timeNs: last.endNs, lagNs: -instantNs, clause: (age) => `${what} ${ago(age)}` }];
+  return [{ timeNs: last.endNs, lagNs: -instantNs, clause }];
 }

@@ -148,6 +148,70 @@ describe('the steps of nodes', () => {
     expect(finish('n2', 'n2 is wrong').text).toContain('send ask to n2 and n3 (not received by n3)');
   });
 
+  test('counts the messages to one node that had not arrived', () => {
+    const { step, finish } = cluster();
+    const [first] = step('n1', undefined, [
+      ['n2', 'ask'],
+      ['n2', 'ask'],
+      ['n3', 'ask'],
+      ['c1', 'ask'],
+    ]);
+    step('n2', first);
+    step('n2', first);
+    expect(finish('n2', 'n2 is wrong').text).toContain(
+      'send ask to n2 and n3 (1 of 2 not received by n2; not received by n3)',
+    );
+  });
+
+  test('attributes a body that two steps send to each of them in turn', () => {
+    const { log, step, finish } = cluster();
+    const body = { type: 'ask' };
+    for (const count of [1, 2]) step('n1', undefined, [], { count }, [{ type: 'send', to: 'n2', body }]);
+    const message = { src: 'n1', dest: 'n2', body };
+    log.left(5e6, message);
+    step('n2', message);
+    expect(finish('n2', 'n1 and n2 differ').text).toMatch(/send ask to n2\n.*send ask to n2 \(not received\)/s);
+  });
+
+  test('says when a message arrived if that was after the heal', () => {
+    const { log, journal, step } = cluster();
+    const [ask] = step('n1', undefined, [['n2', 'ask']]);
+    const history = History.from(nemesis(4e6, 'phase', 'heal').map((line, index) => ({ index, ...line })));
+    for (const line of history.ops()) journal.record(line);
+    step('n2', ask);
+    const past = causalPastOf({ checkers: {} }, history, log.entries);
+    const { lines } = traceOfRun({ history, log: log.entries, past, nodeIds }, 40);
+    expect(lines.join('\n')).toContain('send ask to n2 (not received until 0.005 s)');
+  });
+
+  test('follows the reply that the client accepted, not the last one', () => {
+    const { log, journal, step } = cluster();
+    const history = History.from(op(4, 'read', 3, null, 7).map((line, index) => ({ index, ...line })));
+    const replies = [7, 8].map((value) => ({
+      type: 'send',
+      to: 'c1',
+      body: { type: 'read_ok', in_reply_to: 1, value },
+    }));
+    journal.record(history.op(0));
+    step('n1', undefined, [], {}, [replies[0]]);
+    step('n2', undefined, [], {}, [replies[1]]);
+    log.answered(5e6, 0, replies[0].body);
+    journal.record(history.op(1));
+    const results = { checkers: { linearizable: checkLinearizable(history, { model: register() }) } };
+    expect(causalPastOf(results, history, log.entries).anchors.map(({ node }) => node)).toEqual(['n1']);
+  });
+
+  test('shortens long lists before it drops a field, and shows everything at a larger scale', () => {
+    const { log, step } = cluster();
+    const [ask] = step('n1', undefined, [['n2', 'ask']]);
+    Object.assign(ask.body, { entries: Array.from({ length: 100 }, (_, i) => ({ term: i })), commit: 7 });
+    step('n2', ask);
+    const history = History.from([]);
+    const run = { history, log: log.entries, past: causalPastOf({ checkers: {} }, history, log.entries), nodeIds };
+    expect(traceOfRun(run, 40).lines.at(-1)).toContain('…], commit: 7}');
+    expect(traceOfRun(run, 40, 50).lines.at(-1)).toContain('{term: 99}], commit: 7}');
+  });
+
   test('lists the writes that a crash lost, and no others', () => {
     const { log, journal, step, finish } = cluster();
     const [kept, lost] = ['kept', 'lost'].map((key) => ({ type: 'put', key, value: 1 }));

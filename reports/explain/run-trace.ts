@@ -19,8 +19,9 @@ export interface RunTrace {
  * Returns a timestamped line for each event, followed by indented details.
  *
  * @param eventsMax The usual number of events. Faults, terms, and the evidence may take up to twice as many.
+ * @param scale A factor for the limits on the length of values, which suit a terminal.
  */
-export function traceOfRun(run: TracedRun, eventsMax: number): RunTrace {
+export function traceOfRun(run: TracedRun, eventsMax: number, scale = 1): RunTrace {
   const all = eventsOf(run);
   const kept = selected(all, eventsMax);
   const width = displayTime(all.reduce((last, { atNs }) => Math.max(last, atNs), 0)).length;
@@ -34,7 +35,7 @@ export function traceOfRun(run: TracedRun, eventsMax: number): RunTrace {
   for (let i = 0; i < shown.length; i++) {
     const first = all[shown[i]!]!;
     while (i + 1 < shown.length && continues(first, all[shown[i + 1]!]!)) i++;
-    write(displayTime(first.atNs), joined(first, all[shown[i]!]!));
+    write(displayTime(first.atNs), joined(first, all[shown[i]!]!, scale));
   }
   return { lines, omitted: all.length - kept.length };
 }
@@ -43,9 +44,9 @@ export function traceOfRun(run: TracedRun, eventsMax: number): RunTrace {
 const continues = (first: TraceEvent, later: TraceEvent): boolean =>
   first.span === undefined ? first.term !== undefined && later.term !== undefined : later.span === first.span;
 
-function joined(first: TraceEvent, last: TraceEvent): readonly string[] {
-  if (first === last) return first.lines();
-  if (first.span !== undefined) return [`${first.lines()[0]} It ${describeResponse(first.span)}.`];
+function joined(first: TraceEvent, last: TraceEvent, scale: number): readonly string[] {
+  if (first === last) return first.lines(scale);
+  if (first.span !== undefined) return [`${first.lines(scale)[0]} It ${describeResponse(first.span, scale)}.`];
   return [`Terms ${first.term} to ${last.term} begin, the last at ${displayTime(last.atNs)}.`];
 }
 

@@ -9,14 +9,14 @@ const rowsMax = 16;
 const columnsMax = 7;
 const cellMax = 40;
 
-/** Returns a titled table of the fields that differ, or no lines if there are none. */
-export function describeStates(log: readonly LogEntry[], { end, steps }: CausalPast): readonly string[] {
+/** Returns a titled table of the fields that differ, or no lines if there are none. `scale` multiplies its limits. */
+export function describeStates(log: readonly LogEntry[], { end, steps }: CausalPast, scale = 1): readonly string[] {
   const broken = log.find((entry) => entry.is === 'broken' && positionOf(entry) <= end);
   const position = broken === undefined ? end : positionOf(broken);
   const last = lastSteps(log, position);
   if (last.length === 0) return [];
   const breaking = broken && last.reduce((a, b) => (b.place > a.place ? b : a));
-  const diverged = breaking && divergedStates(log, breaking);
+  const diverged = breaking && divergedStates(log, breaking, scale);
   if (diverged !== undefined) return diverged;
   const shown = last.length <= columnsMax ? last : last.filter((step) => steps.has(step)).slice(0, columnsMax);
   const isDown = ({ node, place }: NodeStep): boolean =>
@@ -33,11 +33,12 @@ export function describeStates(log: readonly LogEntry[], { end, steps }: CausalP
     `Where the nodes differ at ${displayTime(atNs)}:`,
     shown.map((step) => (isDown(step) ? `${step.node} (before its crash)` : step.node)),
     shown.map(stateAfter),
+    scale,
   );
 }
 
 /** Compares the applied state after a step with an earlier one that has the same progress but another digest. */
-function divergedStates(log: readonly LogEntry[], step: NodeStep): readonly string[] | undefined {
+function divergedStates(log: readonly LogEntry[], step: NodeStep, scale: number): readonly string[] | undefined {
   const state = stateAfter(step);
   const prefixes = step.changes.flatMap(
     ({ path }) =>
@@ -57,13 +58,18 @@ function divergedStates(log: readonly LogEntry[], step: NodeStep): readonly stri
       if (earlier.get(`${prefix}digest`) === state.get(`${prefix}digest`)) continue;
       if (changesBetween(appliedOf(earlier), appliedOf(state)).length === 0) continue;
       const titles = [other, step].map(({ node, atNs }) => `${node} at ${displayTime(atNs)}`);
-      return table(`Where the states differ after entry ${progress}:`, titles, [earlier, state].map(appliedOf));
+      return table(`Where the states differ after entry ${progress}:`, titles, [earlier, state].map(appliedOf), scale);
     }
   }
   return undefined;
 }
 
-function table(title: string, columns: readonly string[], states: readonly NodeState[]): readonly string[] {
+function table(
+  title: string,
+  columns: readonly string[],
+  states: readonly NodeState[],
+  scale: number,
+): readonly string[] {
   const depthOf = (path: string): number => path.split(/[.[]/).length;
   const paths = [...new Set(states.flatMap((state) => [...state.keys()]))]
     .filter((path) => !isHiddenField(path) && new Set(states.map((state) => state.get(path))).size > 1)
@@ -71,12 +77,14 @@ function table(title: string, columns: readonly string[], states: readonly NodeS
   if (paths.length === 0) return [];
   const rows = [
     ['', ...columns],
-    ...paths.slice(0, rowsMax).map((path) => [path, ...states.map((state) => cut(state.get(path) ?? '–', cellMax))]),
+    ...paths
+      .slice(0, scale * rowsMax)
+      .map((path) => [path, ...states.map((state) => cut(state.get(path) ?? '–', scale * cellMax))]),
   ].map((row) => row.map(displayText));
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   return [
     title,
     ...rows.map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column]!)).join('  ')}`.trimEnd()),
-    ...(paths.length > rowsMax ? [`  and ${plural(paths.length - rowsMax, 'more field')}`] : []),
+    ...(paths.length > scale * rowsMax ? [`  and ${plural(paths.length - scale * rowsMax, 'more field')}`] : []),
   ];
 }

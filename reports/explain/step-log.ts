@@ -1,7 +1,7 @@
 /** Records a simulated run in the order of its events, with each node's steps, for the trace of a shrunk finding. */
 import type { BrokenInvariant, Journal, NodeChange } from '../../harness/ports.ts';
 import type { Fate, Trace, Write } from '../../harness/trace.ts';
-import type { Message } from '../../protocol/message.ts';
+import { type Body, isClientId, type Message } from '../../protocol/message.ts';
 import type { Description, Effect, Event } from '../../protocol/node.ts';
 import { changesBetween, type FieldChange, type NodeState, StateReader } from './node-state.ts';
 
@@ -38,6 +38,7 @@ export type LogEntry =
         | { readonly is: 'change'; readonly change: NodeChange; readonly unsynced: readonly Write[] }
         | { readonly is: 'broken'; readonly broken: BrokenInvariant }
         | { readonly is: 'stored'; readonly node: string; readonly write: Write }
+        | { readonly is: 'answer'; readonly invocation: number; readonly reply: Body; readonly sentBy: NodeStep }
         | { readonly is: 'loss'; readonly message: Message; readonly fate: Fate; readonly sentBy: NodeStep | undefined }
       ));
 
@@ -52,6 +53,9 @@ export class StepLog implements Trace {
   readonly #reader = new StateReader();
   readonly #nodes = new Map<string, { step: NodeStep; state: NodeState; unsynced: Write[] }>();
   readonly #senders = new WeakMap<object, NodeStep>();
+  /** Each node's sends that have not reached the network, oldest first. Several steps may send the same body. */
+  readonly #unsent = new Map<string, { readonly to: string; readonly body: Body; readonly step: NodeStep }[]>();
+  readonly #repliers = new WeakMap<Body, NodeStep>();
   readonly #received = new WeakSet<Message>();
   /** For each link, the place of the newest step whose message has arrived. */
   readonly #newest = new Map<string, number>();
@@ -76,6 +80,7 @@ export class StepLog implements Trace {
       messagesFromMs: journal.messagesFromMs,
       trace: this,
       nodeChanged: (change) => {
+        if (change.role === 'down') this.#unsent.delete(change.node);
         const unsynced = change.role === 'down' ? (this.#nodes.get(change.node)?.unsynced.splice(0) ?? []) : [];
         this.#entries.push({ is: 'change', ...this.#at(change.time), change, unsynced: this.#isFull ? [] : unsynced });
       },
@@ -93,17 +98,31 @@ export class StepLog implements Trace {
       ...{ changes: changesBetween(before, state), role: description.role, term: description.term },
       arrival: event.type === 'message' && sentBy !== undefined ? this.#arrival(event.message, sentBy) : 'first',
     };
+    const unsent = this.#unsent.get(node) ?? [];
     for (const effect of effects) {
-      if (effect.type === 'send') this.#bodies(node).set(effect.body, step);
-      else if (isWrite(effect)) unsynced.push(effect);
+      if (isWrite(effect)) unsynced.push(effect);
+      else if (effect.type !== 'send') continue;
+      else if (isClientId(effect.to)) this.#repliers.set(effect.body, step);
+      else unsent.push({ to: effect.to, body: effect.body, step });
     }
+    this.#unsent.set(node, unsent);
     this.#nodes.set(node, { step, state, unsynced });
     this.#entries.push(step);
   }
 
+  sent(message: Message): void {
+    const unsent = this.#unsent.get(message.src) ?? [];
+    const place = unsent.findIndex(({ to, body }) => to === message.dest && body === message.body);
+    if (place >= 0) this.#senders.set(message, unsent.splice(0, place + 1)[place]!.step);
+  }
+
   left(_atNs: number, message: Message): void {
-    const step = this.#bodies(message.src).get(message.body);
-    if (step !== undefined && !this.#senders.has(message)) this.#senders.set(message, step);
+    if (!this.#senders.has(message)) this.sent(message);
+  }
+
+  answered(atNs: number, invocation: number, reply: Body): void {
+    const sentBy = this.#repliers.get(reply);
+    if (sentBy !== undefined) this.#entries.push({ is: 'answer', ...this.#at(atNs), invocation, reply, sentBy });
   }
 
   ended(atNs: number, message: Message, _dueNs: number, fate: Fate): void {
@@ -126,14 +145,6 @@ export class StepLog implements Trace {
 
   #at(atNs: number): Position {
     return { place: this.#entries.length, lines: this.#lines, atNs };
-  }
-
-  /** For each node, the last step that sent each body. Nodes may share a constant body. */
-  readonly #sent = new Map<string, WeakMap<object, NodeStep>>();
-
-  #bodies(node: string): WeakMap<object, NodeStep> {
-    if (!this.#sent.has(node)) this.#sent.set(node, new WeakMap());
-    return this.#sent.get(node)!;
   }
 
   #arrival(message: Message, { place }: NodeStep): NodeStep['arrival'] {

@@ -6,9 +6,10 @@ import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
 import { cut, displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { valuesEqual } from '../../history/value.ts';
-import type { Message } from '../../protocol/message.ts';
 import { type CausalPast, clientOf, isDuring, positionOf } from './causal-past.ts';
+import { type Receipt, receiptsOf } from './deliveries.ts';
 import { describeRequest, describeResponse } from './op-text.ts';
+import { anyPrimary, describePromotion, promotionsIn, titlesOf } from './roles.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
 import { isWrite, type LogEntry, type NodeStep } from './step-log.ts';
 import {
@@ -37,7 +38,7 @@ export interface TraceEvent {
   readonly position: number;
   readonly atNs: number;
   /** Returns the event's sentence, followed by its details. Most events are never shown. */
-  lines(): readonly string[];
+  lines(scale: number): readonly string[];
   readonly weight: number;
   /** Only the last few events of a kind keep their priority. */
   readonly kind?: string;
@@ -62,8 +63,15 @@ export function eventsOf(run: TracedRun): readonly TraceEvent[] {
   const [heal, finalReads] = [lineOf('heal'), lineOf('final-reads')];
   const evidence = new Set(past.ops.map(({ index }) => index));
   // The ops between these phases are probes of recovery.
-  const spans = readSpans(history).filter(({ index }) => evidence.has(index) || index < heal || index > finalReads);
-  const causes = [...opEvents(spans, past.ops), ...stepEvents(past, run.log)];
+  const all = readSpans(history);
+  const spans = all.filter(({ index }) => evidence.has(index) || index < heal || index > finalReads);
+  // If the evidence needs the whole run, most messages arrive in the end, but too late to matter.
+  const deadlines = [
+    heal,
+    ...nemesis.flatMap(({ f, index }, i) => (f === 'in-order' && i % 2 === 0 ? index : [])),
+    past.ops.reduce((last, { index, completion = index }) => Math.max(last, completion), -1),
+  ];
+  const causes = [...opEvents(spans, past.ops), ...stepEvents(past, receiptsOf(run.log, all, past.end, deadlines))];
   // Every run ends with a heal. Omit it unless something relevant follows.
   const needed = causes.reduce((last, { position }) => Math.max(last, position), heal - 1);
   const end = past.end < Number.POSITIVE_INFINITY || past.ops.length === 0 ? past.end : needed;
@@ -112,6 +120,11 @@ function clockEvents({ steps = [], log }: TracedRun): readonly TraceEvent[] {
 function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
   const events: TraceEvent[] = [];
   const last = new Map<string, NodeChange>();
+  const changes = log.flatMap((entry) => (entry.is === 'change' ? entry.change : []));
+  const [titleOf, promotions] = [titlesOf(changes), new Set(promotionsIn(changes))];
+  const received = new Set(
+    log.flatMap((entry) => (entry.is === 'step' && entry.event.type === 'message' ? entry.event.message : [])),
+  );
   let highestTerm = 0;
   for (const entry of log) {
     const tell = (sentence: string, more: Partial<TraceEvent> = {}): void =>
@@ -129,7 +142,8 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
       // A fault explains why messages are cut off or find their receiver down.
       if (fate !== 'lost' && fate !== 'delayed') continue;
       const kind = `${fate} ${message.body.type}`;
-      tell(`The ${message.body.type} from ${message.src} to ${message.dest} is ${fate}.`, {
+      const the = fate === 'lost' && received.has(message) ? 'A copy of the' : 'The';
+      tell(`${the} ${message.body.type} from ${message.src} to ${message.dest} is ${fate}.`, {
         weight: weights.notable,
         kind,
       });
@@ -140,19 +154,29 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
     const before = last.get(node);
     last.set(node, entry.change);
     if (role === 'down') {
-      const lost = cut(entry.unsynced.map(describeWrite).join('; '), 400);
+      const lost = (scale: number): string =>
+        cut(entry.unsynced.map((write) => describeWrite(write, scale)).join('; '), scale * 400);
       const previous = log[entry.place - 1];
       const isInStep = previous?.is === 'step' && previous.node === node && previous.atNs === entry.atNs;
       const crashes = `${node} crashes${isInStep ? ', possibly before the last effects of that step' : ''}`;
-      tell(lost === '' ? `${crashes}.` : `${crashes}. These writes were not durable: ${lost}.`);
+      const lines = (scale: number): string[] => [`${crashes}. These writes were not durable: ${lost(scale)}.`];
+      tell(`${crashes}.`, entry.unsynced.length === 0 ? {} : { lines });
       continue;
     }
     const toldBy = log[entry.place - 1];
     if (before?.role === 'down') tell(`${node} restarts.`, { toldBy });
-    if (primary && before === undefined) tell(`${node} starts as ${role}.`);
-    else if (primary && (!before?.primary || term > highestTerm))
-      tell(`${node} ${before?.primary ? 'is' : 'becomes'} ${role}${term > 0 ? ` in term ${term}` : ''}.`);
-    else if (term > highestTerm) tell(`Term ${term} begins on ${node}.`, { term, toldBy });
+    const title = titleOf(entry.change);
+    const isPromoted = promotions.has(entry.change);
+    if (primary && before === undefined) tell(`${node} starts as ${title}.`);
+    else if (isPromoted && title !== anyPrimary) tell(`${describePromotion(entry.change, title)}.`);
+    else {
+      // In some systems every request makes a node a primary.
+      const often = { weight: weights.notable, kind: 'primary', toldBy };
+      if (term > highestTerm) tell(`Term ${term} begins on ${node}.`, { term, toldBy });
+      if (isPromoted) tell(`${describePromotion(entry.change, title)}.`, often);
+      else if (!primary && before?.primary && titleOf(before) === anyPrimary)
+        tell(`${node} stops being ${anyPrimary}.`, often);
+    }
     highestTerm = Math.max(highestTerm, term);
   }
   return events;
@@ -161,13 +185,10 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
 /** How many messages to follow back from a step at which the violation shows. */
 const chainMax = 5;
 
-function stepEvents({ steps, anchors, ops, end }: CausalPast, log: readonly LogEntry[]): readonly TraceEvent[] {
-  const receipts = new Map<NodeStep | undefined, Message[]>();
-  for (const entry of log) {
-    if (entry.is !== 'step' || entry.event.type !== 'message' || entry.sentBy === undefined) continue;
-    if (positionOf(entry) <= end)
-      receipts.set(entry.sentBy, [...(receipts.get(entry.sentBy) ?? []), entry.event.message]);
-  }
+function stepEvents(
+  { steps, anchors, ops, end }: CausalPast,
+  receipts: ReadonlyMap<NodeStep, readonly Receipt[]>,
+): readonly TraceEvent[] {
   const near = new Set<NodeStep>();
   for (const anchor of anchors) {
     for (let [step, i] = [anchor.sentBy, 0]; step !== undefined && i < chainMax; step = step.sentBy, i++)
@@ -181,7 +202,7 @@ function stepEvents({ steps, anchors, ops, end }: CausalPast, log: readonly LogE
     const common = {
       position: positionOf(step),
       atNs: step.atNs,
-      lines: () => describeStep(step, receipts.get(step) ?? []),
+      lines: (scale: number) => describeStep(step, receipts.get(step) ?? [], scale),
       step,
     };
     if (anchors.includes(step)) return { ...common, weight: weights.always };
@@ -192,10 +213,10 @@ function stepEvents({ steps, anchors, ops, end }: CausalPast, log: readonly LogE
   });
 }
 
-function describeStep(step: NodeStep, received: readonly Message[]): readonly string[] {
-  const changes = step.previous === undefined ? '' : describeChanges(step.changes);
+function describeStep(step: NodeStep, receipts: readonly Receipt[], scale: number): readonly string[] {
+  const changes = step.previous === undefined ? '' : describeChanges(step.changes, scale);
   const since = step.event.type === 'start' && changes !== '' ? 'since the crash: ' : '';
-  return [describeEvent(step), `${since}${changes}`, describeEffects(step.effects, received)].filter(
+  return [describeEvent(step, scale), `${since}${changes}`, describeEffects(step.effects, receipts, scale)].filter(
     (line) => line !== '',
   );
 }
@@ -225,11 +246,11 @@ function opEvents(spans: readonly Span[], evidence: readonly Span[]): readonly T
     const priority = evidence.some((op) => op.index === index)
       ? { weight: weights.always }
       : { weight: isOnKey ? weights.notable : weights.routine, kind: `${span.f} ${span.type} ${isOnKey}` };
-    const asked = (): string[] => [`Process ${process} → ${node}: ${describeRequest(span)}.`];
+    const asked = (scale: number): string[] => [`Process ${process} → ${node}: ${describeRequest(span, scale)}.`];
     const question = { position: index, atNs: startNs, lines: asked, span, ...priority };
     if (completion === undefined || endNs === undefined) return [question];
-    const answered = (): string[] => [
-      `Process ${process}'s request to ${node} from ${displayTime(startNs)} ${describeResponse(span)}.`,
+    const answered = (scale: number): string[] => [
+      `Process ${process}'s request to ${node} from ${displayTime(startNs)} ${describeResponse(span, scale)}.`,
     ];
     return [question, { ...question, position: completion, atNs: endNs, lines: answered }];
   });

@@ -183,6 +183,7 @@ class Simulation implements SimulationCallbacks {
   readonly #nodeChanges: NodeChange[] = [];
   readonly #lastRole: string[];
   readonly #lastTerm: number[];
+  readonly #lastPrimary: boolean[];
   readonly #descriptions: (Description | undefined)[];
   readonly #monitors: readonly Watched[];
   readonly #brokenInvariants: BrokenInvariant[] = [];
@@ -259,6 +260,7 @@ class Simulation implements SimulationCallbacks {
     }
     this.#lastRole = test.nodeIds.map(() => 'down');
     this.#lastTerm = test.nodeIds.map(() => 0);
+    this.#lastPrimary = test.nodeIds.map(() => false);
     this.#descriptions = test.nodeIds.map(() => undefined);
     this.#monitors = system.invariants.map(({ name, monitor }) => ({
       name,
@@ -570,6 +572,7 @@ class Simulation implements SimulationCallbacks {
     if (request === undefined || reply.body.in_reply_to !== request.message.body.msg_id) return;
     this.#requests.delete(reply.client);
     const { process, index } = request.op;
+    this.trace?.answered?.(this.now, index, reply.body);
     const { type, value = request.op.value, error } = this.#service.outcome(request.op, reply.body);
     if (type === 'ok') this.#served = { atNs: this.now, messages: this.#messages };
     this.#completions.push({
@@ -604,6 +607,7 @@ class Simulation implements SimulationCallbacks {
     }
     const message = { src: node.id, dest: to, body };
     this.#messageLog?.left(message, node.id, to, body.type);
+    this.trace?.sent?.(message);
     if (index === node.index) this.#sendOff(this.now + loopbackLatencyNs, index, index, message);
     else {
       if (++this.#messages === this.#nextSample) this.#sample(body);
@@ -652,8 +656,9 @@ class Simulation implements SimulationCallbacks {
   stepped(node: NodeHost, description: Description): void {
     const { index } = node;
     this.#descriptions[index] = description;
-    if (description.role !== this.#lastRole[index] || description.term !== this.#lastTerm[index]) {
-      this.#noteChange(node, description.role, description.term, description.primary);
+    const { role, term, primary } = description;
+    if (role !== this.#lastRole[index] || term !== this.#lastTerm[index] || primary !== this.#lastPrimary[index]) {
+      this.#noteChange(node, role, term, primary);
     }
     // A replacement machine takes no part in the protocol, so the invariants treat its node as down.
     if (node.isStandIn) {
@@ -688,6 +693,7 @@ class Simulation implements SimulationCallbacks {
   #noteChange(node: NodeHost, role: string, term: number, primary: boolean): void {
     this.#lastRole[node.index] = role;
     this.#lastTerm[node.index] = term;
+    this.#lastPrimary[node.index] = primary;
     const change = { time: this.now, node: node.id, role, term, primary };
     this.#nodeChanges.push(change);
     this.#session.journal.nodeChanged?.(change);
@@ -767,6 +773,9 @@ class Simulation implements SimulationCallbacks {
       case 'drift':
         for (const [id, partsPerMillion] of Object.entries(fault.partsPerMillion))
           this.#node(id).drift(partsPerMillion);
+        return fault;
+      // A schedule may end any-order mode without having started it.
+      case 'in-order':
         return fault;
       case 'reset-clock':
         for (const node of this.#nodes) node.resetClock();

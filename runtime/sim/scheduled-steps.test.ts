@@ -95,3 +95,8 @@ test("a schedule's additions do not change the earlier history", async () => {
   expect(JSON.parse(history[same])).toMatchObject({ time: 1.1e9, process: 2, f: 'write', value: 1000, key: 'mine' });
   expect(history.some((line) => JSON.parse(line).f === 'partition')).toBe(true);
 });
+
+test('in-order has no effect without any-order, which shrinking may have removed', async () => {
+  const { flights } = await traced({ faults: ['at 1 s in-order'] });
+  expect(flights.length).toBeGreaterThan(0);
+});

@@ -122,6 +122,7 @@ class AnyOrderRun {
   readonly #descriptions: (Description | undefined)[] = [];
   readonly #lastRole: string[] = [];
   readonly #lastTerm: number[] = [];
+  readonly #lastPrimary: boolean[] = [];
   readonly #brokenInvariants: BrokenInvariant[] = [];
 
   constructor(session: Session) {
@@ -405,9 +406,11 @@ class AnyOrderRun {
   #noteStep(index: number, description: Description): void {
     this.#descriptions[index] = description;
     const { role, term, primary } = description;
-    if (this.#lastRole[index] === role && this.#lastTerm[index] === term) return;
+    if (this.#lastRole[index] === role && this.#lastTerm[index] === term && this.#lastPrimary[index] === primary)
+      return;
     this.#lastRole[index] = role;
     this.#lastTerm[index] = term;
+    this.#lastPrimary[index] = primary;
     const node = this.#session.test.nodeIds[index] as string;
     this.#noteChange({ time: this.#now, node, role, term, primary });
   }
@@ -468,6 +471,7 @@ class AnyOrderRun {
       if (request === undefined || !isAwaited) continue;
       this.#requests.delete(dest);
       const { op } = request;
+      this.#session.journal.trace?.answered?.(this.#now, op.index, body);
       const { type, value = op.value, error } = this.#session.test.service.outcome(op, body);
       if (this.#steps instanceof RandomSteps) this.#steps.answered(src);
       this.#completions.push({
