@@ -85,7 +85,7 @@ function detailsOf({ name, runtimes, image, programs, faults }: TargetSupport, m
   );
   const works: Row[] = [
     ['runtimes', usable.join(', ')],
-    ['image', image === undefined ? '' : `${image}, which Docker must have or be able to pull`],
+    ['images', image === undefined ? '' : `Docker must have or pull the target's images, such as ${image}`],
     ['programs', programs.flatMap(({ found }) => found ?? []).join(', ')],
     ...grouped(supported).map(([nemeses, label]): Row => [label, nemeses]),
   ];
@@ -100,7 +100,7 @@ function detailsOf({ name, runtimes, image, programs, faults }: TargetSupport, m
       `Missing for --runtime ${unusable.join(', ')}`,
       remediesOf(machine.general.filter((each) => needed.includes(each.name))),
     ],
-    [programs.some(isMissing) ? 'Works once it is installed' : `Works for ${name}`, works],
+    [programs.some(isMissing) ? 'Works once it is installed' : `Works for ${name}`, usable.length > 0 ? works : []],
     ['Unsupported faults', grouped(refused)],
   ];
 }
