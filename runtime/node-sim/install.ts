@@ -12,6 +12,7 @@ import { installRefusals } from './apis/refusals.ts';
 import { installSubscriptions } from './apis/subscriptions.ts';
 import { installThreadPool } from './apis/thread-pool.ts';
 import { installWeakReferences } from './apis/weak-references.ts';
+import { installWebStorage } from './apis/web-storage.ts';
 import { nodeSupportOf, supportedReleasesAdvice } from './node-support.ts';
 import { installErrorRouting } from './private/async-resources.ts';
 import { installFetch } from './private/fetch.ts';
@@ -32,6 +33,7 @@ const installers = [
   installRandomness,
   installThreadPool,
   installWeakReferences,
+  installWebStorage,
   installZlib,
   installDns,
   installTcp,

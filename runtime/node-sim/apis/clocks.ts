@@ -58,6 +58,20 @@ function installPerformance(): void {
   const prototype = Object.getPrototypeOf(performance);
   patch(prototype, 'now', (incarnation) => uptimeNs(incarnation) / nsPerMs);
   patchValue(prototype, 'timeOrigin', (incarnation) => incarnation.stateOf(originOf));
+  // A simulated process starts in no time.
+  const timing = Object.entries(performance.nodeTiming.toJSON() as object).map(([name, value]) => [
+    name,
+    typeof value === 'number' ? 0 : value,
+  ]);
+  patchValue(prototype, 'nodeTiming', () => {
+    const entry = {
+      ...Object.fromEntries(timing),
+      loopExit: -1,
+      duration: performance.now(),
+      idleTime: performance.now(),
+    };
+    return { ...entry, uvMetricsInfo: { loopCount: 0, events: 0, eventsWaiting: 0 }, toJSON: () => entry };
+  });
   // The buffer of resource timings is shared by all nodes.
   patch(prototype, 'markResourceTiming', () => {});
   patch(prototype, 'eventLoopUtilization', () => ({ idle: performance.now(), active: 0, utilization: 0 }));

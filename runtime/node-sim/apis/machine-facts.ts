@@ -4,7 +4,7 @@ import perfHooks from 'node:perf_hooks';
 import process from 'node:process';
 import tty from 'node:tty';
 import v8 from 'node:v8';
-import { patch } from '../running.ts';
+import { patch, patchValue, type Untyped } from '../running.ts';
 import { monotonicNs } from './clocks.ts';
 
 const mebibyte = 2 ** 20;
@@ -21,6 +21,15 @@ const interfaceOf = (address: string, bits: 8 | 16): object => ({
   cidr: `${address}/${bits}`,
 });
 
+/** Copies statistics, with zero for each number and without the entries of lists. */
+const zeroed = (statistics: object): object =>
+  Object.fromEntries(
+    Object.entries(statistics).map(([name, value]) => [
+      name,
+      Array.isArray(value) ? [] : typeof value === 'number' ? 0 : value,
+    ]),
+  );
+
 export function installMachineFacts(): void {
   patch(os, 'hostname', ({ machine }) => machine.id);
   patch(os, 'networkInterfaces', ({ machine }) => ({
@@ -29,6 +38,8 @@ export function installMachineFacts(): void {
   }));
   patch(os, 'uptime', (incarnation) => monotonicNs(incarnation) / 1e9);
   patch(os, 'availableParallelism', () => 1);
+  const { Navigator } = globalThis as Untyped;
+  if (Navigator) patchValue(Navigator.prototype, 'hardwareConcurrency', () => os.availableParallelism());
   patch(os, 'cpus', () => [{ model: 'simulated', speed: 3000, times: { user: 0, nice: 0, sys: 0, idle: 0, irq: 0 } }]);
   patch(os, 'loadavg', () => [0, 0, 0]);
   patch(os, 'totalmem', () => 4096 * mebibyte);
@@ -52,6 +63,22 @@ export function installMachineFacts(): void {
   const heap = { used_heap_size: memory.heapUsed, total_heap_size: memory.heapTotal, heap_size_limit: 2048 * mebibyte };
   const heapFields = Object.keys(v8.getHeapStatistics()).map((name) => [name, 0]);
   patch(v8, 'getHeapStatistics', () => ({ ...Object.fromEntries(heapFields), ...heap }));
+  const spaces = v8.getHeapSpaceStatistics().map(({ space_name }) => space_name);
+  patch(v8, 'getHeapSpaceStatistics', () =>
+    spaces.map((name) => {
+      const [size, used] = name === 'old_space' ? [memory.heapTotal, memory.heapUsed] : [0, 0];
+      return {
+        space_name: name,
+        space_size: size,
+        space_used_size: used,
+        space_available_size: size - used,
+        physical_space_size: size,
+      };
+    }),
+  );
+  for (const name of ['getHeapCodeStatistics', 'getCppHeapStatistics'].filter((each) => each in v8)) {
+    const real = patch(v8, name, (_, ...args) => zeroed(real(...args)));
+  }
   patch(v8, 'setFlagsFromString', () => {});
   patch(perfHooks, 'monitorEventLoopDelay', () =>
     Object.assign(perfHooks.createHistogram(), { enable: () => true, disable: () => true }),

@@ -1,10 +1,12 @@
 /** The APIs that cannot be simulated. Many programs load them without calling them, so only a call ends the run. */
 import childProcess from 'node:child_process';
 import cluster from 'node:cluster';
+import crypto from 'node:crypto';
 import fs from 'node:fs';
 import net from 'node:net';
 import perfHooks from 'node:perf_hooks';
 import process from 'node:process';
+import tls from 'node:tls';
 import v8 from 'node:v8';
 import vm from 'node:vm';
 import threads from 'node:worker_threads';
@@ -13,6 +15,8 @@ import { patch, type Untyped } from '../running.ts';
 
 const namesIn = (owner: object, isWanted: (name: string) => boolean): string =>
   Object.keys(owner).filter(isWanted).join(' ');
+
+const { locks } = threads as Untyped;
 
 const refused: readonly (readonly [prefix: string, owner: object, names: string])[] = [
   ['child_process.', childProcess, 'exec execFile execFileSync execSync fork spawn spawnSync'],
@@ -34,6 +38,10 @@ const refused: readonly (readonly [prefix: string, owner: object, names: string]
   ['perf_hooks.', perfHooks, namesIn(perfHooks, (name) => name === 'createSlidingWindowHistogram')],
   ['worker_threads.', threads, namesIn(threads, (name) => name === 'postMessageToThread')],
   ['net.', net, namesIn(net, (name) => name === 'BoundSocket')],
+  ['locks.', locks && Object.getPrototypeOf(locks), locks ? 'request query' : ''],
+  // These would change a setting of all nodes, and of all later runs.
+  ['crypto.', crypto, namesIn(crypto, (name) => name === 'setFips' || name === 'setEngine')],
+  ['tls.', tls, namesIn(tls, (name) => name === 'setDefaultCACertificates')],
 ];
 
 export function installRefusals(): void {

@@ -105,16 +105,66 @@ export class FileHandle extends EventEmitter {
   }
 }
 
+/** Returns a promise of the result, or passes the result to a callback if there is one. */
+function deliver(act: () => unknown, callback?: Untyped): unknown {
+  const result = new Promise((resolve) => resolve(act()));
+  if (callback === undefined) return result;
+  return void result.then(
+    (value) => process.nextTick(callback, null, value),
+    (error) => process.nextTick(callback, error),
+  );
+}
+
 /** A `Dir` over entries that have already been read. */
-export function dirOf(path: string, entries: Dirent[]): object {
-  const either = (act: () => unknown) => (callback?: Untyped) =>
-    callback === undefined ? Promise.resolve(act()) : process.nextTick(callback, null, act());
-  const readSync = (): Dirent | null => entries.shift() ?? null;
-  const closeSync = (): void => {};
-  return {
-    ...{ path, readSync, closeSync, read: either(readSync), close: either(closeSync) },
-    async *[Symbol.asyncIterator]() {
-      yield* entries.splice(0);
-    },
-  };
+export class Dir {
+  readonly path: string;
+  /** Undefined once the handle is closed. */
+  #entries: Dirent[] | undefined;
+
+  constructor(path: string, entries: Dirent[]) {
+    this.path = path;
+    this.#entries = entries;
+  }
+
+  #remaining(): Dirent[] {
+    if (this.#entries !== undefined) return this.#entries;
+    throw Object.assign(new Error('Directory handle was closed'), { code: 'ERR_DIR_CLOSED' });
+  }
+
+  readSync(): Dirent | null {
+    return this.#remaining().shift() ?? null;
+  }
+
+  closeSync(): void {
+    this.#remaining();
+    this.#entries = undefined;
+  }
+
+  read(callback?: unknown): unknown {
+    return deliver(() => this.readSync(), callback);
+  }
+
+  close(callback?: unknown): unknown {
+    return deliver(() => this.closeSync(), callback);
+  }
+
+  async *entries(): AsyncGenerator<Dirent> {
+    try {
+      for (let entry = this.readSync(); entry !== null; entry = this.readSync()) yield entry;
+    } finally {
+      this.closeSync();
+    }
+  }
+
+  [Symbol.asyncIterator](): AsyncGenerator<Dirent> {
+    return this.entries();
+  }
+
+  [Symbol.dispose](): void {
+    this.#entries = undefined;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#entries = undefined;
+  }
 }

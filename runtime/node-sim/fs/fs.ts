@@ -7,7 +7,7 @@ import { refuse } from '../escapes.ts';
 import type { Incarnation } from '../incarnation.ts';
 import type { Program } from '../programs/program.ts';
 import type { Untyped } from '../running.ts';
-import { dirOf, FileHandle, type Run } from './file-handle.ts';
+import { Dir, FileHandle, type Run } from './file-handle.ts';
 import { type Operation, operationsOf, optionsOf, rangeOf, type Steps } from './operations.ts';
 import { SystemCalls, textOf } from './system-calls.ts';
 
@@ -40,7 +40,7 @@ class Driver {
     this.calls = new SystemCalls(program);
     const operations = operationsOf(this.calls);
     const opendir: Operation = (path, options) =>
-      dirOf(textOf(path), operations.readdir?.(path, { ...options, withFileTypes: true }) as []);
+      new Dir(textOf(path), operations.readdir?.(path, { ...options, withFileTypes: true }) as []);
     this.operations = { ...operations, opendir };
   }
 
@@ -181,6 +181,7 @@ export function fsOf(incarnation: Incarnation): typeof realFs {
     fs[`${name}Sync`] = (...args: unknown[]) => driver.runSync(name, args);
   }
   addPromises(fs, driver);
+  fs.Dir = Dir;
   for (const name of ['realpath', 'realpathSync']) fs[name].native = fs[name];
   fs.existsSync = (path: unknown): boolean => {
     try {

@@ -8,7 +8,7 @@ import { type Attributes, File, FileError, Folder } from '../../fuse-disk/disk.t
 import type { Untyped } from '../running.ts';
 import { contentOf } from './machine-disk.ts';
 import { nativePathOf } from './paths.ts';
-import { direntOf, statsOf } from './stats.ts';
+import { direntOf, fileSystemStatsOf, statsOf } from './stats.ts';
 import { flagsOf, type Path, type SystemCalls, systemError, textOf } from './system-calls.ts';
 
 /** `sync` precedes a call that waits for the disk. An asynchronous call waits for a promise, and gets its value. */
@@ -45,6 +45,18 @@ export function rangeOf(buffer: unknown, first?: Untyped, second?: number, third
 
 const millisecondsOf = (time: Date | number | string): number => (time instanceof Date ? +time : 1000 * Number(time));
 
+type Change = (old: Attributes, ...args: Untyped[]) => Partial<Attributes>;
+
+const newOwner: Change = (old, uid, gid) => ({ uid: uid === -1 ? old.uid : uid, gid: gid === -1 ? old.gid : gid });
+
+const newTimes: Change = (_, read, changed) => ({ readMs: millisecondsOf(read), changedMs: millisecondsOf(changed) });
+
+/** Applies the `encoding` option to a name or a path that an operation returns. */
+function encoded(name: string, options: unknown): string | Buffer {
+  const { encoding } = optionsOf(options);
+  return encoding === 'buffer' ? Buffer.from(name) : Buffer.from(name).toString(encoding ?? 'utf8');
+}
+
 /** An operation is a plain function if it needs only one system call. */
 export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operation>> {
   const stat = (syscall: string, followsLast: boolean) => (target: Path | number, options?: Untyped) => {
@@ -57,17 +69,14 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     }
   };
   const change =
-    (syscall: string, attributesOf: (old: Attributes, ...args: Untyped[]) => Partial<Attributes>) =>
+    (syscall: string, attributesOf: Change, followsLast = true) =>
     (target: Path | number, ...args: unknown[]): void => {
-      const { attributes } = calls.inode(syscall, target);
+      const { attributes } = calls.inode(syscall, target, followsLast);
       Object.assign(attributes, attributesOf(attributes, ...args));
     };
   const chmod = change('chmod', (old, mode) => ({ mode: (old.mode & constants.S_IFMT) | modeOf(mode) }));
-  const chown = change('chown', (_, uid, gid) => ({ uid, gid }));
-  const utimes = change('utime', (_, read, changed) => ({
-    readMs: millisecondsOf(read),
-    changedMs: millisecondsOf(changed),
-  }));
+  const chown = change('chown', newOwner);
+  const utimes = change('utime', newTimes);
 
   /** Opens and closes the file around `use`, unless it is open already. */
   function* withFile<Result>(
@@ -128,18 +137,17 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
   }
 
   function readdir(path: Path, given?: unknown, prefix = ''): (string | Buffer | Dirent)[] {
-    const { withFileTypes, recursive, encoding } = optionsOf(given);
+    const { withFileTypes, recursive } = optionsOf(given);
     const folder = textOf(path);
     const names = calls.readdir(path);
     const nodeOf = (name: string) => calls.inode('lstat', posix.join(folder, name), false);
-    const own = names.map((name) => (withFileTypes ? direntOf(nodeOf(name), name, folder) : prefix + name));
+    const own = names.map((name) =>
+      withFileTypes ? direntOf(nodeOf(name), encoded(name, given), folder) : encoded(prefix + name, given),
+    );
     const below = names
       .filter((name) => recursive && nodeOf(name) instanceof Folder)
       .flatMap((name) => readdir(posix.join(folder, name), given, `${prefix}${name}/`));
-    return [
-      ...own.map((each) => (encoding === 'buffer' && !withFileTypes ? Buffer.from(String(each)) : each)),
-      ...below,
-    ];
+    return [...own, ...below];
   }
 
   function* rm(path: Path, { force = false, recursive = false } = {}): Steps<void> {
@@ -235,25 +243,22 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     stat: stat('stat', true),
     fstat: stat('stat', true),
     lstat: stat('lstat', false),
-    statfs: () => ({
-      type: 0xef53,
-      bsize: 4096,
-      blocks: 2 ** 24,
-      bfree: 2 ** 23,
-      bavail: 2 ** 23,
-      files: 2 ** 20,
-      ffree: 2 ** 19,
-    }),
-    access: (path) => void calls.inode('access', path),
-    realpath: (path) =>
-      calls.call('realpath', [path], (resolved) => nativePathOf(calls.existing(resolved).path || '/')),
+    statfs(path, options) {
+      calls.inode('statfs', path);
+      return fileSystemStatsOf(options?.bigint);
+    },
+    access: (path, mode) => calls.access(path, mode ?? constants.F_OK),
+    realpath: (path, options) =>
+      calls.call('realpath', [path], (resolved) =>
+        encoded(nativePathOf(calls.existing(resolved).path || '/'), options),
+      ),
     readdir: (path, options) => readdir(path, options),
     mkdir: (path, options) =>
       calls.mkdir(path, modeOf((typeof options === 'object' ? options?.mode : options) ?? 0o777), options?.recursive),
-    mkdtemp(prefix) {
+    mkdtemp(prefix, options) {
       const path = textOf(prefix) + crypto.randomUUID().slice(0, 6);
       calls.mkdir(path, 0o700, false);
-      return path;
+      return encoded(path, options);
     },
     rmdir: (path, options) => (options?.recursive ? rm(path, options) : calls.rmdir(path)),
     rm,
@@ -261,7 +266,9 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     rename: (source, target) => calls.rename(source, target),
     link: (source, target) => calls.link(source, target),
     symlink: (content, target) => calls.symlink(content, target),
-    readlink: (path) => calls.readlink(path),
-    ...{ chmod, fchmod: chmod, chown, fchown: chown, lchown: chown, utimes, futimes: utimes, lutimes: utimes },
+    readlink: (path, options) => encoded(calls.readlink(path), options),
+    ...{ chmod, fchmod: chmod, chown, fchown: chown, utimes, futimes: utimes },
+    lchown: change('lchown', newOwner, false),
+    lutimes: change('lutime', newTimes, false),
   };
 }

@@ -39,7 +39,16 @@ export function statsOf(node: Node, ino: number, isBigInt = false): Stats {
   return Object.create(prototype, Object.getOwnPropertyDescriptors(fields));
 }
 
-export function direntOf(node: Node, name: string, parentPath: string): Dirent {
+const fileSystem: Readonly<Record<string, number>> = {
+  ...{ type: 0xef53, bsize: blockBytes, frsize: blockBytes },
+  ...{ blocks: 2 ** 24, bfree: 2 ** 23, bavail: 2 ** 23, files: 2 ** 20, ffree: 2 ** 19 },
+};
+
+/** The result of `statfs`, which is the same for every path. */
+export const fileSystemStatsOf = (isBigInt = false): object =>
+  Object.fromEntries(Object.entries(fileSystem).map(([name, value]) => [name, isBigInt ? BigInt(value) : value]));
+
+export function direntOf(node: Node, name: string | Buffer, parentPath: string): Dirent {
   const { UV_DIRENT_FILE, UV_DIRENT_DIR, UV_DIRENT_LINK } = constants as Untyped;
   const type = node instanceof File ? UV_DIRENT_FILE : node instanceof Folder ? UV_DIRENT_DIR : UV_DIRENT_LINK;
   return new (fs.Dirent as Untyped)(name, type, parentPath);

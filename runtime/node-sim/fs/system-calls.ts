@@ -8,7 +8,7 @@ import type { Program } from '../programs/program.ts';
 import { attributesOf, diskOf, type MachineDisk, type Place } from './machine-disk.ts';
 import { diskPathOf } from './paths.ts';
 
-const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
+const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_NOFOLLOW, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
 
 export type Path = string | Buffer | URL;
 
@@ -102,6 +102,17 @@ export class SystemCalls {
     );
   }
 
+  /** Grants what root may do, which is everything except executing a file that has no execute bit. */
+  access(target: Path, mode: number): void {
+    if (!(mode >= 0 && mode <= 7)) {
+      const message = `The value of "mode" is out of range. It must be >= 0 && <= 7. Received ${mode}`;
+      throw Object.assign(new RangeError(message), { code: 'ERR_OUT_OF_RANGE' });
+    }
+    const node = this.inode('access', target);
+    if (mode & constants.X_OK && !(node instanceof Folder || node.attributes.mode & 0o111))
+      throw systemError('EACCES', 'access', target);
+  }
+
   file(fd: number): OpenFile {
     return this.#open.get(fd) ?? fail('EBADF');
   }
@@ -128,12 +139,14 @@ export class SystemCalls {
   }
 
   #openFile(given: string, flags: number, mode: number): OpenFile {
-    const { path, folder, name, node: found } = this.machine.find(given);
+    const isExclusive = flags & O_CREAT && flags & O_EXCL;
+    const { path, folder, name, node: found } = this.machine.find(given, !(isExclusive || flags & O_NOFOLLOW));
     if (found === undefined && !(flags & O_CREAT)) fail('ENOENT');
-    if (found !== undefined && flags & O_CREAT && flags & O_EXCL) fail('EEXIST');
+    if (found !== undefined && isExclusive) fail('EEXIST');
     if (found instanceof Folder ? flags & (O_WRONLY | O_RDWR) : flags & O_DIRECTORY) {
       fail(found instanceof Folder ? 'EISDIR' : 'ENOTDIR');
     }
+    if (found instanceof Special) fail('ELOOP');
     const node =
       found ??
       this.#create(folder, name, new File(attributesOf(constants.S_IFREG | (mode & 0o777 & ~this.#program.umask))));

@@ -14,7 +14,7 @@ const exported = 'fetch FormData Headers Request Response WebSocket CloseEvent E
 
 let evaluate: Untyped;
 
-function undiciOf(incarnation: Incarnation): Untyped {
+export function undiciOf(incarnation: Incarnation): Untyped {
   const parameters = ['exports', 'require', 'module', 'globalThis'];
   evaluate ??= compileFunction(binding('natives')[name], parameters, { filename: `node:${name}` });
   const module = { exports: {} };

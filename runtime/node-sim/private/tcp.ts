@@ -17,6 +17,31 @@ const bytesOf = ({ chunk, encoding }: { chunk: string | Buffer; encoding: Buffer
 /** The outcome of a write whose socket was destroyed. Node 20 reports success. */
 const cancelled = process.versions.node.startsWith('20.') ? undefined : 'ECANCELED';
 
+/** Gives each incarnation its own connection defaults. The returned function applies them while `connect` runs. */
+function separateDefaults(): (incarnation: Incarnation, connect: () => unknown) => unknown {
+  const changedOf = (): Map<string, unknown> => new Map();
+  const settings = ['DefaultAutoSelectFamily', 'DefaultAutoSelectFamilyAttemptTimeout'].map((name) => {
+    const get = patch(net, `get${name}`, (incarnation) => incarnation.stateOf(changedOf).get(name) ?? get());
+    const set = patch(net, `set${name}`, (incarnation, value) => {
+      // The real function validates the value, and may round it.
+      const before = get();
+      set(value);
+      incarnation.stateOf(changedOf).set(name, get());
+      set(before);
+    });
+    return { name, get, set };
+  });
+  return (incarnation, connect) => {
+    const before = settings.map(({ get }) => get());
+    for (const { name, get, set } of settings) set(incarnation.stateOf(changedOf).get(name) ?? get());
+    try {
+      return connect();
+    } finally {
+      for (const [i, { set }] of settings.entries()) set(before[i]);
+    }
+  };
+}
+
 export function installTcp(): void {
   const { JSStream } = binding('js_stream');
   const sample = new JSStream();
@@ -24,6 +49,7 @@ export function installTcp(): void {
   new net.Socket({ handle: sample, manualStart: true } as object);
   const ownerKey = symbolOf(sample, 'owner_symbol');
   const Handle = defineHandle(JSStream, ownerKey);
+  const withDefaults = separateDefaults();
   const sockets = net.Socket.prototype;
   const attachHandle = symbolOf(sockets, 'kReinitializeHandle');
 
@@ -47,7 +73,7 @@ export function installTcp(): void {
     const host = first?.host ?? second;
     if (typeof host === 'string' && net.isIP(host)) incarnation.world.stateOf(linksOf).reach(incarnation, host);
     if (!this._handle) this[attachHandle]();
-    return connect.apply(this, args);
+    return withDefaults(incarnation, () => connect.apply(this, args));
   });
   // This avoids a native request for each write, and lets a write complete at once, as it does in the kernel.
   const write = patch(sockets, '_writeGeneric', function (_, isList, data, encoding, done) {

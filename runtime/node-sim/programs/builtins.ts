@@ -3,25 +3,64 @@ import { isBuiltin } from 'node:module';
 import { refuse } from '../escapes.ts';
 import { fsOf } from '../fs/fs.ts';
 import { builtin } from '../private/bindings.ts';
+import { undiciOf } from '../private/fetch.ts';
 import { runAs, type Untyped } from '../running.ts';
 import { Modules, type Provided } from './modules.ts';
 import type { Program } from './program.ts';
 
 /** Copies a module, so that a program that patches it does not affect other nodes. Accessors stay live. */
 function copyOf(real: Untyped, members: object = {}): unknown {
-  if (Object.getPrototypeOf(real) !== Object.prototype) return real;
+  if (Object.getPrototypeOf(real) !== Object.prototype && Object.keys(members).length === 0) return real;
   const descriptors = { ...Object.getOwnPropertyDescriptors(real), ...Object.getOwnPropertyDescriptors(members) };
   return Object.defineProperties({}, descriptors);
 }
 
-/** Replaces the functions and classes that would do real I/O. */
+/** Replaces the functions and classes that would do real I/O, including their static methods. */
 function refusing(program: Program, module: string, real: Untyped, names: readonly string[]): unknown {
   const refusalOf = (name: string): unknown => {
     const refusal = (): never => refuse(program, `called ${module}.${name}`);
-    return new Proxy(real[name], { apply: refusal, construct: refusal });
+    const get = (target: Untyped, key: string | symbol): unknown =>
+      typeof target[key] === 'function' && Object.hasOwn(target, key) && typeof key === 'string'
+        ? () => refuse(program, `called ${module}.${name}.${key}`)
+        : target[key];
+    return new Proxy(real[name], { apply: refusal, construct: refusal, get });
   };
   return copyOf(real, Object.fromEntries(names.filter((name) => name in real).map((name) => [name, refusalOf(name)])));
 }
+
+/** Refuses a change to these settings. Node reads them from the real module, which all nodes share. */
+function withFixed(program: Program, module: string, real: Untyped, settings: RegExp): unknown {
+  const members = {};
+  for (const name of Object.getOwnPropertyNames(real).filter((each) => settings.test(each))) {
+    const set = (value: unknown): unknown => value === real[name] || refuse(program, `set ${module}.${name}`);
+    Object.defineProperty(members, name, { get: () => real[name], set, enumerable: true, configurable: true });
+  }
+  return copyOf(real, members);
+}
+
+const functionsOf = (owner: Untyped): string[] =>
+  Object.keys(owner).filter((name) => typeof owner[name] === 'function');
+
+/** `http` also exports classes of `fetch`, of which each program has its own copy. */
+function httpOf(program: Program, real: Untyped): unknown {
+  const members: Untyped = {};
+  for (const name of ['WebSocket', 'CloseEvent'].filter((each) => each in real)) {
+    const get = (): unknown => program.stateOf(undiciOf)[name];
+    Object.defineProperty(members, name, { get, enumerable: true, configurable: true });
+  }
+  if ('setGlobalProxyFromEnv' in real) {
+    members.setGlobalProxyFromEnv = (env = process.env): unknown =>
+      env.http_proxy || env.HTTP_PROXY || env.https_proxy || env.HTTPS_PROXY
+        ? refuse(program, 'called http.setGlobalProxyFromEnv with a proxy')
+        : () => {};
+  }
+  return copyOf(real, members);
+}
+
+/** ZIP archives use the real disk and the real clock. */
+const zipNames = 'ZipFile ZipEntry ZipBuffer zipFiles createZipArchive createZipArchiveSync setMaxZipContentSize'.split(
+  ' ',
+);
 
 const adapted: Readonly<Record<string, (program: Program, real: Untyped) => unknown>> = {
   fs: (program) => program.stateOf(fsOf),
@@ -34,7 +73,17 @@ const adapted: Readonly<Record<string, (program: Program, real: Untyped) => unkn
   'inspector/promises': (program, real) => refusing(program, 'inspector', real, ['open', 'Session']),
   wasi: (program, real) => refusing(program, 'wasi', real, ['WASI']),
   sqlite: (program, real) => refusing(program, 'sqlite', real, ['DatabaseSync', 'Database']),
-  ffi: (program, real) => refusing(program, 'ffi', real, ['DynamicLibrary', 'dlopen']),
+  ffi: (program, real) => refusing(program, 'ffi', real, functionsOf(real)),
+  zlib: (program, real) => refusing(program, 'zlib', real, zipNames),
+  trace_events: (program, real) => refusing(program, 'trace_events', real, ['createTracing']),
+  timers: (program, real) => refusing(program, 'timers', real, ['active', '_unrefActive', 'enroll']),
+  v8: (program, real) =>
+    copyOf(real, {
+      promiseHooks: refusing(program, 'v8.promiseHooks', real.promiseHooks, functionsOf(real.promiseHooks)),
+    }),
+  tls: (program, real) => withFixed(program, 'tls', real, /^(?:DEFAULT|CLIENT)_/),
+  crypto: (program, real) => withFixed(program, 'crypto', real, /^fips$/),
+  http: httpOf,
   // Node reads `globalAgent` from this object itself.
   https: (_, real) => real,
 };

@@ -22,8 +22,6 @@ const shared = [
   ...['getuid', 'geteuid', 'getgid', 'getegid', 'getgroups'],
 ];
 
-const ignored = ['setuid', 'setgid', 'seteuid', 'setegid', 'setgroups', 'setSourceMapsEnabled', 'initgroups'];
-
 export interface SimulatedProcess extends EventEmitter {
   exitCode: number | string | undefined;
   emitWarning(warning: string, type: string): void;
@@ -96,7 +94,11 @@ export function processOf(program: Program): SimulatedProcess {
   if ('finalization' in realProcess)
     process.finalization = refusals('finalization', 'register registerBeforeExit unregister');
   for (const name of shared) process[name] = (realProcess as Untyped)[name];
-  for (const name of ignored) process[name] = (): void => {};
+  // File permissions are not enforced, so a program may only set the ids that it already has.
+  for (const id of ['uid', 'euid', 'gid', 'egid'].filter((each) => `set${each}` in process)) {
+    const refusal = process[`set${id}`];
+    process[`set${id}`] = (wanted: unknown): void => (wanted === process[`get${id}`]() ? undefined : refusal());
+  }
   return Object.assign(process, {
     [Symbol.toStringTag]: 'process',
     argv: [realProcess.execPath, launch.file, ...launch.args],
@@ -112,6 +114,7 @@ export function processOf(program: Program): SimulatedProcess {
     stdout: outputOf(program, 1),
     stderr: outputOf(program, 2),
     sourceMapsEnabled: false,
+    setSourceMapsEnabled(): void {},
     report: {
       ...refusals('report', 'writeReport'),
       // Libraries read the header to find out which C library the machine has.

@@ -190,3 +190,68 @@ probe('readableWebStream', async () => {
   const file = await promises.open('kept');
   return text(file.readableWebStream()).finally(() => file.close());
 });
+
+probe('modes of access', () => {
+  fs.writeFileSync('script', '', { mode: 0o700 });
+  const cases = [
+    ['kept', 6],
+    ['kept', 1],
+    ['script', 7],
+    ['seed', 1],
+    ['kept', 8],
+  ];
+  return Promise.all(cases.map((args) => failure(() => promises.access(...args), ['code', 'syscall'])));
+});
+
+probe('encodings of names', () => {
+  fs.symlinkSync('kept', 'to-kept');
+  return ['buffer', { encoding: 'hex' }].map((options) => {
+    const decoded = (name) => [typeof name, String(Buffer.from(name, 'hex'))];
+    return [
+      fs.readlinkSync('to-kept', options),
+      fs.readdirSync('filtered', options),
+      shown(decoded(fs.realpathSync('to-kept', options))),
+      shown(decoded(fs.mkdtempSync('temporary-', options))).replace(/-.{6}/, ''),
+    ];
+  });
+});
+
+probe('statfs', async () => [
+  [false, true].map((bigint) => typeof fs.statfsSync('.', { bigint }).bavail),
+  await failure(() => promises.statfs('no-such-file'), ['code', 'syscall']),
+]);
+
+probe('opening without following a link', () => {
+  const { O_NOFOLLOW, O_CREAT, O_EXCL, O_DIRECTORY } = fs.constants;
+  fs.symlinkSync('nowhere', 'dangling');
+  fs.symlinkSync('seed', 'to-seed');
+  const cases = [
+    ['to-kept', O_NOFOLLOW],
+    ['to-seed/a', O_NOFOLLOW],
+    ['to-seed', O_NOFOLLOW | O_DIRECTORY],
+    ['dangling', O_NOFOLLOW | O_CREAT],
+    ['dangling', O_CREAT | O_EXCL],
+  ];
+  return Promise.all(cases.map((args) => failure(() => fs.closeSync(fs.openSync(...args)))));
+});
+
+probe('attributes of a link', async () => {
+  const { uid } = fs.lstatSync('dangling');
+  fs.utimesSync('kept', 1, 2);
+  fs.lutimesSync('to-kept', 3, 4);
+  await promises.lchown('dangling', -1, -1);
+  return [fs.statSync('kept').mtimeMs, fs.lstatSync('to-kept').mtimeMs, fs.lstatSync('dangling').uid === uid];
+});
+
+probe('Dir', async () => {
+  const dir = fs.opendirSync('filtered');
+  const seen = [dir instanceof fs.Dir, (await promisify(dir.read).call(dir)).name, await dir.entries().next()];
+  return [...seen, await failure(() => dir.readSync()), await failure(() => dir.close())];
+});
+
+probe('umask', () => {
+  const before = process.umask('027');
+  fs.writeFileSync('masked', '');
+  fs.mkdirSync('masked-folder');
+  return [process.umask(before), ...['masked', 'masked-folder'].map((name) => fs.statSync(name).mode & 0o777)];
+});

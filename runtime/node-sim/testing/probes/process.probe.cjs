@@ -76,3 +76,68 @@ probe('observer', async () => {
     performance.getEntriesByType('mark').length,
   ];
 });
+
+probe('setting the current ids', () => [process.setgid(process.getgid()), process.setuid(process.getuid())]);
+
+probe('exception capture', async () => {
+  const captured = new Promise((resolve) => process.setUncaughtExceptionCaptureCallback(resolve));
+  setImmediate(() => {
+    throw new Error('captured');
+  });
+  const seen = [(await captured).message, process.hasUncaughtExceptionCaptureCallback()];
+  process.setUncaughtExceptionCaptureCallback(null);
+  return [...seen, process.hasUncaughtExceptionCaptureCallback()];
+});
+
+probe('heap statistics', () => {
+  const v8 = require('node:v8');
+  const spaces = v8.getHeapSpaceStatistics();
+  // The two simulated runs must agree on standard error too.
+  console.error(spaces, v8.getHeapCodeStatistics());
+  return [spaces.map((space) => [space.space_name, Object.keys(space)]), Object.keys(v8.getHeapCodeStatistics())];
+});
+
+probe('navigator', () => globalThis.navigator && navigator.hardwareConcurrency === os.availableParallelism());
+
+probe('web storage', () => {
+  if (typeof sessionStorage === 'undefined') return 'absent';
+  const seen = [typeof localStorage, sessionStorage instanceof Storage, sessionStorage.length];
+  sessionStorage.setItem('a', 1);
+  sessionStorage.b = 2;
+  seen.push(sessionStorage.a, sessionStorage.getItem('b'), Object.keys(sessionStorage).sort());
+  delete sessionStorage.a;
+  return [...seen, sessionStorage.getItem('a'), sessionStorage.key(0), 'b' in sessionStorage];
+});
+
+probe('Temporal.Now', () => {
+  if (typeof Temporal === 'undefined') return 'absent';
+  const { Now } = Temporal;
+  const local = [Now.plainDateTimeISO('UTC'), Now.plainDateISO('UTC').toPlainDateTime(Now.plainTimeISO('UTC'))];
+  const times = [Now.instant(), Now.zonedDateTimeISO(), ...local.map((each) => each.toZonedDateTime('UTC'))];
+  return times.map(({ epochMilliseconds }) => Math.abs(epochMilliseconds - Date.now()) < 60_000);
+});
+
+probe('randomUUIDv7', () => {
+  const id = require('node:crypto').randomUUIDv7?.();
+  if (id === undefined) return 'absent';
+  // The two simulated runs must agree on standard error too.
+  console.error(id);
+  const timeMs = Number.parseInt(id.replace('-', '').slice(0, 12), 16);
+  return [/^\w{8}-\w{4}-7\w{3}-[89ab]\w{3}-\w{12}$/.test(id), Math.abs(timeMs - Date.now()) < 60_000];
+});
+
+probe('connection defaults', () => {
+  const net = require('node:net');
+  const before = net.getDefaultAutoSelectFamily();
+  net.setDefaultAutoSelectFamily(false);
+  net.setDefaultAutoSelectFamilyAttemptTimeout(1);
+  const seen = [before, net.getDefaultAutoSelectFamily(), net.getDefaultAutoSelectFamilyAttemptTimeout()];
+  const lookup = (_, { all }) => seen.push(all);
+  net.connect({ host: 'localhost', port: 1, lookup }).destroy();
+  return seen;
+});
+
+probe('exports of http', () => {
+  const http = require('node:http');
+  return [http.WebSocket === globalThis.WebSocket, typeof http.setGlobalProxyFromEnv?.()];
+});
