@@ -106,7 +106,7 @@ const errorOf = ({ error = 'no error was given' }: Op): string =>
 
 /** Prefers the lines from the first one that mentions an error, because a busy node also logs other requests. */
 function quotedLines(lines: readonly LogLine[]): readonly string[] {
-  const informative = lines.map(({ text }) => text).filter(isInformative);
+  const informative = [...new Set(lines.map(({ text }) => text))].filter(isInformative);
   const first = informative.findIndex((line) => /error|exception|panic|fatal|fail|traceback/i.test(line));
   const quoted = first < 0 ? informative.slice(-logLinesMax) : informative.slice(first, first + logLinesMax);
   return quoted.map((line) => cut(line.trim(), errorLengthMax));

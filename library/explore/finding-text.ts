@@ -3,6 +3,7 @@
 import type { HitRate } from '../../exploring/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { describeError, errorsChecker } from '../../harness/errors-without-faults.ts';
 import type { Results } from '../../harness/results.ts';
 import { maskSecrets } from '../../harness/secrets.ts';
 import { diskModelOf } from '../../harness/spec.ts';
@@ -38,8 +39,10 @@ export function describeFinding({ small, stored }: ShrunkFinding, terminal: Term
       : [`  inspect   ${asTyped(`ftest playground ${schedule}`)}`]),
   ];
   const { trace: story = [], states = [] } = explanation ?? {};
+  const errors =
+    violation.checker === errorsChecker ? (outcome?.results.errorsWithoutFaults ?? []).map(describeError) : [];
   const events = [
-    ...(story.length === 0 ? ['The violation needs no ops and no faults.'] : story),
+    ...(errors.length > 0 ? errors : story.length === 0 ? ['The violation needs no ops and no faults.'] : story),
     ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
   ];
   const told = [

@@ -110,7 +110,8 @@ export class ForcedOrders {
   private order(version: number, later: number, path?: readonly [from: number, to: number]): boolean {
     const { graph } = this;
     const { writes, writer, reader, readers, readerStart } = this.observed;
-    if (this.ordered.has(version * writes + later)) return false;
+    // A list can show only the first appends of a transaction, whose last append then seems to follow itself.
+    if (version === later || this.ordered.has(version * writes + later)) return false;
     this.ordered.add(version * writes + later);
     const to = writer[later]!;
     let [kind, reason] = [OVERWROTE, NONE];
