@@ -13,8 +13,12 @@ const echo = (request, response) => request.pipe(response);
 /** Sends raw bytes, and returns the status lines that arrive before the server closes the connection. */
 async function statusesAfter(url, bytes) {
   const socket = net.connect(new URL(url).port, host);
+  let received = '';
+  // On a busy machine the server can time out before it reads the bytes, and then its close is a reset.
+  socket.on('data', (chunk) => (received += chunk)).on('error', () => {});
   socket.write(bytes);
-  return (await text(socket)).match(/HTTP\/1.1 \d+/g);
+  await next(socket, 'close');
+  return received.match(/HTTP\/1.1 \d+/g);
 }
 
 probe('headers', async () => {
