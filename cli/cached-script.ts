@@ -23,13 +23,13 @@ interface CachePlace {
 /** The files that a script may import, by its name for them. V8 does not let a cached script use `import()` itself. */
 type Imports = Readonly<Record<string, () => Promise<object>>>;
 
-/** The header has the hash on the script's first line, the CPU seconds of the run that wrote it, and a checksum. */
+/**
+ * The cache starts with the hash on the script's first line, and then the CPU seconds of the run that wrote it. Two
+ * copies of the code follow, because V8 does not check the content and crashes if it is damaged. Comparing the copies
+ * is faster than loading a module that computes checksums.
+ */
 const hashLength = 64;
-const checksumOffset = hashLength + 8;
-const headerLength = checksumOffset + 8;
-
-/** V8 does not check the content of a cache, and crashes if it is damaged. */
-const checksumOf = (code: Buffer): number => process.getBuiltinModule('node:zlib').crc32(code);
+const headerLength = hashLength + 8;
 
 const isPrivate = ({ uid, mode }: Stats, owner: number): boolean => uid === owner && (mode & 0o022) === 0;
 
@@ -74,9 +74,10 @@ export function loadScript<Exports>(
   const cache = attempt(() => {
     if (![folder, cacheFile].every((path) => isPrivate(fs.lstatSync(path), owner))) return undefined;
     const bytes = fs.readFileSync(cacheFile);
-    const cachedData = bytes.subarray(headerLength);
+    const middle = Math.floor((headerLength + bytes.length) / 2);
+    const cachedData = bytes.subarray(headerLength, middle);
     if (bytes.toString('latin1', 0, hashLength) !== hash) return undefined;
-    if (bytes.readDoubleLE(checksumOffset) !== checksumOf(cachedData)) return undefined;
+    if (!cachedData.equals(bytes.subarray(middle))) return undefined;
     return { cpuS: bytes.readDoubleLE(hashLength), cachedData };
   });
   const script = new Script(source, { filename: file, ...(cache && { cachedData: cache.cachedData }) });
@@ -89,11 +90,10 @@ export function loadScript<Exports>(
     const code = script.createCachedData();
     const header = Buffer.alloc(headerLength, hash, 'latin1');
     header.writeDoubleLE(cpuS, hashLength);
-    header.writeDoubleLE(checksumOf(code), checksumOffset);
     const partial = `${cacheFile}.${process.pid}`;
     const opened = fs.openSync(partial, 'wx', 0o644);
     try {
-      fs.writeFileSync(opened, Buffer.concat([header, code]));
+      fs.writeFileSync(opened, Buffer.concat([header, code, code]));
       fs.fsyncSync(opened);
       fs.renameSync(partial, cacheFile);
     } finally {
