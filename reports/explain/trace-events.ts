@@ -171,7 +171,7 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
     else if (isPromoted && title !== anyPrimary) tell(`${describePromotion(entry.change, title)}.`);
     else {
       // In some systems every request makes a node a primary.
-      const often = { weight: weights.notable, kind: 'primary', toldBy };
+      const often = { weight: weights.notable, kind: 'primary', toldBy: role === before?.role ? toldBy : undefined };
       if (term > highestTerm) tell(`Term ${term} begins on ${node}.`, { term, toldBy });
       if (isPromoted) tell(`${describePromotion(entry.change, title)}.`, often);
       else if (!primary && before?.primary && titleOf(before) === anyPrimary)
