@@ -11,7 +11,11 @@ const isolated = ['reports/terminal/live.test.tsx'];
 const containers = ['runtime/docker/runtime.test.ts'];
 
 /** Tests that need third-party servers and compilers. */
-const systems = [...testsOf('targets/real', 'examples'), 'cli/commands/worker.test.ts'];
+const systems = [
+  ...testsOf('targets/real', 'examples'),
+  'cli/commands/worker.test.ts',
+  'library/fleet/queue-pool.test.ts',
+];
 
 /** Tests that mostly wait for processes, containers, or browsers. All other tests are CPU-bound. */
 const processes = [

@@ -1,4 +1,6 @@
 /** Tests the verdicts and warnings for an ordinary service with various flaws, in the simulator. */
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../dev/testing/error-with.ts';
@@ -16,7 +18,7 @@ const service = (flaw: string, fields = {}) =>
     clientPorts: [80],
     plan: ({ ports, folder }) => ({
       command: ['node', fileURLToPath(new URL('testing/flawed-service.js', import.meta.url))],
-      environment: { PORT: String(ports[80]), DATA: folder, FLAW: flaw },
+      environment: { PORT: String(ports[80]), DATA: folder, FLAW: flaw, DB_PASSWORD: 'in-a-variable' },
       volumes: [folder],
     }),
     clients: {
@@ -102,6 +104,16 @@ describe('a set', () => {
     const { headline } = await resultsOf('', { workload: 'set-full', concurrency: 10 });
     expect(headline).toMatchObject({ line: mentioning('another key'), evidence: mentioning('another key') });
   });
+});
+
+test('no stored file has a password that a node logged before it crashed', async () => {
+  const results = await resultsOf('leaks', { store });
+  expect(results.headline.evidence).toContain('cannot log in with *** at postgres://shop:***@db');
+  const files = readdirSync(results.store, { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
+  expect(files.map(({ name }) => name)).toEqual(expect.arrayContaining(['index.html', 'junit.xml', 'n1.log']));
+  for (const { parentPath, name } of files) {
+    expect(readFileSync(join(parentPath, name), 'utf8'), name).not.toMatch(/in-a-variable|in-the-url/);
+  }
 });
 
 test('replies in batches are not outages', async () => {

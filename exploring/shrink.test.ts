@@ -45,6 +45,29 @@ describe('shrinking an any-order run', () => {
   });
 });
 
+test('does not go through the rest of a long schedule after the deadline', async () => {
+  const faults = Array.from({ length: 200 }, (_, i) => `at ${i + 1} s kill n1 n2`);
+  const whole = { file: 'schedule.yaml', options: [], faults };
+  /** Only the whole schedule has the violation. Returns the number of attempts, and how often the deadline was seen. */
+  async function countsWith(attemptsMax: number) {
+    let [attempts, seen] = [0, 0];
+    await shrink(
+      { spec: { ...spec, nemesis: ['kill'] }, violation },
+      {
+        width: 1,
+        isOver: () => attempts >= attemptsMax && ++seen > 0,
+        workloadOfGivenOps: (workload) => workload,
+        record: async () => ({ whole, faultsOnly: whole }),
+        attempt: async (specs) => specs.map((each) => (attempts++ === 0 ? { spec: each, violation } : undefined)),
+      },
+    );
+    return { attempts, seen };
+  }
+  // The last attempts belong to the fine pass, which goes on to make each entry milder.
+  const { attempts } = await countsWith(Number.POSITIVE_INFINITY);
+  expect((await countsWith(attempts - 300)).seen).toBeLessThan(30);
+});
+
 test('switches to a workload that accepts explicit ops if the violation remains', async () => {
   const op = 'at 0.1 s client 0 add 1';
   const whole = { file: 'schedule.yaml', options: [], faults: [], ops: [op, 'at 0.2 s client 0 add 2'] };

@@ -33,6 +33,10 @@ function add(value) {
 createServer(async (request, response) => {
   const { f, value } = JSON.parse((await request.toArray()).join(''));
   if (FLAW === 'batches') await new Promise((answer) => batch.push(answer));
+  if (FLAW === 'leaks' && ++requests === 10) {
+    console.error(`cannot log in with ${process.env.DB_PASSWORD} at postgres://shop:in-the-url@db`);
+    process.exit(1);
+  }
   if (FLAW === 'errors' && ++requests % 10 === 0) {
     console.error(`Error: request ${requests} found the pool closed`);
     return response.writeHead(500).end('{}');
