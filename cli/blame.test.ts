@@ -22,6 +22,7 @@ export default defineConfig({
     defineWorkload({ ...reads, name: 'bad-op', op: ({ last }) => last.value }),
     defineWorkload({ ...reads, name: 'bad-final', finalReads: () => { throw new Error('bad-final'); } }),
     defineWorkload({ ...reads, name: 'bad-check', check: (calls) => calls.first.f }),
+    defineWorkload({ ...reads, name: 'async-check', check: async () => { throw new Error('late'); } }),
     defineWorkload({ ...reads, name: 'bad-model', model: defineModel({ name: 'm', fs: ['echo'], initial: 0, step: (state) => state.a.b }) }),
   ],
   targets: [
@@ -30,10 +31,18 @@ export default defineConfig({
     echo('bad-step', { step: (state, { type }) => (type === 'message' ? state.log.push(1) : []) }),
     defineTarget({ name: 'no-start', sizes: [1], clientPorts: [80], defaultWorkload: 'echo', clients: { echo: () => ({}) },
       plan: ({ ports }) => ({ command: ['node', 'exits.mjs'], environment: { PORT: String(ports[80]), DB_PASSWORD: 'not-for-logs' } }) }),
+    defineTarget({ name: 'talks', sizes: [1], clientPorts: [80], defaultWorkload: 'echo',
+      clients: { echo: () => ({ invoke: async ({ value }) => ({ type: 'ok', value }), close() {} }) },
+      plan: ({ ports }) => ({ command: ['node', 'talks.mjs'], environment: { PORT: String(ports[80]), API_TOKEN: 'only-in-the-plan' } }) }),
   ],
 });`;
 writeFileSync(join(cwd, 'ftest.config.mjs'), config);
 writeFileSync(join(cwd, 'exits.mjs'), "console.error('no database for', process.env.DB_PASSWORD); process.exit(3);");
+
+writeFileSync(
+  join(cwd, 'talks.mjs'),
+  "(await import('node:net')).createServer().listen(process.env.PORT); console.log('using', process.env.API_TOKEN);",
+);
 
 const lineOf = (text: string) => `ftest.config.mjs:${config.split('\n').findIndex((line) => line.includes(text)) + 1}`;
 const ftest = (command: string) => ftestHere([...command.split(' '), '--seed', '1'], { cwd, oneCore: true });
@@ -62,6 +71,11 @@ test.each(['bad-check', 'bad-model'])('a checker that throws gives unknown, with
   expect({ code, stdout }).toEqual({ code: 2, stdout: mentioning(`the workload ${name}`, lineOf(`'${name}'`)) });
 });
 
+test('an asynchronous checker gives unknown, even if it rejects', async () => {
+  const { code, stdout } = await ftest('good --workload async-check --time-limit 1 --json');
+  expect({ code, stdout }).toEqual({ code: 2, stdout: mentioning('async-check returned a promise') });
+});
+
 test('a node that throws is a finding, with its line', async () => {
   const { code, stdout } = await ftest('explore bad-step --workload echo --rounds 1 --json');
   expect(code).toBe(1);
@@ -80,3 +94,8 @@ test.each(['sim', 'process', 'process --runs 2'])(
     expect(readFileSync(join(cwd, 'out.xml'), 'utf8')).toEqual(mentioning('errors="1"', 'no database for ***'));
   },
 );
+
+test("a secret in a plan is masked, although only the simulator's thread evaluates the plan", async () => {
+  const { stdout } = await ftest('talks --runtime sim --time-limit 0.2 --json --no-report');
+  expect(readFileSync(join(cwd, JSON.parse(stdout).store, 'nodes/n1.log'), 'utf8')).toContain('using ***');
+});

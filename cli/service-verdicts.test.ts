@@ -96,6 +96,18 @@ describe('a set', () => {
     expect((await resultsOf('backlog', { timeLimitMs: 8000, settleMs: 100_000 })).valid).toBe(true);
   });
 
+  test.each([
+    ['backlog', 'unknown'],
+    ['drops', false],
+  ])('of a target that never reports that it has settled: %s is %s', async (flaw, valid) => {
+    const { results } = await run({
+      target: service(flaw, { settled: async () => false }),
+      ...settings,
+      timeLimitMs: 8000,
+    });
+    expect([results.valid, results.checkers.set.valid]).toEqual([valid, valid]);
+  });
+
   test('that has stopped growing has lost what it lacks', async () => {
     expect((await resultsOf('drops')).checkers.set).toMatchObject({ valid: false, lost: [3] });
   });

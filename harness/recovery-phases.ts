@@ -28,6 +28,7 @@ import { recoveryMsOf } from './systems/container-system.ts';
 import type { RegisteredSystem, TestedSystem } from './systems/target-kind.ts';
 
 const probeIntervalMs = 200;
+const unsettledPauseMs = 5000;
 
 /**
  * Returns the number of clients that perform full scans in real time. It is limited to two per node, because scans by
@@ -95,17 +96,23 @@ function recoveryPhases(
   const cheap = probes.filter(({ isScan }) => !isScan);
   const hasScans = cheap.length < probes.length && !hasFixedLimits(spec, system);
   const probing = hasScans ? reserve([scannersOf(spec), inTurn(probes)], inTurn(cheap)) : inTurn(probes);
-  const reading = (reads: Generator): Generator => {
-    const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, reads)));
-    return pauseMs === undefined ? round : untilRoundsAgree(round, settleWithinMs, pauseMs);
+  const reading = (withinMs: number, betweenRoundsMs: number | undefined): Generator => {
+    if (finalReads === undefined) return nothing;
+    const round = timeLimit(scanRecoveryMs + probeTimeoutMs, clients(withTimeout(scanTimeoutMs, finalReads)));
+    const rounds = betweenRoundsMs === undefined ? round : untilRoundsAgree(round, withinMs, betweenRoundsMs);
+    return sequence(phase('final-reads'), rounds);
   };
-  return [
-    timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing)),
+  const probed = timeLimit((hasScans ? scanRecoveryMs : recoveryMs) + probeTimeoutMs, clients(probing));
+  const settling =
     system.kind === 'state-machine' && system.convergesWithinMs !== undefined && hasFixedLimits(spec, system)
       ? nemesis(sleep(system.convergesWithinMs))
-      : untilConverged(settleWithinMs),
-    finalReads === undefined ? nothing : sequence(phase('final-reads'), reading(finalReads)),
-  ];
+      : untilConverged(settleWithinMs);
+  if (system.kind === 'state-machine' || pauseMs !== undefined)
+    return [probed, settling, reading(settleWithinMs, pauseMs)];
+  // If the system has not settled, a second round shows whether it is still working through a backlog.
+  const readingAfter = ({ faults }: PastLoad): Generator =>
+    reading(unsettledPauseMs, faults.some(({ error }) => error !== undefined) ? unsettledPauseMs : undefined);
+  return [probed, afterLoad(phases(settling, nothing), readingAfter)];
 }
 
 /** Returns the pause between rounds of final reads, or undefined if the run needs only one round. */

@@ -157,10 +157,10 @@ export function interpret(test: Test, view: ClusterView, journal: Journal): Inte
   });
 }
 
-/** A `--client` program cannot throw. It reports an unexpected error as `info`. */
-function isThrownIn({ spec }: Test, { thrownErrors }: Execution): (completion: Op) => boolean {
+/** A client may return `info` instead of throwing. For a Maelstrom program, `info` is an ordinary reply. */
+function isThrownIn({ system }: Test, { thrownErrors }: Execution): (completion: Op) => boolean {
   const thrown = new Set<unknown>(thrownErrors);
-  return ({ type, error }) => thrown.has(error) || (type === 'info' && spec.options.client !== undefined);
+  return ({ type, error }) => thrown.has(error) || (type === 'info' && system.kind !== 'program');
 }
 
 /** Adds the violations and warnings that the polls of the nodes' terms show. */

@@ -14,19 +14,25 @@ describe('variables', () => {
     expect(maskSecrets(`got value-of-${name}.`)).toBe('got ***.');
   });
 
-  test.each('PWD OLDPWD MAX_TOKENS TOKEN_FILE AUTH_URL SSH_AUTH_SOCK GIT_AUTHOR_NAME KEYSPACE BYPASS'.split(' '))(
-    '%s is not masked',
-    (name) => {
-      registerEnvironment({ [name]: `setting-${name}` });
-      expect(maskSecrets(`setting-${name}`)).toBe(`setting-${name}`);
-    },
-  );
+  test.each(
+    'PWD OLDPWD MAX_TOKENS TOKEN_FILE AUTH_URL SSH_AUTH_SOCK GIT_AUTHOR_NAME KEYSPACE BYPASS SORT_KEY'.split(' '),
+  )('%s is not masked', (name) => {
+    registerEnvironment({ [name]: `setting-${name}` });
+    expect(maskSecrets(`setting-${name}`)).toBe(`setting-${name}`);
+  });
 
   test('short and common values stay, and so does a password that repeats the user', () => {
     registerEnvironment({ A_PASSWORD: 'postgres', B_PASSWORD: 'shop', C_TOKEN: '3600000' });
     registerEnvironment({ POSTGRES_USER: 'warehouse', POSTGRES_PASSWORD: 'warehouse' });
     const text = 'postgres://postgres:postgres@db/shop: warehouse waited 3600000 ms';
     expect(maskSecrets(text)).toBe(text);
+  });
+
+  test("a password that repeats its URL's user is masked only there", () => {
+    registerEnvironment({ URL: 'postgres://invoices:invoices@db/invoices' });
+    expect(maskSecrets('postgres://invoices:invoices@db/invoices has invoices')).toBe(
+      'postgres://invoices:***@db/invoices has invoices',
+    );
   });
 
   test('the password of a URL is masked outside the URL too, in each encoding', () => {
@@ -39,16 +45,17 @@ test.each([
   ['redis://:abc@cache:6379', 'redis://:***@cache:6379'],
   ['amqp://me:a@b@mq/ and ftp://you:xyz@h', 'amqp://me:***@mq/ and ftp://you:***@h'],
   ['jdbc:mysql://db/a?user=u&password=xy&ssl=1', 'jdbc:mysql://db/a?user=u&password=***&ssl=1'],
+  ['dial shop:xy@tcp(db:3306)/shop', 'dial shop:***@tcp(db:3306)/shop'],
   ['http://app:80?mail=a@b', 'http://app:80?mail=a@b'],
   ['{"url":"http://app:80","mail":"a@b"}', '{"url":"http://app:80","mail":"a@b"}'],
   ['postgres://shop:$PASSWORD@db', 'postgres://shop:$PASSWORD@db'],
 ])('an unregistered URL: %s', (text, masked) => expect(maskSecrets(text)).toBe(masked));
 
 test('a command gives the values of its variables, flags, and headers', () => {
-  const command = `A_TOKEN='first one' run --api-key second-one --password=third-one -H "Authorization: Bearer fourth-one" --port eightyeight`;
+  const command = `A_TOKEN='first one' run --api-key second-one --password=third-one -H "Authorization: Bearer fourth-one" --port eightyeight --requirepass fifth-one -u me:sixth-one`;
   registerCommand(command);
   expect(maskSecrets(command)).toBe(
-    `A_TOKEN='***' run --api-key *** --password=*** -H "Authorization: Bearer ***" --port eightyeight`,
+    `A_TOKEN='***' run --api-key *** --password=*** -H "Authorization: Bearer ***" --port eightyeight --requirepass *** -u me:***`,
   );
 });
 

@@ -20,16 +20,23 @@ const commonWords = new Set(
 );
 
 const credentialName =
-  /password|passwd|passphrase|secret|credential|(?:api|access|private)_?key|token(?!s|i[sz])|(?:^|_)(?:pass|auth|authorization)(?:_|$)|_(?:key|pwd?)$/;
+  /password|passwd|passphrase|requirepass|masterauth|secret|credential|(?:api|access|private)_?key|token(?!s|i[sz])|(?:^|_)(?:pass|auth|authorization)(?:_|$)|_(?:key|pwd?)$/;
 /** Names such as `TOKEN_FILE` and `AUTH_URL` hold a setting about a credential. */
 const settingName = /_(?:file|path|dir|sock|url|uri|host|port|user|username|name|method|mode|type|ttl|timeout|header)$/;
+/** Names such as `SORT_KEY` hold a key of data. */
+const dataKeyName = /(?:sort|partition|routing|primary|foreign|cache|shard|idempotency|range|public|lock|queue)_key$/;
 /** The values of names such as `POSTGRES_USER` are in every log, even if a password repeats them. */
 const identityName = /(?:^|_|pg)(?:user|username|db|database|host|hostname)$/;
 
-const passwordInUrl = /(:\/\/[^\s:/@"]*:(?!\d+[?#,]))([^\s/"]+)(?=@)|([?&](?:password|pwd)=)([^\s&;"']+)/gi;
+/** The password of a URL, of its query, or of a MySQL address in Go's notation. The first group is the text before it. */
+const passwordInUrl =
+  /(:\/\/[^\s:/@"]*:(?!\d+[?#,])(?=[^\s/"]+@)|[?&](?:password|pwd)=|:(?=[^\s:/"]+@(?:tcp|unix)\())((?<!=)[^\s/"]+(?=@)|[^\s&;"']+)/gi;
 /** `NAME=value`, `--name=value`, `--name value`, or `Authorization: Bearer value`. The value may be quoted. */
 const namedValue =
   /(?<![\w-])(?:([\w-]+)=|--([\w-]+) +(?!-)|([\w-]+): +(?:Bearer +|Basic +)?)(?=(?:'([^']*)'|"([^"]*)"|([^\s&;'"]+)))/g;
+
+/** curl's `-u user:password`. */
+const login = /(?:^|\s)(?:-u|--user)[ =]+['"]?[^\s:'"]+:([^\s'"]+)/g;
 
 // Each bundle has its own copy of this module, so the values are shared through a global.
 const shared = globalThis as unknown as Record<symbol, Set<string> | undefined>;
@@ -46,7 +53,7 @@ const normalized = (name: string): string =>
 
 /** Whether the name of a variable or flag suggests that its value is a credential. */
 const isCredentialName = (name: string): boolean =>
-  credentialName.test(normalized(name)) && !settingName.test(normalized(name));
+  credentialName.test(normalized(name)) && ![settingName, dataKeyName].some((other) => other.test(normalized(name)));
 
 const isCommon = (value: string): boolean => commonWords.has(value.toLowerCase());
 
@@ -65,6 +72,9 @@ export function registerSecret(secret: string): void {
   }
 }
 
+/** Returns the registered values, for another thread to register. */
+export const registeredSecrets = (): readonly string[] => [...values];
+
 function recoded(convert: (text: string) => string, text: string): string {
   try {
     return convert(text);
@@ -75,11 +85,20 @@ function recoded(convert: (text: string) => string, text: string): string {
 
 /** Returns the passwords of URLs in a command or a connection string, and the values that follow a credential's name. */
 function secretsIn(text: string): readonly string[] {
-  const passwords = [...text.matchAll(passwordInUrl)].map((match) => (match[2] ?? match[4]) as string);
+  const passwords = [...text.matchAll(passwordInUrl)]
+    .map(([, , password]) => password as string)
+    // A password that is also the URL's user or database is an ordinary word of this project.
+    .filter((password) => ![`//${password}:`, `/${password}`].some((name) => text.includes(name)));
   const named = [...text.matchAll(namedValue)].flatMap(([, variable, flag, header, ...forms]) =>
     isCredentialName((variable ?? flag ?? header) as string) ? (forms.find((form) => form !== undefined) ?? []) : [],
   );
-  const found = [...passwords, ...passwords.map((password) => recoded(decodeURIComponent, password)), ...named];
+  const logins = [...text.matchAll(login)].map(([, password]) => password as string);
+  const found = [
+    ...logins,
+    ...passwords,
+    ...passwords.map((password) => recoded(decodeURIComponent, password)),
+    ...named,
+  ];
   // A reference such as `$TOKEN` reveals nothing.
   return found.filter((value) => !/^\$\{?\w+\}?$/.test(value));
 }
@@ -106,9 +125,9 @@ export function maskSecrets(text: string): string {
   for (const value of values) if (text.includes(value)) present.push(value);
   // One secret may contain another.
   for (const value of present.sort((a, b) => b.length - a.length)) text = text.replaceAll(value, secretMask);
-  if (!text.includes('://')) return text;
-  return text.replace(passwordInUrl, (whole, user, password, parameter, value) =>
-    isCommon(password ?? value) || (password ?? value).startsWith('$') ? whole : `${user ?? parameter}${secretMask}`,
+  if (!/:\/\/|@(?:tcp|unix)\(/.test(text)) return text;
+  return text.replace(passwordInUrl, (whole, before, password) =>
+    isCommon(password) || password.startsWith('$') ? whole : `${before}${secretMask}`,
   );
 }
 

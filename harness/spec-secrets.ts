@@ -30,7 +30,11 @@ export function checkUnmasked(spec: TestSpec): void {
   const texts = Object.entries({ ...freeTextOf(spec), bin: spec.program?.args.join(' ') ?? '' });
   const [name] = texts.find(([, text]) => text.includes(secretMask)) ?? [];
   if (name === undefined) return;
-  throw new SpecError(`--${name} has ${secretMask} in place of a secret: give it again with the real value`, {
+  const advice =
+    name === 'client'
+      ? 'give it again with the real value'
+      : "put the real value into the run's reproduce command or schedule file, and run that";
+  throw new SpecError(`--${name} has ${secretMask} in place of a secret: ${advice}`, {
     code: 'missing-value',
   });
 }

@@ -144,9 +144,9 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   };
   for (const probe of probes) draftOf(probe);
   const memory = runMemory(() => ({ count: 0 }));
-  const next = attributedTo(`op of the workload ${name}`, (turn: Turn) => draftOf(definition.op(turn)));
+  const opOf = attributedTo(`op of the workload ${name}`, (turn: Turn) => definition.op(turn));
   const readsAfter = attributedTo(`finalReads of the workload ${name}`, (count: number) =>
-    definition.finalReads!(count).map(draftOf),
+    definition.finalReads!(count),
   );
   return {
     name,
@@ -156,7 +156,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     // A custom check may depend on the final reads.
     ...(check === undefined ? { judgesAnyOps: true } : {}),
     create: ({ spec }) => ({
-      generator: turns({ next, memory }, 0, []),
+      generator: turns({ next: (turn) => draftOf(opOf(turn)), memory }, 0, []),
       probes: probes.map((probe) => {
         const { f } = draftOf(probe);
         // A custom read may return everything that the run wrote.
@@ -164,7 +164,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
       }),
       ...(definition.finalReads === undefined
         ? {}
-        : { finalReads: lastReads(spec, (context) => readsAfter(memory(context).count)) }),
+        : { finalReads: lastReads(spec, (context) => readsAfter(memory(context).count).map(draftOf)) }),
       checkers: checkersOf(definition),
     }),
   };
@@ -179,7 +179,7 @@ function checkersOf({ name, model, check }: WorkloadDefinition): readonly Checke
 
 /** Runs a custom check and rejects a result that is not a verdict. */
 function checkedVerdict(name: string, check: NonNullable<WorkloadDefinition['check']>, history: History): Verdict {
-  const verdict: unknown = check(callsOf(history), history);
+  const verdict: unknown = attributedTo(`check of the workload ${name}`, check)(callsOf(history), history);
   const valid = (verdict as Partial<Verdict> | undefined)?.valid;
   if (typeof valid === 'boolean' || valid === 'unknown') return verdict as Verdict;
   throw new TypeError(

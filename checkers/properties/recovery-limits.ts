@@ -11,7 +11,7 @@ export interface PastLoad {
   /** Number of history lines so far. */
   readonly index: number;
   /** Both lines of every nemesis op, in order. */
-  readonly faults: readonly Pick<Op, 'f' | 'time'>[];
+  readonly faults: readonly Pick<Op, 'f' | 'time' | 'error'>[];
 }
 
 export interface RecoveryRules {

@@ -98,7 +98,7 @@ export function checkRecovery(history: History, options: RecoveryOptions): Recov
   const isGrowing = isStillGrowing(history);
   const differ = !isGrowing && lineOfPhase(history, 'not-converged') !== undefined;
   if (ofOne && late.length < concurrency) return { valid: true, ...recovered, notRecovered: late };
-  if (late.length === 0 && apart === undefined && !differ) {
+  if (late.length === 0 && (apart === undefined || isGrowing) && !differ) {
     const reason = isGrowing ? stillGrowing : describeUnreadKeys(history);
     return {
       ...(reason === undefined ? { valid: true } : { valid: 'unknown', reason }),

@@ -4,7 +4,6 @@
  */
 import { plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
-import type { Process } from '../../history/op.ts';
 import { valueKey } from '../../history/value.ts';
 import { elementsIn } from './elements.ts';
 import { isOk } from './final-round.ts';
@@ -17,26 +16,27 @@ export const awaited = (count: number): string | undefined =>
   count === 0 ? undefined : `${plural(count, 'element')} had not appeared, but ${stillGrowing}`;
 
 /**
- * Whether the rounds of final reads ended at their deadline, and the last round only added elements to the one before.
- * Takes time linear in what those reads returned.
+ * Whether the rounds of final reads ended at their deadline, the last one added elements, and no reader has seen an element
+ * disappear since the heal. Takes time linear in what those reads returned.
  */
 export function isStillGrowing(history: History): boolean {
   const begin = lineOfPhase(history, 'final-reads');
   if (begin === undefined || lineOfPhase(history, 'not-converged') === undefined) return false;
-  const readsOf = new Map<`${Process} ${number}`, number[]>();
+  const recovery = lineOfPhase(history, 'recovery') ?? begin;
+  /** Each reader's latest elements, and whether they are more than those of its previous final read. */
+  const latest = new Map<
+    string,
+    { readonly line: number; readonly elements: Set<string>; readonly hasGrown: boolean }
+  >();
   for (const line of history.clientInvocations()) {
-    if (line < begin || history.f(line) !== 'read' || !isOk(history, line)) continue;
-    const reader = `${history.process(line)} ${history.keyIds[line]!}` as const;
-    readsOf.set(reader, [...(readsOf.get(reader)?.slice(-1) ?? []), history.completionOf(line)]);
+    if (line < recovery || history.f(line) !== 'read' || !isOk(history, line)) continue;
+    const read = elementsIn(history.value(history.completionOf(line)));
+    if (read === undefined) return false;
+    const reader = `${history.process(line)} ${history.node(line)} ${history.keyIds[line]}`;
+    const [before, elements] = [latest.get(reader), new Set(read.map((each) => valueKey(each)))];
+    if (before !== undefined && [...before.elements].some((element) => !elements.has(element))) return false;
+    const hasGrown = before !== undefined && before.line > begin && elements.size > before.elements.size;
+    latest.set(reader, { line, elements, hasGrown });
   }
-  let hasGrown = false;
-  for (const lines of readsOf.values()) {
-    if (lines.length < 2) continue;
-    const [before, after] = lines.map((line) => elementsIn(history.value(line))?.map((each) => valueKey(each)));
-    if (before === undefined || after === undefined) return false;
-    const kept = new Set(after);
-    if (!before.every((element) => kept.has(element))) return false;
-    hasGrown ||= kept.size > new Set(before).size;
-  }
-  return hasGrown;
+  return [...latest.values()].some(({ hasGrown }) => hasGrown);
 }

@@ -2,6 +2,7 @@
  * The errors that end a run without a verdict. Each class says whose failure it is. Only a node's failure may become a
  * finding, and any error of another class, except a BadInput, is ftest's own.
  */
+import { SpecError } from '../spec.ts';
 import { BadInput } from './bad-input.ts';
 import { locationOf, reasonOf } from './error-location.ts';
 
@@ -77,12 +78,16 @@ export const definitionThrew = (part: string, cause: unknown): Error =>
     ? cause
     : new DefinitionThrew(withLocation(`${part} threw ${reasonOf(cause, true)}`, cause), { cause });
 
-/** Wraps a function of the user's `part`, so that its errors name the part and the source line. */
+/** Wraps a synchronous function of the user's `part`, so that its errors name the part and the source line. */
 export const attributedTo =
   <Args extends unknown[], Result>(part: string, call: (...args: Args) => Result) =>
   (...args: Args): Result => {
     try {
-      return call(...args);
+      const result = call(...args);
+      if (!(result instanceof Promise)) return result;
+      // Otherwise its rejection would end the process.
+      result.catch(() => {});
+      throw new SpecError(`${part} returned a promise: make it synchronous`, { code: 'invalid-definition' });
     } catch (error) {
       throw definitionThrew(part, error);
     }

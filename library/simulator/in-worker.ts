@@ -2,10 +2,12 @@
  * Simulates Node.js programs on a worker thread. The simulator's patches then stay out of this thread, and a program that
  * never yields can be stopped.
  */
+
 import { statSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
 import { ProgramHung } from '../../harness/diagnostics/failures.ts';
 import type { Execution, Session } from '../../harness/ports.ts';
+import { maskSecrets, registerSecret } from '../../harness/secrets.ts';
 import { unpackError, workerLimits } from '../../harness/worker-pool.ts';
 import { builtFile } from '../built-file.ts';
 import { stepLimitS } from '../runs/step-watchdog.ts';
@@ -74,10 +76,11 @@ function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }:
   return new Promise<Reply>((resolve, reject) => {
     const onMessage = (reply: Reply): void => {
       try {
+        for (const secret of reply.secrets) registerSecret(secret);
         for (const entry of reply.entries) {
           if ('op' in entry) journal.record(entry.op);
           else if ('log' in entry) journal.log(...entry.log);
-          else if ('announced' in entry) process.stderr.write(`${entry.announced}\n`);
+          else if ('announced' in entry) process.stderr.write(`${maskSecrets(entry.announced)}\n`);
           else journal.nodeChanged?.(entry.change);
         }
         if (reply.covered !== undefined) journal.covered?.(reply.covered);

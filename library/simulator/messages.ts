@@ -18,6 +18,8 @@ export type Entry =
 
 export interface Reply {
   readonly entries: readonly Entry[];
+  /** The secrets that the entries may contain. Only the worker has seen the nodes' plans. */
+  readonly secrets: readonly string[];
   /** The last reply has one of these two. */
   readonly execution?: Execution;
   readonly error?: PackedError;

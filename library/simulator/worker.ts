@@ -1,8 +1,10 @@
 /** The worker thread that simulates Node.js programs. It resolves each spec itself and streams the journal back. */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import type { Execution, Journal } from '../../harness/ports.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { interpret } from '../../harness/run.ts';
+import { registeredSecrets } from '../../harness/secrets.ts';
 import { packError } from '../../harness/worker-pool.ts';
 import { CodeCoverage } from '../../runtime/node-sim/code-coverage.ts';
 import { executePrograms } from '../../runtime/node-sim/execute.ts';
@@ -23,9 +25,9 @@ const entries: Entry[] = [];
 let sentAtMs = 0;
 let coverage: CodeCoverage | undefined;
 
-function send(last?: Omit<Reply, 'entries'>): void {
+function send(last?: Omit<Reply, 'entries' | 'secrets'>): void {
   sentAtMs = performance.now();
-  port?.postMessage({ entries: entries.splice(0), ...last } satisfies Reply);
+  port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...last } satisfies Reply);
 }
 
 async function execute({ spec, messagesFromMs }: Exclude<Request, string>): Promise<Execution> {

@@ -66,7 +66,7 @@ function summarizeTransactional({ valid, reason, models, anomalies, transactions
 function counts(verdict: Verdict): string {
   return Object.entries(verdict)
     .filter((entry): entry is [string, number | string] => ['number', 'string'].includes(typeof entry[1]))
-    .filter(([name]) => name !== 'reason' && name !== 'valid')
+    .filter(([name]) => !['reason', 'valid', 'warning'].includes(name))
     .slice(0, 4)
     .map(([name, value]) =>
       `${labelOf(name)} ${typeof value === 'number' ? scalarText(name, value) : displayValue(value, 40)}`.replace(

@@ -54,7 +54,7 @@ function nodeTable({ nodes, nodeChanges, faults }: Timeline, { named, spans, log
       ...outcomes.map((outcome) => displayCount(served.get(id)?.filter(({ type }) => type === outcome).length ?? 0)),
     ];
   });
-  const head = ['Node', ...(hasRoles ? ['Last role', 'Leader in'] : []), 'Faults on the node', 'Log'];
+  const head = ['Node', ...(hasRoles ? ['Last role', 'Primary in'] : []), 'Faults on the node', 'Log'];
   const counts = outcomes.map((outcome) => `Ops ${outcome}`);
   return section('node-list', 'Nodes', table('Nodes', [...head, ...counts], rows, head.length));
 }

@@ -118,7 +118,9 @@ class FinalPolls {
       // Stored runs of earlier versions never poll the log that only the recovery probes use.
       if (!log.isAsked && log.due.every(({ op }) => op.invocation > heal)) continue;
       const open =
-        coversAll || log.isAsked ? missing : missing.filter(({ message }) => !this.#options.isPolled[message]);
+        coversAll || log.isAsked
+          ? missing
+          : missing.filter(({ message, crashed }) => !crashed && !this.#options.isPolled[message]);
       if (open.length > 0) unverified.push({ key, count: open.length });
     }
     return unverified;
@@ -151,8 +153,8 @@ class FinalPolls {
     for (const op of ops) {
       for (let poll = op.pollsFrom; poll < op.pollsTo && op.ends === OK; poll++) {
         const crashed = ops[this.#options.writerOf(polls.message[poll]!)];
-        if (crashed?.ends !== CRASHED || committed.has(crashed) || this.#history.f(crashed.invocation) !== 'txn')
-          continue;
+        // Any op with several sends is a transaction, because Jepsen calls one that has no poll a `send`.
+        if (crashed?.ends !== CRASHED || committed.has(crashed)) continue;
         committed.add(crashed);
         for (const message of sends.message.slice(crashed.sendsFrom, crashed.sendsTo)) {
           if (isDue[message] !== 0 || message === polls.message[poll]) continue;
@@ -248,8 +250,7 @@ class FinalPolls {
     const awaits = ({ next, empty }: Reader, { offset, op }: Witness): boolean =>
       (offset === undefined || offset >= next) &&
       // Empty polls count only once the message is known to be in the log.
-      (op.completion < empty!.first.invocation ||
-        (op.completion < empty!.last.invocation && this.#waitedNs({ ...empty!, first: op }) >= timeoutNs));
+      (op.completion < empty!.first.invocation || this.#waitedNs(empty!, op) >= timeoutNs);
     for (const [process, reader] of patient) {
       const lost = missing.filter((witness) => awaits(reader, witness));
       // The successor of a crashed process may have got the message from the same node.
@@ -257,7 +258,7 @@ class FinalPolls {
       const witness = lost.at(-1) ?? (mustSeeAll && last !== undefined && awaits(reader, last) ? last : undefined);
       if (witness === undefined) continue;
       const empty = reader.empty!;
-      const waitedNs = this.#waitedNs(empty);
+      const waitedNs = this.#waitedNs(empty, witness.op);
       const waited = Number.isFinite(waitedNs) ? `for ${Math.floor(waitedNs / 1e9)} s` : `${empty.count} times`;
       const scope =
         lost.length === 0
@@ -278,8 +279,10 @@ class FinalPolls {
     return Number.isFinite(waitedNs) ? waitedNs >= timeoutNs : empty.count >= pollsMax;
   }
 
-  #waitedNs({ first, last }: NonNullable<Reader['empty']>): number {
-    return this.#history.time(last.invocation) - this.#history.time(first.invocation);
+  /** The time that the empty polls cover. With `witness`, only the time since that op completed counts. */
+  #waitedNs({ first, last }: NonNullable<Reader['empty']>, witness?: LogOp): number {
+    const since = Math.max(first.invocation, witness?.completion ?? 0);
+    return this.#history.time(last.invocation) - this.#history.time(since);
   }
 
   #describe({ op, did, message, offset, crashed }: Witness): string {

@@ -602,3 +602,33 @@ test.each([
   );
   expect(checkKafka(parseHistory(ops.join('\n'))).valid).toBe(valid);
 });
+
+describe('half of a crashed transaction is polled', () => {
+  const op = (process, f, [from, to], type, value, result = value, extra = {}) => [
+    { process, f, time: from * 1e9, type: 'invoke', value, ...extra },
+    { process, f, time: to * 1e9, type, value: result, ...extra },
+  ];
+  const rewind = (process, keys) => op(process, 'assign', [1, 1.5], 'ok', keys, keys, { 'seek-to-beginning?': true });
+  const polls = (process, span, messages) => op(process, 'poll', span, 'ok', [['poll']], [['poll', messages]]);
+  const emptyPolls = (process) => [3, 4, 5, 6, 7, 8, 9].flatMap((at) => polls(process, [at, at + 0.5], {}));
+  function validityOf(f, witnessEnd, otherKeys) {
+    const lines = [
+      ...op(0, f, [0, 0.5], 'info', [send('x', 1), send('y', 2)]),
+      ...rewind(1, ['x']),
+      ...rewind(2, otherKeys),
+      ...polls(1, [2, witnessEnd], { x: [[0, 1]] }),
+      ...emptyPolls(2),
+    ].sort((a, b) => a.time - b.time);
+    return checkKafka(parseHistory(lines.map((line) => JSON.stringify(line)).join('\n'))).valid;
+  }
+
+  test.each(['txn', 'send'])('which is a violation if the op is called %s', (f) => {
+    expect(validityOf(f, 2.5, ['y'])).toBe(false);
+  });
+
+  test('which proves nothing about the polls that came before the commit was known', () => {
+    expect(validityOf('txn', 8.75, ['y'])).toBe('unknown');
+  });
+
+  test('which is valid if nobody reads the other key', () => expect(validityOf('txn', 2.5, ['z'])).toBe(true));
+});
