@@ -57,7 +57,7 @@ const isCredentialName = (name: string): boolean =>
 
 const isCommon = (value: string): boolean => commonWords.has(value.toLowerCase());
 
-/** Masks a value from now on, also if it is escaped for JSON or a URL. Each line of a longer text is masked alone. */
+/** Masks a value from now on, even if it is escaped for JSON or a URL. Each line of a longer text is masked alone. */
 export function registerSecret(secret: string): void {
   for (const value of secret.split('\n').map((line) => line.trim())) {
     if (value.length < lengthMin || isCommon(value) || /^(?:[\d.]{1,9}|\*+|-----.*)$/.test(value)) continue;

@@ -36,7 +36,7 @@ export class FailedOps {
     return this.#lines.get(valueKey([f, key, value]));
   }
 
-  /** Like `find`, but for an op on any key and with any outcome. */
+  /** Like `find`, except that the op may have any key and any outcome. */
   findOnAnyKey(f: string, value: Value): number | undefined {
     const history = this.#history;
     const entryOf = (line: number) => [valueKey([history.f(line), history.value(line)]), line] as const;

@@ -112,7 +112,7 @@ async function failureOfTrial(
   return { reason, reproduce: reproduceCommand(trial) };
 }
 
-/** A known limitation is no failure, because the client has done its part. */
+/** A known limitation is not a failure, because the client has done its part. */
 function problemOf({ errors = [], unservedOps = [], findings, doubts }: JobReport): string | undefined {
   const [error] = errors;
   if (error !== undefined) return describeError(error);

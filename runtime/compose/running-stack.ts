@@ -151,7 +151,7 @@ export class RunningStack {
   }
 
   async #copyBindMounts(holder: Docker.Container, signal: AbortSignal): Promise<void> {
-    // The upload does not end by itself if its source fails, and Docker locks the container until it does.
+    // The upload stays open if its source fails, and Docker locks the container until it ends.
     const failed = new AbortController();
     const archive = archiveOfRoots(this.stack.copied).on('error', (error) => failed.abort(error));
     // tar-stream closes without an error if an entry fails or is shorter than its header says.
