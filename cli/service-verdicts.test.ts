@@ -6,6 +6,7 @@ import { describe, expect, test } from 'vitest';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { defineTarget, explore, HttpClient, run, runMany } from '../index.ts';
 import { temporaryFolder } from './testing/ftest.ts';
+import { ftestHere } from './testing/here.ts';
 
 const store = temporaryFolder();
 
@@ -82,7 +83,8 @@ describe('errors without a fault', () => {
 
 describe('a set', () => {
   test('that has duplicates is valid with a warning', async () => {
-    const { valid, warnings, checkers } = await resultsOf('twice');
+    const { valid, warnings, checkers, store: folder } = await resultsOf('twice', { store, report: false });
+    expect((await ftestHere(['check', folder])).stdout).toContain('more often');
     expect({ valid, warnings }).toEqual({ valid: true, warnings: [mentioning(checkers.set.okCount, 'more often')] });
   });
 

@@ -176,7 +176,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
   const load = loadOf(spec, history, execution);
   const caveats = [
     ...untestedWarnings(test.system),
-    ...(run.checkers.availability === undefined ? [] : warningsOf(history, run.checkers.availability)),
+    ...(run.checkers.availability === undefined ? [] : warningsOf(test, history, run.checkers.availability)),
     ...(execution.remarks ?? []),
     ...Object.values(run.checkers).flatMap(({ warning }) => (typeof warning === 'string' ? `${warning}.` : [])),
     ...overloadWarnings(run.checkers, load),
@@ -234,9 +234,10 @@ const strictVerdict = (untested: readonly string[]): Verdict =>
   untested.length === 0 ? { valid: true } : { valid: 'unknown', reason: untested.join(' ') };
 
 /** Warns if the cluster was unavailable for most of the load, because a valid history then proves little. */
-function warningsOf(history: History, availability: Partial<AvailabilityVerdict>): string[] {
+function warningsOf({ nodeIds }: Test, history: History, availability: Partial<AvailabilityVerdict>): string[] {
   const { loadNs: underLoadNs = 0, quorumLostNs = 0 } = availability;
-  if (quorumLostNs > underLoadNs / 2) {
+  // A single server has no majority to lose, so its downtime is an ordinary outage.
+  if (nodeIds.length > 1 && quorumLostNs > underLoadNs / 2) {
     return [
       `No majority of the nodes was up and connected for ${nsAsSeconds(quorumLostNs)} of the ${nsAsSeconds(underLoadNs)} under load. Ops that need a quorum were not tested during that time.`,
     ];

@@ -99,11 +99,9 @@ async function judgeLines(
   const workload = options.workload ?? (hasOtherAccounts ? 'bank' : run && workloadOfRun(run.spec.workload));
   if (run !== undefined && workload === undefined) {
     const { judgeByRun } = await import('./judge-run.ts');
-    return {
-      verdict: await judgeByRun(history, run, (work) => deadline.limit(work)),
-      byRun: run.spec.workload,
-      history,
-    };
+    const verdict = await judgeByRun(history, run, (work) => deadline.limit(work));
+    const notes = Object.values(verdict.checkers ?? {}).flatMap(({ warning }) => warning ?? []);
+    return { verdict, byRun: run.spec.workload, history, notes };
   }
   // The availability of a run depends on its faults and on the target's guarantees.
   const ofRun =

@@ -260,6 +260,8 @@ type Host = readonly [column: string, runtime: Runtime, system?: RegisteredSyste
 
 function findFaults(hosts: readonly Host[]): readonly NemesisRow[] {
   const moments = hosts.map(([host, runtime, system]) => {
+    // Every runtime supports a server's triggers on its log.
+    if (system?.kind === 'server') return [host, null] as const;
     const none = system === undefined || system.kind === 'state-machine' ? null : 'it has no triggers';
     return [host, runtime.refusesMoments ?? none] as const;
   });
