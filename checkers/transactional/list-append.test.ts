@@ -534,6 +534,12 @@ describe('histories recorded with Elle', () => {
           if (instead.anomaly !== undefined) expect(verdict.anomalies, where).toContain(instead.anomaly);
           continue;
         }
+        // Elle allows a transaction to miss its own write under repeatable-read and the models below it.
+        if (verdict.anomalies.includes('missed-own-write')) {
+          expect([file, verdict.valid], where).toEqual([expect.stringContaining('-internal-'), false]);
+          expect([...verdict.not, ...verdict.alsoNot], where).toEqual(expect.arrayContaining([...not, ...alsoNot]));
+          continue;
+        }
         expect(verdict.valid, where).toBe(valid);
         expect(verdict.not, where).toEqual([...not].sort());
         expect(verdict.alsoNot.filter(isElleModel), where).toEqual([...alsoNot].sort());

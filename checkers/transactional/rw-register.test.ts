@@ -508,6 +508,15 @@ describe('histories recorded with Elle', () => {
   };
   const findings = (types: readonly string[]): string[] => types.filter((name) => !name.endsWith('-cycle-exists'));
 
+  /** Elle allows this under repeatable-read and the models below it, so ftest rules out more. */
+  function missesOwnWrite(line: Recorded, verdict: TransactionalVerdict, where: string): boolean {
+    if (!verdict.anomalies.includes('missed-own-write')) return false;
+    expect([line.file, verdict.valid], where).toEqual([expect.stringContaining('-internal-'), false]);
+    const theirs = [...line.not, ...line['also-not']];
+    expect([...verdict.not, ...verdict.alsoNot], where).toEqual(expect.arrayContaining(theirs));
+    return true;
+  }
+
   test.skipIf(whyNot !== '')(`get the same verdicts without inference${whyNot}`, () => {
     expect(lines.length).toBeGreaterThan(1000);
     for (const line of judged) {
@@ -519,6 +528,7 @@ describe('histories recorded with Elle', () => {
         expect(verdict.anomalies, where).toContain('garbage-read');
         continue;
       }
+      if (missesOwnWrite(line, verdict, where)) continue;
       expect(verdict.valid, where).toBe(line['valid?']);
       expect(verdict.not, where).toEqual([...line.not].sort());
       expect(verdict.alsoNot.filter(isElleModel), where).toEqual([...line['also-not']].sort());
@@ -534,6 +544,7 @@ describe('histories recorded with Elle', () => {
       const where = `${line.file} ${line.model} ${JSON.stringify(line.options)}`;
       expect(verdict.undecided, where).toEqual([]);
       expect(verdict.anomalies, where).toEqual(expect.arrayContaining(findings(line['anomaly-types'])));
+      if (missesOwnWrite(line, verdict, where)) continue;
       const theirs = [...line.not, ...line['also-not']].sort();
       const ours = [...verdict.not, ...verdict.alsoNot].sort();
       const more = ours.filter((model) => isElleModel(model) && !theirs.includes(model));
