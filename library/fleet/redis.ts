@@ -1,9 +1,10 @@
 /** Connects to the Redis or Valkey server that holds the queue. */
+
 import type * as BullMQ from 'bullmq';
 import type { Redis } from 'ioredis';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { checkPeerVersion } from '../../harness/systems/peer-packages.ts';
-import { RuntimeFailed } from '../../runtime/failure.ts';
 
 export type Bull = typeof BullMQ;
 

@@ -1,9 +1,9 @@
 /** Undoes the faults and removes the data that killed runs left in existing clusters. */
 
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { registered } from '../../harness/systems/target-kind.ts';
 import { describeLeftovers, undoRun } from '../../runtime/external/leftovers.ts';
 import { listRecords, pathOf, type RunRecord } from '../../runtime/external/record.ts';
-import { RuntimeFailed } from '../../runtime/failure.ts';
 import { isOrphan } from '../../runtime/os/labels.ts';
 import { findConfig } from '../config/config.ts';
 

@@ -1,5 +1,7 @@
 /** Finds the test commands in a stack's containers and executes them. workloads/test-commands.ts schedules them. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { commandKinds, type TestCommand } from '../../harness/generators/generator.ts';
 import type { Completion, Invocation } from '../../harness/ports.ts';
 import { maskSecrets } from '../../harness/secrets.ts';
@@ -10,7 +12,6 @@ import { dockerRequest } from '../docker/engine.ts';
 import { podProgramFolder } from '../docker/images.ts';
 import { runOnce } from '../docker/run-once.ts';
 import { headersOf } from '../docker/tar.ts';
-import { RuntimeFailed } from '../failure.ts';
 import type { PodNode } from '../pods/node.ts';
 import type { FoundCommand } from './final-checks.ts';
 import type { RunningStack } from './running-stack.ts';

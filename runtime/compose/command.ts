@@ -1,7 +1,8 @@
 /** Finds and runs Docker Compose. */
+
 import { execa } from 'execa';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../harness/spec.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { Reaper } from '../os/reaper.ts';
 import type { Project } from './project.ts';
 

@@ -1,6 +1,8 @@
 /** Builds and starts one run's copy of a stack with Compose, inside pods that ftest has created. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { LogTail, quoteLog } from '../../harness/diagnostics/log-tail.ts';
 import { displayMs } from '../../history/display.ts';
 import { followOutput, hostDefaults } from '../docker/attached.ts';
@@ -9,7 +11,6 @@ import type { Announce } from '../docker/image-sources.ts';
 import { podProgramFolder } from '../docker/images.ts';
 import { projectLabel } from '../docker/leftovers.ts';
 import { runOnce } from '../docker/run-once.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
 import type { Labels } from '../os/labels.ts';
 import type { Observer } from '../real-time/observer.ts';

@@ -2,9 +2,11 @@
  * Hosts the services of a Compose stack as nodes. Compose starts them the first time, and ftest restarts them after
  * faults.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Docker from 'dockerode';
 import { coverageOf } from '../../harness/assertions.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { TestCommand } from '../../harness/generators/generator.ts';
 import type { Completion, Execution, NodeExit } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
@@ -16,7 +18,6 @@ import type { Op } from '../../history/op.ts';
 import { followOutput } from '../docker/attached.ts';
 import { Containers, type ContainersOptions } from '../docker/containers.ts';
 import { ExistingContainer } from '../docker/sandbox.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { settleAll, unlessAborted } from '../interruption.ts';
 import type { Attached } from '../os/shell.ts';
 import type { ClusterParts } from '../pods/cluster.ts';

@@ -1,8 +1,9 @@
 /** Finds the Docker daemon as the `docker` command does, from the environment and the current context. */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { configurationFor, folderOf, readJson } from './client-configuration.ts';
 
 /** The address of a Docker daemon. */

@@ -5,7 +5,7 @@ import { Agent } from 'node:https';
 import { networkInterfaces } from 'node:os';
 import type Docker from 'dockerode';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { type Address, dockerAddress } from './context.ts';
 
 /** Docker normally responds in milliseconds, but may take seconds under load. */

@@ -5,11 +5,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import { namedImage } from '../../harness/systems/container-system.ts';
 import { startAdvice } from '../../harness/systems/stack.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { type Disks, disksFor } from '../fuse-disk/disks.ts';
 import { unlessAborted } from '../interruption.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';

@@ -1,6 +1,7 @@
 /** A run's view of an existing cluster: its nodes, their active faults, and the status that they report. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Fault } from '../../harness/fault.ts';
 import type { ClusterView, NodeState } from '../../harness/generators/generator.ts';
 import type { Completion } from '../../harness/ports.ts';
@@ -12,7 +13,6 @@ import { type ExternalCluster, prefixOf } from '../../harness/systems/external-c
 import { type Reach, reachAmong } from '../../harness/systems/reach.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { settleAll } from '../interruption.ts';
 import type { Observer } from '../real-time/observer.ts';
 import { nodeIn, primariesIn, stateIn } from '../real-time/real-nodes.ts';

@@ -2,11 +2,12 @@
  * Injects faults through the target's callbacks. Each fault is recorded before it is injected, and counts as active or
  * undone only once the target's check confirms that.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Fault } from '../../harness/fault.ts';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultControl } from '../../harness/systems/external-cluster.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { settleAll } from '../interruption.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import { changesFor, type Injected, idOf, narrowFault } from './injected.ts';

@@ -1,6 +1,6 @@
 /** Undoes the faults and data that killed runs left in existing clusters, for the next run and for `ftest clean`. */
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { type ExternalCluster, prefixOf } from '../../harness/systems/external-cluster.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { isOrphan, ownerPid } from '../os/labels.ts';
 import { describeError, withTimeout } from '../with-timeout.ts';
 import { ControlledFaults } from './faults.ts';

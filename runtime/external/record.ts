@@ -3,12 +3,13 @@
  * uses the record to undo them. Each run has one file in the state folder of the XDG Base Directory Specification,
  * which is removed once everything is undone.
  */
+
 import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, writeSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Endpoint } from '../../harness/systems/container-system.ts';
-import { RuntimeFailed } from '../failure.ts';
 import type { Labels } from '../os/labels.ts';
 import type { Injected } from './injected.ts';
 

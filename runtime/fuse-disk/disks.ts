@@ -2,13 +2,14 @@
  * The harness's interface to the nodes' disks, which are folders in a FUSE file system that a separate process serves.
  * The harness never accesses their files, so it cannot block if that process hangs.
  */
+
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import { type DiskModel, diskModelOf, SpecError } from '../../harness/spec.ts';
 import { holdsSyncs } from '../../harness/systems/server-triggers.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
 import { type Program, startProgram } from '../os/program.ts';
 import { withTimeout } from '../with-timeout.ts';

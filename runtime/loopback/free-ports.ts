@@ -1,7 +1,8 @@
 /** Chooses the ports on 127.0.0.1 on which nodes listen across all their incarnations. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 
 /**
  * The range is below the kernel's ephemeral ports. Otherwise a connection could take the port of a node that is down.

@@ -1,6 +1,8 @@
 /** Runs third-party nodes as plain processes that share this machine's network, files, and user. */
+
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../harness/spec.ts';
 import {
   type ContainerPlan,
@@ -9,7 +11,6 @@ import {
   type Ports,
   portsOf,
 } from '../../harness/systems/container-system.ts';
-import { RuntimeFailed } from '../failure.ts';
 import type { Reaper } from '../os/reaper.ts';
 import type { Pod, PodMaker, PodSpec } from '../pods/pod.ts';
 import type { Sandbox } from '../pods/sandbox.ts';

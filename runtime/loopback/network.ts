@@ -6,12 +6,13 @@
  * through these ports. Packet loss is emulated by what TCP makes of it, a delay until the retransmission. No fault reaches
  * a node that connects to a peer's real port, or to another node's proxy port, so the run then ends with an error.
  */
+
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { ConnectionFault, ConnectionHits, Link } from '../../harness/fault.ts';
 import type { Ports } from '../../harness/systems/container-system.ts';
-import { RuntimeFailed } from '../failure.ts';
 import type { Delay } from '../pods/peer-link.ts';
 import type { PodNetwork } from '../pods/pod.ts';
 import { type Proxies, Relays } from '../third-party/relays.ts';

@@ -4,11 +4,12 @@
  * finds processes that have left the group, such as PostgreSQL's backends, and orphans. It misses a daemon that has
  * also overwritten its environment; machine.ts detects those by the node's ports.
  */
+
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 
 /** Identifies the processes of one incarnation of a node's program. */
 export interface Family {

@@ -4,14 +4,15 @@
  * Fault model: a kill or pause reaches every descendant that process-list.ts can find, while `slow` reaches only the
  * process group. If a process escapes a fault, the run ends with an error.
  */
+
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { damageFileIn } from '../os/damage.ts';
 import { exitCodeOf, followOutput } from '../os/program.ts';
 import type { Reaper } from '../os/reaper.ts';

@@ -1,7 +1,8 @@
 /** Fakes the clock of a node in namespaces, as described in third-party/fake-clock.ts. */
+
 import { mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { faketimeLibrary, faketimePackage, findLibfaketime } from '../installed.ts';
 import { runAsRoot } from '../os/root.ts';
 import {

@@ -1,7 +1,8 @@
 /** The user and capabilities with which a node's program runs. It can never reconfigure the network. */
+
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { type Command, runAsRoot, soleUser, sudoUser } from '../os/root.ts';
 
 export interface Identity {

@@ -7,7 +7,7 @@
  * Signaling all processes in the namespace skips only init and the sender, and cannot miss a process that is forking.
  */
 
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { LineSplitter } from '../host/wire.ts';
 import { type Program, startProgram } from '../os/program.ts';
 import type { Command } from '../os/root.ts';

@@ -1,9 +1,10 @@
 /** Checks that this machine can run a plan, before a node starts. */
+
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { SpecError } from '../../harness/spec.ts';
 import { type ContainerPlan, installInstructions } from '../../harness/systems/container-system.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { findProgram, pathOf, serverOf, whyTooOld } from '../installed.ts';
 import { startProgram } from '../os/program.ts';
 import { identityOf } from './identity.ts';

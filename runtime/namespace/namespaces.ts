@@ -3,7 +3,7 @@
  * processes. The shell exits when its stdin closes. If this process is killed, the kernel kills the shell even if it is
  * busy.
  */
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { type Program, startProgram } from '../os/program.ts';
 import type { Command } from '../os/root.ts';
 import { Shell } from '../os/shell.ts';

@@ -1,7 +1,7 @@
 import { appendFile, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
-import { RuntimeFailed } from '../failure.ts';
 import type { Disks } from '../fuse-disk/disks.ts';
 import { findProgram, serverOf } from '../installed.ts';
 import { settleAll } from '../interruption.ts';

@@ -1,7 +1,8 @@
 /** Allocates a run's addresses from a private subnet that this machine does not use. */
+
 import { getServers } from 'node:dns';
 import { isIPv4 } from 'node:net';
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import { runAsRoot } from '../os/root.ts';
 
 /** The RFC 1918 networks, without the first quarter of 10.0.0.0/8, where most real networks are. */

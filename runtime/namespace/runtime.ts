@@ -2,14 +2,15 @@
  * The namespace runtime: runs state machines or a third-party system as local processes, in real time. Each node has a
  * network namespace, in which the kernel injects faults.
  */
+
 import { existsSync } from 'node:fs';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { FaultName } from '../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import type { Test } from '../../harness/resolved-test.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { needsProxy } from '../connection-faults.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { disksFor } from '../fuse-disk/disks.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
 import { type Command, isRoot, soleUser } from '../os/root.ts';

@@ -1,11 +1,12 @@
 /** Runs a node's program as a local process inside its pod's namespaces, with private folders. */
+
 import { execFile } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
 import type { ContainerPlan } from '../../harness/systems/container-system.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { damageFileIn } from '../os/damage.ts';
 import { startProgram } from '../os/program.ts';
 import { asRoot, type Command, runAsRoot } from '../os/root.ts';

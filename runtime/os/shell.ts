@@ -1,5 +1,5 @@
 /** A long-lived shell that runs scripts in sequence. The harness controls each pod through one. */
-import { RuntimeFailed } from '../failure.ts';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 
 /** A connection to a program's standard streams. */
 export interface Attached {

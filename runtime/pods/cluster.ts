@@ -9,6 +9,7 @@
  * node's processes. Files are damaged only while their node is down. From then on the node may crash or fail to start
  * without failing the run. Every network or process fault is verified before it is reported as done.
  */
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type {
   ConnectionFault,
   ConnectionHits,
@@ -22,7 +23,6 @@ import type { Completion, Execution, NodeExit, Server } from '../../harness/port
 import type { Test } from '../../harness/resolved-test.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { RuntimeFailed } from '../failure.ts';
 import { settleAll } from '../interruption.ts';
 import type { MembershipFault } from '../operator.ts';
 import { injectIntoNodes, nodesAllowedToCrash } from '../real-time/node-faults.ts';

@@ -2,9 +2,10 @@
  * Injects network faults into pods and verifies them. After each change, every pod sends datagrams to every other, and
  * each receiver's kernel counts those that pass its rules.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { Link } from '../../harness/fault.ts';
-import { RuntimeFailed } from '../failure.ts';
 import type { Pod, PodNetwork } from './pod.ts';
 import { countersScript, nftRuleset, probeScript, type Rules, rateScript, receivedProbes } from './rules.ts';
 

@@ -2,8 +2,8 @@
  * The sandbox in which a node's program runs across all its incarnations: a container or a process in private
  * namespaces. It is attached to the pod's network and holds the node's files.
  */
+import { RuntimeFailed } from '../../harness/diagnostics/failures.ts';
 import type { DamagedFile, FileDamage } from '../../harness/fault.ts';
-import { RuntimeFailed } from '../failure.ts';
 import type { Attach } from '../os/shell.ts';
 
 export interface SandboxState {

@@ -1,10 +1,10 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Execution, Session } from '../../../harness/ports.ts';
 import { driveRealTime } from '../../../harness/real-time-driver.ts';
 import { diskModelOf } from '../../../harness/spec.ts';
 import { type ContainerSystem, mainPortOf } from '../../../harness/systems/container-system.ts';
-import { RuntimeFailed } from '../../failure.ts';
 import { Cluster } from '../../pods/cluster.ts';
 import { Observer } from '../../real-time/observer.ts';
 import { SystemNodes } from '../../third-party/system-nodes.ts';

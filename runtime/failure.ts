@@ -1,1 +1,0 @@
-export { RuntimeFailed } from '../harness/diagnostics/failures.ts';
