@@ -11,7 +11,7 @@ import {
   SpecError,
   type TargetDefinition,
 } from './index.ts';
-import type { RegisterRequest, WriteBody } from './protocol/services/register.ts';
+import type { RegisterRequest, WriteBody } from './node-contract/services/register.ts';
 
 interface Memory {
   readonly values: Map<unknown, WriteBody['value']>;

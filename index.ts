@@ -22,7 +22,45 @@ export type { SequentialVerdict } from './checkers/sequential/sequential.ts';
 export type { SessionGuarantee } from './checkers/session/guarantees.ts';
 export type { SessionVerdict } from './checkers/session/session.ts';
 export type { TransactionalVerdict } from './checkers/transactional/evidence.ts';
-export type { HitRate } from './exploring/shrink-by-repetition.ts';
+export type {
+  CheckClassicOptions,
+  CheckHistoryOptions,
+  CheckOptions,
+  CheckTransactionsOptions,
+} from './engine/check/check.ts';
+export { check } from './engine/check/check.ts';
+export { type CheckedHistories, type CheckFilesOptions, checkFiles } from './engine/check/check-files.ts';
+export type { CheckedHistory, RefusedHistory } from './engine/check/checked-history.ts';
+export { type Config, defineConfig } from './engine/config/define-config.ts';
+export {
+  defineCluster,
+  defineStack,
+  defineStateMachine,
+  defineTarget,
+  type StateMachineDefinition,
+} from './engine/config/define-target.ts';
+export { extendTarget, type TargetExtension } from './engine/config/extend-target.ts';
+export {
+  type ExploreFinding,
+  type ExploreOptions,
+  type ExploreResults,
+  explore,
+  type ProgramExploreOptions,
+} from './engine/explore/explore.ts';
+export { type ShrinkOptions, type ShrinkResults, shrink } from './engine/explore/shrink.ts';
+export type { Controls, ProgressEvent } from './engine/progress.ts';
+export { type ReplayOptions, type ReplayResults, replay } from './engine/replay/replay.ts';
+export type { ReplayedSchedules } from './engine/replay/replay-schedules.ts';
+export { type RunNodeOptions, runNode } from './engine/run-node.ts';
+export { type MergeOptions, merge } from './engine/runs/merge.ts';
+export type { TestedRun } from './engine/runs/perform.ts';
+export { type ReportOptions, type ReportResults, report } from './engine/runs/report.ts';
+export { type ProgramRunSpec, type RunOptions, type RunSpec, run } from './engine/runs/run.ts';
+export { type RunManyOptions, runMany } from './engine/runs/run-many.ts';
+export type { RunsResults } from './engine/runs/runs-results.ts';
+export { type ScorecardOptions, scorecard } from './engine/runs/scorecard.ts';
+export type { ShardResults } from './engine/runs/shard.ts';
+export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
 export type { Fault, FaultName } from './harness/fault.ts';
 export type { Load } from './harness/load.ts';
@@ -62,47 +100,9 @@ export { HistoryError, MalformedHistory } from './history/malformed.ts';
 export type { Op, OpType, Process } from './history/op.ts';
 export { parseHistory, type ReadHistoryOptions, readHistory } from './history/read.ts';
 export { Keyword, type Value } from './history/value.ts';
-export type {
-  CheckClassicOptions,
-  CheckHistoryOptions,
-  CheckOptions,
-  CheckTransactionsOptions,
-} from './library/check/check.ts';
-export { check } from './library/check/check.ts';
-export { type CheckedHistories, type CheckFilesOptions, checkFiles } from './library/check/check-files.ts';
-export type { CheckedHistory, RefusedHistory } from './library/check/checked-history.ts';
-export { type Config, defineConfig } from './library/config/define-config.ts';
-export {
-  defineCluster,
-  defineStack,
-  defineStateMachine,
-  defineTarget,
-  type StateMachineDefinition,
-} from './library/config/define-target.ts';
-export { extendTarget, type TargetExtension } from './library/config/extend-target.ts';
-export {
-  type ExploreFinding,
-  type ExploreOptions,
-  type ExploreResults,
-  explore,
-  type ProgramExploreOptions,
-} from './library/explore/explore.ts';
-export { type ShrinkOptions, type ShrinkResults, shrink } from './library/explore/shrink.ts';
-export type { Controls, ProgressEvent } from './library/progress.ts';
-export { type ReplayOptions, type ReplayResults, replay } from './library/replay/replay.ts';
-export type { ReplayedSchedules } from './library/replay/replay-schedules.ts';
-export { type RunNodeOptions, runNode } from './library/run-node.ts';
-export { type MergeOptions, merge } from './library/runs/merge.ts';
-export type { TestedRun } from './library/runs/perform.ts';
-export { type ReportOptions, type ReportResults, report } from './library/runs/report.ts';
-export { type ProgramRunSpec, type RunOptions, type RunSpec, run } from './library/runs/run.ts';
-export { type RunManyOptions, runMany } from './library/runs/run-many.ts';
-export type { RunsResults } from './library/runs/runs-results.ts';
-export { type ScorecardOptions, scorecard } from './library/runs/scorecard.ts';
-export type { ShardResults } from './library/runs/shard.ts';
 export { defineNemesis, type FaultTurn, type NemesisDefinition } from './nemesis/define-nemesis.ts';
-export type { Body, ErrorBody, ErrorName, Json, Message } from './protocol/message.ts';
-export { errorBody, errorCodes } from './protocol/message.ts';
+export type { Body, ErrorBody, ErrorName, Json, Message } from './node-contract/message.ts';
+export { errorBody, errorCodes } from './node-contract/message.ts';
 export type {
   Boot,
   Description,
@@ -113,9 +113,9 @@ export type {
   NodeMachine,
   StartEvent,
   SyncFailed,
-} from './protocol/node.ts';
-export { Outbox } from './protocol/outbox.ts';
-export type { Outcome, ServiceName, ServiceOp } from './protocol/service.ts';
+} from './node-contract/node.ts';
+export { Outbox } from './node-contract/outbox.ts';
+export type { Outcome, ServiceName, ServiceOp } from './node-contract/service.ts';
 export type {
   Bug,
   Guarantee,
@@ -124,8 +124,8 @@ export type {
   NodeSystem,
   TargetOption,
   TuningParameter,
-} from './protocol/system.ts';
+} from './node-contract/system.ts';
 export type { Scorecard } from './reports/html/scorecard.ts';
-export { type ComposeOptions, fromCompose } from './runtime/docker/compose.ts';
+export { type ComposeOptions, fromCompose } from './runtime/real/docker/compose.ts';
 export { thirdPartyTargets } from './targets/real/index.ts';
 export { type AskedOp, defineWorkload, type Turn, type WorkloadDefinition } from './workloads/define-workload.ts';

@@ -8,21 +8,21 @@ const exclude = ['node_modules/**', 'dist/**', 'store/**', 'cli/templates/**'];
 
 /** Tests that mock modules or must configure the environment before any import. */
 const isolated = ['reports/terminal/live.test.tsx'];
-const containers = ['runtime/docker/runtime.test.ts'];
+const containers = ['runtime/real/docker/runtime.test.ts'];
 
 /** Tests that need third-party servers and compilers. */
 const systems = [
   ...testsOf('targets/real', 'examples'),
   'cli/commands/worker.test.ts',
-  'library/fleet/queue-pool.test.ts',
+  'engine/fleet/queue-pool.test.ts',
 ];
 
 /** Tests that mostly wait for processes, containers, or browsers. All other tests are CPU-bound. */
 const processes = [
-  ...testsOf('runtime/!(sim|stepped|host|maelstrom-services)'),
+  ...testsOf('runtime/real', 'runtime/sim/node'),
   'runtime/*.test.ts',
   'reports/html/browser.test.ts',
-  'library/runs/replica-checks.test.ts',
+  'engine/runs/replica-checks.test.ts',
   'cli/commands/playground.test.ts',
   'cli/commands/{clean,check/follow-history}.test.ts',
   'cli/{cluster,config,containers,disk-full,docker-docs,interrupt,live,namespace,stack}.test.ts',
@@ -32,8 +32,8 @@ const processes = [
 
 /** Those of them that need Docker, root, or a browser, or that wait for many seconds. */
 const realTime = [
-  ...testsOf('runtime/{docker,namespace,fuse-disk,pods}'),
-  'runtime/{contract,loopback/run,process/raft,third-party/system-faults,node-sim/conformance}.test.ts',
+  ...testsOf('runtime/real/{docker,namespace,fuse-disk,pods}'),
+  'runtime/{contract,real/loopback/run,real/process/raft,real/third-party/system-faults,sim/node/conformance}.test.ts',
   'reports/html/browser.test.ts',
   'cli/commands/{clean,playground,check/follow-history}.test.ts',
   'cli/{cluster,config,containers,docker-docs,interrupt,namespace,stack}.test.ts',
@@ -41,7 +41,7 @@ const realTime = [
 ];
 
 /** CPU-bound tests that take a minute: the manual's commands, and programs in the Node simulator. */
-const long = ['cli/docs.test.ts', 'library/simulator/runtime.test.ts'];
+const long = ['cli/docs.test.ts', 'engine/simulator/runtime.test.ts'];
 
 /**
  * Test files share a process, and Node loads their modules natively, because Vite turns every import access into a
@@ -74,7 +74,7 @@ const waiting = { maxWorkers: availableParallelism() + 4, sequence: { groupOrder
 const slow = [
   'cli/commands/clean.test.ts',
   'cli/docker-docs.test.ts',
-  'runtime/loopback/run.test.ts',
+  'runtime/real/loopback/run.test.ts',
   'examples/examples.test.ts',
   'examples/nodes.test.ts',
   'targets/real/etcd/members.test.ts',

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { isThorough } from '../dev/testing/cases.ts';
 import { errorWith, mentioning } from '../dev/testing/error-with.ts';
-import { findConfig } from '../library/config/config.ts';
+import { findConfig } from '../engine/config/config.ts';
 import { type Ended, ftest, temporaryFolder } from './testing/ftest.ts';
 import { ftestHere, rejection } from './testing/here.ts';
 

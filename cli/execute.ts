@@ -1,15 +1,15 @@
 /** Parses a command line, runs the command, and turns any error into a message and an exit code. */
 
 import { CommanderError } from 'commander';
+import { commandNames } from '../engine/command-names.ts';
+import type { CommandName } from '../engine/options/definition.ts';
+import { type GivenOptions, withDefaults } from '../engine/options/table.ts';
+import { version } from '../engine/version.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { failureClasses } from '../harness/diagnostics/failures.ts';
 import { maskSecrets } from '../harness/secrets.ts';
 import { displayText } from '../history/display.ts';
-import { commandNames } from '../library/command-names.ts';
-import type { CommandName } from '../library/options/definition.ts';
-import { type GivenOptions, withDefaults } from '../library/options/table.ts';
-import { version } from '../library/version.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
 import { createProgram, type Dispatch, expandShortForm, testsProgram } from './parsing/program.ts';
 import { refusalOf } from './parsing/refusal.ts';

@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 /** Entry point of the `ftest` program. */
-import { commandNames } from '../library/command-names.ts';
+import { commandNames } from '../engine/command-names.ts';
 import { cacheModules, loadScript } from './cached-script.ts';
 import type { ExitCode } from './exit.ts';
 import { flushOutput, tolerateClosedPipes } from './terminal/output.ts';

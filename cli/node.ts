@@ -6,12 +6,12 @@
 import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { registered } from '../harness/systems/target-kind.ts';
 import { readTargetOptions } from '../harness/systems/target-options.ts';
-import type { ServiceName } from '../protocol/service.ts';
-import { configured } from '../protocol/system.ts';
+import type { ServiceName } from '../node-contract/service.ts';
+import { configured } from '../node-contract/system.ts';
 import { hostNode } from '../runtime/host/stdio.ts';
-import { hostNodeOnTcp } from '../runtime/pods/tcp.ts';
-import { parseNodeArguments } from '../runtime/real-time/command-line.ts';
-import { targets } from '../targets/index.ts';
+import { hostNodeOnTcp } from '../runtime/real/pods/tcp.ts';
+import { parseNodeArguments } from '../runtime/real/real-time/command-line.ts';
+import { targets } from '../targets/reference/index.ts';
 import { exitCodes } from './exit.ts';
 
 const configFlag = '--config=';
@@ -33,7 +33,7 @@ async function start(args: readonly string[]): Promise<void> {
 
 /** Loads a custom target. The import is lazy because built-in targets need neither the registry nor a compiler. */
 async function ownSystem(target: string, path: string): Promise<RegisteredSystem | undefined> {
-  const { findConfig } = await import('../library/config/config.ts');
+  const { findConfig } = await import('../engine/config/config.ts');
   return registered((await findConfig(path))?.targets ?? []).get(target);
 }
 

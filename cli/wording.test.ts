@@ -1,7 +1,7 @@
 /** Snapshots of the text that users see most often. Other tests assert on codes and fields instead of wording. */
 import { describe, expect, test } from 'vitest';
-import { commandNames } from '../library/command-names.ts';
-import { createRegistry } from '../library/registry.ts';
+import { commandNames } from '../engine/command-names.ts';
+import { createRegistry } from '../engine/registry.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
 

@@ -12,35 +12,35 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 /** The modules that each module may import. `entry` covers cli/, arbitraries/, and the root files. */
 const mayImport: Readonly<Record<string, readonly string[]>> = {
   history: [],
-  protocol: [],
+  'node-contract': [],
   checkers: ['history'],
-  targets: ['protocol'],
-  harness: ['history', 'protocol', 'checkers'],
-  nemesis: ['history', 'protocol', 'checkers', 'harness'],
-  workloads: ['history', 'protocol', 'checkers', 'harness'],
-  runtime: ['history', 'protocol', 'checkers', 'harness'],
-  exploring: ['history', 'protocol', 'checkers', 'harness', 'runtime'],
-  'targets/real': ['history', 'protocol', 'checkers', 'harness'],
-  reports: ['history', 'protocol', 'checkers', 'harness'],
-  judging: ['history', 'protocol', 'checkers', 'harness'],
+  targets: ['node-contract'],
+  harness: ['history', 'node-contract', 'checkers'],
+  nemesis: ['history', 'node-contract', 'checkers', 'harness'],
+  workloads: ['history', 'node-contract', 'checkers', 'harness'],
+  runtime: ['history', 'node-contract', 'checkers', 'harness'],
+  explore: ['history', 'node-contract', 'checkers', 'harness', 'runtime'],
+  'targets/real': ['history', 'node-contract', 'checkers', 'harness'],
+  reports: ['history', 'node-contract', 'checkers', 'harness'],
+  'history-check': ['history', 'node-contract', 'checkers', 'harness'],
   'reports/client': [],
   playground: [
     'history',
-    'protocol',
+    'node-contract',
     'checkers',
     'targets',
     'harness',
     'nemesis',
     'workloads',
     'runtime',
-    'exploring',
+    'explore',
     'reports',
     'reports/client',
-    'library',
+    'engine',
   ],
-  library: [
+  engine: [
     'history',
-    'protocol',
+    'node-contract',
     'checkers',
     'targets',
     'targets/real',
@@ -48,13 +48,13 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'nemesis',
     'workloads',
     'runtime',
-    'exploring',
+    'explore',
     'reports',
-    'judging',
+    'history-check',
   ],
   entry: [
     'history',
-    'protocol',
+    'node-contract',
     'checkers',
     'targets',
     'targets/real',
@@ -62,10 +62,10 @@ const mayImport: Readonly<Record<string, readonly string[]>> = {
     'nemesis',
     'workloads',
     'runtime',
-    'exploring',
+    'explore',
     'reports',
-    'judging',
-    'library',
+    'history-check',
+    'engine',
     'entry',
   ],
 };
@@ -100,15 +100,15 @@ const dataShapes = new Set([
 /** Modules whose behaviour must depend only on their input and the seed. */
 const deterministicModules = [
   'history',
-  'protocol',
+  'node-contract',
   'targets',
   'checkers',
   'harness',
   'nemesis',
   'workloads',
-  'exploring',
-  'runtime/sim',
-  'runtime/stepped',
+  'explore',
+  'runtime/sim/timed',
+  'runtime/sim/any-order',
 ];
 
 /** An exception within targets/: third-party systems run only in real time. */
@@ -192,7 +192,8 @@ function checkerArrowViolations({ path, text }: SourceFile): string[] {
 }
 
 /** The subfolder of runtime/ that a file is in. The files of runtime/ itself count as one folder. */
-const runtimeFolderOf = (path: string): string | undefined => /^runtime\/(?:[^/]+\/)?/.exec(path)?.[0];
+const runtimeFolderOf = (path: string): string | undefined =>
+  /^runtime\/(?:(?:sim|real)\/)?(?:[^/]+\/)?/.exec(path)?.[0];
 
 /** Returns one import cycle between the folders of runtime/, or undefined. Type imports count. */
 function runtimeCycle(files: readonly SourceFile[]): readonly string[] | undefined {
@@ -226,7 +227,7 @@ function arrowViolations({ path, text }: SourceFile): string[] {
     const to = moduleOf(target);
     if (target.startsWith('..') || ['package.json', './'].includes(target) || to === from) continue;
     // A config file that imports 'ftest' gets the running package.
-    if (path === 'library/config/config.ts' && target === 'index.ts') continue;
+    if (path === 'engine/config/config.ts' && target === 'index.ts') continue;
     if (typeOnly && dataShapes.has(`${from} -> ${to}`)) continue;
     if (to === undefined || !allowed.includes(to))
       violations.push(`${path} (${from}) imports ${target} (${to ?? 'aside'})`);
@@ -272,7 +273,7 @@ describe('imports between modules', () => {
       `new Worker(new URL('../checkers/worker.ts', import.meta.url));`,
     ];
     for (const text of violating) {
-      expect(arrowViolations({ path: 'protocol/made-up.ts', text }), text).toHaveLength(1);
+      expect(arrowViolations({ path: 'node-contract/made-up.ts', text }), text).toHaveLength(1);
     }
   });
 
@@ -282,7 +283,9 @@ describe('imports between modules', () => {
 
   test('modules in the same layer cannot import each other, and none can import an entry point', () => {
     expect(arrowViolations({ path: 'nemesis/x.ts', text: `import '../workloads/index.ts';` })).toHaveLength(1);
-    expect(arrowViolations({ path: 'runtime/sim/x.ts', text: `import '../../reports/store.ts';` })).toHaveLength(1);
+    expect(
+      arrowViolations({ path: 'runtime/sim/timed/x.ts', text: `import '../../../reports/store.ts';` }),
+    ).toHaveLength(1);
     expect(arrowViolations({ path: 'reports/x.ts', text: `import '../cli/main.ts';` })).toHaveLength(1);
     expect(arrowViolations({ path: 'harness/x.ts', text: `import { run } from '../index.ts';` })).toHaveLength(1);
     const real = `import { realSystems } from '../targets/real/index.ts';`;
@@ -294,11 +297,11 @@ describe('imports between modules', () => {
 
   test('allowed imports, comments, and packages are accepted', () => {
     expect(arrowViolations({ path: 'checkers/x.ts', text: `import type { Op } from '../history/op.ts';` })).toEqual([]);
-    expect(arrowViolations({ path: 'protocol/x.ts', text: `// import '../cli/main.ts'\nimport 'node:fs';` })).toEqual(
-      [],
-    );
-    expect(arrowViolations({ path: 'runtime/sim/x.ts', text: `import '../contract.ts';` })).toEqual([]);
-    expect(arrowViolations({ path: 'cli/x.ts', text: `import '../targets/raft/raft.ts';` })).toEqual([]);
+    expect(
+      arrowViolations({ path: 'node-contract/x.ts', text: `// import '../cli/main.ts'\nimport 'node:fs';` }),
+    ).toEqual([]);
+    expect(arrowViolations({ path: 'runtime/sim/timed/x.ts', text: `import '../../contract.ts';` })).toEqual([]);
+    expect(arrowViolations({ path: 'cli/x.ts', text: `import '../targets/reference/raft/raft.ts';` })).toEqual([]);
   });
 
   test('the folders of checkers/ share only models/', () => {
@@ -334,12 +337,12 @@ describe('imports between modules', () => {
 
   test('docs/ARCHITECTURE.md has the same table', () => {
     const page = readFileSync(join(root, 'docs/ARCHITECTURE.md'), 'utf8');
-    const rows = [...page.matchAll(/^\| `([a-z/]+)` +\| \d +\| ([^|]*) \|/gm)].map((row) => [
+    const rows = [...page.matchAll(/^\| `([a-z/-]+)` +\| \d +\| ([^|]*) \|/gm)].map((row) => [
       row[1] as string,
-      [...(row[2] as string).matchAll(/`([a-z/]+)`/g)].map((name) => name[1] as string),
+      [...(row[2] as string).matchAll(/`([a-z/-]+)`/g)].map((name) => name[1] as string),
     ]);
     const documented = Object.fromEntries(rows) as Record<string, string[]>;
-    const { entry: _, library: __, playground: ___, ...modules } = mayImport;
+    const { entry: _, engine: __, playground: ___, ...modules } = mayImport;
     expect(documented).toEqual(modules);
     const inner = [...page.matchAll(/^\| `checkers\/([a-z]+)` +\| ([^|]*) \|/gm)].map((row) => [
       row[1] as string,
@@ -363,11 +366,13 @@ describe('clocks and randomness', () => {
       'Math.log(x)',
       'a.localeCompare(b)',
     ]) {
-      expect(realTimeViolations({ path: 'targets/raft/x.ts', text }), text).toHaveLength(1);
+      expect(realTimeViolations({ path: 'targets/reference/raft/x.ts', text }), text).toHaveLength(1);
     }
-    expect(realTimeViolations({ path: 'runtime/process/x.ts', text: 'Date.now()' })).toEqual([]);
+    expect(realTimeViolations({ path: 'runtime/real/process/x.ts', text: 'Date.now()' })).toEqual([]);
     expect(realTimeViolations({ path: 'targets/real/etcd/x.ts', text: 'Date.now()' })).toEqual([]);
-    expect(realTimeViolations({ path: 'targets/raft/x.ts', text: "// Date\nconst x = 'Date.now()';" })).toEqual([]);
+    expect(
+      realTimeViolations({ path: 'targets/reference/raft/x.ts', text: "// Date\nconst x = 'Date.now()';" }),
+    ).toEqual([]);
   });
 
   test('are allowed only for files that exist', () => {

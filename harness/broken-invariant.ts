@@ -1,7 +1,7 @@
 /** Reports the outcome of an invariant's monitor: a violation, or an error in the monitor itself. */
 
-import type { Description } from '../protocol/node.ts';
-import type { InvariantMonitor, NodeSystem } from '../protocol/system.ts';
+import type { Description } from '../node-contract/node.ts';
+import type { InvariantMonitor, NodeSystem } from '../node-contract/system.ts';
 import { definitionThrew } from './diagnostics/failures.ts';
 import type { BrokenInvariant } from './ports.ts';
 

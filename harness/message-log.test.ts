@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { createRegistry } from '../library/registry.ts';
+import { createRegistry } from '../engine/registry.ts';
 import { unrecorded } from './memory-journal.ts';
 import { resolveTest } from './resolved-test.ts';
 import { runTest } from './run.ts';

@@ -9,9 +9,15 @@ import { stats } from '../checkers/properties/stats.ts';
 import { type LatencyLimit, thresholds } from '../checkers/properties/thresholds.ts';
 import type { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
-import type { Body } from '../protocol/message.ts';
-import type { Service, ServiceName } from '../protocol/service.ts';
-import { type Guarantee, type Moment, type NodeSystem, type Target, toleratesDiskDamage } from '../protocol/system.ts';
+import type { Body } from '../node-contract/message.ts';
+import type { Service, ServiceName } from '../node-contract/service.ts';
+import {
+  type Guarantee,
+  type Moment,
+  type NodeSystem,
+  type Target,
+  toleratesDiskDamage,
+} from '../node-contract/system.ts';
 import { capabilitiesOf, runtimesHosting } from './capabilities.ts';
 import { orList, unknownName } from './diagnostics/did-you-mean.ts';
 import type { FaultName } from './fault.ts';

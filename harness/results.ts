@@ -7,7 +7,7 @@ import { unservedUnderLoad } from '../checkers/properties/outages.ts';
 import type { History } from '../history/history.ts';
 import { isRefusal } from '../history/refusal.ts';
 import { nsAsSeconds } from '../history/time-units.ts';
-import type { Guarantee } from '../protocol/system.ts';
+import type { Guarantee } from '../node-contract/system.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { shellWord } from './diagnostics/shell-word.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';

@@ -112,7 +112,7 @@ export type NemesisBudget = (typeof nemesisBudgets)[number];
 export const budgetOf = ({ options }: Pick<TestSpec, 'options'>): NemesisBudget =>
   options['nemesis-budget'] === 'none' ? 'none' : 'recoverable';
 
-/** The rules for what a server's files keep in a power failure. runtime/fuse-disk/disk.ts describes them. */
+/** The rules for what a server's files keep in a power failure. runtime/real/fuse-disk/disk.ts describes them. */
 export const diskModels = ['ext4', 'xfs', 'posix'] as const;
 export type DiskModel = (typeof diskModels)[number];
 

@@ -1,6 +1,6 @@
 /** An observer of every simulator step. All times are in nanoseconds since the run began. */
-import type { Body, Message } from '../protocol/message.ts';
-import type { Description, Effect, Event } from '../protocol/node.ts';
+import type { Body, Message } from '../node-contract/message.ts';
+import type { Description, Effect, Event } from '../node-contract/node.ts';
 
 /** The outcome of an in-flight message. A delayed message is reported as sent again. */
 export type Fate = 'arrived' | 'cut' | 'down' | 'lost' | 'delayed';

@@ -2,7 +2,7 @@
  * Gaps: the parts of an input that ftest did not understand and that could change the verdict.
  *
  * A reader must support each part of its input, refuse the input, or record a gap in `History.gaps`. A gap turns the
- * verdicts that it could affect into unknown; see judging/gaps.ts.
+ * verdicts that it could affect into unknown; see history-check/gaps.ts.
  */
 import { cut, displayText } from './display.ts';
 

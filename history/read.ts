@@ -4,13 +4,13 @@ import { closeSync, createReadStream, openSync, readSync, statSync } from 'node:
 import { withNumberedClients } from './clients.ts';
 import { decompressed } from './compression.ts';
 import { type Decode, decoderOf, encodingHeadLength } from './encoding.ts';
-import { operationFilesIn, reportOf, unreadFilesIn, watchFilesIn } from './etcd-report.ts';
-import { withEtcdWatches } from './etcd-watches.ts';
 import { AwditTestReader } from './formats/awdit-test.ts';
 import { CsvReader, isOtherTable } from './formats/csv.ts';
 import { DbcopReader } from './formats/dbcop.ts';
 import { DbcopTextReader } from './formats/dbcop-text.ts';
 import { EdnReader } from './formats/edn.ts';
+import { operationFilesIn, reportOf, unreadFilesIn, watchFilesIn } from './formats/etcd/report.ts';
+import { withEtcdWatches } from './formats/etcd/watches.ts';
 import { type Format, formatOf } from './formats/format-of.ts';
 import { JepsenTextReader } from './formats/jepsen-text.ts';
 import { JsonReader } from './formats/json.ts';

@@ -7,7 +7,7 @@ import type { Random } from '../harness/random.ts';
 import type { Setting } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';
 import { peerGroupsOf } from '../harness/systems/roles.ts';
-import type { Moment } from '../protocol/system.ts';
+import type { Moment } from '../node-contract/system.ts';
 import { readNodeAims, valuesOf } from './aims.ts';
 import { type Selector, selectAtRandom, selectNodes, selectors, sizeOf, withinGroup } from './node-selectors.ts';
 

@@ -27,7 +27,7 @@ import { nothing } from '../harness/generators/combinators.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis, Setting } from '../harness/resolved-test.ts';
 import { type PeerGroup, peerGroupsOf } from '../harness/systems/roles.ts';
-import type { Moment } from '../protocol/system.ts';
+import type { Moment } from '../node-contract/system.ts';
 import { type LinkAim, type Pair, pairsBetween, readLinkAims, valuesOf } from './aims.ts';
 import { type Drawn, inject, schedule } from './fault-times.ts';
 import { type Candidates, majorityOf, minorityThirdOf, randomNonEmptySubset, withinGroup } from './node-selectors.ts';

@@ -1,7 +1,7 @@
 /** Reconstructs the cluster's state at any position of a tape. */
 import type { Fault, Link } from '../harness/fault.ts';
 import type { MessageAt } from '../harness/schedule/step-syntax.ts';
-import type { Durable } from '../protocol/node.ts';
+import type { Durable } from '../node-contract/node.ts';
 import { DurableImage } from '../runtime/host/durable.ts';
 import type { Flight, NodeStatus, Tape, TapeEvent } from './tape.ts';
 

@@ -1,6 +1,6 @@
 /** Loads the custom targets, workloads, and nemeses that `ftest playground` embeds in the page. */
 import type { Nemesis, Workload } from '../harness/resolved-test.ts';
-import type { NodeSystem } from '../protocol/system.ts';
+import type { NodeSystem } from '../node-contract/system.ts';
 import * as library from './library.ts';
 
 interface CustomCode {

@@ -4,8 +4,8 @@ import { writeFault } from '../harness/schedule/fault-syntax.ts';
 import { cut, displayText, displayValue } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { type Body, isClientId, type Json, type Message } from '../protocol/message.ts';
-import type { Effect, Event } from '../protocol/node.ts';
+import { type Body, isClientId, type Json, type Message } from '../node-contract/message.ts';
+import type { Effect, Event } from '../node-contract/node.ts';
 import { microOpsOf } from '../reports/explain/transaction-text.ts';
 import type { Tape, TapeEvent } from './tape.ts';
 

@@ -2,13 +2,13 @@
 export { defineModel, illegal } from '../checkers/models/define-model.ts';
 export { createModel } from '../checkers/models/index.ts';
 export { unknownValue } from '../checkers/models/initial-values.ts';
+export { defineCluster, defineStateMachine, defineTarget } from '../engine/config/define-target.ts';
 export { SpecError } from '../harness/spec.ts';
 export { History } from '../history/history.ts';
 export { Keyword } from '../history/value.ts';
-export { defineCluster, defineStateMachine, defineTarget } from '../library/config/define-target.ts';
 export { defineNemesis } from '../nemesis/define-nemesis.ts';
-export { errorBody, errorCodes } from '../protocol/message.ts';
-export { Outbox } from '../protocol/outbox.ts';
+export { errorBody, errorCodes } from '../node-contract/message.ts';
+export { Outbox } from '../node-contract/outbox.ts';
 export { defineWorkload } from '../workloads/define-workload.ts';
 
 /** Skips validation, because the config was validated when the page was generated. */

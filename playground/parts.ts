@@ -3,10 +3,10 @@
 import type { Registry } from '../harness/resolved-test.ts';
 import { registered } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
-import { services } from '../protocol/services/index.ts';
-import { simRuntime } from '../runtime/sim/runtime.ts';
-import { withAnyOrder } from '../runtime/stepped/any-order.ts';
-import { targets } from '../targets/index.ts';
+import { services } from '../node-contract/services/index.ts';
+import { withAnyOrder } from '../runtime/sim/any-order/any-order.ts';
+import { simRuntime } from '../runtime/sim/timed/runtime.ts';
+import { targets } from '../targets/reference/index.ts';
 import { workloads } from '../workloads/index.ts';
 import { loadCustomParts } from './custom-parts.ts';
 

@@ -1,13 +1,13 @@
 /** Records every event of a simulated run, so that the playground can step through it in both directions. */
-import { type RecordedSchedule, ScheduleRecorder } from '../exploring/recorded-schedule.ts';
+import { type RecordedSchedule, ScheduleRecorder } from '../explore/shrink/recorded-schedule.ts';
 import type { Journal, NodeChange } from '../harness/ports.ts';
 import { resolveTest, type Test } from '../harness/resolved-test.ts';
 import { type RunOutcome, runTest } from '../harness/run.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { Fate, Trace } from '../harness/trace.ts';
 import type { Op } from '../history/op.ts';
-import type { Message } from '../protocol/message.ts';
-import type { Description, Effect, Event } from '../protocol/node.ts';
+import type { Message } from '../node-contract/message.ts';
+import type { Description, Effect, Event } from '../node-contract/node.ts';
 import { registry, simulator } from './parts.ts';
 
 /** One event of a run. `atNs` is in nanoseconds since the start. */

@@ -6,9 +6,9 @@
 
 import type { Fault } from '../harness/fault.ts';
 import { nodeSystemOf, type Test } from '../harness/resolved-test.ts';
-import type { Body, Message } from '../protocol/message.ts';
-import type { Description } from '../protocol/node.ts';
-import type { Membership } from '../protocol/system.ts';
+import type { Body, Message } from '../node-contract/message.ts';
+import type { Description } from '../node-contract/node.ts';
+import type { Membership } from '../node-contract/system.ts';
 
 export type MembershipFault = Extract<Fault, { readonly f: 'add' | 'remove' }>;
 

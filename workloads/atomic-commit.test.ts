@@ -6,12 +6,12 @@ import { sampled } from '../dev/testing/cases.ts';
 import type { Results } from '../harness/results.ts';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
-import type { NodeSystem } from '../protocol/system.ts';
-import { bugs as bugsOfThree } from '../targets/three-phase-commit/bugs.ts';
-import { threePhaseCommit } from '../targets/three-phase-commit/system.ts';
-import { noCommitBesideWait } from '../targets/three-phase-commit/testing/no-commit-beside-wait.ts';
-import { bugs as bugsOfTwo } from '../targets/two-phase-commit/bugs.ts';
-import { twoPhaseCommit } from '../targets/two-phase-commit/system.ts';
+import type { NodeSystem } from '../node-contract/system.ts';
+import { bugs as bugsOfThree } from '../targets/reference/three-phase-commit/bugs.ts';
+import { threePhaseCommit } from '../targets/reference/three-phase-commit/system.ts';
+import { noCommitBesideWait } from '../targets/reference/three-phase-commit/testing/no-commit-beside-wait.ts';
+import { bugs as bugsOfTwo } from '../targets/reference/two-phase-commit/bugs.ts';
+import { twoPhaseCommit } from '../targets/reference/two-phase-commit/system.ts';
 import { firstFailingSeed, type RaftRun, runOnRaft } from './testing/on-raft.ts';
 import { invocations, partsOf, runScripted } from './testing/scripted.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import type { Transfer } from '../protocol/services/bank.ts';
-import { bankAccounts } from '../protocol/services/bank.ts';
+import type { Transfer } from '../node-contract/services/bank.ts';
+import { bankAccounts } from '../node-contract/services/bank.ts';
 import { invocations, probed, runScripted } from './testing/scripted.ts';
 
 test('half of the ops are reads, and half transfer 1 to 5 between different accounts', () => {

@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import type { NodeSystem } from '../protocol/system.ts';
-import { paxos } from '../targets/paxos/system.ts';
+import type { NodeSystem } from '../node-contract/system.ts';
+import { paxos } from '../targets/reference/paxos/system.ts';
 import { firstFailingSeed, runOnRaft } from './testing/on-raft.ts';
 import { invocations, partsOf, probed, runScripted } from './testing/scripted.ts';
 

@@ -15,9 +15,9 @@ import { type Call, callsOf } from '../history/calls.ts';
 import type { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import type { KnownServiceName } from '../protocol/service.ts';
-import { customService } from '../protocol/services/custom-service.ts';
-import { services } from '../protocol/services/index.ts';
+import type { KnownServiceName } from '../node-contract/service.ts';
+import { customService } from '../node-contract/services/custom-service.ts';
+import { services } from '../node-contract/services/index.ts';
 import { finalReads } from './final-reads.ts';
 import { runMemory, stream } from './run-memory.ts';
 

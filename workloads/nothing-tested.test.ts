@@ -4,7 +4,7 @@ import { exactlyOnceResult } from '../checkers/properties/exactly-once-result.ts
 import { exclusionByLease, exclusionBySequencer } from '../checkers/properties/lock-exclusion.ts';
 import { stats } from '../checkers/properties/stats.ts';
 import { History } from '../history/history.ts';
-import { targets } from '../targets/index.ts';
+import { targets } from '../targets/reference/index.ts';
 import { runOnRaft } from './testing/on-raft.ts';
 
 const failing = (f) => (op, isHealed) => (op.f === f && !isHealed ? { type: 'fail' } : {});

@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import type { StatsVerdict } from '../checkers/properties/stats.ts';
 import { sampled } from '../dev/testing/cases.ts';
-import type { NodeSystem } from '../protocol/system.ts';
-import { bankMachine } from '../targets/machines/bank.ts';
-import type { StateMachine } from '../targets/machines/machine.ts';
-import { correct } from '../targets/raft/config.ts';
-import { raft } from '../targets/raft/system.ts';
+import type { NodeSystem } from '../node-contract/system.ts';
+import { correct } from '../targets/reference/raft/config.ts';
+import { raft } from '../targets/reference/raft/system.ts';
+import { bankMachine } from '../targets/shared/machines/bank.ts';
+import type { StateMachine } from '../targets/shared/machines/machine.ts';
 import { workloads } from './index.ts';
 import { firstFailingSeed, runOnRaft } from './testing/on-raft.ts';
 

@@ -30,7 +30,7 @@ import {
 import { testCommands } from '../harness/systems/stack.ts';
 import { displayList } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
-import { customService } from '../protocol/services/custom-service.ts';
+import { customService } from '../node-contract/services/custom-service.ts';
 
 /** How long drivers may keep running after the time limit, unless an `eventually_` command is to end the run. */
 const graceMs = 60_000;

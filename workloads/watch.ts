@@ -10,7 +10,7 @@ import { each, eachThread, limit, phases, sequence, untilOk } from '../harness/g
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/resolved-test.ts';
 import type { Op, Process } from '../history/op.ts';
-import type { Change, ChangeRequest, Polled, WatchRequest } from '../protocol/services/watch.ts';
+import type { Change, ChangeRequest, Polled, WatchRequest } from '../node-contract/services/watch.ts';
 import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
 const keys = [0, 1, 2, 3, 4];

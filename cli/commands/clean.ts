@@ -1,7 +1,8 @@
 /** `ftest clean`. */
+
+import { type Cleaned, clean } from '../../engine/machine/clean.ts';
+import type { Options } from '../../engine/options/table.ts';
 import { plural } from '../../history/display.ts';
-import { type Cleaned, clean } from '../../library/machine/clean.ts';
-import type { Options } from '../../library/options/table.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { printJson } from '../terminal/output.ts';
 

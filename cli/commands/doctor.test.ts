@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { inspectMachine } from '../../library/machine/inspect-machine.ts';
-import { nodeSupportOf } from '../../runtime/node-sim/node-support.ts';
+import { inspectMachine } from '../../engine/machine/inspect-machine.ts';
+import { nodeSupportOf } from '../../runtime/sim/node/node-support.ts';
 import { describeMachine } from './doctor.ts';
 
 const systems = Array.from({ length: 30 }, (_, i) => `store-${i}`);

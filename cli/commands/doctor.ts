@@ -1,12 +1,13 @@
 /** `ftest doctor`: prints what this machine can do. */
-import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+
 import {
   type Finding,
   inspectMachine,
   type Machine,
   type TargetSupport,
-} from '../../library/machine/inspect-machine.ts';
-import type { Options } from '../../library/options/table.ts';
+} from '../../engine/machine/inspect-machine.ts';
+import type { Options } from '../../engine/options/table.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { indented, lineWidth, table, wrap } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';

@@ -2,16 +2,16 @@
 
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
-import type { InconclusiveRun } from '../../exploring/job.ts';
+import { type ExploreFinding, type ExploreResults, explore } from '../../engine/explore/explore.ts';
+import { describeFinding } from '../../engine/explore/finding-text.ts';
+import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
+import type { ProgressEvent } from '../../engine/progress.ts';
+import type { InconclusiveRun } from '../../explore/search/job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeError, kindOfError } from '../../harness/errors-without-faults.ts';
 import { describeUnreached } from '../../harness/tested.ts';
 import { displayText, plural } from '../../history/display.ts';
-import { type ExploreFinding, type ExploreResults, explore } from '../../library/explore/explore.ts';
-import { describeFinding } from '../../library/explore/finding-text.ts';
-import { type GivenOptions, libraryOptions } from '../../library/options/table.ts';
-import type { ProgressEvent } from '../../library/progress.ts';
 import { describeSearch, type SearchSnapshot, startSearchDisplay } from '../../reports/terminal/search-progress.ts';
 import { type ExitCode, exitCodeOf } from '../exit.ts';
 import { refuseExtraWords } from '../parsing/extra-words.ts';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { createRegistry } from '../../engine/registry.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
 import { nodesOf, untestedWarnings } from '../../harness/systems/container-system.ts';
-import { createRegistry } from '../../library/registry.ts';
 import { ftestHere } from '../testing/here.ts';
 
 const { targets, workloads } = createRegistry();

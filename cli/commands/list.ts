@@ -1,9 +1,10 @@
 /** `ftest list`: prints one line for each entry, or the details of the entries that a name selects. */
+
+import { type ListKind, listKinds } from '../../engine/command-names.ts';
+import { list, type Row } from '../../engine/list.ts';
+import type { Options } from '../../engine/options/table.ts';
+import { oneOf } from '../../engine/options/value-types.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { type ListKind, listKinds } from '../../library/command-names.ts';
-import { list, type Row } from '../../library/list.ts';
-import type { Options } from '../../library/options/table.ts';
-import { oneOf } from '../../library/options/value-types.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { indented, lineWidth, shortened, table, wrap } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';

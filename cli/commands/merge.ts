@@ -1,6 +1,6 @@
 /** `ftest merge` */
-import { type GivenOptions, libraryOptions } from '../../library/options/table.ts';
-import { merge } from '../../library/runs/merge.ts';
+import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
+import { merge } from '../../engine/runs/merge.ts';
 import type { ExitCode } from '../exit.ts';
 import { RunsReport } from '../terminal/report-runs.ts';
 

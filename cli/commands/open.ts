@@ -1,9 +1,9 @@
 /** `ftest open`: shows the report of a run. */
 import { existsSync, readdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import type { Options } from '../../library/options/table.ts';
 import { readRun } from '../../reports/store/recorded-run.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { showPage } from '../terminal/show-page.ts';

@@ -1,11 +1,11 @@
 /** `ftest playground`: writes the interactive page for a run or a schedule, and opens it. */
 import { existsSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { registryOf } from '../../engine/config/config.ts';
+import type { Options } from '../../engine/options/table.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { registryOf } from '../../library/config/config.ts';
-import type { Options } from '../../library/options/table.ts';
 import { notPlayable, renderPlayground } from '../../reports/server/playground-page.ts';
 import { readRun } from '../../reports/store/recorded-run.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
@@ -30,7 +30,7 @@ export async function playgroundCommand(
   const ownCode =
     spec.config === undefined
       ? ''
-      : (await import('../../library/config/playground-script.ts')).playgroundScript(spec.config);
+      : (await import('../../engine/config/playground-script.ts')).playgroundScript(spec.config);
   writeFileSync(page, renderPlayground({ spec, sha256, ownCode }));
   await showPage(page);
   return exitCodes.valid;
@@ -41,7 +41,7 @@ async function read(
   config: string | undefined,
 ): Promise<{ readonly spec: TestSpec; readonly page: string; readonly sha256?: string | undefined }> {
   if (/\.ya?ml$/.test(path) && statSync(path, { throwIfNoEntry: false })?.isFile()) {
-    const { prepareSchedule } = await import('../../library/replay/replay-schedules.ts');
+    const { prepareSchedule } = await import('../../engine/replay/replay-schedules.ts');
     const { spec } = await prepareSchedule(path, config);
     return { spec, page: path.replace(/\.ya?ml$/, '.html') };
   }

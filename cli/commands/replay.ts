@@ -1,10 +1,10 @@
 /** `ftest replay` */
 import type { Validity } from '../../checkers/checker.ts';
+import type { GivenOptions } from '../../engine/options/table.ts';
+import { type ReplayResults, replay } from '../../engine/replay/replay.ts';
+import type { ReplayedSchedule, ReplayedSchedules } from '../../engine/replay/replay-schedules.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { displayText, plural } from '../../history/display.ts';
-import type { GivenOptions } from '../../library/options/table.ts';
-import { type ReplayResults, replay } from '../../library/replay/replay.ts';
-import type { ReplayedSchedule, ReplayedSchedules } from '../../library/replay/replay-schedules.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../exit.ts';
 import { reportToGithub } from '../terminal/github.ts';
 import { printJson, Transcript } from '../terminal/output.ts';

@@ -1,6 +1,6 @@
 /** `ftest report` */
-import type { GivenOptions } from '../../library/options/table.ts';
-import { report } from '../../library/runs/report.ts';
+import type { GivenOptions } from '../../engine/options/table.ts';
+import { report } from '../../engine/runs/report.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { printJson } from '../terminal/output.ts';
 

@@ -3,10 +3,10 @@
  * targets run here. Everything else, including any test with a config file, runs in the library's bundle.
  */
 import { existsSync } from 'node:fs';
-import { defaultConfigNames } from '../../library/config/config.ts';
-import type { GivenOptions } from '../../library/options/table.ts';
-import { fullTargetName } from '../../library/registry.ts';
-import { targets } from '../../targets/index.ts';
+import { defaultConfigNames } from '../../engine/config/config.ts';
+import type { GivenOptions } from '../../engine/options/table.ts';
+import { fullTargetName } from '../../engine/registry.ts';
+import { targets } from '../../targets/reference/index.ts';
 import { withOptimizer } from '../short-command.ts';
 import { runCommand as runHere } from './run.ts';
 

@@ -1,12 +1,13 @@
 /** `ftest TARGET` and `ftest --bin PROGRAM`: one run, or many with `--runs` or `--for`. */
+
+import { type GivenOptions, libraryOptions, withDefaults } from '../../engine/options/table.ts';
+import type { ProgressEvent, StartEvent } from '../../engine/progress.ts';
+import { type ProgramRunSpec, run } from '../../engine/runs/run.ts';
+import { runMany } from '../../engine/runs/run-many.ts';
+import { checkStore } from '../../engine/runs/writable.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
 import { displayMs, displayText, plural } from '../../history/display.ts';
-import { type GivenOptions, libraryOptions, withDefaults } from '../../library/options/table.ts';
-import type { ProgressEvent, StartEvent } from '../../library/progress.ts';
-import { type ProgramRunSpec, run } from '../../library/runs/run.ts';
-import { runMany } from '../../library/runs/run-many.ts';
-import { checkStore } from '../../library/runs/writable.ts';
 import { type ProgressSnapshot, startProgress } from '../../reports/terminal/progress.ts';
 import { renderSummary } from '../../reports/terminal/terminal.ts';
 import type { ExitCode } from '../exit.ts';

@@ -1,6 +1,6 @@
 /** `ftest scorecard` */
-import { type GivenOptions, libraryOptions } from '../../library/options/table.ts';
-import { scorecard } from '../../library/runs/scorecard.ts';
+import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
+import { scorecard } from '../../engine/runs/scorecard.ts';
 import { renderScorecard, type Scorecard } from '../../reports/html/scorecard.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { printJson, printProgress } from '../terminal/output.ts';

@@ -3,8 +3,8 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { AddressInfo } from 'node:net';
+import type { Options } from '../../engine/options/table.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import type { Options } from '../../library/options/table.ts';
 import { createStoreServer } from '../../reports/server/store-server.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { onInterrupt } from '../terminal/interrupt.ts';

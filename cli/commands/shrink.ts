@@ -1,7 +1,7 @@
 /** `ftest shrink` */
-import { describeFinding } from '../../library/explore/finding-text.ts';
-import { shrink } from '../../library/explore/shrink.ts';
-import type { GivenOptions } from '../../library/options/table.ts';
+import { describeFinding } from '../../engine/explore/finding-text.ts';
+import { shrink } from '../../engine/explore/shrink.ts';
+import type { GivenOptions } from '../../engine/options/table.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { printJson } from '../terminal/output.ts';
 import { obtainPrivileges } from '../terminal/privileges.ts';

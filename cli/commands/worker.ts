@@ -1,6 +1,6 @@
 /** `ftest worker`. */
-import { work } from '../../library/fleet/worker.ts';
-import type { Options } from '../../library/options/table.ts';
+import { work } from '../../engine/fleet/worker.ts';
+import type { Options } from '../../engine/options/table.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { onInterrupt } from '../terminal/interrupt.ts';
 import { printProgress } from '../terminal/output.ts';

@@ -1,6 +1,7 @@
-/** The commands, with their arguments and help texts. Their options are defined in library/options/. */
+/** The commands, with their arguments and help texts. Their options are defined in engine/options/. */
+
+import type { CommandName } from '../../engine/options/definition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import type { CommandName } from '../../library/options/definition.ts';
 
 export interface CommandDefinition {
   readonly summary: string;

@@ -1,11 +1,12 @@
 /** Explains stray arguments, as in `ftest raft --nemesis partition kill` or `ftest run raft`. */
+
+import { commandNames } from '../../engine/command-names.ts';
+import { findConfig } from '../../engine/config/config.ts';
+import type { GivenOptions } from '../../engine/options/table.ts';
+import { createRegistry, fullTargetName } from '../../engine/registry.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { nearMatches, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import { commandNames } from '../../library/command-names.ts';
-import { findConfig } from '../../library/config/config.ts';
-import type { GivenOptions } from '../../library/options/table.ts';
-import { createRegistry, fullTargetName } from '../../library/registry.ts';
 
 /** Throws a BadInput if there are more arguments than the target. */
 export async function refuseExtraWords(

@@ -1,7 +1,7 @@
 /** Converts the results of runs into GitHub annotations. */
 import type { Validity } from '../../checkers/checker.ts';
+import type { ListedRun, RunsResults } from '../../engine/runs/runs-results.ts';
 import type { Results } from '../../harness/results.ts';
-import type { ListedRun, RunsResults } from '../../library/runs/runs-results.ts';
 import { describeVerdict, verdictSign, verdictWord } from '../../reports/explain/verdict.ts';
 import { describeMissing } from '../../reports/terminal/seeds-summary.ts';
 import type { Problem } from './annotations.ts';

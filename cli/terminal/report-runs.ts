@@ -1,7 +1,7 @@
 /** Reports the results of many runs: on stdout, to GitHub, and in the exit code. */
-import type { GivenOptions } from '../../library/options/table.ts';
-import type { ProgressEvent, StartEvent } from '../../library/progress.ts';
-import type { RunsResults } from '../../library/runs/runs-results.ts';
+import type { GivenOptions } from '../../engine/options/table.ts';
+import type { ProgressEvent, StartEvent } from '../../engine/progress.ts';
+import type { RunsResults } from '../../engine/runs/runs-results.ts';
 import { renderSeeds } from '../../reports/terminal/seeds-summary.ts';
 import type { Terminal } from '../../reports/terminal/summary-writer.ts';
 import { renderSummary, type Summary } from '../../reports/terminal/terminal.ts';

@@ -1,6 +1,6 @@
 /** Connects a function of the library to the terminal: Ctrl-C, warnings, and the recorded command line. */
 import { writeSync } from 'node:fs';
-import type { Controls, ProgressEvent, StartEvent } from '../../library/progress.ts';
+import type { Controls, ProgressEvent, StartEvent } from '../../engine/progress.ts';
 import { exitCodes } from '../exit.ts';
 import { commandLine } from '../parsing/command-line.ts';
 import { onInterrupt } from './interrupt.ts';

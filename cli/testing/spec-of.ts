@@ -1,6 +1,6 @@
+import { libraryOptions } from '../../engine/options/table.ts';
+import { prepareTest } from '../../engine/spec/prepare-test.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { libraryOptions } from '../../library/options/table.ts';
-import { prepareTest } from '../../library/spec/prepare-test.ts';
 import { createProgram, type Dispatch } from '../parsing/program.ts';
 
 /** The spec that `ftest TARGET …` would run, without running it. */

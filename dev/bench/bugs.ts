@@ -6,12 +6,12 @@
  */
 import { availableParallelism } from 'node:os';
 import { exitCodes } from '../../cli/exit.ts';
+import { type RunPool, startRunPool } from '../../engine/runs/run-pool.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
-import { type RunPool, startRunPool } from '../../library/runs/run-pool.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
-import { targets } from '../../targets/index.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
+import { targets } from '../../targets/reference/index.ts';
 import { combinations, type Finding, findBestCombination } from './findings.ts';
 import { measured, writeMeasured } from './measured.ts';
 import { medianText, repeatSearch } from './median-runs.ts';

@@ -1,7 +1,7 @@
 /** Formats the results of campaigns as Markdown tables. */
 
 import { msAsSeconds } from '../../history/time-units.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
 import { markdownTable } from '../docs/markdown.ts';
 import type { Frequency, Tally } from './tally.ts';
 

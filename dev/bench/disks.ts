@@ -10,8 +10,8 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { Disks } from '../../runtime/fuse-disk/disks.ts';
-import { newRunLabels } from '../../runtime/os/labels.ts';
+import { Disks } from '../../runtime/real/fuse-disk/disks.ts';
+import { newRunLabels } from '../../runtime/real/os/labels.ts';
 import { markdownTable } from '../docs/markdown.ts';
 
 const rounds = 5;

@@ -1,14 +1,14 @@
 /** Checks that testdata/bugs.json covers every named bug, and reproduces a sample of its findings. */
 import { describe, expect, test } from 'vitest';
+import { createRegistry } from '../../engine/registry.ts';
+import { perform } from '../../engine/runs/perform.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { callsOf } from '../../history/calls.ts';
 import type { History } from '../../history/history.ts';
-import { createRegistry } from '../../library/registry.ts';
-import { perform } from '../../library/runs/perform.ts';
 import { readFaults } from '../../reports/explain/fault-windows.ts';
-import { targets } from '../../targets/index.ts';
+import { targets } from '../../targets/reference/index.ts';
 import { sampled } from '../testing/cases.ts';
 import { brokenInvariant, type Detection, visibleViolation } from './findings.ts';
 import { measured } from './measured.ts';

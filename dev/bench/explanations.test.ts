@@ -3,13 +3,13 @@
  * named bug. The record shares no code with the explanations, and takes roles from the steps instead of `nodeChanges`.
  */
 import { afterAll, expect, test } from 'vitest';
-import { violationOf } from '../../exploring/violation.ts';
+import { shrinkFinding, startWorkers } from '../../engine/explore/shrink-finding.ts';
+import { createRegistry } from '../../engine/registry.ts';
+import { perform } from '../../engine/runs/perform.ts';
+import { violationOf } from '../../explore/search/violation.ts';
 import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { displayMs, displayTime } from '../../history/display.ts';
-import { shrinkFinding, startWorkers } from '../../library/explore/shrink-finding.ts';
-import { createRegistry } from '../../library/registry.ts';
-import { perform } from '../../library/runs/perform.ts';
 import { causalPastOf } from '../../reports/explain/causal-past.ts';
 import { eventsBetween } from '../../reports/explain/events-between.ts';
 import { traceOfRun } from '../../reports/explain/run-trace.ts';

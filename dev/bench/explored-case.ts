@@ -2,14 +2,14 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isSameViolation, violationOf } from '../../exploring/violation.ts';
+import { explore } from '../../engine/explore/explore.ts';
+import type { ShrunkFinding } from '../../engine/explore/shrink-finding.ts';
+import type { ProgressEvent } from '../../engine/progress.ts';
+import { run } from '../../engine/runs/run.ts';
+import { isSameViolation, violationOf } from '../../explore/search/violation.ts';
 import { reproduceCommand } from '../../harness/results.ts';
-import { explore } from '../../library/explore/explore.ts';
-import type { ShrunkFinding } from '../../library/explore/shrink-finding.ts';
-import type { ProgressEvent } from '../../library/progress.ts';
-import { run } from '../../library/runs/run.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
-import { targets } from '../../targets/index.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
+import { targets } from '../../targets/reference/index.ts';
 import { cpuSeconds } from './cpu-time.ts';
 import type { Detection, Explored, Shrunk } from './explored-figures.ts';
 

@@ -4,11 +4,11 @@
  * op.
  */
 
-import type { JobReport } from '../../exploring/job.ts';
+import { answer } from '../../engine/explore/worker-requests.ts';
+import { createRegistry } from '../../engine/registry.ts';
+import type { JobReport } from '../../explore/search/job.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
-import { answer } from '../../library/explore/worker-requests.ts';
-import { createRegistry } from '../../library/registry.ts';
-import { targets } from '../../targets/index.ts';
+import { targets } from '../../targets/reference/index.ts';
 import { cpuSeconds } from './cpu-time.ts';
 
 const registry = createRegistry();

@@ -1,7 +1,7 @@
 /** Searches for the combination of nemeses, cluster size, and nemesis interval that detects a bug soonest. */
 import type { Results } from '../../harness/results.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
 import type { Searches } from './median-runs.ts';
 
 /** Seeds are tried in order from 1, so a failing seed is also the number of runs needed. */

@@ -3,12 +3,12 @@
  * immediately. It uses the same TCP host and storage as raft does in a container, so it measures the overhead that
  * every built-in node has.
  */
-import type { Body, Message } from '../../protocol/message.ts';
-import type { Effect, Event } from '../../protocol/node.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
-import { hostNodeOnTcp } from '../../runtime/pods/tcp.ts';
-import { inReplyTo, type Request } from '../../targets/machines/machine.ts';
-import { registerMachine } from '../../targets/machines/register.ts';
+import type { Body, Message } from '../../node-contract/message.ts';
+import type { Effect, Event } from '../../node-contract/node.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
+import { hostNodeOnTcp } from '../../runtime/real/pods/tcp.ts';
+import { inReplyTo, type Request } from '../../targets/shared/machines/machine.ts';
+import { registerMachine } from '../../targets/shared/machines/register.ts';
 
 type Registers = ReturnType<typeof registerMachine.init>;
 

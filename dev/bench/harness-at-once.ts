@@ -11,17 +11,17 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createRegistry } from '../../engine/registry.ts';
 import type { Execution, Runtime, Session } from '../../harness/ports.ts';
 import { driveRealTime } from '../../harness/real-time-driver.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
-import { createRegistry } from '../../library/registry.ts';
 import { createRun } from '../../reports/store/store.ts';
 import { initClientId, parseMessage } from '../../runtime/host/wire.ts';
-import { greet } from '../../runtime/pods/line-socket.ts';
-import { Clients } from '../../runtime/real-time/clients.ts';
-import { machineNs, Observer } from '../../runtime/real-time/observer.ts';
+import { greet } from '../../runtime/real/pods/line-socket.ts';
+import { Clients } from '../../runtime/real/real-time/clients.ts';
+import { machineNs, Observer } from '../../runtime/real/real-time/observer.ts';
 import { cpuSecondsOf, harnessCpuSeconds, type Load, LoadMeter } from './harness-load.ts';
 
 export interface AtOnceCase {

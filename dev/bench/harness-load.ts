@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import type { CountingJournal, Journal } from '../../harness/ports.ts';
 import type { History } from '../../history/history.ts';
 import type { Op, Process } from '../../history/op.ts';
-import { machineNs } from '../../runtime/real-time/observer.ts';
+import { machineNs } from '../../runtime/real/real-time/observer.ts';
 
 export interface Load {
   /** The number of completed ops, including those that are not ok. */

@@ -7,11 +7,11 @@ import { execFileSync } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { createRegistry } from '../../engine/registry.ts';
 import type { Execution, Session } from '../../harness/ports.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
-import { createRegistry } from '../../library/registry.ts';
 import { createRun } from '../../reports/store/store.ts';
 import { cpuSecondsOf, harnessCpuSeconds, type Load, LoadMeter, latenciesMs, pidsWith } from './harness-load.ts';
 

@@ -4,10 +4,10 @@
  * negative count goes downwards, which shows that a run does not depend on the runs before it.
  */
 
+import { createRegistry } from '../../engine/registry.ts';
+import { performUnwatched } from '../../engine/runs/perform.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec } from '../../harness/spec.ts';
-import { createRegistry } from '../../library/registry.ts';
-import { performUnwatched } from '../../library/runs/perform.ts';
 import { raftUnderPartitions } from './raft-under-partitions.ts';
 
 const [first, count] = process.argv.slice(2).map(Number) as [number, number];

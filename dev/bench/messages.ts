@@ -2,12 +2,13 @@
  * `npm run bench -- messages`: measures the throughput and latency of messages between Maelstrom programs. The nodes
  * form a ring, and each forwards every message immediately. They compete with the harness for CPU.
  */
+
+import { createRegistry } from '../../engine/registry.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Journal } from '../../harness/ports.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
 import { programDefaults } from '../../harness/spec.ts';
-import { createRegistry } from '../../library/registry.ts';
 import { markdownTable } from '../docs/markdown.ts';
 
 /** A ring node. After every 10,000 messages it logs their median latency in microseconds. */

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { targets } from '../../targets/index.ts';
+import { targets } from '../../targets/reference/index.ts';
 import { root } from './measured.ts';
 import { applyPatch, readPatches } from './patches.ts';
 

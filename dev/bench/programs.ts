@@ -6,10 +6,10 @@
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { createRegistry } from '../../engine/registry.ts';
+import { performUnwatched } from '../../engine/runs/perform.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
-import { createRegistry } from '../../library/registry.ts';
-import { performUnwatched } from '../../library/runs/perform.ts';
 
 const warmUpRuns = 20;
 const reports = 5;

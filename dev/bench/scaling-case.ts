@@ -1,7 +1,7 @@
 /** Checks one history in a new process. Takes the options of `checkFiles` as JSON, and prints a `ScalingResult`. */
-import '../../library/check/judge-run.ts';
+import '../../engine/check/judge-run.ts';
 import type { Validity } from '../../checkers/checker.ts';
-import { checkFiles } from '../../library/check/check-files.ts';
+import { checkFiles } from '../../engine/check/check-files.ts';
 import { cpuSeconds, type ResourceUsage } from './cpu-time.ts';
 
 /** The time and memory exclude start-up, which would hide their growth. */

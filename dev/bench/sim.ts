@@ -7,6 +7,7 @@
  * median scales each run to the loop's fastest time.
  */
 import { createHash } from 'node:crypto';
+import { createRegistry } from '../../engine/registry.ts';
 import { Interpreter } from '../../harness/interpreter.ts';
 import type { Journal } from '../../harness/ports.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
@@ -14,8 +15,7 @@ import { runTest } from '../../harness/run.ts';
 import { HistoryBuilder } from '../../history/history.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
-import { createRegistry } from '../../library/registry.ts';
-import { simRuntime } from '../../runtime/sim/runtime.ts';
+import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
 import { raftUnderPartitions } from './raft-under-partitions.ts';
 
 const warmUpRuns = 12;

@@ -1,5 +1,5 @@
 /** The generated API reference, and the fields of `--json`. */
-import { optionsOf } from '../../library/options/table.ts';
+import { optionsOf } from '../../engine/options/table.ts';
 import { type Declaration, type Member, readExports } from './declarations.ts';
 import { anchorOf, code } from './markdown.ts';
 
@@ -8,11 +8,11 @@ const topics: Readonly<Record<string, RegExp>> = {
   vitest: /^vitest/,
   assert: /^assert/,
   arbitraries: /^arbitraries/,
-  checking: /^(checkers|judging|library\/check)/,
+  checking: /^(checkers|history-check|engine\/check)/,
   histories: /^history/,
-  'state-machines': /^protocol|run-node/,
+  'state-machines': /^node-contract|run-node/,
   defining:
-    /^(harness\/(systems|fault|resolved-test|generators|random)|library\/config|nemesis|workloads|runtime|targets)/,
+    /^(harness\/(systems|fault|resolved-test|generators|random)|engine\/config|nemesis|workloads|runtime|targets)/,
   running: /^/,
 };
 

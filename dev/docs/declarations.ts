@@ -90,7 +90,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
 
   function memberOf(symbol: TsSymbol): Member {
     const optional = symbol.flags & SymbolFlags.Optional ? '?' : '';
-    const isOption = symbol.declarations[0]?.path.includes('/library/options/') ?? false;
+    const isOption = symbol.declarations[0]?.path.includes('/engine/options/') ?? false;
     const [node] = nodesOf(symbol) as { type?: Node; parameters?: unknown }[];
     const declared = node?.parameters === undefined ? node?.type?.getText() : undefined;
     const isShort = declared !== undefined && !/\n|\['/.test(declared);

@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { optionsOf } from '../../library/options/table.ts';
-import { builtInTargets } from '../../library/registry.ts';
+import { optionsOf } from '../../engine/options/table.ts';
+import { builtInTargets } from '../../engine/registry.ts';
 import { partitionNames } from '../../nemesis/options.ts';
 import { readExports } from './declarations.ts';
 import { anchorOf } from './markdown.ts';

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createRegistry } from '../../library/registry.ts';
+import { createRegistry } from '../../engine/registry.ts';
 import { measured, root } from '../bench/measured.ts';
 import { trackRecordPart } from '../track-record/page.ts';
 import { apiPart } from './api-parts.ts';

@@ -1,15 +1,15 @@
 /** The generated parts of the reference: commands, nemeses, workloads, services, models, and error codes. */
 import { commandTable } from '../../cli/parsing/command-table.ts';
+import { list } from '../../engine/list.ts';
+import { type CommandName, optionGroups } from '../../engine/options/definition.ts';
+import { helpOf, optionsOf } from '../../engine/options/table.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
 import type { Registry, Workload } from '../../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
-import { consistencyModels } from '../../judging/object-workloads.ts';
-import { transactionModelsByName } from '../../judging/transaction-workloads.ts';
-import { judgedWorkloads } from '../../judging/workloads.ts';
-import { list } from '../../library/list.ts';
-import { type CommandName, optionGroups } from '../../library/options/definition.ts';
-import { helpOf, optionsOf } from '../../library/options/table.ts';
-import { errorCodes } from '../../protocol/message.ts';
+import { consistencyModels } from '../../history-check/object-workloads.ts';
+import { transactionModelsByName } from '../../history-check/transaction-workloads.ts';
+import { judgedWorkloads } from '../../history-check/workloads.ts';
+import { errorCodes } from '../../node-contract/message.ts';
 import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
 import { code, markdownTable } from './markdown.ts';
 

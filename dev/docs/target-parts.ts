@@ -11,7 +11,7 @@ import {
   type TargetOption,
   type TuningParameter,
   tuningParametersOf,
-} from '../../protocol/system.ts';
+} from '../../node-contract/system.ts';
 import { campaignsTable } from '../bench/campaign-tables.ts';
 import type { Finding } from '../bench/findings.ts';
 import { safeTable } from '../bench/long-run-tables.ts';

@@ -38,11 +38,11 @@ const bundles = [
     ...'run explore shrink replay merge report scorecard open playground serve worker list doctor clean'
       .split(' ')
       .map((name) => `cli/commands/${name}.ts`),
-    'library/runs/run-worker.ts',
-    'library/explore/explore-worker.ts',
-    'library/explore/real-worker.ts',
-    'library/simulator/worker.ts',
-    'judging/worker.ts',
+    'engine/runs/run-worker.ts',
+    'engine/explore/explore-worker.ts',
+    'engine/explore/real-worker.ts',
+    'engine/simulator/worker.ts',
+    'history-check/worker.ts',
     'index.ts',
     'arbitraries/index.ts',
     'vitest.ts',
@@ -87,7 +87,7 @@ const inputs = [];
 /** The text of each bundle by its path, as a function of the build hash, which is known only after bundling. */
 const outputs = new Map();
 
-/** See library/version.ts. */
+/** See engine/version.ts. */
 const withHash = (text, hash) => text.replaceAll('FTEST_BUILD_HASH', `"${hash}"`);
 
 /** Programs that modules start by path. Each must be an entry in `bundles`. */
@@ -167,7 +167,7 @@ const onlyRun = {
   name: 'only-run',
   setup({ onResolve }) {
     const elsewhere =
-      /^(cli\/commands\/|runtime\/(?!sim\/|stepped\/)|library\/fleet\/|library\/simulator\/in-worker|index\.ts)/;
+      /^(cli\/commands\/|runtime\/(?!sim\/(?:timed|any-order)\/)|engine\/fleet\/|engine\/simulator\/in-worker|index\.ts)/;
     onResolve({ filter: /\.ts$/ }, ({ path, kind, resolveDir }) => {
       if (kind !== 'dynamic-import') return undefined;
       if (path === './commands/run.ts') return { path: join(root, 'cli/commands/run-script.ts') };

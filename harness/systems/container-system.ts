@@ -3,8 +3,8 @@
  * to it. The simulator can run such a target too if its command is `node FILE`.
  */
 import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
-import type { Outcome, ServiceName, ServiceOp } from '../../protocol/service.ts';
-import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../protocol/system.ts';
+import type { Outcome, ServiceName, ServiceOp } from '../../node-contract/service.ts';
+import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../node-contract/system.ts';
 import type { TestSpec } from '../spec.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { Reach } from './reach.ts';

@@ -1,7 +1,7 @@
 /** Compares a target's guarantees with the faults that a run injected, to recognize known limitations. */
 import type { Verdict } from '../../checkers/checker.ts';
 import type { History } from '../../history/history.ts';
-import { type Guarantee, type NodeSystem, toleratesDiskDamage } from '../../protocol/system.ts';
+import { type Guarantee, type NodeSystem, toleratesDiskDamage } from '../../node-contract/system.ts';
 import { durabilityFaults, type Fault, faultNames } from '../fault.ts';
 import { scheduledFaults } from '../schedule/scheduled-faults.ts';
 import { budgetOf, type TestSpec } from '../spec.ts';

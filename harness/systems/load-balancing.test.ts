@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { createRegistry } from '../../library/registry.ts';
-import { simRuntime } from '../../runtime/sim/runtime.ts';
+import { createRegistry } from '../../engine/registry.ts';
+import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
 import { unrecorded } from '../memory-journal.ts';
 import { resolveTest } from '../resolved-test.ts';
 import { runTest } from '../run.ts';

@@ -2,8 +2,8 @@
  * A Maelstrom program as a target. ftest knows only how to start it, so it is assumed to offer every service and
  * declares no guarantees.
  */
-import type { ServiceName } from '../../protocol/service.ts';
-import type { Target } from '../../protocol/system.ts';
+import type { ServiceName } from '../../node-contract/service.ts';
+import type { Target } from '../../node-contract/system.ts';
 import type { ProgramSpec, TestSpec } from '../spec.ts';
 
 export interface ProgramSystem extends Target {

@@ -8,7 +8,7 @@
  */
 import { displayTime } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
-import type { Guarantee } from '../../protocol/system.ts';
+import type { Guarantee } from '../../node-contract/system.ts';
 import { durabilityFaults } from '../fault.ts';
 import type { BrokenInvariant, TermPoll } from '../ports.ts';
 import { isKnownLimitation } from './guarantees.ts';

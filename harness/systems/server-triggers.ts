@@ -2,7 +2,7 @@
  * The triggers of servers, which ftest can observe without any help from the target. A trigger is written in place of a
  * node selector, and its text is its name: `log:became leader`, `status:leader`, or `fsync:3`.
  */
-import type { Moment } from '../../protocol/system.ts';
+import type { Moment } from '../../node-contract/system.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { TestedSystem } from './target-kind.ts';
 

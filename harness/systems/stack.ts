@@ -1,6 +1,6 @@
 /** The definition of a Compose stack as a target. runtime/compose resolves and runs it. */
 import { displayList } from '../../history/display.ts';
-import type { ServiceName } from '../../protocol/service.ts';
+import type { ServiceName } from '../../node-contract/service.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
 import { checkClients, checkFields, checkName, shown, thirdPartyFields } from './validate-target.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { builtInTargets } from '../../engine/registry.ts';
 import { run } from '../../index.ts';
-import { builtInTargets } from '../../library/registry.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
-import { targets } from '../../targets/index.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
+import { targets } from '../../targets/reference/index.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import { withKind } from './target-kind.ts';
 

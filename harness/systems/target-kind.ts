@@ -1,12 +1,12 @@
 /** The kinds of target. Authors do not write `kind`: it is derived from a definition when the target is registered. */
-import type { NodeSystem } from '../../protocol/system.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
 import type { AnySystem, ContainerSystem } from './container-system.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { ProgramSystem } from './program-system.ts';
 
 /** A target in a registry. */
 export type RegisteredSystem =
-  /** Nodes that follow the contract of protocol/node.ts. */
+  /** Nodes that follow the contract of node-contract/node.ts. */
   | (NodeSystem & { readonly kind: 'state-machine' })
   /** A third-party system whose nodes ftest starts, in containers or as processes. */
   | (ContainerSystem & { readonly kind: 'server' })

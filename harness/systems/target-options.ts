@@ -1,5 +1,5 @@
 /** Parses `--target-option`, which sets a target's options and tuning parameters. */
-import { type TargetOption, type TuningParameter, tuningParametersOf } from '../../protocol/system.ts';
+import { type TargetOption, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { SpecError } from '../spec.ts';
 import type { RegisteredSystem } from './target-kind.ts';

@@ -1,5 +1,5 @@
 /** Validates the definition of an existing cluster, so that errors are reported before the cluster is touched. */
-import type { ServiceName } from '../../protocol/service.ts';
+import type { ServiceName } from '../../node-contract/service.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { SpecError } from '../spec.ts';
 import type { Endpoint } from './container-system.ts';

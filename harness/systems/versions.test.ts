@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
-import { createRegistry } from '../../library/registry.ts';
+import { createRegistry } from '../../engine/registry.ts';
 import { resolveTest } from '../resolved-test.ts';
 import { defaultSpec } from '../spec.ts';
 import { bugOf, withVersion } from './versions.ts';

@@ -3,8 +3,8 @@
  * `bug=stale-read` or `version=3.6,image=db:3.6`. It can change the bug, the container image, the installation, the
  * program, or any target option.
  */
-import type { Service, ServiceName } from '../../protocol/service.ts';
-import { configured, type Guarantee, type Target } from '../../protocol/system.ts';
+import type { Service, ServiceName } from '../../node-contract/service.ts';
+import { configured, type Guarantee, type Target } from '../../node-contract/system.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import { guaranteesFor } from './guarantees.ts';

@@ -1,8 +1,8 @@
 /** A fake registry and runtime, for testing the harness without a cluster. */
 import type { Checker } from '../../checkers/checker.ts';
 import type { Op } from '../../history/op.ts';
-import type { Service } from '../../protocol/service.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
+import type { Service } from '../../node-contract/service.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
 import { cycle, delay, nemesis, once, repeat, sequence } from '../generators/combinators.ts';
 import type { Completion, Execution, Runtime, Session } from '../ports.ts';
 import type { Nemesis, Registry, Workload } from '../resolved-test.ts';

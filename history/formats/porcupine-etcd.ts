@@ -1,4 +1,8 @@
 /** The operations in the reports of etcd's robustness tests. They are ops on one object, the whole store. */
+
+import type { HistoryBuilder } from '../history.ts';
+import { readShape } from '../shape.ts';
+import { fieldOf, type Value } from '../value.ts';
 import {
   branchOf,
   type Exchange,
@@ -11,10 +15,7 @@ import {
   requestShape,
   responseShape,
   unknownOperationIn,
-} from '../etcd-messages.ts';
-import type { HistoryBuilder } from '../history.ts';
-import { readShape } from '../shape.ts';
-import { fieldOf, type Value } from '../value.ts';
+} from './etcd/messages.ts';
 import type { Dialect, Span, Translated } from './porcupine.ts';
 
 export const isEtcdRequest = (input: Value): boolean =>

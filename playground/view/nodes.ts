@@ -2,7 +2,7 @@
 import type { Fault, Link } from '../../harness/fault.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { displayText } from '../../history/display.ts';
-import type { Durable, DurableLog } from '../../protocol/node.ts';
+import type { Durable, DurableLog } from '../../node-contract/node.ts';
 import type { ClusterView, NodeView } from '../cluster.ts';
 import { summarizeJson } from '../event-text.ts';
 import type { Act, Play } from '../play.ts';

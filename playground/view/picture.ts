@@ -1,7 +1,7 @@
 /** Draws the cluster: nodes on a circle, one lane per direction between each pair, and the in-flight messages. */
 import type { Link } from '../../harness/fault.ts';
 import { cut as shortened } from '../../history/display.ts';
-import type { Message } from '../../protocol/message.ts';
+import type { Message } from '../../node-contract/message.ts';
 import { type Box, LabelSpace } from '../../reports/client/label-space.ts';
 import type { InFlightMessage, NodeView } from '../cluster.ts';
 import { formatMessage, formatRequest, formatResponse } from '../event-text.ts';

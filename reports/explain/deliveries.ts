@@ -1,6 +1,6 @@
 /** Determines which of a step's messages had arrived at the time of a violation, and says so for those that had not. */
 import { displayList, displayTime } from '../../history/display.ts';
-import type { Body } from '../../protocol/message.ts';
+import type { Body } from '../../node-contract/message.ts';
 import { clientOf, isDuring, positionOf } from './causal-past.ts';
 import type { Span } from './spans.ts';
 import type { LogEntry, NodeStep } from './step-log.ts';

@@ -1,6 +1,6 @@
 /** A node's description as a flat map from paths to short texts, so that any two states can be compared. */
 import { cut } from '../../history/display.ts';
-import type { Description } from '../../protocol/node.ts';
+import type { Description } from '../../node-contract/node.ts';
 
 /** Values by path, such as `commitIndex` or `groups[1].role`. */
 export type NodeState = ReadonlyMap<string, string>;

@@ -1,8 +1,8 @@
 /** Records a simulated run in the order of its events, with each node's steps, for the trace of a shrunk finding. */
 import type { BrokenInvariant, Journal, NodeChange } from '../../harness/ports.ts';
 import type { Fate, Trace, Write } from '../../harness/trace.ts';
-import { type Body, isClientId, type Message } from '../../protocol/message.ts';
-import type { Description, Effect, Event } from '../../protocol/node.ts';
+import { type Body, isClientId, type Message } from '../../node-contract/message.ts';
+import type { Description, Effect, Event } from '../../node-contract/node.ts';
 import { changesBetween, type FieldChange, type NodeState, StateReader } from './node-state.ts';
 
 interface Position {

@@ -4,8 +4,8 @@
  */
 import type { Write } from '../../harness/trace.ts';
 import { cut, displayList, displayTime } from '../../history/display.ts';
-import { isClientId, type Message } from '../../protocol/message.ts';
-import type { Durable, Effect } from '../../protocol/node.ts';
+import { isClientId, type Message } from '../../node-contract/message.ts';
+import type { Durable, Effect } from '../../node-contract/node.ts';
 import { describeDelivery, type Receipt } from './deliveries.ts';
 import { compactText, type FieldChange } from './node-state.ts';
 import { isWrite, type NodeStep } from './step-log.ts';

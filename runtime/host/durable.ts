@@ -1,6 +1,6 @@
 /** An in-memory image of a node's disk. It applies writes and produces the Durable for the next incarnation. */
-import type { Json } from '../../protocol/message.ts';
-import type { Durable, Effect } from '../../protocol/node.ts';
+import type { Json } from '../../node-contract/message.ts';
+import type { Durable, Effect } from '../../node-contract/node.ts';
 
 export type Write = Extract<Effect, { readonly type: 'put' | 'append' | 'truncate' | 'compact' }>;
 

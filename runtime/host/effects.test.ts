@@ -1,5 +1,5 @@
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { Effect } from '../../protocol/node.ts';
+import type { Effect } from '../../node-contract/node.ts';
 import { NodeClock } from './clock.ts';
 import { EffectQueue } from './effects.ts';
 import { Timers } from './timers.ts';

@@ -3,8 +3,8 @@
  * unsynced ones. A send waits for every sync queued before it, including those of earlier steps. Syncs that are
  * requested while one is in flight are merged into the next.
  */
-import type { Body } from '../../protocol/message.ts';
-import type { Effect } from '../../protocol/node.ts';
+import type { Body } from '../../node-contract/message.ts';
+import type { Effect } from '../../node-contract/node.ts';
 import type { Write } from './durable.ts';
 import type { Timers } from './timers.ts';
 

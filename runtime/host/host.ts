@@ -1,7 +1,7 @@
 /** Hosts one state-machine node in real time, on real files. Used in both processes and containers. */
-import type { Body, Message } from '../../protocol/message.ts';
-import type { Description, Event, NodeMachine } from '../../protocol/node.ts';
-import type { Membership, NodeSystem } from '../../protocol/system.ts';
+import type { Body, Message } from '../../node-contract/message.ts';
+import type { Description, Event, NodeMachine } from '../../node-contract/node.ts';
+import type { Membership, NodeSystem } from '../../node-contract/system.ts';
 import type { NodeClock } from './clock.ts';
 import { type DiskFaults, syncErrorOf } from './disk-faults.ts';
 import { EffectQueue, type Outlet } from './effects.ts';

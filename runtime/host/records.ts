@@ -5,7 +5,7 @@
  * looking like a torn record.
  */
 import { crc32 } from 'node:zlib';
-import type { Json } from '../../protocol/message.ts';
+import type { Json } from '../../node-contract/message.ts';
 
 const headerBytes = 12;
 /** The part of the header that its checksum covers. */

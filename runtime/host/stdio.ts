@@ -1,6 +1,6 @@
 /** Hosts a NodeSystem as a Maelstrom program on this process's stdin and stdout. */
-import type { Body, Message } from '../../protocol/message.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
+import type { Body, Message } from '../../node-contract/message.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
 import { NodeClock } from './clock.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { type HostCallbacks, NodeHost } from './host.ts';

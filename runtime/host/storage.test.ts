@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import type { Durable } from '../../protocol/node.ts';
+import type { Durable } from '../../node-contract/node.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { DurableImage, type Write } from './durable.ts';
 import { encodeRecord } from './records.ts';

@@ -12,8 +12,8 @@
 import { constants } from 'node:fs';
 import { type FileHandle, mkdir, open, rename } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { Json } from '../../protocol/message.ts';
-import type { Durable } from '../../protocol/node.ts';
+import type { Json } from '../../node-contract/message.ts';
+import type { Durable } from '../../node-contract/node.ts';
 import { DiskFaults } from './disk-faults.ts';
 import { DurableImage, type Write } from './durable.ts';
 import { decodeRecords, encodeRecord } from './records.ts';

@@ -1,6 +1,6 @@
 /** Maelstrom's line-based message format, and the extra messages between state-machine nodes and the harness. */
 import { StringDecoder } from 'node:string_decoder';
-import type { Body, Message } from '../../protocol/message.ts';
+import type { Body, Message } from '../../node-contract/message.ts';
 import type { Strobe } from '../strobe.ts';
 import type { NodeClock } from './clock.ts';
 import type { DiskFault } from './disk-faults.ts';

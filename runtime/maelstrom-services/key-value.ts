@@ -1,7 +1,7 @@
 /** The semantics of read, write, and cas on a single key, shared by the key-value services. */
 import { type Value, valueKey, valuesEqual } from '../../history/value.ts';
-import { stringifyExact } from '../../protocol/exact-json.ts';
-import { type Body, errorCodes, type Json } from '../../protocol/message.ts';
+import { stringifyExact } from '../../node-contract/exact-json.ts';
+import { type Body, errorCodes, type Json } from '../../node-contract/message.ts';
 import type { Answer } from './service.ts';
 
 interface KeyValueBody extends Body {

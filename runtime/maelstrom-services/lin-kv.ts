@@ -1,5 +1,5 @@
 /** `lin-kv`: a linearizable store. */
-import type { Json } from '../../protocol/message.ts';
+import type { Json } from '../../node-contract/message.ts';
 import { isKeyValueRequest, keyOf, keyValueStep } from './key-value.ts';
 import { answered, type ProvidedService, unsupported } from './service.ts';
 

@@ -3,7 +3,7 @@
  * each request also makes one replica merge the state of another. Timestamps come from clocks that count writes, so an
  * acknowledged write can be lost.
  */
-import type { Json } from '../../protocol/message.ts';
+import type { Json } from '../../node-contract/message.ts';
 import { isKeyValueRequest, keyOf, keyValueStep } from './key-value.ts';
 import { answered, type ProvidedService, unsupported } from './service.ts';
 

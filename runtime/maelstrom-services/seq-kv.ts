@@ -4,7 +4,7 @@
  * the observed state is ordered at that state too.
  */
 import { valuesEqual } from '../../history/value.ts';
-import type { Json } from '../../protocol/message.ts';
+import type { Json } from '../../node-contract/message.ts';
 import { isKeyValueRequest, keyOf, keyValueStep } from './key-value.ts';
 import { answered, type ProvidedService, unsupported } from './service.ts';
 

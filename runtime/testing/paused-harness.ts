@@ -2,8 +2,8 @@
  * A harness that starts two puppets, pauses one, prints `paused`, and waits to be killed. Its arguments are the
  * puppets' program and the runtime's name.
  */
-import { namespaceRuntime } from '../namespace/runtime.ts';
-import { hostedBy, processRuntime } from '../process/runtime.ts';
+import { namespaceRuntime } from '../real/namespace/runtime.ts';
+import { hostedBy, processRuntime } from '../real/process/runtime.ts';
 import { inject, runScript, wait } from './script.ts';
 
 const [program, name] = process.argv.slice(2) as [string, string];

@@ -13,8 +13,8 @@ import type { ClusterFaults } from '../../harness/systems/external-cluster.ts';
 import { type RegisteredSystem, withKind } from '../../harness/systems/target-kind.ts';
 import { completeCluster } from '../../harness/systems/validate-cluster.ts';
 import { completeTarget } from '../../harness/systems/validate-target.ts';
-import { freePorts } from '../loopback/free-ports.ts';
-import { acceptsConnections } from '../third-party/accepts-connections.ts';
+import { freePorts } from '../real/loopback/free-ports.ts';
+import { acceptsConnections } from '../real/third-party/accepts-connections.ts';
 import { puppetService } from './puppet.ts';
 import type { ServerSettings } from './puppet-server.ts';
 

@@ -1,8 +1,8 @@
 /** The entry point of a puppet in a process or container. It must be bundled, because Node 20 cannot run TypeScript. */
-import { configured } from '../../protocol/system.ts';
+import { configured } from '../../node-contract/system.ts';
 import { hostNode } from '../host/stdio.ts';
-import { hostNodeOnTcp } from '../pods/tcp.ts';
-import { parseNodeArguments } from '../real-time/command-line.ts';
+import { hostNodeOnTcp } from '../real/pods/tcp.ts';
+import { parseNodeArguments } from '../real/real-time/command-line.ts';
 import { puppet } from './puppet.ts';
 
 const { directory, port, bug } = parseNodeArguments(process.argv.slice(2));

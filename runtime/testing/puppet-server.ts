@@ -1,10 +1,10 @@
 /** A puppet that runs like a third-party server: it is configured by its arguments and needs no `init` from the harness. */
 import { createServer, type Socket } from 'node:net';
-import type { Message } from '../../protocol/message.ts';
-import { configured } from '../../protocol/system.ts';
+import type { Message } from '../../node-contract/message.ts';
+import { configured } from '../../node-contract/system.ts';
 import { HostedNode } from '../host/stdio.ts';
 import { type InitBody, LineSplitter } from '../host/wire.ts';
-import { PeerLink } from '../pods/peer-link.ts';
+import { PeerLink } from '../real/pods/peer-link.ts';
 import { puppet } from './puppet.ts';
 
 export interface ServerSettings {

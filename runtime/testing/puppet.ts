@@ -2,10 +2,10 @@
  * A puppet is the node that the contract suite uses. It performs the effects that clients request and reports what has
  * happened to it. It persists only the writes that it is asked to.
  */
-import type { Body, Json } from '../../protocol/message.ts';
-import type { Durable, Effect, Event } from '../../protocol/node.ts';
-import type { Service, ServiceOp } from '../../protocol/service.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
+import type { Body, Json } from '../../node-contract/message.ts';
+import type { Durable, Effect, Event } from '../../node-contract/node.ts';
+import type { Service, ServiceOp } from '../../node-contract/service.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
 
 /**
  * The value of a `perform` request: the effects to perform and when to reply. The reply can come before the effects,

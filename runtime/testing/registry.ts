@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { type TarFile, tarOf } from '../docker/tar.ts';
+import { type TarFile, tarOf } from '../real/docker/tar.ts';
 
 const manifestType = 'application/vnd.docker.distribution.manifest.v2+json';
 

@@ -15,7 +15,7 @@ import { registered } from '../../harness/systems/target-kind.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { nemeses } from '../../nemesis/index.ts';
-import { services } from '../../protocol/services/index.ts';
+import { services } from '../../node-contract/services/index.ts';
 import { workloads } from '../../workloads/index.ts';
 
 /** A journal of the run so far, for use in conditions. */

@@ -1,6 +1,6 @@
 /** Pads stored JSON with whitespace. Parsing drops it again, so histories and checkers do not depend on its size. */
 import { createHash } from 'node:crypto';
-import { type TuningParameter, valueSizeName } from '../../protocol/system.ts';
+import { type TuningParameter, valueSizeName } from '../../node-contract/system.ts';
 
 export const valueSize: TuningParameter = {
   name: valueSizeName,

@@ -7,7 +7,7 @@ import { setFull } from '../../checkers/properties/set-full.ts';
 import type { Generator } from '../../harness/generators/generator.ts';
 import type { Workload, WorkloadParts } from '../../harness/resolved-test.ts';
 import { SpecError } from '../../harness/spec.ts';
-import type { Body } from '../../protocol/message.ts';
+import type { Body } from '../../node-contract/message.ts';
 import { afterFinalReads, eventualParts } from './eventual.ts';
 import { neighbours, topologyNames } from './topologies.ts';
 

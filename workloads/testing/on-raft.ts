@@ -6,11 +6,11 @@ import { type RunOutcome, runTest } from '../../harness/run.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
 import { registered } from '../../harness/systems/target-kind.ts';
 import { nemeses } from '../../nemesis/index.ts';
-import { services } from '../../protocol/services/index.ts';
-import type { NodeSystem } from '../../protocol/system.ts';
-import { simRuntime } from '../../runtime/sim/runtime.ts';
-import { withAnyOrder } from '../../runtime/stepped/any-order.ts';
-import { raft } from '../../targets/raft/system.ts';
+import { services } from '../../node-contract/services/index.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
+import { withAnyOrder } from '../../runtime/sim/any-order/any-order.ts';
+import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
+import { raft } from '../../targets/reference/raft/system.ts';
 import { workloads } from '../index.ts';
 
 const runtime = withAnyOrder(simRuntime());

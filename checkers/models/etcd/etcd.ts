@@ -1,12 +1,18 @@
 /**
  * An etcd store as one object, checked as the model of etcd's robustness tests checks it (etcd,
  * tests/robustness/model): revisions, versions, ranges, transactions, leases, and compaction. The input of an op is a
- * request and its output a response; see history/etcd-messages.ts. Leases do not expire.
+ * request and its output a response; see history/formats/etcd/messages.ts. Leases do not expire.
  *
  * There are two differences. The store starts empty, but at the revision that the first response implies. And a read of
  * an earlier revision is checked against the linearization, whereas etcd checks it against the write-ahead log.
  */
-import { createsRevision, type Exchange, etcdFs, firstRevisionOf, isRead } from '../../../history/etcd-messages.ts';
+import {
+  createsRevision,
+  type Exchange,
+  etcdFs,
+  firstRevisionOf,
+  isRead,
+} from '../../../history/formats/etcd/messages.ts';
 import { type Problem, UNCONSTRAINED } from '../automaton.ts';
 import type { Calls } from '../calls.ts';
 import { HashedStates, MachineAutomaton } from '../memoized-automaton.ts';

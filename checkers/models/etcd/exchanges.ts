@@ -5,7 +5,7 @@ import {
   requestShape,
   responseShape,
   unknownOperationIn,
-} from '../../../history/etcd-messages.ts';
+} from '../../../history/formats/etcd/messages.ts';
 import { readShape } from '../../../history/shape.ts';
 import { type Calls, CRASHED } from '../calls.ts';
 import { ModelMismatch } from '../model.ts';

@@ -1,5 +1,5 @@
 /** Bounds the time during which a request of unknown outcome can help to explain a history. */
-import { type Exchange, operationsOf, refusalOf } from '../../../history/etcd-messages.ts';
+import { type Exchange, operationsOf, refusalOf } from '../../../history/formats/etcd/messages.ts';
 import { ALWAYS } from '../automaton.ts';
 import type { Calls } from '../calls.ts';
 

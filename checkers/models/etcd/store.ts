@@ -8,7 +8,7 @@ import {
   type EtcdResult,
   refusalOf,
   valueText,
-} from '../../../history/etcd-messages.ts';
+} from '../../../history/formats/etcd/messages.ts';
 
 export interface Entry {
   readonly key: string;

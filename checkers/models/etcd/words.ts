@@ -7,7 +7,7 @@ import {
   type EtcdResponse,
   type EtcdResult,
   valueText,
-} from '../../../history/etcd-messages.ts';
+} from '../../../history/formats/etcd/messages.ts';
 import type { Calls } from '../calls.ts';
 import type { Words } from '../model.ts';
 import { exchangeOf } from './exchanges.ts';

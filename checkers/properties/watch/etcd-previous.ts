@@ -1,5 +1,5 @@
 /** Checks the fields `PrevValue` and `IsCreate` of etcd's watch events. A compaction removes `PrevValue`. */
-import { type EtcdEvent, type EtcdValue, valueText } from '../../../history/etcd-messages.ts';
+import { type EtcdEvent, type EtcdValue, valueText } from '../../../history/formats/etcd/messages.ts';
 import type { Value } from '../../../history/value.ts';
 import { firstIndexFrom, type KnownChanges, keyTopic, type WatchEvent, type Write } from './streams.ts';
 

@@ -9,7 +9,7 @@ import {
   firstRevisionOf,
   operationsOf,
   watchShape,
-} from '../../../history/etcd-messages.ts';
+} from '../../../history/formats/etcd/messages.ts';
 import type { History } from '../../../history/history.ts';
 import { readShape } from '../../../history/shape.ts';
 import type { Value } from '../../../history/value.ts';

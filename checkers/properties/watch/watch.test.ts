@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { numRuns } from '../../../dev/testing/cases.ts';
+import { check as checkRecorded } from '../../../engine/check/check.ts';
 import { randomStream } from '../../../harness/random.ts';
 import { History } from '../../../history/history.ts';
 import { parseHistory } from '../../../history/read.ts';
-import { check as checkRecorded } from '../../../library/check/check.ts';
 import { watch } from './watch.ts';
 
 /** Builds a sequential history from `[process, f, argument, type, fields of the result, error]`. */

@@ -1,4 +1,4 @@
-/** Checks the histories of the `watch` workload. See protocol/services/watch.ts for its ops. */
+/** Checks the histories of the `watch` workload. See node-contract/services/watch.ts for its ops. */
 import type { History } from '../../../history/history.ts';
 import { fieldOf, formatValue, isArray, type Value, valueKey } from '../../../history/value.ts';
 import type { Checker } from '../../checker.ts';

@@ -9,10 +9,10 @@ import { encodeValue } from '../../../history/jsonl.ts';
 import { HistoryError, MalformedHistory } from '../../../history/malformed.ts';
 import { anyValue } from '../../../history/testing/arbitrary-op.ts';
 import { Keyword, mapOf, type Value, ValueSet, valueKey } from '../../../history/value.ts';
-import { findWorkload } from '../../../judging/find-workload.ts';
-import { judgeInOrder, runCheckers } from '../../../judging/judge-history.ts';
-import { readChecked } from '../../../judging/read-history.ts';
-import { judgedWorkloads, judgeOf } from '../../../judging/workloads.ts';
+import { findWorkload } from '../../../history-check/find-workload.ts';
+import { judgeInOrder, runCheckers } from '../../../history-check/judge-history.ts';
+import { readChecked } from '../../../history-check/read-history.ts';
+import { judgedWorkloads, judgeOf } from '../../../history-check/workloads.ts';
 
 /** A generous limit, because no input is larger than a few kilobytes. */
 const cpuMsMax = 3000;

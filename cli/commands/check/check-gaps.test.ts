@@ -6,10 +6,10 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../../../dev/testing/error-with.ts';
+import { check } from '../../../engine/check/check.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { HistoryError, MalformedHistory } from '../../../history/malformed.ts';
 import { readHistory } from '../../../history/read.ts';
-import { check } from '../../../library/check/check.ts';
 import { temporaryFolder } from '../../testing/ftest.ts';
 import { ftestHere } from '../../testing/here.ts';
 

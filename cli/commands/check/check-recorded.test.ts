@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import { judgedWorkloads } from '../../../judging/workloads.ts';
+import { judgedWorkloads } from '../../../history-check/workloads.ts';
 import { ftestHere } from '../../testing/here.ts';
 
 const histories = join(dirname(fileURLToPath(import.meta.url)), '../../../../shared/histories');

@@ -4,8 +4,8 @@
  * runs entirely in the library's bundle.
  */
 import { statSync } from 'node:fs';
-import { judgedWorkloads } from '../../../judging/workloads.ts';
-import { type Source, sourcesOf } from '../../../library/check/sources.ts';
+import { type Source, sourcesOf } from '../../../engine/check/sources.ts';
+import { judgedWorkloads } from '../../../history-check/workloads.ts';
 import { withOptimizer } from '../../short-command.ts';
 import { checkCommand as checkHere } from './check.ts';
 

@@ -2,12 +2,12 @@
 import type { Validity } from '../../../checkers/checker.ts';
 import type { KeyFailure, Linearization } from '../../../checkers/linearizable/evidence.ts';
 import type { TransactionalVerdict } from '../../../checkers/transactional/evidence.ts';
+import type { CheckedHistory } from '../../../engine/check/checked-history.ts';
 import { displayText, displayValue, plural, withArticle } from '../../../history/display.ts';
 import { type History, okCode } from '../../../history/history.ts';
 import { mapOf, type Value } from '../../../history/value.ts';
-import type { Judge } from '../../../judging/judge.ts';
-import { describeOpen } from '../../../judging/proof.ts';
-import type { CheckedHistory } from '../../../library/check/checked-history.ts';
+import type { Judge } from '../../../history-check/judge.ts';
+import { describeOpen } from '../../../history-check/proof.ts';
 import { describeToleratedLosses } from '../../../reports/explain/tolerated-losses.ts';
 import { measuresOf } from './check-measures.ts';
 

@@ -1,10 +1,10 @@
 /** `ftest check`: prints the verdicts on recorded histories. */
 import { fstatSync } from 'node:fs';
 import type { Validity } from '../../../checkers/checker.ts';
+import { checkFiles } from '../../../engine/check/check-files.ts';
+import { type GivenOptions, libraryOptions } from '../../../engine/options/table.ts';
+import type { ProgressEvent } from '../../../engine/progress.ts';
 import { displayText, plural } from '../../../history/display.ts';
-import { checkFiles } from '../../../library/check/check-files.ts';
-import { type GivenOptions, libraryOptions } from '../../../library/options/table.ts';
-import type { ProgressEvent } from '../../../library/progress.ts';
 import { type ExitCode, exitCodeOf, exitCodes } from '../../exit.ts';
 import { isOnGithub } from '../../terminal/annotations.ts';
 import { reportToGithub } from '../../terminal/github.ts';

@@ -1,10 +1,10 @@
 /** `ftest check --follow`. */
 import type { IncrementalFailure } from '../../../checkers/linearizable/incremental-registers.ts';
+import { type FollowedHistory, followHistory } from '../../../engine/check/follow-history.ts';
+import { type GivenOptions, optionsOf } from '../../../engine/options/table.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { displayText, plural } from '../../../history/display.ts';
 import { formatValue } from '../../../history/value.ts';
-import { type FollowedHistory, followHistory } from '../../../library/check/follow-history.ts';
-import { type GivenOptions, optionsOf } from '../../../library/options/table.ts';
 import { type ExitCode, exitCodeOf } from '../../exit.ts';
 import { onInterrupt } from '../../terminal/interrupt.ts';
 import { printJson } from '../../terminal/output.ts';

@@ -1,8 +1,8 @@
 /** The interactive prompts of `ftest init`. There are at most three, and each has a default. */
 import { createInterface } from 'node:readline/promises';
+import { commandOptions } from '../../../engine/options/command-options.ts';
+import type { Options } from '../../../engine/options/table.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { commandOptions } from '../../../library/options/command-options.ts';
-import type { Options } from '../../../library/options/table.ts';
 import { type Kind, kinds, type UserSystem } from './init-files.ts';
 
 /** The answers that were given as flags. */

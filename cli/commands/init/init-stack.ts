@@ -1,11 +1,11 @@
 /** `ftest init` for a Compose stack: writes a client and a CI job, and ignores the store in git. */
 import { existsSync, readFileSync } from 'node:fs';
+import { commandOptions } from '../../../engine/options/command-options.ts';
+import type { Options } from '../../../engine/options/table.ts';
+import { readStackServices } from '../../../engine/spec/stack-services.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { commandOptions } from '../../../library/options/command-options.ts';
-import type { Options } from '../../../library/options/table.ts';
-import { readStackServices } from '../../../library/spec/stack-services.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { type Ask, interview, type Streams } from './init-questions.ts';
 import { hasLockFile, ignoreInGit, packagesHere, refuseToReplace, write } from './project-folder.ts';

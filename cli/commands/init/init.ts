@@ -1,9 +1,10 @@
 /** `ftest init`: creates a first test of the user's system in the current folder. */
+
+import { defaultConfigNames } from '../../../engine/config/config.ts';
+import type { Options } from '../../../engine/options/table.ts';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-import { defaultConfigNames } from '../../../library/config/config.ts';
-import type { Options } from '../../../library/options/table.ts';
 import { type ExitCode, exitCodes } from '../../exit.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { contentOf, type FileName, fileNames, targetNames, type UserSystem } from './init-files.ts';

@@ -1,8 +1,8 @@
 /** Reads and writes the current folder for `ftest init`. */
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { makeFolder } from '../../../engine/runs/writable.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
-import { makeFolder } from '../../../library/runs/writable.ts';
 
 /** Throws a BadInput if any of the files exists. */
 export function refuseToReplace(names: readonly string[]): void {

@@ -8,8 +8,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
-import type { ServiceName } from '../../../protocol/service.ts';
-import { freePorts } from '../../../runtime/loopback/free-ports.ts';
+import type { ServiceName } from '../../../node-contract/service.ts';
+import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';
 import { clientPort } from '../etcd/gateway.ts';
 import { antietcd } from './system.ts';
 

@@ -2,8 +2,8 @@
  * Locks built without etcd's lock service. A lock is a key that exists while the lock is held, attached to a one-hour
  * lease that outlasts any run. The fencing token is the key's creation revision.
  */
-import { errorCodes } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import { errorCodes } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type Call, clientFactory, reading } from '../etcd/client.ts';
 import { encode, type TxnAnswer } from '../etcd/gateway.ts';
 

@@ -10,7 +10,7 @@ import type {
   Placement,
 } from '../../../harness/systems/container-system.ts';
 import { foldersIn, missingFrom } from '../../../harness/systems/program-dir.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { clientPort, encode, Gateway } from '../etcd/gateway.ts';
 import { registerFactory } from '../etcd/register.ts';
 import { openTxn } from '../etcd/txn.ts';

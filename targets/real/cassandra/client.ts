@@ -2,7 +2,7 @@
 
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type Connection, connect, type Level } from './connection.ts';
 import type { ExecuteOp } from './rows.ts';
 

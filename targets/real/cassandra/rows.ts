@@ -1,6 +1,6 @@
 /** Maps ops to CQL. A register is one row, and a set has one row per element. Keys and values are stored as JSON. */
-import { errorCodes, type Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import type { Connection, Level } from './connection.ts';
 
 export const schema = [

@@ -3,8 +3,8 @@ import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../har
 import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
 import { type Connection, connect, nativePort } from './connection.ts';
+import { promisesWith } from './guarantees.ts';
 import { plan, storagePort } from './plan.ts';
-import { promisesWith } from './promises.ts';
 import { register, schema, set } from './rows.ts';
 
 /** The time limit for each step of `setUp`. */

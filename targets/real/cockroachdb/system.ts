@@ -1,10 +1,10 @@
 /** CockroachDB, with reads and writes on every node. Untested: written from the documentation and never run. */
 import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { connect as connectPostgres, isolationOption, isRolledBack } from '../postgres/connection.ts';
-import { promisesAt } from '../postgres/promises.ts';
+import { promisesAt } from '../postgres/guarantees.ts';
 import { askOnce, askValue, using } from '../sql/connection.ts';
-import { whileClocksAgree } from '../sql/promises.ts';
+import { whileClocksAgree } from '../sql/guarantees.ts';
 import { clientsOf, sqlTargetDefaults } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { peerPort, plan, sqlPort } from './plan.ts';

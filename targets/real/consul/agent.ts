@@ -5,7 +5,7 @@
  */
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { HttpClient } from '../../../harness/systems/http-client.ts';
-import type { Json } from '../../../protocol/message.ts';
+import type { Json } from '../../../node-contract/message.ts';
 
 export const httpPort = 8500;
 

@@ -1,7 +1,7 @@
 /** Consul clients. Each client uses the agent on its own node. */
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import { errorCodes, type Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { Agent, contentOf, type Entry, Refusal } from './agent.ts';
 
 /** The context in which an op executes. */

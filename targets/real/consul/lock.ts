@@ -8,8 +8,8 @@
  *
  * @see https://developer.hashicorp.com/consul/docs/automate/session
  */
-import type { Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import type { Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import type { Entry } from './agent.ts';
 import { type Call, clientFactory, pathOf, refused } from './client.ts';
 

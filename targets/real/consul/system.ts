@@ -8,8 +8,8 @@ import {
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
-import type { ServiceName } from '../../../protocol/service.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { ServiceName } from '../../../node-contract/service.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { until } from '../until.ts';
 import { Agent, httpPort } from './agent.ts';
 import { openRegister, openSet } from './client.ts';

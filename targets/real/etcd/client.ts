@@ -1,6 +1,6 @@
 /** Code shared by the etcd clients: one gateway per client, and the mapping from errors to outcomes. */
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { EtcdFailure, Gateway } from './gateway.ts';
 
 /** The context in which an op executes. */

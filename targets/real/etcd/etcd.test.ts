@@ -4,9 +4,9 @@ import { linearizable } from '../../../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../../../checkers/models/register.ts';
 import type { SystemClient } from '../../../harness/systems/container-system.ts';
 import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
-import type { Json } from '../../../protocol/message.ts';
-import type { ServiceName, ServiceOp } from '../../../protocol/service.ts';
-import type { MicroOp } from '../../../protocol/services/txn.ts';
+import type { Json } from '../../../node-contract/message.ts';
+import type { ServiceName, ServiceOp } from '../../../node-contract/service.ts';
+import type { MicroOp } from '../../../node-contract/services/txn.ts';
 import { clientPort, Gateway } from './gateway.ts';
 import { etcd } from './system.ts';
 import {

@@ -20,8 +20,8 @@
  */
 import { createHash, randomInt } from 'node:crypto';
 import { withDeadline } from '../../../harness/deadline.ts';
-import { errorCodes } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import { errorCodes } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type Call, clientFactory, reading } from './client.ts';
 import { decode, EtcdFailure, encode, type KeyValue, prefixEnd, type RangeAnswer } from './gateway.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { expectValid } from '../../../dev/testing/verdicts.ts';
-import { namespaceRuntime } from '../../../runtime/namespace/runtime.ts';
+import { namespaceRuntime } from '../../../runtime/real/namespace/runtime.ts';
 import { whyNoNamespaces } from '../../../runtime/testing/namespaces.ts';
 import { runUntil } from '../../../runtime/testing/run-until.ts';
 import { etcd } from './system.ts';

@@ -2,8 +2,8 @@
  * Registers, each stored as JSON under one key. A write is a put, a read is a single-key range, and a cas is a
  * transaction that compares the stored value.
  */
-import { errorCodes } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import { errorCodes } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { padded } from '../padding.ts';
 import { type Call, clientFactory, isSerializable, reading } from './client.ts';
 import { decode, encode, type RangeAnswer, type TxnAnswer } from './gateway.ts';

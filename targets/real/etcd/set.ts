@@ -2,7 +2,7 @@
  * Sets, stored as one key per element under the set's prefix. A read is one range request, so it sees a single
  * revision.
  */
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type Call, clientFactory, isSerializable, reading } from './client.ts';
 import { decode, encode, prefixEnd, type RangeAnswer } from './gateway.ts';
 

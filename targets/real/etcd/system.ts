@@ -7,8 +7,8 @@ import {
   type Placement,
 } from '../../../harness/systems/container-system.ts';
 import { HttpClient } from '../../../harness/systems/http-client.ts';
-import type { ServiceName } from '../../../protocol/service.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { ServiceName } from '../../../node-contract/service.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { valueSize } from '../padding.ts';
 import { digests } from './digest.ts';
 import { clientPort } from './gateway.ts';

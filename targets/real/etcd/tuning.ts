@@ -1,5 +1,5 @@
 /** etcd's tuning parameters. Low values make snapshots, batched compactions, and backend commits frequent. */
-import type { TuningParameter } from '../../../protocol/system.ts';
+import type { TuningParameter } from '../../../node-contract/system.ts';
 
 const parameters: readonly (TuningParameter & { readonly variable: string })[] = [
   {

@@ -5,9 +5,9 @@
  * evaluates the micro-ops locally, and writes the results on the condition that none of the keys has changed. If one
  * has, nothing is written and the op fails. A read-only transaction needs only the snapshot.
  */
-import { errorCodes, type Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
-import type { MicroOp } from '../../../protocol/services/txn.ts';
+import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import type { MicroOp } from '../../../node-contract/services/txn.ts';
 import { padded } from '../padding.ts';
 import { type Call, clientFactory, isSerializable, reading } from './client.ts';
 import { decode, encode, type TxnAnswer } from './gateway.ts';

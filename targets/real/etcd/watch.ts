@@ -5,8 +5,8 @@
  * @see https://etcd.io/docs/v3.4/learning/api/#watch-api
  */
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
-import type { ChangeRequest, PollRequest, WatchRequest, WatchResponse } from '../../../protocol/services/watch.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import type { ChangeRequest, PollRequest, WatchRequest, WatchResponse } from '../../../node-contract/services/watch.ts';
 import { type Call, clientFactory } from './client.ts';
 import { decode, EtcdFailure, encode, type KeyValue, prefixEnd } from './gateway.ts';
 

@@ -5,8 +5,8 @@ import { askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, database, isRolledBack, mariadbPort } from './connection.ts';
+import { promisesWith } from './guarantees.ts';
 import { peerPorts, plan } from './plan.ts';
-import { promisesWith } from './promises.ts';
 
 /** Returns the node's status variables, such as `wsrep_ready`. */
 async function askStatus(endpoint: Endpoint): Promise<ReadonlyMap<string, string>> {

@@ -4,7 +4,7 @@
  */
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { HttpClient } from '../../../harness/systems/http-client.ts';
-import type { ServiceOp } from '../../../protocol/service.ts';
+import type { ServiceOp } from '../../../node-contract/service.ts';
 
 export const gatewayPort = 8000;
 

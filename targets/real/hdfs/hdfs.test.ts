@@ -7,8 +7,8 @@ import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
 import { jarsOf } from '../hadoop/program.ts';
 import { canRun, planOf, runUnder } from '../hadoop/testing/cluster.ts';
+import { promisesWith } from './guarantees.ts';
 import { restartAfterLostJournals } from './plan.ts';
-import { promisesWith } from './promises.ts';
 import { hdfs } from './system.ts';
 
 test('hflush gives up the guarantee only in power failures, and plain reads only if a deposed name node may be alive', () => {

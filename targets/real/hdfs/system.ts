@@ -4,8 +4,8 @@ import type { ContainerSystem, Endpoint } from '../../../harness/systems/contain
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';
+import { promisesWith } from './guarantees.ts';
 import { peerPorts, plan } from './plan.ts';
-import { promisesWith } from './promises.ts';
 
 const firstWriteMs = 55_000;
 

@@ -1,5 +1,5 @@
 /** Client options for any broker that implements Kafka's protocol. */
-import type { TargetOption } from '../../../protocol/system.ts';
+import type { TargetOption } from '../../../node-contract/system.ts';
 
 export const acks: TargetOption = {
   name: 'acks',

@@ -4,8 +4,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import { errorCodes, type Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { Broker, errors, type Metadata } from './broker.ts';
 
 export const clientPort = 9092;

@@ -10,7 +10,7 @@ import { isThorough } from '../../../dev/testing/cases.ts';
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
-import { freePorts } from '../../../runtime/loopback/free-ports.ts';
+import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';
 import { int, long, short, sized } from '../framed/big-endian.ts';
 import { redpanda } from '../redpanda/system.ts';
 import { errors } from './broker.ts';

@@ -6,8 +6,8 @@
 import type { Transaction } from 'kafkajs';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import type { Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import type { Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type Assignments, assignmentsOf } from './assignments.ts';
 import { topicOf } from './client.ts';
 import { committedOffset } from './group.ts';

@@ -3,8 +3,8 @@ import { type ContainerSystem, recoveryAfter } from '../../../harness/systems/co
 import { clientPort, openLog } from './client.ts';
 import { acks, isolationLevel } from './client-options.ts';
 import { settled, setUpWith } from './cluster.ts';
+import { promisesWith } from './guarantees.ts';
 import { brokerPort, controllerPort, kafkaVersion, plan } from './plan.ts';
-import { promisesWith } from './promises.ts';
 import { openStream } from './stream.ts';
 
 export const kafka: ContainerSystem = {

@@ -5,8 +5,8 @@
 import type { ClientSession, MongoClient, MongoError, ReadConcernLevel } from 'mongodb';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
-import type { MicroOp } from '../../../protocol/services/txn.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import type { MicroOp } from '../../../node-contract/services/txn.ts';
 import { closeInBackground, connect, connectPrimary, database } from './connection.ts';
 import type { ExecuteOp, Stored } from './documents.ts';
 

@@ -1,9 +1,9 @@
 /** Maps ops to documents. Each register, list, set, counter, and account is one document. */
 import type { ClientSession, Collection } from 'mongodb';
-import { errorCodes, type Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
-import type { Transfer } from '../../../protocol/services/bank.ts';
-import type { MicroOp } from '../../../protocol/services/txn.ts';
+import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import type { Transfer } from '../../../node-contract/services/bank.ts';
+import type { MicroOp } from '../../../node-contract/services/txn.ts';
 
 export interface Stored {
   readonly _id: string;

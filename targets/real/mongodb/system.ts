@@ -9,12 +9,12 @@ import {
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
-import { bankAccounts, bankTotal } from '../../../protocol/services/bank.ts';
+import { bankAccounts, bankTotal } from '../../../node-contract/services/bank.ts';
 import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
 import { ask, closeInBackground, connectPrimary, database, mongodPort } from './connection.ts';
 import { bank, counter, idOf, register, type Stored, set, txn } from './documents.ts';
-import { promisesWith } from './promises.ts';
+import { promisesWith } from './guarantees.ts';
 
 const replicaSet = 'ftest';
 const volume = '/data';

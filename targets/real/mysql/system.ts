@@ -7,8 +7,8 @@ import { askOnce, askValue, using } from '../sql/connection.ts';
 import { clientsOf, sqlTargetDefaults } from '../sql/services.ts';
 import { until } from '../until.ts';
 import { makeDatabase } from './database.ts';
+import { promisesWith } from './guarantees.ts';
 import { plan } from './plan.ts';
-import { promisesWith } from './promises.ts';
 
 /** The time limit for the tables to reach the replicas. */
 const firstCopyMs = 40_000;

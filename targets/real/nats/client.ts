@@ -7,8 +7,8 @@ import type { NatsConnection } from '@nats-io/transport-node';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
-import type { Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import type { Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 
 export const clientPort = 4222;
 export const streamName = 'ftest';

@@ -9,7 +9,7 @@ import {
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
 import { HttpClient } from '../../../harness/systems/http-client.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { withoutPowerFailure } from '../fault-sets.ts';
 import { until } from '../until.ts';
 import { clientPort, makeStream, openSet, streamName } from './client.ts';

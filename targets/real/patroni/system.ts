@@ -7,9 +7,9 @@ import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { until } from '../until.ts';
 import { apiPort, areCaughtUp, askMember, isPrimary, knowsPrimary } from './api.ts';
+import { promisesWith } from './guarantees.ts';
 import { etcdPeerPort, plan } from './plan.ts';
 import { connectOwn, connectPrimary, replicasPort } from './primary.ts';
-import { promisesWith } from './promises.ts';
 
 /** The time limit for the replicas to clone the first primary. */
 const copyMs = 55_000;

@@ -2,7 +2,7 @@
 import type { ClientConfig } from 'pg';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
-import type { TargetOption } from '../../../protocol/system.ts';
+import type { TargetOption } from '../../../node-contract/system.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
 export const postgresPort = 5432;

@@ -1,15 +1,15 @@
 /** A single PostgreSQL server, without replicas or failover. */
 
 import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
-import type { Guarantee, TuningParameter } from '../../../protocol/system.ts';
+import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
 import { withoutCrashes } from '../fault-sets.ts';
 import { valueSize } from '../padding.ts';
 import { askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, isolationOption, isRolledBack, postgresPort } from './connection.ts';
+import { promisesAt } from './guarantees.ts';
 import { addToPath, asPostgres, hbaLine, machineImage, serverSettings, tlsSettings } from './installation.ts';
-import { promisesAt } from './promises.ts';
 
 const volume = '/data';
 

@@ -8,7 +8,7 @@ import type { ConfirmChannel } from 'amqplib';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 
 export const amqpPort = 5672;
 export const queueName = 'ftest';

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
-import { freePorts } from '../../../runtime/loopback/free-ports.ts';
+import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';
 import { amqpPort } from './client.ts';
 import { managementPort } from './management.ts';
 import { rabbitmq } from './system.ts';

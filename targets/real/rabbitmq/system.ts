@@ -1,6 +1,6 @@
 /** RabbitMQ: a cluster with one quorum queue or one mirrored classic queue. */
 import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { until } from '../until.ts';
 import { amqpPort, openQueue, queueName } from './client.ts';
 import { leaderOf, makePolicy, makeQueue, managementPort, members, versionOf } from './management.ts';

@@ -5,8 +5,8 @@
 
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import { errorCodes } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import { errorCodes } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { ask, connect, type Redis } from './connection.ts';
 
 export const redisPort = 6379;

@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
-import { freePorts } from '../../../runtime/loopback/free-ports.ts';
+import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';
 import { groupName, redisPort, sentinelPort } from './client.ts';
 import { ask } from './connection.ts';
 import { redis } from './system.ts';

@@ -9,7 +9,7 @@ import {
 } from '../../../harness/systems/container-system.ts';
 import { reachPort } from '../../../harness/systems/reach.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
-import type { Guarantee, TuningParameter } from '../../../protocol/system.ts';
+import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
 import { withoutCrashes } from '../fault-sets.ts';
 import { until } from '../until.ts';
 import { groupName, hasRedis, hasSentinel, openRegister, openSet, redisPort, sentinelPort } from './client.ts';

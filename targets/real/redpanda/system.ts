@@ -5,7 +5,7 @@ import { withoutCrashes } from '../fault-sets.ts';
 import { clientPort, openLog } from '../kafka/client.ts';
 import { acks, isolationLevel } from '../kafka/client-options.ts';
 import { settled, setUpWith } from '../kafka/cluster.ts';
-import { promisesToClients, synced } from '../kafka/promises.ts';
+import { promisesToClients, synced } from '../kafka/guarantees.ts';
 import { openStream } from '../kafka/stream.ts';
 import { plan, rpcPort } from './plan.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
-import type { JobState } from '../../../protocol/services/jobs.ts';
+import type { JobState } from '../../../node-contract/services/jobs.ts';
 import { jarsOf } from '../hadoop/program.ts';
 import { canRun, planOf, runUnder } from '../hadoop/testing/cluster.ts';
 import { committer } from './plan.ts';

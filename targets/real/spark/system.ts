@@ -1,7 +1,7 @@
 /** Spark: a standalone cluster whose jobs commit their output to HDFS. */
 
 import type { ContainerSystem, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';

@@ -2,9 +2,9 @@
  * Registers and transactions, with one row per key. A written register holds JSON. A list holds JSON elements, each
  * preceded by a comma, so an append is a single statement that does not depend on earlier reads.
  */
-import { errorCodes, type Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
-import type { MicroOp } from '../../../protocol/services/txn.ts';
+import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import type { MicroOp } from '../../../node-contract/services/txn.ts';
 import { padded } from '../padding.ts';
 import type { Query } from './client.ts';
 

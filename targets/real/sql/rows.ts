@@ -1,7 +1,7 @@
 /** Maps the ops of the `rows` service to SQL. Each decision rests on a predicate, not on a row that exists. */
-import { errorCodes, type Json } from '../../../protocol/message.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
-import { rowTables } from '../../../protocol/services/rows.ts';
+import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { rowTables } from '../../../node-contract/services/rows.ts';
 import type { Query } from './client.ts';
 
 type Keyed<Rest> = readonly [key: Json, rest: Rest];

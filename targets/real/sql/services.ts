@@ -3,8 +3,8 @@
  * does not convert those.
  */
 import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
-import { errorCodes } from '../../../protocol/message.ts';
-import type { Transfer } from '../../../protocol/services/bank.ts';
+import { errorCodes } from '../../../node-contract/message.ts';
+import type { Transfer } from '../../../node-contract/services/bank.ts';
 import { clientFactory, type ExecuteOp, type Query } from './client.ts';
 import type { SqlAccess } from './connection.ts';
 import { register, txn } from './registers.ts';

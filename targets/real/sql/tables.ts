@@ -1,5 +1,5 @@
 /** The schema, in SQL that every supported server accepts. */
-import { bankAccounts, bankTotal } from '../../../protocol/services/bank.ts';
+import { bankAccounts, bankTotal } from '../../../node-contract/services/bank.ts';
 import type { SqlConnection } from './connection.ts';
 
 const elements = 'id VARCHAR(200), element VARCHAR(200), PRIMARY KEY (id, element)';

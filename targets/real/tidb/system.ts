@@ -3,11 +3,11 @@
  * never run.
  */
 import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { makeDatabase } from '../mysql/database.ts';
-import { promisesAt } from '../postgres/promises.ts';
+import { promisesAt } from '../postgres/guarantees.ts';
 import { askOnce, askValue, using } from '../sql/connection.ts';
-import { durable, withLostUpdates } from '../sql/promises.ts';
+import { durable, withLostUpdates } from '../sql/guarantees.ts';
 import { clientsOf, sqlTargetDefaults } from '../sql/services.ts';
 import { connect, connectClient, isRolledBack } from './connection.ts';
 import { pdPeerPort, plan, ports, type Role } from './plan.ts';

@@ -3,12 +3,12 @@
  */
 
 import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
-import type { Guarantee } from '../../../protocol/system.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
 import { clockFaults, withoutPowerFailure } from '../fault-sets.ts';
 import { connect as connectPostgres, isolationOption } from '../postgres/connection.ts';
-import { promisesAt } from '../postgres/promises.ts';
+import { promisesAt } from '../postgres/guarantees.ts';
 import { askValue, using } from '../sql/connection.ts';
-import { whileClocksAgree } from '../sql/promises.ts';
+import { whileClocksAgree } from '../sql/guarantees.ts';
 import { clientsOf, sqlTargetDefaults } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { peerPorts, plan, sqlPort } from './plan.ts';

@@ -3,7 +3,7 @@
  */
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { reachPort } from '../../../harness/systems/reach.ts';
-import type { Outcome, ServiceOp } from '../../../protocol/service.ts';
+import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { Refused, Session } from './session.ts';
 
 export const clientPort = 2181;

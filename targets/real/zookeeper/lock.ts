@@ -7,8 +7,8 @@
  *
  * @see https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks
  */
-import { errorCodes } from '../../../protocol/message.ts';
-import type { Outcome } from '../../../protocol/service.ts';
+import { errorCodes } from '../../../node-contract/message.ts';
+import type { Outcome } from '../../../node-contract/service.ts';
 import { type Call, clientFactory, nameOf, pathOf } from './client.ts';
 import { isRefused } from './session.ts';
 

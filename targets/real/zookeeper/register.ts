@@ -1,5 +1,5 @@
 /** Registers, each stored as JSON in one znode. A cas reads the znode and sets it if its version is unchanged. */
-import { errorCodes } from '../../../protocol/message.ts';
+import { errorCodes } from '../../../node-contract/message.ts';
 import { beforeRead, type Call, clientFactory, pathOf } from './client.ts';
 import { type Found, isRefused, missing } from './session.ts';
 

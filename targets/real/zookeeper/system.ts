@@ -12,8 +12,8 @@ import {
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
-import type { ServiceName } from '../../../protocol/service.ts';
-import type { Guarantee, TuningParameter } from '../../../protocol/system.ts';
+import type { ServiceName } from '../../../node-contract/service.ts';
+import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
 import { withoutMessageDelay } from '../fault-sets.ts';
 import { openSocket } from '../framed/socket.ts';
 import { imageOfJars, jarsIn } from '../java/jars.ts';

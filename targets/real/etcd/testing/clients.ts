@@ -3,8 +3,8 @@ import type { SystemClient } from '../../../../harness/systems/container-system.
 import { History } from '../../../../history/history.ts';
 import type { Op } from '../../../../history/op.ts';
 import type { Value } from '../../../../history/value.ts';
-import type { Outcome, ServiceName, ServiceOp } from '../../../../protocol/service.ts';
-import type { MicroOp } from '../../../../protocol/services/txn.ts';
+import type { Outcome, ServiceName, ServiceOp } from '../../../../node-contract/service.ts';
+import type { MicroOp } from '../../../../node-contract/services/txn.ts';
 import { etcd } from '../system.ts';
 import type { LocalCluster } from './local-cluster.ts';
 

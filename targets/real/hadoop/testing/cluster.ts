@@ -35,7 +35,7 @@ export function canRun(name: string, jars: readonly string[]): boolean {
 }
 
 export async function runUnder(target: string, seconds: number, faults: readonly string[]) {
-  const { run } = await import('../../../../library/runs/run.ts');
+  const { run } = await import('../../../../engine/runs/run.ts');
   const schedule = { file: 'faults', faults, options: [] };
   const { results, history } = await run({
     target,

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import type { ContainerSystem, Endpoint } from '../../../../harness/systems/container-system.ts';
 import { reachAmong } from '../../../../harness/systems/reach.ts';
-import { freePorts } from '../../../../runtime/loopback/free-ports.ts';
+import { freePorts } from '../../../../runtime/real/loopback/free-ports.ts';
 
 export const never = new AbortController().signal;
 

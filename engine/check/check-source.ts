@@ -1,0 +1,195 @@
+/** Reads and checks one file, stream, or stored run. */
+import type { Verdict } from '../../checkers/checker.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { TimeOrder } from '../../history/by-time.ts';
+import { displayList } from '../../history/display.ts';
+import { History } from '../../history/history.ts';
+import { NoHistory } from '../../history/malformed.ts';
+import { CheckAbandoned } from '../../history-check/check-abandoned.ts';
+import { decide } from '../../history-check/decide.ts';
+import type { Judge, SuppliedFacts } from '../../history-check/judge.ts';
+import { runCheckers } from '../../history-check/judge-history.ts';
+import type { OpNames } from '../../history-check/prepare.ts';
+import { readChecked } from '../../history-check/read-history.ts';
+import { withinTime } from '../../history-check/time-limit.ts';
+import { type CustomWorkloads, judgedWorkloads, judgeFor, workloadOfRun } from '../../history-check/workloads.ts';
+import type { GivenOptions } from '../options/table.ts';
+import type { Session } from '../progress.ts';
+import { type CheckedHistory, checkedHistory, type Found, orderOf } from './checked-history.ts';
+import type { Source } from './sources.ts';
+
+/** The settings shared by all histories of one call. */
+export interface CheckPlan extends Session {
+  readonly options: GivenOptions<'check'>;
+  /** Whether to compute the evidence for a violation. */
+  readonly evidence: boolean | 'story';
+  readonly models: readonly string[];
+  readonly given: SuppliedFacts;
+  readonly own: CustomWorkloads;
+  /** The options that have already caused a warning. */
+  readonly warned: Set<string>;
+}
+
+export interface JudgedHistory {
+  readonly checked: CheckedHistory;
+  /** The history that the indexes in the evidence refer to. */
+  readonly history: History;
+  /** Absent if nothing was checked, or if the run's own checkers were used. */
+  readonly judge?: Judge;
+}
+
+/** `performance` would add a millisecond to the start of every check. */
+const nowMs = (): number => process.uptime() * 1000;
+
+/** A placeholder for a history that could not be read completely. */
+export const noLines = History.from([]);
+
+export async function checkSource(source: Source, plan: CheckPlan): Promise<JudgedHistory> {
+  const found = await examine(source, plan);
+  const { history = noLines, judge } = found;
+  return { checked: checkedHistory(source, found, plan.options), history, ...(judge && { judge }) };
+}
+
+async function examine(source: Source, plan: CheckPlan): Promise<Found> {
+  const { options, emit } = plan;
+  const deadline = new Deadline(options.timeoutMs, plan.signal);
+  const beganMs = nowMs();
+  const elapsedMs = (): number => Math.round(nowMs() - beganMs);
+  emit({ type: 'reading', file: source.name, bytes: 0 });
+  try {
+    const lines = await readChecked(source, {
+      order: orderOf(source, options),
+      workload: opNamesOf(source, plan),
+      key: options.key,
+      models: plan.models,
+      initial: plan.given.objects.initial,
+      onProgress(bytes) {
+        if (deadline.isOver()) throw new CheckAbandoned(`${deadline.cause()} while the history was read`);
+        emit({ type: 'reading', file: source.name, bytes });
+      },
+    });
+    const { history } = lines;
+    if (source.found === 'by-content' && history.length === 0 && history.gaps.length === 0) {
+      throw new NoHistory(source.name, 1, 1, 'a history', 'no ops');
+    }
+    const parseMs = elapsedMs();
+    return { ...(await judgeLines(source, lines, plan, deadline)), parseMs, checkMs: elapsedMs() - parseMs };
+  } catch (error) {
+    if (!(error instanceof CheckAbandoned)) throw error;
+    return { verdict: { valid: 'unknown', reason: error.message }, parseMs: elapsedMs() };
+  }
+}
+
+/** Returns the workload to whose op names the reader should normalize. A run's own checkers need the recorded names. */
+function opNamesOf({ run }: Source, { options: { workload }, own }: CheckPlan): string | OpNames | undefined {
+  if (workload !== undefined) return judgedWorkloads.has(workload) ? workload : own.get(workload);
+  return run === undefined ? undefined : (workloadOfRun(run.spec.workload) ?? { fs: [] });
+}
+
+async function judgeLines(
+  { name: file, run, logs }: Source,
+  lines: TimeOrder,
+  plan: CheckPlan,
+  deadline: Deadline,
+): Promise<Omit<Found, 'parseMs'>> {
+  const { options, models, given, own, emit } = plan;
+  const { history } = lines;
+  // A run's own checker knows only the standard accounts.
+  const hasOtherAccounts = run?.spec.workload === 'bank' && (options.total ?? options.accounts) !== undefined;
+  const workload = options.workload ?? (hasOtherAccounts ? 'bank' : run && workloadOfRun(run.spec.workload));
+  if (run !== undefined && workload === undefined) {
+    const { judgeByRun } = await import('./judge-run.ts');
+    const verdict = await judgeByRun(history, run, (work) => deadline.limit(work));
+    const notes = Object.values(verdict.checkers ?? {}).flatMap(({ warning }) => warning ?? []);
+    return { verdict, byRun: run.spec.workload, history, notes };
+  }
+  // The availability of a run depends on its faults and on the target's guarantees.
+  const ofRun =
+    run && workload === 'availability' ? (await import('./judge-run.ts')).availabilityOfRun(run) : undefined;
+  const steps = decide(lines, {
+    file,
+    workload,
+    models,
+    given,
+    judgeOf(name) {
+      const judge = judgeFor(history, name, models, given, own);
+      reportIdleOptions(judge, plan);
+      const checker = ofRun ?? judge;
+      return { ...judge, check: (checked, effort) => deadline.limit(() => checker.check(checked, effort)) };
+    },
+    isKeyOpen: options.key === undefined,
+    isOrderOpen: options.order === undefined && run === undefined && logs === undefined,
+    isRun: run !== undefined,
+    isStrict: options.strict === true,
+  });
+  const { budget, workers, observeFailedCas = false, linearization = false } = options;
+  const onProgress = (done: number, total: number): void =>
+    void emit({ type: 'checking', file, lines: history.length, share: total === 0 ? undefined : done / total });
+  onProgress(0, 0);
+  const effort = {
+    observeFailedCas,
+    linearization,
+    evidence: plan.evidence,
+    ...(budget === undefined ? {} : { budget }),
+    ...(workers === undefined ? {} : { workers }),
+    onProgress,
+    isOverdue: () => deadline.isOver(),
+  };
+  const answer = await runCheckers(steps, effort, file);
+  return { ...answer, verdict: deadline.explain(answer.verdict) };
+}
+
+/**
+ * Rejects `--linearization` if the checker cannot produce an order, and warns once about each option that has no
+ * effect.
+ */
+function reportIdleOptions({ workload, model, fs }: Judge, { options, warned, emit }: CheckPlan): void {
+  const held = model === null ? workload : `${workload} under ${model}`;
+  const hasOrder =
+    model === 'linearizable' || model === 'sequential' || judgedWorkloads.get(workload)?.kind === 'transactions';
+  if (options.linearization && !hasOrder) {
+    throw new BadInput(
+      `--linearization needs the model linearizable or sequential, or a transactional workload, and does not work with ${held}`,
+      { code: 'unsupported' },
+    );
+  }
+  const idle = [
+    ...(options.budget !== undefined && !hasOrder && model !== 'strong-session-causal' ? ['--budget'] : []),
+    ...(options.workers !== undefined && model !== 'linearizable' ? ['--workers'] : []),
+    ...(options.observeFailedCas && !fs.includes('cas') ? ['--observe-failed-cas'] : []),
+  ].filter((option) => !warned.has(option));
+  if (idle.length === 0) return;
+  for (const option of idle) warned.add(option);
+  emit({ type: 'warning', message: `${displayList(idle)} ${idle.length > 1 ? 'have' : 'has'} no effect on ${held}` });
+}
+
+/** Stops the work on one history when the timeout expires or the caller aborts. */
+class Deadline {
+  readonly #timeoutMs: number;
+  readonly #signal: AbortSignal;
+  readonly #beganMs = nowMs();
+
+  constructor(timeoutMs: number | undefined, signal: AbortSignal) {
+    this.#timeoutMs = timeoutMs ?? Number.POSITIVE_INFINITY;
+    this.#signal = signal;
+  }
+
+  isOver(): boolean {
+    return this.#signal.aborted || nowMs() - this.#beganMs > this.#timeoutMs;
+  }
+
+  /** Runs synchronous work, and throws CheckAbandoned if it outlasts the timeout. */
+  limit<Result>(work: () => Result): Result {
+    return withinTime(this.#beganMs + this.#timeoutMs - nowMs(), this.cause(), work);
+  }
+
+  cause(): string {
+    return this.#signal.aborted ? 'the check was interrupted' : `the timeout of ${this.#timeoutMs / 1000} s expired`;
+  }
+
+  /** Adds the cause to a verdict that the deadline may have left unknown. */
+  explain(verdict: Verdict): Verdict {
+    if (verdict.valid !== 'unknown' || !this.isOver()) return verdict;
+    return { ...verdict, reason: verdict.reason === undefined ? this.cause() : `${this.cause()}; ${verdict.reason}` };
+  }
+}

@@ -1,0 +1,43 @@
+/** Checks a stored run's history with the checkers of its workload. */
+import { type Checker, checkSafely, type Validity, type Verdict, worst } from '../../checkers/checker.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { availabilityOf, thresholdsOf } from '../../harness/resolved-test.ts';
+import { nodeIdsOf } from '../../harness/spec.ts';
+import type { History } from '../../history/history.ts';
+import { limitToProven } from '../../history-check/judge-history.ts';
+import type { RecordedRun } from '../../reports/store/recorded-run.ts';
+import { workloads } from '../../workloads/index.ts';
+import { registryOf } from '../config/config.ts';
+import { createRegistry } from '../registry.ts';
+
+export const availabilityOfRun = ({ spec }: RecordedRun): Checker =>
+  availabilityOf(spec, createRegistry().targets.get(spec.target));
+
+/** Runs the checkers of the run's workload, each through `inTime`. Throws a BadInput if the workload is unknown. */
+export async function judgeByRun(
+  history: History,
+  run: RecordedRun,
+  inTime: <Result>(work: () => Result) => Result,
+): Promise<Verdict> {
+  const { spec, path } = run;
+  const known = spec.program === undefined ? workloads.get(spec.workload) : undefined;
+  const workload = known ?? (await registryOf(spec)).workloads.get(spec.workload);
+  if (workload === undefined) {
+    throw new BadInput(
+      `${path} uses the unknown workload ${spec.workload}: pass --workload, or --config with the file that defines it`,
+      { code: 'unknown-name' },
+    );
+  }
+  const nodeIds = nodeIdsOf(spec);
+  const parts = workload.create({ spec, nodeIds });
+  const judges = [...parts.checkers, ...(parts.wholeRun ? [] : [availabilityOfRun(run)]), ...thresholdsOf(spec)];
+  const verdicts = judges.map((checker) => [checker.name, inTime(() => checkSafely(checker, history))] as const);
+  // These verdicts depend on more than the history, so the stored ones apply.
+  const stored = Object.entries(run.results?.checkers ?? {}).filter(
+    ([name]) => name === 'assertions' || name === 'final-checks' || (name === 'commands' && parts.wholeRun),
+  );
+  const checkers = Object.fromEntries([...verdicts, ...stored]);
+  const valid: Validity = worst(Object.values(checkers).map((verdict) => verdict.valid));
+  const reason = Object.values(checkers).find((verdict) => verdict.valid === valid)?.reason;
+  return limitToProven(history, { valid, ...(reason === undefined ? {} : { reason }), checkers }, true);
+}

@@ -1,0 +1,160 @@
+/** Defines and validates the contents of ftest.config.ts. */
+import type { Model } from '../../checkers/models/model.ts';
+import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import type { Nemesis, Workload } from '../../harness/resolved-test.ts';
+import { SpecError } from '../../harness/spec.ts';
+import type { AnySystem } from '../../harness/systems/container-system.ts';
+import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
+import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
+import { judgedWorkloads } from '../../history-check/workloads.ts';
+import { nemeses as knownNemeses } from '../../nemesis/index.ts';
+import { services } from '../../node-contract/services/index.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
+import { workloads as knownWorkloads } from '../../workloads/index.ts';
+import { fullTargetName } from '../registry.ts';
+import { checkDefaultWorkload, checkPromises, defineCluster, defineTarget } from './define-target.ts';
+
+/** The contents of a config file. Names must be unique within each list. */
+export interface Config {
+  /** Results of `defineTarget`, `defineStack`, `defineCluster`, or `defineStateMachine`. */
+  readonly targets?: readonly AnySystem[];
+  /** Results of `defineWorkload`, for `--workload` in runs and in `ftest check`. */
+  readonly workloads?: readonly Workload[];
+  /** Results of `defineNemesis`, for `--nemesis`. */
+  readonly nemeses?: readonly Nemesis[];
+  /** Results of `defineModel`, for `ftest check --workload`. */
+  readonly models?: readonly Model[];
+}
+
+const invalid = (message: string): SpecError => new SpecError(message, { code: 'invalid-definition' });
+
+const parts = ['targets', 'workloads', 'nemeses', 'models'] as const;
+
+/**
+ * Validates a project's configuration. Use it in ftest.config.ts as `export default defineConfig({ targets: [ … ] })`.
+ * Throws a SpecError if a part is invalid.
+ */
+export function defineConfig(config: Config): Required<Config> {
+  const given: unknown = config;
+  if (!isRecord(given)) throw invalid(`the config must be an object with targets, got ${shown(given)}`);
+  const foreign = Object.keys(given).find((key) => !parts.some((part) => part === key));
+  if (foreign !== undefined) throw invalid(unknownName('config field', foreign, parts));
+  if (parts.every((part) => given[part] === undefined)) {
+    throw invalid(`the config is empty: expected ${orList(parts)}`);
+  }
+  for (const part of parts) {
+    if (given[part] === undefined || Array.isArray(given[part])) continue;
+    throw invalid(`${part} must be an array, got ${shown(given[part])}`);
+  }
+  const { workloads = [], nemeses = [], models = [] } = config;
+  checkParts('workload', 'defineWorkload', 'create', workloads, [...knownWorkloads.keys(), ...judgedWorkloads.keys()]);
+  checkParts('nemesis', 'defineNemesis', 'create', nemeses, [...knownNemeses.keys()]);
+  checkParts('model', 'defineModel', 'compile', models, [
+    ...judgedWorkloads.keys(),
+    ...workloads.map(({ name }) => name),
+  ]);
+  const targets = (config.targets ?? []).map((target, index) => checkTarget(target, index, workloads));
+  checkNames(targets.map(({ name }) => name));
+  return { targets, workloads, nemeses, models };
+}
+
+const plurals = { workload: 'workloads', nemesis: 'nemeses', model: 'models' } as const;
+
+/** Validates custom workloads, nemeses, or models. `taken` lists the names that are already in use. */
+function checkParts(
+  kind: keyof typeof plurals,
+  maker: string,
+  method: string,
+  given: readonly unknown[],
+  taken: readonly string[],
+): void {
+  const names: string[] = [...taken];
+  for (const part of given) {
+    if (!isRecord(part) || typeof part[method] !== 'function' || typeof part.name !== 'string') {
+      throw invalid(`a ${kind} must be the result of ${maker}, got ${shown(part)}`);
+    }
+    if (taken.includes(part.name)) {
+      throw invalid(`the ${kind} name ${part.name} is already taken: choose another`);
+    }
+    if (names.includes(part.name)) throw invalid(`two ${plurals[kind]} are named ${part.name}: rename one`);
+    names.push(part.name);
+  }
+}
+
+function checkTarget(target: unknown, index: number, workloads: readonly Workload[]): AnySystem {
+  const system = systemOf(target, index, workloads);
+  checkDefaultWorkload(system, workloads);
+  checkPromises(system, workloads);
+  return system;
+}
+
+function systemOf(target: unknown, index: number, workloads: readonly Workload[]): AnySystem {
+  if (isRecord(target) && 'clients' in target && 'nodes' in target) {
+    return defineCluster(target as unknown as ClusterDefinition);
+  }
+  if (isRecord(target) && 'clients' in target) return defineTarget(target as unknown as TargetDefinition);
+  if (isRecord(target) && typeof target.step === 'function') return checkNodeSystem(target, workloads);
+  throw invalid(
+    `targets[${index}] must be the result of defineTarget, defineCluster, or defineStateMachine, got ${shown(target)}`,
+  );
+}
+
+const functionsOfNodes = ['configure', 'create', 'step', 'describe'];
+const listsOfNodes = ['sources', 'services', 'bugs', 'invariants', 'promises'];
+
+function checkNodeSystem(target: Readonly<Record<string, unknown>>, workloads: readonly Workload[]): NodeSystem {
+  const { name, summary, marks } = target;
+  if (typeof name !== 'string' || !nameForm.test(name)) {
+    throw invalid(`a target's name must start with a letter and contain only a-z, 0-9, and -, got ${shown(name)}`);
+  }
+  const check = (part: string, holds: boolean, what: string): void => {
+    if (!holds) throw invalid(`the target ${name}: ${part} must be ${what}, got ${shown(target[part])}`);
+  };
+  for (const part of functionsOfNodes) check(part, typeof target[part] === 'function', 'a function');
+  for (const part of listsOfNodes) check(part, Array.isArray(target[part]), 'an array');
+  check('summary', typeof summary === 'string', 'a string');
+  check('marks', isRecord(marks), 'an object');
+  const system = target as unknown as NodeSystem;
+  const known = [...services.keys(), ...workloads.flatMap(({ ownService }) => ownService?.name ?? [])];
+  const unknown = system.services.find((service) => !known.includes(service));
+  if (unknown !== undefined) {
+    throw invalid(`the target ${name}: ${unknownName('service', String(unknown), known)}`);
+  }
+  return system;
+}
+
+/**
+ * The names that were reserved in the first release. Later names cannot be reserved without breaking existing configs,
+ * so a custom target replaces a newer built-in one, and `ftest test NAME` runs a target that is named like a newer
+ * command.
+ */
+const takenCommands: readonly string[] = ['test', 'check', 'replay', 'report', 'list', 'doctor', 'clean', 'help'];
+const takenTargets: readonly string[] =
+  'raft paxos single-decree-paxos two-phase-commit three-phase-commit echo etcd'.split(' ');
+
+function checkNames(names: readonly string[]): void {
+  for (const [index, name] of names.entries()) {
+    if (takenCommands.includes(name)) throw invalid(`the target name ${name} is a command: choose another`);
+    if (takenTargets.includes(fullTargetName(name))) {
+      throw invalid(`the target name ${name} is already taken: choose another`);
+    }
+    if (names.indexOf(name) !== index) throw invalid(`two targets are named ${name}: rename one`);
+  }
+}
+
+/** The same rule as for server targets. */
+const nameForm = /^[a-z][a-z0-9-]*$/;
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** Describes a value briefly for an error message. */
+function shown(value: unknown): string {
+  if (Array.isArray(value)) return 'an array';
+  if (typeof value === 'function') return 'a function';
+  if (isRecord(value)) {
+    const keys = Object.keys(value);
+    return keys.length === 0 ? 'an empty object' : `an object with ${keys.slice(0, 5).join(', ')}`;
+  }
+  return JSON.stringify(value) ?? String(value);
+}

@@ -1,0 +1,149 @@
+/** The `define` functions for targets, which validate names against the known workloads, checkers, and faults. */
+
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { faultNames } from '../../harness/fault.ts';
+import type { Workload } from '../../harness/resolved-test.ts';
+import { defaultSpec, nodeIdsOf, SpecError } from '../../harness/spec.ts';
+import type { ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ExternalCluster, FaultDefinitions } from '../../harness/systems/external-cluster.ts';
+import { completeStack, type StackDefinition } from '../../harness/systems/stack.ts';
+import { type ClusterDefinition, completeCluster } from '../../harness/systems/validate-cluster.ts';
+import { completeTarget, type TargetDefinition } from '../../harness/systems/validate-target.ts';
+import type { Body } from '../../node-contract/message.ts';
+import type { Description } from '../../node-contract/node.ts';
+import type { NodeSystem, Target } from '../../node-contract/system.ts';
+import { workloads } from '../../workloads/index.ts';
+import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
+
+/**
+ * Defines a target whose nodes are servers that ftest starts, in containers or as processes. Fills in defaults, and
+ * calls `plan` once to validate it. Throws a SpecError if the definition is invalid.
+ */
+export function defineTarget(definition: TargetDefinition): ContainerSystem {
+  const system = completeTarget(definition);
+  checkDefaultWorkload(system);
+  checkPromises(system);
+  return system;
+}
+
+/**
+ * Defines a Docker Compose stack as a target. The Compose files are resolved when a test starts. Throws a SpecError if
+ * the definition is invalid.
+ */
+export const defineStack = (definition: StackDefinition): ContainerSystem => completeStack(definition);
+
+type OptionalPart = 'summary' | 'sources' | 'bugs' | 'invariants' | 'promises' | 'marks' | 'configure' | 'describe';
+
+/** The argument of `defineStateMachine`: a `NodeSystem` in which the parts that have defaults are optional. */
+export type StateMachineDefinition<
+  State,
+  B extends Body,
+  D extends Description = Description,
+  Config extends object = object,
+> = Omit<NodeSystem<State, Config, B, D>, OptionalPart> & Partial<Pick<NodeSystem<State, Config, B, D>, OptionalPart>>;
+
+/**
+ * Defines a target whose nodes are state machines, which can run in the deterministic simulator. Only `name`,
+ * `services`, `defaultWorkload`, `create`, and `step` are required. The type parameters are the node's state, its
+ * message bodies, the result of `describe`, and the result of `configure`. If you specify one of the last two, you must
+ * also define its function.
+ */
+export const defineStateMachine = <
+  State,
+  B extends Body = Body,
+  D extends Description = Description,
+  Config extends object = object,
+>(
+  definition: StateMachineDefinition<State, B, D, Config>,
+): NodeSystem<State, Config, B, D> => ({
+  summary: '',
+  sources: [],
+  bugs: [],
+  invariants: [],
+  promises: [],
+  marks: {},
+  configure: () => ({}) as Config,
+  describe: () => ({ role: 'node', primary: false, term: 0 }) as D,
+  ...definition,
+});
+
+/**
+ * Defines an existing cluster as a target, by its addresses, its clients, and the functions that inject faults. Throws
+ * a SpecError if the definition is invalid.
+ */
+export function defineCluster(definition: ClusterDefinition<FaultDefinitions>): ExternalCluster {
+  const cluster = completeCluster(definition);
+  checkDefaultWorkload(cluster);
+  checkPromises(cluster);
+  return cluster;
+}
+
+/**
+ * Throws a SpecError if one of the target's workloads is unknown or needs a service that the target lacks. `own` is
+ * undefined while the custom workloads are not known yet, and a workload that is named like one of the target's services
+ * is then accepted.
+ */
+export function checkDefaultWorkload(target: Target, own?: readonly Workload[]): void {
+  if (typeof target.defaultWorkload !== 'string') {
+    throw new SpecError(
+      `the target ${target.name} must have a defaultWorkload, the name of a workload such as register`,
+      {
+        code: 'invalid-definition',
+      },
+    );
+  }
+  checkWorkload(target, target.defaultWorkload, own);
+  if (own !== undefined) for (const name of target.workloads ?? []) checkWorkload(target, name, own);
+}
+
+function checkWorkload({ name, defaultWorkload, services }: Target, wanted: string, own?: readonly Workload[]): void {
+  const workload = own?.find((each) => each.name === wanted) ?? workloads.get(wanted);
+  if (workload === undefined) {
+    if (own === undefined && services.includes(wanted)) return;
+    const known = [...workloads.keys(), ...(own ?? []).map((each) => each.name)];
+    throw new SpecError(`the target ${name}: ${unknownName('workload', wanted, known)}`, {
+      code: 'invalid-definition',
+    });
+  }
+  if (services.includes(workload.service)) return;
+  throw new SpecError(
+    `the target ${name}: its ${wanted === defaultWorkload ? 'default ' : ''}workload ${wanted} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
+    { code: 'invalid-definition' },
+  );
+}
+
+/** The checkers that do not depend on the workload. */
+const generalCheckers = ['recovery', 'convergence', 'invariants', 'nodes', 'availability'];
+
+/** Returns the names of all checkers that a run can have. */
+function checkerNames(own: readonly Workload[]): readonly string[] {
+  const ofWorkloads = [...workloads.values(), ...maelstromWorkloads.values(), ...own].flatMap(({ name, create }) => {
+    const spec = defaultSpec('', name, 0);
+    return create({ spec, nodeIds: nodeIdsOf(spec) }).checkers.map((checker) => checker.name);
+  });
+  return [...new Set([...generalCheckers, ...ofWorkloads])];
+}
+
+/**
+ * Throws a SpecError if a guarantee names an unknown checker or fault. A misspelt name would otherwise make a real
+ * violation look like a known limitation.
+ */
+export function checkPromises({ name, services, promises }: Target, own?: readonly Workload[]): void {
+  if (promises.length === 0) return;
+  // A workload that defines its own service has a checker of the same name.
+  const checkers = [...checkerNames(own ?? []), ...(own === undefined ? services : [])];
+  for (const { property, under } of promises) {
+    if (!checkers.includes(property)) {
+      throw new SpecError(`the target ${name} guarantees an ${unknownName('property', property, checkers)}`, {
+        code: 'invalid-definition',
+      });
+    }
+    const unknown = typeof under === 'string' ? undefined : under.find((fault) => !faultNames.includes(fault));
+    if (unknown !== undefined) {
+      throw new SpecError(
+        `the target ${name} guarantees ${property} under an ${unknownName('fault', unknown, faultNames)}`,
+        { code: 'invalid-definition' },
+      );
+    }
+  }
+}

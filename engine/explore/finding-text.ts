@@ -1,0 +1,130 @@
+/** The explanation of a shrunk finding, as the terminal and `faultTest` show it. */
+
+import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { describeError, errorsChecker } from '../../harness/errors-without-faults.ts';
+import type { Results } from '../../harness/results.ts';
+import { maskSecrets } from '../../harness/secrets.ts';
+import { diskModelOf } from '../../harness/spec.ts';
+import { displayText, plural } from '../../history/display.ts';
+import type { Terminal } from '../../reports/terminal/summary-writer.ts';
+import { renderSummary } from '../../reports/terminal/terminal.ts';
+import type { TestedRun } from '../runs/perform.ts';
+import type { ShrunkFinding, ShrunkRun } from './shrink-finding.ts';
+
+/**
+ * The events of the shrunk run, whether each fault is needed, and the run's summary. `hasCommands` is false if some part
+ * of the test was passed by value, because no command line can name it.
+ */
+export function describeFinding({ small, stored }: ShrunkFinding, terminal: Terminal, hasCommands = true): string {
+  const { outcome, explanation, schedule, violation } = stored;
+  const { spec, isSmallest, isInterrupted } = small;
+  if (violation === undefined) return '';
+  if (small.hitRate !== undefined) return describeRealFinding({ small, stored }, small.hitRate, terminal, hasCommands);
+  // The trace of one run cannot explain why two runs differ.
+  if (violation.checker === 'determinism') {
+    return `  compare   ${asTyped(`ftest replay ${outcome?.results.store}`)}\n`;
+  }
+  const again = asTyped(`ftest ${spec.program === undefined ? `${spec.target} ` : ''}--schedule ${schedule}`);
+  const more = asTyped(`ftest shrink ${outcome?.results.store} --for 5m`);
+  const late = outcome === undefined ? 'the run may not be minimal' : `to continue, run ${more}`;
+  const commands = [
+    `  shrunk    ${again}`,
+    ...(isSmallest
+      ? []
+      : [`            ${isInterrupted ? 'Shrinking was interrupted' : 'Shrinking timed out'}; ${late}`]),
+    ...(outcome === undefined || spec.simulator !== undefined
+      ? []
+      : [`  inspect   ${asTyped(`ftest playground ${schedule}`)}`]),
+  ];
+  const { trace: story = [], states = [] } = explanation ?? {};
+  const errors =
+    violation.checker === errorsChecker ? (outcome?.results.errorsWithoutFaults ?? []).map(describeError) : [];
+  const events = [
+    ...(errors.length > 0 ? errors : story.length === 0 ? ['The violation needs no ops and no faults.'] : story),
+    ...(outcome === undefined ? [`Then the run ends in an error: ${displayText(violation.reason)}`] : []),
+  ];
+  const told = [
+    'Trace:',
+    ...events.map((sentence) => `  ${sentence}`),
+    ...causeOf(small),
+    ...diskModelNeeded(small),
+    ...(states.length === 0 ? [] : ['', ...states]),
+  ];
+  const summary =
+    outcome === undefined
+      ? ['']
+      : [...ruleOf(outcome.results), '', summaryOf(outcome, schedule, terminal, hasCommands)];
+  return [...(hasCommands ? commands : []), '', ...told, ...summary].join('\n');
+}
+
+/** A real run has thousands of ops, and repetition cannot prove that a fault is needed, so this shows only the schedule. */
+function describeRealFinding(
+  { small, stored: { outcome, schedule } }: ShrunkFinding,
+  { hits, runs }: HitRate,
+  terminal: Terminal,
+  hasCommands: boolean,
+): string {
+  const { spec, isSmallest, isInterrupted } = small;
+  const faults = spec.schedule?.faults ?? [];
+  const client = spec.options.client === undefined ? '' : ` --client ${shellWord(maskSecrets(spec.options.client))}`;
+  const more = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
+  const commands = [
+    `  replay    ${asTyped(`ftest replay ${schedule}${client}`)}`,
+    ...(isSmallest ? [] : [`            Shrinking ${isInterrupted ? 'was interrupted' : 'timed out'}; ${more}`]),
+  ];
+  return [
+    ...(hasCommands ? commands : []),
+    '',
+    `Schedule: ${spec.timeLimitMs / 1000} s with ${plural(spec.concurrency, 'client')}${faults.length === 0 ? ' and no faults' : ''}`,
+    ...faults.map((text) => `  ${displayText(text)}`),
+    runs === 0
+      ? 'There was no time to measure its hit rate.'
+      : `It reproduced the violation in ${hits} of ${plural(runs, 'run')}.`,
+    ...diskModelNeeded(small),
+    ...(outcome?.spec.schedule?.file === schedule ? [] : ['This is the original run:']),
+    '',
+    summaryOf(outcome!, schedule, terminal, hasCommands),
+  ].join('\n');
+}
+
+/** Omits warnings about low coverage, which every shrunk run has. */
+function summaryOf(outcome: TestedRun, schedule: string, terminal: Terminal, hasCommands: boolean): string {
+  const { results } = outcome;
+  const reproduce = hasCommands ? results.reproduce : `run({ target, schedule: ${JSON.stringify(schedule)} })`;
+  return renderSummary({ ...outcome, results: { ...results, reproduce, warnings: [] } }, terminal);
+}
+
+/**
+ * Says whether the remaining faults are needed. That is known only if they are in a schedule and shrinking finished its
+ * last pass, which removes each fault in turn.
+ */
+function causeOf({ spec: { nemesis, schedule }, isSmallest, isInterrupted }: ShrunkRun): readonly string[] {
+  const early = isInterrupted ? 'was interrupted' : 'timed out';
+  // Any-order mode without steps only delays the start of the run.
+  const faults = schedule?.faults.filter((text) => !/ (any|in)-order$/.test(text)).length ?? 0;
+  const why = isSmallest ? 'they could not be converted to a schedule' : `shrinking ${early}`;
+  if (nemesis.length > 0) return [`Some of these faults may be unnecessary, because ${why}.`];
+  const steps = schedule?.steps?.length ?? 0;
+  if (faults + steps === 0) return ['No fault is needed.'];
+  const what = steps === 0 ? 'fault' : 'fault and scheduled step';
+  return isSmallest
+    ? [`Each ${what} is needed: the violation disappears if any one is removed.`]
+    : [`Shrinking ${early}, so some of these faults may be unnecessary.`];
+}
+
+/** Shrinking tries the default model, so a minimal run keeps another one only if it needs it. */
+function diskModelNeeded({ spec, isSmallest }: ShrunkRun): readonly string[] {
+  const model = diskModelOf(spec);
+  if (model === 'ext4') return [];
+  return isSmallest
+    ? [`It needs --disk-model ${model}: the violation did not recur with the model of ext4.`]
+    : [`It was found with --disk-model ${model}, and may not occur on ext4.`];
+}
+
+/** The first broken invariant is usually closer to the bug than the symptom that clients see. */
+function ruleOf({ headline, brokenInvariants: [broken] }: Results): readonly string[] {
+  if (broken?.rule === undefined || headline?.checker === 'invariants') return [];
+  return [displayText(`The first invariant to fail was ${broken.name}: ${broken.rule}`)];
+}

@@ -1,0 +1,31 @@
+/** A process that performs one run in real time for `RealRuns`. It heals and cleans up if its parent disconnects. */
+import type { Job, JobReport } from '../../explore/search/job.ts';
+import { failedJob, runRealJob } from '../../explore/search/real-job.ts';
+import { packError, type WorkerReply } from '../../harness/worker-pool.ts';
+import { registryOf } from '../config/config.ts';
+import { performUnwatched } from '../runs/perform.ts';
+
+const stopped = new AbortController();
+
+function finish(reply: WorkerReply<JobReport>): void {
+  if (process.connected) process.send?.(reply, () => process.exit());
+  else process.exit();
+}
+
+async function work(job: Job): Promise<JobReport> {
+  // A client library may throw outside any op. The runtimes clean up on exit.
+  process.on('uncaughtException', (error) => finish({ answer: failedJob(job.spec, String(error)) }));
+  const registry = await registryOf(job.spec);
+  return runRealJob(job, (spec, journal) => {
+    stopped.signal.throwIfAborted();
+    return performUnwatched(spec, registry, journal, stopped.signal);
+  });
+}
+
+process.on('disconnect', () => stopped.abort());
+process.once('message', (job: Job) =>
+  work(job).then(
+    (answer) => finish({ answer }),
+    (error: unknown) => finish({ error: packError(error) }),
+  ),
+);

@@ -1,0 +1,183 @@
+/** Shrinks a run that has a violation, and stores the result with its schedule. */
+
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { firstDifference } from '../../explore/search/determinism.ts';
+import type { Finding, JobReport } from '../../explore/search/job.ts';
+import type { Violation } from '../../explore/search/violation.ts';
+import { violationOf } from '../../explore/search/violation.ts';
+import type { RecordedSchedule } from '../../explore/shrink/recorded-schedule.ts';
+import { shrink } from '../../explore/shrink/shrink.ts';
+import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
+import { withDeadline } from '../../harness/deadline.ts';
+import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
+import { unrecorded } from '../../harness/memory-journal.ts';
+import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
+import { scheduleOf } from '../../harness/schedule/schedule-of.ts';
+import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import { type Pool, startLocalPool, startPool } from '../../harness/worker-pool.ts';
+import { displayText } from '../../history/display.ts';
+import { History } from '../../history/history.ts';
+import type { Op } from '../../history/op.ts';
+import { builtFile } from '../built-file.ts';
+import type { Session } from '../progress.ts';
+import { perform, type TestedRun } from '../runs/perform.ts';
+import { rerunStored, type StoreOptions } from '../runs/stored-run.ts';
+import { type Circumstances, type Explanation, FindingExplainer } from './finding-explainer.ts';
+import { answer, type Question } from './worker-requests.ts';
+
+/** A pool of worker threads that run jobs until it is closed. */
+export interface Workers extends Pool<Question, JobReport | RecordedSchedule> {
+  readonly width: number;
+}
+
+/** With a `local` registry, which has parts that were passed by value, the jobs run in this thread. */
+export const startWorkers = (width: number, local?: Registry): Workers =>
+  local === undefined
+    ? {
+        ...startPool<Question, JobReport | RecordedSchedule>(builtFile('engine/explore/explore-worker.js'), width),
+        width,
+      }
+    : { ...startLocalPool((question: Question) => answer(question, local)), width: 1 };
+
+/** A finding after shrinking, and the run in which it is stored. */
+export interface ShrunkFinding {
+  readonly small: ShrunkRun;
+  readonly stored: StoredFinding;
+}
+
+/** The grace period for runs after the time limit for shrinking. */
+const lateMs = 5000;
+
+export interface ShrunkRun extends Finding {
+  /** Whether shrinking finished within its time limit. */
+  readonly isSmallest: boolean;
+  /** Whether shrinking was aborted. */
+  readonly isInterrupted?: boolean;
+  /** Present only for runs in real time. */
+  readonly hitRate?: HitRate;
+}
+
+/** Shrinks a finding for at most `forMs`. */
+export async function shrinkFinding(
+  finding: Finding,
+  workers: Workers,
+  registry: Registry,
+  forMs: number,
+  signal: AbortSignal,
+): Promise<ShrunkRun> {
+  const endMs = performance.now() + forMs;
+  const late = withDeadline(signal, forMs + lateMs);
+  const inTime = async (question: Question): Promise<JobReport | RecordedSchedule | undefined> => {
+    try {
+      return await workers.run(question, late);
+    } catch (error) {
+      if (late.aborted) return undefined;
+      throw error;
+    }
+  };
+  const isOver = (): boolean => signal.aborted || performance.now() >= endMs;
+  const smallest = await shrink(finding, {
+    width: workers.width,
+    isOver,
+    workloadOfGivenOps: (name) => workloadOfGivenOps(name, finding.spec, registry),
+    record: async (spec) => (await inTime({ record: spec })) as RecordedSchedule | undefined,
+    attempt: (specs, seeds) =>
+      Promise.all(
+        specs.map(async (spec) => {
+          if (!isSupported(spec, registry)) return undefined;
+          const job = { spec, runs: seeds, before: 0, wanted: finding.violation };
+          const report = (await inTime({ job })) as JobReport | undefined;
+          return report?.findings[0];
+        }),
+      ),
+  });
+  return { ...smallest, isSmallest: !isOver(), isInterrupted: signal.aborted };
+}
+
+/** A smaller test may have a number of nodes, or lack an option, that the target does not support. */
+function isSupported(spec: TestSpec, registry: Registry): boolean {
+  try {
+    return spec.simulator === undefined || resolveTest(spec, registry) !== undefined;
+  } catch (error) {
+    if (error instanceof SpecError) return false;
+    throw error;
+  }
+}
+
+function workloadOfGivenOps(name: string, { program }: TestSpec, { workloads }: Registry): string | undefined {
+  const own = workloads.get(name);
+  if (own === undefined || own.judgesAnyOps) return own?.name;
+  // Maelstrom's workloads have weaker guarantees than the others of their service.
+  if (program !== undefined) return undefined;
+  return [...workloads.values()].find(({ service, judgesAnyOps }) => service === own.service && judgesAnyOps)?.name;
+}
+
+export interface StoredFinding {
+  /** Undefined if the run ends in an error instead of a verdict, as when a node throws. */
+  readonly outcome: TestedRun | undefined;
+  /** The history, up to the error if there was one. */
+  readonly history: History;
+  /** Absent for runs in real time. */
+  readonly explanation?: Explanation;
+  /** The path of the schedule file that reproduces the run. */
+  readonly schedule: string;
+  /** The finding's violation. If it did not recur, this is the difference between two further runs, if there is one. */
+  readonly violation: Violation | undefined;
+}
+
+/** Repeats a finding's run, and stores it with its schedule file. */
+export async function storeFinding(
+  { spec, violation, ...circumstances }: Finding & Circumstances,
+  registry: Registry,
+  options: StoreOptions,
+  session: Pick<Session, 'commandLine'>,
+): Promise<StoredFinding> {
+  const [named, schedule] = storeSchedule({ spec, violation }, options);
+  try {
+    const explainer = new FindingExplainer(named, circumstances);
+    const outcome = await rerunStored(named, registry, options, session, explainer);
+    const { history, results } = outcome;
+    if (results.valid === false || violationOf(results) !== undefined || violation.checker === 'determinism')
+      return { outcome, history, schedule, violation, explanation: explainer.explanation };
+    const difference = firstDifference([...history.ops()], [...(await historyUntilError(named, registry)).ops()], spec);
+    return { outcome, history, schedule, violation: difference };
+  } catch (error) {
+    if (violation.kind !== 'threw' || !isNodeFailure(error)) throw error;
+    const explainer = new FindingExplainer(named, circumstances);
+    const history = await historyUntilError(named, registry, explainer);
+    explainer.explainError(history);
+    return { outcome: undefined, history, schedule, violation, explanation: explainer.explanation };
+  }
+}
+
+/** Writes a finding's schedule file. Returns the spec that names the file, and its path. */
+export function storeSchedule({ spec, violation }: Finding, { store }: StoreOptions): readonly [TestSpec, string] {
+  const folder = join(store, 'schedules');
+  mkdirSync(folder, { recursive: true });
+  const text = scheduleOf(spec, displayText(violation.reason));
+  const file = writeWithoutOverwriting(join(folder, `${spec.target}-${violation.checker}-${spec.seed}`), text);
+  return [spec.schedule === undefined ? spec : { ...spec, schedule: { ...spec.schedule, file } }, file];
+}
+
+/**
+ * Writes a schedule without overwriting a different one, and returns its path. Searches with the same seed produce the
+ * same file names.
+ */
+function writeWithoutOverwriting(stem: string, text: string): string {
+  for (let number = 1; ; number++) {
+    const path = `${stem}${number === 1 ? '' : `-${number}`}.yaml`;
+    if (existsSync(path) && readFileSync(path, 'utf8') !== text) continue;
+    writeFileSync(path, text);
+    return path;
+  }
+}
+
+/** Returns the history of a run up to the point at which a node throws. */
+async function historyUntilError(spec: TestSpec, registry: Registry, explainer?: FindingExplainer): Promise<History> {
+  const ops: Op[] = [];
+  const journal = { ...unrecorded, record: (op: Op) => void ops.push(op) };
+  // The caller already has this error.
+  await perform(spec, registry, explainer?.watching(journal) ?? journal).catch(() => {});
+  return History.from(ops);
+}

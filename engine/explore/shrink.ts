@@ -1,0 +1,104 @@
+/** `shrink`: minimizes a stored run that has a violation. */
+import { availableParallelism } from 'node:os';
+import { realViolationOf } from '../../explore/search/real-job.ts';
+import { violationOf } from '../../explore/search/violation.ts';
+import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { resolveTest } from '../../harness/resolved-test.ts';
+import type { Results } from '../../harness/results.ts';
+import { readHistory } from '../../history/read.ts';
+import type { Body } from '../../node-contract/message.ts';
+import type { Description } from '../../node-contract/node.ts';
+import type { RecordedRun } from '../../reports/store/recorded-run.ts';
+import { readOptions } from '../options/read-options.ts';
+import { type LibraryOptions, withDefaults } from '../options/table.ts';
+import { type Controls, splitControls } from '../progress.ts';
+import { checkStore } from '../runs/writable.ts';
+import { openRun, type StoredRunInput, withGivenClient } from '../spec/parts.ts';
+import { realShrinkMs, shrinkRealRun } from './real-finding.ts';
+import { RealRuns } from './real-runs.ts';
+import { shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
+
+/** The options of `ftest shrink`. */
+export interface ShrinkOptions<State, Config, B extends Body, D extends Description>
+  extends LibraryOptions<'shrink'>,
+    StoredRunInput<State, Config, B, D>,
+    Controls {}
+
+/** The result of `shrink`. */
+export interface ShrinkResults {
+  /** The results of the minimized run, which is stored. Null if that run ends in an error. */
+  readonly shrunk: Results | null;
+  /** The path of its schedule file. */
+  readonly schedule: string;
+  /** How often the schedule showed the violation when it was repeated. Present only for runs in real time. */
+  readonly hitRate?: HitRate;
+}
+
+/**
+ * Minimizes a stored run, and resolves with the output of `ftest shrink --json`. If aborted, it stores the
+ * smallest run so far. Throws a BadInput if the run has no violation or cannot be repeated.
+ */
+export async function shrink<State, Config, B extends Body, D extends Description>(
+  input: ShrinkOptions<State, Config, B, D>,
+): Promise<ShrinkResults> {
+  const [session, { run: path, target, workload, nemesis, ...fields }] = splitControls(
+    input as ShrinkOptions<unknown, unknown, Body, Description>,
+  );
+  const given = readOptions('shrink', fields, ['run', 'target']);
+  const options = withDefaults('shrink', given);
+  const { run, spec, registry, isLocal } = await openRun(
+    path,
+    options.config,
+    { target, workload, nemesis },
+    checkShrinkable,
+  );
+  // Reject unknown parts here, because an error from a worker loses its class.
+  resolveTest(spec, registry);
+  const violation = violationOf(run.results!, true)!;
+  checkStore(options.store);
+  await session.emit({ type: 'start', spec });
+  if (!capabilitiesOf(spec.runtime).deterministic) {
+    const original = {
+      spec: withGivenClient(spec, options.client),
+      results: { ...run.results!, store: run.path },
+      history: await readHistory(run.historyPath),
+    };
+    const pool = new RealRuns(availableParallelism(), isLocal ? registry : undefined);
+    const shrunk = await shrinkRealRun(
+      original,
+      realViolationOf(run.results!, true)!,
+      pool,
+      given.forMs ?? realShrinkMs,
+      options,
+      session,
+    );
+    session.emit({ type: 'shrunk', shrunk });
+    return { shrunk: shrunk.stored.outcome!.results, schedule: shrunk.stored.schedule, hitRate: shrunk.small.hitRate! };
+  }
+  const workers = startWorkers(availableParallelism(), isLocal ? registry : undefined);
+  const small = await shrinkFinding({ spec, violation }, workers, registry, options.forMs, session.signal).finally(() =>
+    workers.close(),
+  );
+  const stored = await storeFinding(small, registry, options, session);
+  if (stored.violation?.checker !== violation.checker) {
+    const why = stored.violation?.reason ?? 'check whether the target or ftest has changed since the run';
+    throw new BadInput(`the violation in ${path} does not recur: ${why}`, { code: 'conflict' });
+  }
+  session.emit({ type: 'shrunk', shrunk: { small, stored } });
+  return { shrunk: stored.outcome?.results ?? null, schedule: stored.schedule };
+}
+
+function checkShrinkable(path: string, { spec, results }: RecordedRun): void {
+  if (capabilitiesOf(spec.runtime).hosts.includes('existing-cluster')) {
+    throw new BadInput(`${path} ran on an existing cluster, but only targets that ftest starts can be shrunk`, {
+      code: 'unsupported',
+    });
+  }
+  if (results === undefined || violationOf(results, true) === undefined) {
+    throw new BadInput(`${path} has no violation to shrink: its verdict is ${results?.valid ?? 'missing'}`, {
+      code: 'invalid-value',
+    });
+  }
+}

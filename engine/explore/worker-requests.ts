@@ -1,0 +1,19 @@
+/** The requests that `explore` and `shrink` send to a worker: run a job, or record a run as a schedule. */
+import { type Job, type JobReport, type Perform, runJob } from '../../explore/search/job.ts';
+import { type RecordedSchedule, ScheduleRecorder } from '../../explore/shrink/recorded-schedule.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { performUnwatched } from '../runs/perform.ts';
+
+export type Question = { readonly job: Job } | { readonly record: TestSpec };
+
+export async function answer(question: Question, registry: Registry): Promise<JobReport | RecordedSchedule> {
+  if ('job' in question) {
+    const perform: Perform = async (spec, journal) => (await performUnwatched(spec, registry, journal)).results;
+    return runJob(question.job, perform, registry);
+  }
+  const recorder = new ScheduleRecorder(question.record);
+  // If a node throws, the schedule up to that point is still useful.
+  await performUnwatched(question.record, registry, recorder).catch(() => {});
+  return recorder.schedule();
+}

@@ -1,0 +1,78 @@
+/** Implements `faultTest` without depending on Vitest. */
+
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { capabilitiesOf } from '../harness/capabilities.ts';
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import type { Body } from '../node-contract/message.ts';
+import type { Description } from '../node-contract/node.ts';
+import { renderSeeds } from '../reports/terminal/seeds-summary.ts';
+import { renderSummary, type Summary } from '../reports/terminal/terminal.ts';
+import { describeFinding } from './explore/finding-text.ts';
+import { shrink } from './explore/shrink.ts';
+import type { ProgressEvent } from './progress.ts';
+import { type RunOptions, run } from './runs/run.ts';
+import { runMany } from './runs/run-many.ts';
+import { checkStore } from './runs/writable.ts';
+
+const plain = { colours: false, columns: 120 };
+
+/** A test must also pass in a read-only checkout. */
+function defaultStore(): string {
+  try {
+    checkStore('store');
+    return 'store';
+  } catch {
+    return join(tmpdir(), `ftest-store-${process.pid}`);
+  }
+}
+
+/** Runs the test with each seed. Returns the failure message, or undefined if every run is valid. */
+export async function describeFailure<State, Config, B extends Body, D extends Description>(
+  { runs = 1, store = defaultStore(), ...test }: RunOptions<State, Config, B, D> & { readonly runs?: number },
+  shrinkForMs: number,
+): Promise<string | undefined> {
+  let failure: Summary | undefined;
+  let isSimulated = false;
+  const onProgress = (event: ProgressEvent): unknown => {
+    if (event.type === 'start') isSimulated = capabilitiesOf(event.spec.runtime).deterministic;
+    if (event.type === 'failure') failure = event.run;
+    return test.onProgress?.(event);
+  };
+  const all = await runMany({ ...test, runs, store, onProgress });
+  if (all.valid === true) return undefined;
+  const { target, workload, nemesis = [], config, report, signal } = test;
+  const [unknown] = all.unknownRuns;
+  // An unknown run is not stored. Only the simulator can repeat it.
+  if (failure === undefined && unknown !== undefined && isSimulated)
+    failure = await run({ ...test, seed: unknown.seed, store });
+  const expected = `expected a valid run, but it is ${all.valid === false ? 'invalid' : 'unknown'}:`;
+  if (failure === undefined) {
+    return `${expected}\n\n${renderSeeds({ ...all, asked: runs, keepGoing: false, isStrict: test.strict === true }, plain)}`;
+  }
+
+  const { results } = failure;
+  // No command line can name a part that was passed by value.
+  const isByValue = [target, workload, ...nemesis].some((part) => typeof part === 'object');
+  const reproduce = isByValue ? `this test with seed: ${results.seed}` : results.reproduce;
+  const sections = [expected, renderSummary({ ...failure, results: { ...results, reproduce } }, plain)];
+  const paths = [
+    `Failing run, with its logs: ${results.store}`,
+    ...(report === false ? [] : [`Report: ${results.report}`]),
+  ];
+  if (results.valid === false && isSimulated && !signal?.aborted) {
+    try {
+      const { shrunk, schedule } = await shrink({
+        ...{ run: results.store!, target, workload, nemesis, config, store, report, forMs: shrinkForMs, signal },
+        onProgress: (event) =>
+          event.type === 'shrunk' && sections.push(`Shrunk:\n${describeFinding(event.shrunk, plain, !isByValue)}`),
+      });
+      if (shrunk !== null) paths.push(`Shrunk run: ${shrunk.report ?? shrunk.store}`);
+      paths.push(`Schedule of the shrunk run: ${schedule}`);
+    } catch (error) {
+      if (!(error instanceof BadInput)) throw error;
+      paths.push(`The run was not shrunk: ${error.message}`);
+    }
+  }
+  return [...sections, paths.join('\n')].join('\n\n');
+}

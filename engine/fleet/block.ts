@@ -1,0 +1,127 @@
+/**
+ * The messages on the queue: blocks of a few seconds of work, and their results. A block contains names, numbers, and
+ * schedules, but never code, or the path of a config file or an installation.
+ */
+import { deflateRawSync, inflateRawSync } from 'node:zlib';
+import type { Job, JobReport } from '../../explore/search/job.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
+import type { Results } from '../../harness/results.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import type { WorkerReply } from '../../harness/worker-pool.ts';
+import { optionsOf } from '../options/table.ts';
+import { build, version } from '../version.ts';
+
+/** The kinds of work: `runs` are complete runs, and `jobs` are parts of a search. */
+export interface Tasks {
+  readonly runs: { readonly question: TestSpec; readonly answer: Results };
+  readonly jobs: { readonly question: Job; readonly answer: JobReport };
+}
+export type TaskName = keyof Tasks;
+
+export interface Block<Task extends TaskName = TaskName> {
+  /** The coordinator's version. Another version may produce a different run from the same seed. */
+  readonly ftest: string;
+  /** The coordinator's build hash, if it has one. */
+  readonly build?: string | undefined;
+  readonly task: Task;
+  /** Whether the test uses custom parts, which each worker loads from its own config file. */
+  readonly isOwn: boolean;
+  /** Whether the test selects an installation, for which each worker uses its own `--program-dir`. */
+  readonly hasProgramDir?: boolean;
+  readonly questions: readonly Tasks[Task]['question'][];
+}
+
+/** The paths that a worker takes from its own command line. */
+export interface WorkerPaths {
+  readonly config?: string | undefined;
+  readonly programDir?: string | undefined;
+}
+
+/** The replies, in the order of the requests. */
+export type Answers<Task extends TaskName> = readonly WorkerReply<Tasks[Task]['answer']>[];
+
+export function blockOf<Task extends TaskName>(task: Task, questions: readonly Tasks[Task]['question'][]): Block<Task> {
+  const specs = questions.map((question): TestSpec => ('spec' in question ? question.spec : question));
+  const isOwn = specs.some(({ config }) => config !== undefined);
+  const hasProgramDir = specs.some(({ options }) => options['program-dir'] !== undefined);
+  return { ftest: version, build, task, isOwn, hasProgramDir, questions: questions.map(withoutPath) };
+}
+
+function withoutPath<Question extends TestSpec | Job>(question: Question): Question {
+  if ('spec' in question) return { ...question, spec: withoutPath(question.spec) };
+  const { config, ...spec } = question as TestSpec;
+  const { 'program-dir': programDir, ...options } = spec.options;
+  return { ...spec, options } as Question;
+}
+
+/** Returns the spec of a block's question with the worker's paths in place of the coordinator's. */
+export const withPaths = (spec: TestSpec, block: Block, { config, programDir }: WorkerPaths): TestSpec => ({
+  ...spec,
+  ...(block.isOwn && config !== undefined && { config }),
+  ...(block.hasProgramDir && programDir !== undefined && { options: { ...spec.options, 'program-dir': programDir } }),
+});
+
+/** Whether a spec names an installation, either to start with or to upgrade to. */
+const namesInstallation = ({ options, schedule }: TestSpec): boolean =>
+  options?.['program-dir'] !== undefined || JSON.stringify([options, schedule]).includes('program-dir=');
+
+/** The options of a run in real time that name no path, image, or command. */
+const harmless: ReadonlySet<string> = new Set([
+  ...optionsOf()
+    .filter(({ group, name }) => ['Workload', 'Faults', 'Verdict'].includes(group) && name !== 'upgrade-to')
+    .map(({ name }) => name),
+  ...['target-option', 'tls', 'balance'],
+]);
+
+/** Returns why a run in real time cannot go through the queue, or undefined if it can. */
+export function unqueueable({ options, schedule }: TestSpec): string | undefined {
+  const [name] = Object.keys(options).filter((each) => !harmless.has(each) && each !== 'program-dir');
+  const what = name !== undefined ? `--${name}` : schedule !== undefined ? 'a schedule' : undefined;
+  return (
+    what &&
+    `a run in real time cannot go through the queue with ${what}, because a job carries only names and settings: define the target in a config file`
+  );
+}
+
+/** Returns the reason why a worker must reject a block, or undefined if it can run it. */
+export function refusalOf(
+  block: Block,
+  { targets }: Registry,
+  paths: WorkerPaths,
+  runtime?: string,
+): string | undefined {
+  const { ftest, task, isOwn, questions } = block;
+  if (ftest !== version) {
+    return `a worker runs ftest ${version}, but the coordinator runs ${ftest}: install the same version everywhere`;
+  }
+  if (build !== undefined && block.build !== undefined && block.build !== build) {
+    return `a worker runs build ${build} of ftest ${version}, but the coordinator runs build ${block.build}: install the same build everywhere`;
+  }
+  if ((task !== 'runs' && task !== 'jobs') || !Array.isArray(questions))
+    return `a worker received the unknown task ${String(task)}`;
+  if (block.hasProgramDir && paths.programDir === undefined)
+    return 'the test uses --program-dir, but a worker has none: start it with --program-dir and the same release';
+  if (isOwn && paths.config === undefined)
+    return 'the test uses a config file, but a worker has none: start it with --config';
+  for (const question of questions) {
+    const spec = 'spec' in question ? question.spec : question;
+    if (!targets.has(spec?.target)) {
+      return `a worker does not know the target ${String(spec?.target)}: start it with the --config file that defines it`;
+    }
+    if (namesInstallation(spec)) return 'a worker accepts no path of an installation from the queue';
+    if (spec.program !== undefined || spec.config !== undefined) return 'a worker accepts only targets that it knows';
+    if (capabilitiesOf(spec.runtime).deterministic) continue;
+    if (task !== 'jobs' || spec.runtime !== runtime || runtime === 'external') {
+      return `a worker accepts only simulator runs unless it is started with --runtime ${String(spec.runtime)}`;
+    }
+    const reason = unqueueable(spec);
+    if (reason !== undefined) return reason;
+  }
+  return undefined;
+}
+
+/** Compresses results, which are long and repetitive. */
+export const pack = (answers: unknown): string => deflateRawSync(JSON.stringify(answers)).toString('base64');
+export const unpack = <Task extends TaskName>(text: string): Answers<Task> =>
+  JSON.parse(inflateRawSync(Buffer.from(text, 'base64')).toString('utf8'));

@@ -1,0 +1,200 @@
+/** The catalog that `ftest list` prints: every name that the command line accepts, with its details. */
+
+import { BadInput } from '../harness/diagnostics/bad-input.ts';
+import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
+import type { FaultName } from '../harness/fault.ts';
+import type { Registry, Workload } from '../harness/resolved-test.ts';
+import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames } from '../harness/spec.ts';
+import { canBeInjected } from '../harness/systems/external-cluster.ts';
+import { guaranteesByOption } from '../harness/systems/guarantees.ts';
+import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
+import { describeOptions } from '../harness/systems/target-options.ts';
+import { runtimesFor } from '../harness/systems/validate-target.ts';
+import { customJudgedWorkloads } from '../history-check/custom-workloads.ts';
+import type { JudgedWorkload } from '../history-check/judge.ts';
+import { consistencyModels } from '../history-check/object-workloads.ts';
+import { transactionModelsByName, transactionWorkloads } from '../history-check/transaction-workloads.ts';
+import { judgedWorkloads } from '../history-check/workloads.ts';
+import type { Guarantee, Moment } from '../node-contract/system.ts';
+import { needsProxy } from '../runtime/connection-faults.ts';
+import { impossibleFaults } from '../runtime/real/pods/impossible-faults.ts';
+import { operationRefusals } from '../runtime/undeclared-faults.ts';
+import { type ListKind, listKinds } from './command-names.ts';
+import { findConfig } from './config/config.ts';
+import { builtInTargets, createRegistry, fullTargetName } from './registry.ts';
+
+/** One entry, with the fields that `--json` prints. */
+export type Row = Readonly<Record<string, string | boolean | readonly string[]>>;
+
+/** The entries of each requested kind. */
+export type Catalog = ReadonlyMap<ListKind, readonly Row[]>;
+
+/** Returns the runtimes that can inject a fault in principle. `ftest doctor` checks this machine. */
+async function runtimesByFault({ runtimes }: Registry): Promise<(fault: FaultName) => readonly RuntimeName[]> {
+  const sim = await runtimes.get('sim')?.();
+  const processes = await runtimes.get('process')?.();
+  const isPossible: Readonly<Record<RuntimeName, (fault: FaultName) => boolean>> = {
+    sim: (fault) => sim?.refuses(fault) === undefined,
+    process: (fault) => needsProxy(fault) || fault in operationRefusals || processes?.refuses(fault) === undefined,
+    docker: (fault) => impossibleFaults[fault] === undefined,
+    namespace: (fault) => impossibleFaults[fault] === undefined,
+    external: (fault) => canBeInjected(fault),
+  };
+  return (fault) => runtimeNames.filter((name) => isPossible[name](fault));
+}
+
+type RuntimesOf = Awaited<ReturnType<typeof runtimesByFault>>;
+
+const rowsOf: Readonly<
+  Record<ListKind, (registry: Registry, runtimesFor: RuntimesOf, own: readonly JudgedWorkload[]) => Row[]>
+> = {
+  targets: ({ targets }) =>
+    [...targets.values()].map((target) => {
+      const { name, services, defaultWorkload, bugs, promises, summary } = target;
+      return {
+        name,
+        services,
+        workload: defaultWorkload,
+        runtimes: runtimesOf(target),
+        options: describeOptions(target),
+        moments: target.kind !== 'state-machine' ? [] : (target.moments ?? []).map(describeMoment),
+        operations: target.kind !== 'server' ? [] : (target.operations ?? []).map(({ name }) => name),
+        bugs: String(bugs.length),
+        promises: promisesByFaults(promises),
+        limits: limitsOf(target).map(([choice, words]) => `with ${choice}: ${words}`),
+        ...(target.kind !== 'state-machine' && target.untested ? { untested: true } : {}),
+        summary,
+      };
+    }),
+  workloads: ({ workloads, targets }) =>
+    [...workloads.values()].map(({ name, service, summary }) => ({
+      name,
+      service,
+      targets: [...targets.values()].filter(({ services }) => services.includes(service)).map((target) => target.name),
+      summary,
+    })),
+  nemeses: ({ nemeses }, runtimesFor) =>
+    [...nemeses.values()].map(({ name, faults, summary }) => ({
+      name,
+      faults,
+      runtimes: runtimeNames.filter((runtime) => faults.every((fault) => runtimesFor(fault).includes(runtime))),
+      summary,
+    })),
+  promises: ({ targets, workloads }) =>
+    [...workloads.values()].map((workload) => ({
+      name: workload.name,
+      ...Object.fromEntries([...targets.values()].map((target) => [target.name, promised(workload, target)])),
+    })),
+  bugs: ({ targets }) =>
+    [...targets.values()].flatMap(({ name: target, bugs }) =>
+      bugs.map(({ name, source, summary }) => ({ name, target, source, summary })),
+    ),
+  marks: ({ targets }) =>
+    [...targets.values()].flatMap((target) =>
+      Object.entries(target.kind !== 'state-machine' ? {} : target.marks).map(([name, summary]) => ({
+        name,
+        target: target.name,
+        summary,
+      })),
+    ),
+  models: (_registry, _runtimesFor, own) => [
+    ...consistencyModels.map(({ name, workloads = ['every object'], summary }) => ({
+      name,
+      kind: 'of objects',
+      workloads,
+      ops: [],
+      summary,
+    })),
+    ...transactionModelsByName().map(({ name, aliases, summary }) => ({
+      name,
+      kind: 'of transactions',
+      workloads: transactionWorkloads.map((workload) => workload.name),
+      ops: [],
+      summary: aliases.length === 0 ? summary : `${summary} Also ${aliases.join(', ')}.`,
+    })),
+    ...[...judgedWorkloads.values(), ...own].map(({ name, kind, fs, summary }) => ({
+      name,
+      kind,
+      workloads: [name],
+      ops: fs,
+      summary,
+    })),
+  ],
+};
+
+const describeMoment = ({ name, summary }: Moment): string => `${name} (${summary.replace(/\.$/, '')})`;
+
+function runtimesOf(target: RegisteredSystem): readonly RuntimeName[] {
+  const isCustomStateMachine = target.kind === 'state-machine' && !builtInTargets.has(target.name);
+  return runtimesFor(target).filter((name) => name !== 'docker' || !isCustomStateMachine);
+}
+
+/** The faults under which the target passes the workload's checkers, or '' if it lacks the workload's service. */
+function promised(workload: Workload, { name, services, promises }: RegisteredSystem): string {
+  if (!services.includes(workload.service)) return '';
+  const spec = defaultSpec(name, workload.name, 0);
+  const { checkers } = workload.create({ spec, nodeIds: nodeIdsOf(spec) });
+  const faults = checkers.map((checker) => {
+    const under = promises.filter(({ property }) => property === checker.name).map((promise) => promise.under);
+    return under.length === 0 ? 'nothing' : under.map(faultsInShort).join(' or ');
+  });
+  return [...new Set(faults)].join('; ');
+}
+
+/** Groups guarantees by their faults, as in `linearizable, recovery under all faults`. */
+function promisesByFaults(promises: readonly Guarantee[]): readonly string[] {
+  const properties = new Map<string, string[]>();
+  for (const { property, under } of promises) {
+    const faults = faultsOf(under);
+    properties.set(faults, [...(properties.get(faults) ?? []), property]);
+  }
+  return [...properties].map(([faults, names]) => `${names.join(', ')} ${faults}`);
+}
+
+/** The option values that weaken a reference target's guarantees, each with the weaker guarantees and the reason. */
+function limitsOf(target: RegisteredSystem): readonly (readonly [string, string])[] {
+  if (target.kind !== 'state-machine') return [];
+  const isLimited = ({ under }: Guarantee): boolean => under !== 'all';
+  return [...guaranteesByOption(target)].flatMap(([choice, changed]) => {
+    const promises = changed.filter(isLimited);
+    const reasons = new Set(promises.flatMap(({ except }) => except ?? []));
+    const words = [promisesByFaults(promises).join('; '), ...[...reasons].map((reason) => `(${reason})`)].join(' ');
+    return promises.length === 0 ? [] : [[choice, words] as const];
+  });
+}
+
+function faultsOf(under: Guarantee['under']): string {
+  if (under === 'all') return 'under all faults except file damage';
+  if (under === 'never') return 'not guaranteed';
+  return under.length === 0 ? 'only without faults' : `under ${under.join(', ')}`;
+}
+
+const faultsInShort = (under: Guarantee['under']): string =>
+  typeof under === 'string' ? under : under.length === 0 ? 'none' : under.join(', ');
+
+/**
+ * Lists one kind of entry, or all kinds. `name` selects a workload, nemesis, or model if the kind has one of that name,
+ * and otherwise the entries that belong to the target of that name. Throws a BadInput if it does neither.
+ */
+export async function list(kind?: ListKind, name?: string, configFile?: string): Promise<Catalog> {
+  const config = await findConfig(configFile);
+  const all = createRegistry({ own: config ?? {} });
+  const runtimes = await runtimesByFault(all);
+  const custom = [...customJudgedWorkloads(config?.workloads ?? [], config?.models ?? []).values()];
+  const catalogOf = (registry: Registry): Catalog =>
+    new Map((kind === undefined ? listKinds : [kind]).map((each) => [each, rowsOf[each](registry, runtimes, custom)]));
+  if (name === undefined) return catalogOf(all);
+  const target = all.targets.get(fullTargetName(name));
+  if (target !== undefined && kind !== 'nemeses' && kind !== 'models') {
+    const workloads = [...all.workloads].filter(([, { service }]) => target.services.includes(service));
+    return catalogOf({ ...all, targets: new Map([[target.name, target]]), workloads: new Map(workloads) });
+  }
+  const noun = kind && singulars[kind];
+  const rows = noun === undefined ? [] : rowsOf[kind!](all, runtimes, custom);
+  const named = rows.filter((row) => row.name === name);
+  if (named.length > 0) return new Map([[kind!, named]]);
+  const names = noun === undefined ? all.targets.keys() : rows.map((row) => String(row.name));
+  throw new BadInput(unknownName(noun ?? 'target', name, names), { code: 'unknown-name' });
+}
+
+const singulars: Partial<Record<ListKind, string>> = { workloads: 'workload', nemeses: 'nemesis', models: 'model' };

@@ -1,0 +1,278 @@
+/** Finds the runtimes and faults that work on this machine, and the programs that are missing. */
+import { execFile } from 'node:child_process';
+import { release } from 'node:os';
+import { promisify } from 'node:util';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import type { FaultName } from '../../harness/fault.ts';
+import type { Runtime } from '../../harness/ports.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
+import type { RuntimeName } from '../../harness/spec.ts';
+import { type ContainerSystem, installInstructions } from '../../harness/systems/container-system.ts';
+import type { OfKind, RegisteredSystem } from '../../harness/systems/target-kind.ts';
+import { firstPlan, runtimesFor } from '../../harness/systems/validate-target.ts';
+import { nemeses } from '../../nemesis/index.ts';
+import { faketimePackage, findLibfaketime, findProgram } from '../../runtime/installed.ts';
+import { findCompose } from '../../runtime/real/compose/command.ts';
+import { connectEngine, DockerForbidden } from '../../runtime/real/docker/engine.ts';
+import { ensurePodImage, podBaseImage, podPrograms } from '../../runtime/real/docker/images.ts';
+import { probeKernel } from '../../runtime/real/docker/probe-kernel.ts';
+import { missingDiskPrerequisite } from '../../runtime/real/fuse-disk/prerequisites.ts';
+import { missingNamespacePrerequisite, namespaceAlternatives } from '../../runtime/real/namespace/prerequisites.ts';
+import { probeKernel as probeLocalKernel } from '../../runtime/real/namespace/runtime.ts';
+import { isRoot } from '../../runtime/real/os/root.ts';
+import type { Kernel } from '../../runtime/real/pods/kernel.ts';
+import { type NodeSupport, nodeSupportOf } from '../../runtime/sim/node/node-support.ts';
+import { findConfig } from '../config/config.ts';
+import { createRegistry, fullTargetName } from '../registry.ts';
+
+/** A program or kernel feature that a runtime needs or can use. */
+export interface Finding {
+  readonly name: string;
+  /** Its version or path, or null if it is missing. */
+  readonly found: string | null;
+  /** The consequence if it is missing, and the remedy. */
+  readonly otherwise: string;
+}
+
+/** For each runtime and third-party system, the reason why it cannot run a nemesis, or null if it can. */
+export interface NemesisRow {
+  readonly nemesis: string;
+  readonly refusals: Readonly<Record<string, string | null>>;
+}
+
+export interface Machine {
+  readonly general: readonly Finding[];
+  /** The programs that each third-party system needs. */
+  readonly bySystem: ReadonlyMap<string, readonly Finding[]>;
+  readonly faults: readonly NemesisRow[];
+  /** The runtimes that work on this machine. */
+  readonly runtimes: readonly RuntimeName[];
+  /** Whether the simulator can run programs on this release of Node.js. */
+  readonly nodeSupport: NodeSupport;
+  /** Present if a target was named. */
+  readonly target?: TargetSupport;
+}
+
+/** The support for one target on this machine. */
+export interface TargetSupport {
+  readonly name: string;
+  /** The runtimes that can host the target in principle. */
+  readonly runtimes: readonly RuntimeName[];
+  /** The image that Docker pulls for it, if it is not built on this machine. */
+  readonly image?: string;
+  /** The local programs that it needs. `otherwise` has the instructions for installing each. */
+  readonly programs: readonly Finding[];
+  /** The refusals of those runtimes that work on this machine. */
+  readonly faults: readonly NemesisRow[];
+}
+
+/** Throws a BadInput if `targetName` is given and unknown. */
+export async function inspectMachine(config: string | undefined, targetName?: string): Promise<Machine> {
+  const registry = createRegistry({ own: (await findConfig(config)) ?? {} });
+  const system = targetName === undefined ? undefined : registry.targets.get(fullTargetName(targetName));
+  if (targetName !== undefined && system === undefined) {
+    throw new BadInput(unknownName('target', targetName, registry.targets.keys()), { code: 'unknown-name' });
+  }
+  const tools = process.platform === 'linux' ? [...Object.entries(podPrograms), ['ldd', 'libc-bin'] as const] : [];
+  const programs = await Promise.all(tools.map(findNeeded));
+  const docker = await findDocker();
+  const namespaces = await findNamespaces();
+  const pods = docker.found === null ? undefined : await probeDockersKernel();
+  const kernel = pods?.kernel ?? namespaces.kernel;
+  const findings = [
+    { name: 'node', found: process.versions.node, otherwise: '' },
+    docker,
+    ...(pods?.failure === undefined ? [] : [pods.failure]),
+    await findDockerCompose(),
+    namespaces.finding,
+    ...programs,
+    ...(kernel === undefined ? [] : findingsOf(kernel)),
+    findFaketime(),
+    findDisks(),
+    { name: 'kernel', found: release(), otherwise: '' },
+  ];
+  const usable = findings.every(
+    ({ found, name }) => found !== null || dispensable.includes(name) || programs.some((each) => each.name === name),
+  );
+  const runtimes: RuntimeName[] = ['sim', 'process'];
+  if (usable) runtimes.push('docker');
+  if (namespaces.kernel !== undefined) runtimes.push('namespace');
+  const opened = new Map<RuntimeName, Runtime>();
+  for (const name of [...runtimes, 'external' as const]) opened.set(name, await registry.runtimes.get(name)!());
+  const hostsOf = (each: RegisteredSystem): readonly Host[] =>
+    runtimesFor(each).flatMap((name) => (opened.has(name) ? [[name, opened.get(name)!, each] as const] : []));
+  // Each runtime gets a column, and so does each third-party system, in its preferred available runtime.
+  const faults = findFaults([
+    ...runtimes.map((name): Host => [name, opened.get(name)!]),
+    ...containerSystems(registry).flatMap((each) =>
+      hostsOf(each)
+        .slice(0, 1)
+        .map(([, runtime]): Host => [each.name, runtime, each]),
+    ),
+  ]);
+  const source = system?.kind === 'server' ? firstPlan(system).image : undefined;
+  const target = system && {
+    name: system.name,
+    runtimes: runtimesFor(system),
+    ...(source && 'image' in source && { image: source.image }),
+    programs: system.kind === 'server' ? findPrograms(system) : [],
+    faults: findFaults(hostsOf(system)),
+  };
+  const general = [...findings, ...findOfOptions()];
+  const bySystem = new Map(
+    containerSystems(registry).map((system) => [
+      system.name,
+      findPrograms(system).map((each) => qualified(each, system.name)),
+    ]),
+  );
+  return { general, bySystem, faults, runtimes, nodeSupport: nodeSupportOf(), ...(target && { target }) };
+}
+
+/** Containers work without these, although some faults and the namespace runtime do not. */
+const dispensable: readonly string[] = [
+  'compose',
+  'namespaces',
+  'kernel: numgen',
+  'kernel: tbf',
+  'kernel: redirect',
+  'kernel: netem',
+  'libfaketime',
+  'disks',
+];
+
+const containerSystems = (registry: Registry): readonly OfKind<'server'>[] =>
+  [...registry.targets.values()].filter((system) => system.kind === 'server');
+
+/** Finds the local programs from which a system's image is built. */
+function findPrograms(system: ContainerSystem): readonly Finding[] {
+  const { image } = firstPlan(system);
+  if (image === undefined || !('programs' in image)) return [];
+  return image.programs.map((program) => ({
+    name: program.name,
+    found: findProgram(program.name) ?? null,
+    otherwise: installInstructions(program),
+  }));
+}
+
+/** Names the system in the finding for one of its programs. */
+const qualified = ({ name, found, otherwise }: Finding, system: string): Finding => ({
+  name: `${system}: ${name}`,
+  found,
+  otherwise: `the target ${system} needs its image or this program: ${otherwise}`,
+});
+
+/** Finds the programs that single options need. Each is in the Debian package of the same name. */
+const findOfOptions = (): readonly Finding[] =>
+  Object.entries({ openssl: '--tls', haproxy: '--balance haproxy without its image' }).map(([name, option]) => ({
+    name,
+    found: findProgram(name) ?? null,
+    otherwise: `needed for ${option}: apt-get install ${name}`,
+  }));
+
+function findFaketime(): Finding {
+  const otherwise = `needed for clock faults in third-party systems: apt-get install ${faketimePackage}`;
+  return { name: 'libfaketime', found: findLibfaketime() ?? null, otherwise };
+}
+
+function findDisks(): Finding {
+  const name = 'disks';
+  const lack = missingDiskPrerequisite();
+  if (lack === undefined) return { name, found: 'there', otherwise: '' };
+  return { name, found: null, otherwise: `disk faults in third-party systems need ${lack}` };
+}
+
+async function findDocker(): Promise<Finding> {
+  const otherwise = 'install Docker and start it; --runtime docker and --compose need it';
+  try {
+    return { name: 'docker', found: (await connectEngine()).version, otherwise };
+  } catch (error) {
+    return { name: 'docker', found: null, otherwise: error instanceof DockerForbidden ? error.message : otherwise };
+  }
+}
+
+const findDockerCompose = (): Promise<Finding> =>
+  findCompose().then(
+    ({ version }) => ({ name: 'compose', found: version, otherwise: '' }),
+    ({ message }) => ({ name: 'compose', found: null, otherwise: message }),
+  );
+
+/** Checks whether namespaces work, and if so, which kernel features they have. */
+async function findNamespaces(): Promise<{ readonly finding: Finding; readonly kernel?: Kernel }> {
+  const name = 'namespaces';
+  const lack = missingNamespacePrerequisite();
+  const without = (reason: string) => ({
+    finding: {
+      name,
+      found: null,
+      otherwise: `--runtime namespace is unavailable: ${reason}; ${namespaceAlternatives}`,
+    },
+  });
+  if (lack !== undefined) return without(`it needs ${lack}`);
+  try {
+    const kernel = await probeLocalKernel();
+    return { finding: { name, found: isRoot() ? 'there' : 'there, even without root', otherwise: '' }, kernel };
+  } catch (error) {
+    return without((error as Error).message);
+  }
+}
+
+const versionFlags: Readonly<Record<string, string>> = {
+  bash: '--version',
+  tail: '--version',
+  ldd: '--version',
+};
+
+async function findNeeded([name, debianPackage]: readonly [string, string]): Promise<Finding> {
+  const otherwise = `without it, Docker must download ${podBaseImage} once: apt-get install ${debianPackage}`;
+  const path = findProgram(name);
+  if (path === undefined) return { name, found: null, otherwise };
+  // Only the GNU tools have a version flag.
+  const { stdout } = await promisify(execFile)(path, [versionFlags[name] ?? '-V']).catch(() => ({ stdout: path }));
+  return { name, found: (stdout.split('\n')[0] as string).trim(), otherwise };
+}
+
+const lacks: Readonly<Record<keyof Kernel, string>> = {
+  nftables: 'needed for partitions in containers and namespaces',
+  numgen: 'needed for packet loss in containers and namespaces',
+  tbf: 'needed for rate limits in containers and namespaces',
+  redirect: 'needed for delays in third-party systems',
+  netem: 'not needed, because ftest implements delays itself',
+};
+
+async function probeDockersKernel(): Promise<{ readonly kernel?: Kernel; readonly failure?: Finding }> {
+  try {
+    const engine = await connectEngine();
+    return { kernel: await probeKernel(engine, await ensurePodImage(engine.docker)) };
+  } catch (error) {
+    const otherwise = `needed for --runtime docker, but ${(error as Error).message}`;
+    return { failure: { name: 'pod image', found: null, otherwise } };
+  }
+}
+
+const findingsOf = (kernel: Kernel): readonly Finding[] =>
+  Object.entries(lacks).map(([name, otherwise]) => {
+    const words = kernel[name as keyof Kernel];
+    return { name: `kernel: ${name}`, found: words === undefined ? 'there' : null, otherwise };
+  });
+
+type Host = readonly [column: string, runtime: Runtime, system?: RegisteredSystem];
+
+function findFaults(hosts: readonly Host[]): readonly NemesisRow[] {
+  const moments = hosts.map(([host, runtime, system]) => {
+    // Every runtime supports a server's triggers on its log.
+    if (system?.kind === 'server') return [host, null] as const;
+    const none = system === undefined || system.kind === 'state-machine' ? null : 'it has no triggers';
+    return [host, runtime.refusesMoments ?? none] as const;
+  });
+  return [
+    ...[...nemeses.values()].map(({ name, faults }) => ({
+      nemesis: name,
+      refusals: Object.fromEntries(hosts.map(([host, runtime, system]) => [host, refusal(runtime, faults, system)])),
+    })),
+    { nemesis: 'any, at a moment', refusals: Object.fromEntries(moments) },
+  ];
+}
+
+const refusal = (runtime: Runtime, faults: readonly FaultName[], system?: RegisteredSystem): string | null =>
+  faults.map((fault) => runtime.refuses(fault, system)).find((reason) => reason !== undefined) ?? null;

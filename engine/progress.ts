@@ -1,0 +1,103 @@
+/** Progress events and cancellation for the command functions. */
+
+import type { Progress } from '../explore/search/exploration.ts';
+import type { Finding } from '../explore/search/job.ts';
+import type { Results } from '../harness/results.ts';
+import { SpecError, type TestSpec } from '../harness/spec.ts';
+import type { ScorecardRow } from '../reports/html/scorecard.ts';
+import type { ProgressSnapshot } from '../reports/terminal/progress.ts';
+import type { SearchSnapshot } from '../reports/terminal/search-progress.ts';
+import type { Summary } from '../reports/terminal/terminal.ts';
+import type { JudgedHistory } from './check/check-source.ts';
+import type { RefusedHistory } from './check/checked-history.ts';
+import type { ExploreFinding } from './explore/explore.ts';
+import type { ShrunkFinding } from './explore/shrink-finding.ts';
+import type { ReplayedSchedule } from './replay/replay-schedules.ts';
+
+/** The first event of a command, sent after its input has been validated. */
+export interface StartEvent {
+  readonly type: 'start';
+  /** The test, with the first seed. */
+  readonly spec: TestSpec;
+  /** For `runMany` and `merge`: the number of runs that were requested, if it is limited. */
+  readonly runs?: number | undefined;
+  readonly keepGoing?: boolean | undefined;
+}
+
+/** An event that `onProgress` receives. Later versions may add event types. */
+export type ProgressEvent =
+  /** The input is valid, and the work begins. If the callback returns a promise for this event, the work waits for it. */
+  | StartEvent
+  /** Something may make the verdict unknown or less meaningful. */
+  | { readonly type: 'warning' | 'notice'; readonly message: string }
+  /** The runtime of a single run reports a step, such as building an image. Without `onProgress`, it goes to stderr. */
+  | { readonly type: 'runtime'; readonly message: string }
+  /** The state of a single run, about ten times a second. */
+  | { readonly type: 'load'; readonly snapshot: ProgressSnapshot }
+  /** An online check has detected a violation while a single run is in progress. */
+  | { readonly type: 'violation'; readonly reason: string }
+  /** One of many runs has ended. These events are in the order of the seeds. */
+  | { readonly type: 'run'; readonly results: Results }
+  /** The first failing run of `runMany` or `merge`, with its history. */
+  | { readonly type: 'failure'; readonly run: Summary }
+  /** The state of a search, about four times a second. */
+  | { readonly type: 'search'; readonly snapshot: SearchSnapshot }
+  /** A search has found a violation, which is not shrunk yet. */
+  | { readonly type: 'found'; readonly finding: Finding }
+  /** A search has ended. `marks` describes the target's coverage points. */
+  | { readonly type: 'searched'; readonly progress: Progress; readonly marks: Readonly<Record<string, string>> }
+  /** A violation has been shrunk and stored. `finding` is its entry in the results of `explore`. */
+  | { readonly type: 'shrunk'; readonly shrunk: ShrunkFinding; readonly finding?: ExploreFinding }
+  /** A history is being read. The first such event for a file has 0 bytes. */
+  | { readonly type: 'reading'; readonly file: string; readonly bytes: number }
+  /** A history is being checked. `share` is the part that is done, from 0 to 1, if the checker knows it. */
+  | { readonly type: 'checking'; readonly file: string; readonly lines: number; readonly share: number | undefined }
+  /** A history has its verdict. */
+  | ({ readonly type: 'checked' } & JudgedHistory)
+  /** One of several histories cannot be checked. */
+  | { readonly type: 'refused'; readonly refused: RefusedHistory }
+  /** One row of a scorecard is complete. */
+  | { readonly type: 'row'; readonly row: ScorecardRow }
+  /** One schedule file has been replayed. */
+  | { readonly type: 'replayed'; readonly schedule: ReplayedSchedule };
+
+/** The fields that every command function takes besides its options. */
+export interface Controls {
+  /** Stops the work early. Faults are healed, and the function resolves with the results so far. */
+  readonly signal?: AbortSignal | undefined;
+  /** Receives progress events. */
+  readonly onProgress?: ((event: ProgressEvent) => unknown) | undefined;
+  /** The command line to record in stored runs. Default: the command that reproduces the run. */
+  readonly commandLine?: string | undefined;
+}
+
+/** Controls with their defaults. */
+export interface Session {
+  readonly signal: AbortSignal;
+  readonly emit: (event: ProgressEvent) => unknown;
+  /** Whether the caller passed `onProgress`. */
+  readonly isObserved: boolean;
+  readonly commandLine: string | undefined;
+}
+
+/** Separates the controls from the rest of a function's input. */
+export function splitControls<Input extends Controls>(input: Input): readonly [Session, Omit<Input, keyof Controls>] {
+  if (typeof input !== 'object' || input === null)
+    throw new SpecError('expected an object with the options', { code: 'invalid-value' });
+  const { signal, onProgress, commandLine, ...rest } = input;
+  if (signal && typeof signal.aborted !== 'boolean') {
+    throw new SpecError('signal must be an AbortSignal, such as controller.signal', { code: 'invalid-value' });
+  }
+  if (onProgress && typeof onProgress !== 'function')
+    throw new SpecError('onProgress must be a function', { code: 'invalid-value' });
+  const emit = (event: ProgressEvent): unknown => {
+    try {
+      return onProgress?.(event);
+    } catch (error) {
+      // These events come from timers and cleanup code, where an exception would end the process or leave containers.
+      if (event.type !== 'load' && event.type !== 'search' && event.type !== 'runtime') throw error;
+      return process.emitWarning(`onProgress threw ${String(error)}`, 'FtestWarning');
+    }
+  };
+  return [{ signal: signal ?? new AbortController().signal, emit, isObserved: Boolean(onProgress), commandLine }, rest];
+}

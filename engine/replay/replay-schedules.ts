@@ -1,0 +1,122 @@
+/**
+ * Replays schedule files that once showed a violation. A code change can move a violation to another seed, so other
+ * seeds are tried too. In real time, the same schedule is repeated instead.
+ */
+import { availableParallelism } from 'node:os';
+import { type Validity, worst } from '../../checkers/checker.ts';
+import type { Violation } from '../../explore/search/violation.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { reproduceCommand } from '../../harness/results.ts';
+import { describeMissingVariables } from '../../harness/systems/stack.ts';
+import type { Session } from '../progress.ts';
+import { type RunPool, startRunPool } from '../runs/run-pool.ts';
+import type { Parts, Subject } from '../spec/parts.ts';
+import { prepareTest } from '../spec/prepare-test.ts';
+import { repeatFaults } from './repeat-faults.ts';
+import { reproduceViolation } from './reproduce-violation.ts';
+
+/** The result of replaying one schedule file. */
+interface ReplayedFinding {
+  readonly file: string;
+  /** False if the violation recurred. True if it did not, which does not prove that it is fixed. */
+  readonly valid: Validity;
+  readonly runs: number;
+  /** The number of runs that showed the violation. Present only for runs in real time. */
+  readonly hits?: number;
+  readonly violation: Violation | null;
+  /** The command that reproduces the violation, or the original run if it did not recur. */
+  readonly reproduce: string;
+}
+
+/** A schedule that cannot be run, for example because one of its options no longer exists. */
+interface RefusedFinding {
+  readonly file: string;
+  readonly valid: 'unknown';
+  readonly error: string;
+}
+
+export type ReplayedSchedule = ReplayedFinding | RefusedFinding;
+
+/** The result of `replay` for schedule files. */
+export interface ReplayedSchedules {
+  readonly valid: Validity;
+  readonly findings: readonly ReplayedSchedule[];
+  /** The number of files that were not replayed because of an interrupt. Absent if there are none. */
+  readonly notTried?: number;
+}
+
+/** A schedule to replay. */
+export interface Replayable {
+  readonly file: string;
+  prepare(): Promise<Subject>;
+  /** The violation that it once showed, if that is known. */
+  readonly original?: Violation | undefined;
+}
+
+/** @param runs the number of runs of each schedule in real time */
+export async function replaySchedules(
+  files: readonly Replayable[],
+  runs: number | undefined,
+  session: Session,
+): Promise<ReplayedSchedules> {
+  const workers = startRunPool(availableParallelism());
+  const findings: ReplayedSchedule[] = [];
+  try {
+    for (const file of files) {
+      const schedule = await replayFile(file, runs, workers, session);
+      if (schedule === undefined) break;
+      findings.push(schedule);
+      session.emit({ type: 'replayed', schedule });
+    }
+  } finally {
+    await workers.close();
+  }
+  const notTried = files.length - findings.length;
+  const valid = worst([...findings.map((finding) => finding.valid), notTried === 0 || 'unknown']);
+  return { valid, findings, ...(notTried === 0 ? {} : { notTried }) };
+}
+
+/** Returns undefined after an interrupt. */
+async function replayFile(
+  { file, prepare, original }: Replayable,
+  realRuns: number | undefined,
+  workers: RunPool,
+  { signal, emit }: Session,
+): Promise<ReplayedSchedule | undefined> {
+  try {
+    signal.throwIfAborted();
+    const subject = await prepare();
+    // A run without a variable that enabled the bug would look like a fix.
+    const missing = describeMissingVariables(subject.registry.targets.get(subject.spec.target), subject.spec);
+    if (missing !== undefined) return { file, valid: 'unknown', error: missing };
+    await emit({ type: 'start', spec: subject.spec });
+    const pool = subject.isLocal ? startRunPool(1, subject.registry) : workers;
+    const {
+      runs,
+      hits,
+      unknown,
+      violation = null,
+      seed,
+    } = capabilitiesOf(subject.spec.runtime).deterministic
+      ? await reproduceViolation(subject, pool, signal)
+      : await repeatFaults(subject, original, { signal, emit }, realRuns);
+    const valid = violation !== null ? false : unknown === runs ? 'unknown' : true;
+    return {
+      file,
+      valid,
+      runs,
+      ...(hits !== undefined && { hits }),
+      violation,
+      reproduce: reproduceCommand({ ...subject.spec, seed }),
+    };
+  } catch (error) {
+    if (signal.aborted) return undefined;
+    if (!(error instanceof BadInput)) throw error;
+    return { file, valid: 'unknown', error: error.message };
+  }
+}
+
+/** Prepares the test that a schedule file describes. */
+export const prepareSchedule = (file: string, config: string | undefined, parts: Parts = {}): Promise<Subject> =>
+  prepareTest('test', { schedule: file, config, loadsDefaultConfig: true }, {}, parts);

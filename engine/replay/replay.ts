@@ -1,0 +1,160 @@
+/** `replay`: repeats a simulated run and compares the two histories line by line, or replays a schedule. */
+import { createHash } from 'node:crypto';
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { realViolationOf } from '../../explore/search/real-job.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import type { Journal, LoadedCode } from '../../harness/ports.ts';
+import { encodeOp } from '../../history/jsonl.ts';
+import type { Op } from '../../history/op.ts';
+import { readHistory } from '../../history/read.ts';
+import type { Body } from '../../node-contract/message.ts';
+import type { Description } from '../../node-contract/node.ts';
+import type { RecordedRun } from '../../reports/store/recorded-run.ts';
+import { readOptions } from '../options/read-options.ts';
+import { type Controls, splitControls } from '../progress.ts';
+import { filesBelow } from '../runs/files-below.ts';
+import { perform } from '../runs/perform.ts';
+import { scheduledTestOf } from '../runs/run-schedule.ts';
+import { openRun, requiredPath, type StoredRunInput, type Subject, withGivenClient } from '../spec/parts.ts';
+import { build, version } from '../version.ts';
+import { prepareSchedule, type ReplayedSchedules, replaySchedules } from './replay-schedules.ts';
+
+/** The first line that differs. A side is null if its history has already ended. */
+export interface Difference {
+  readonly index: number;
+  readonly stored: string | null;
+  readonly replayed: string | null;
+}
+
+/** The result of `replay` for a stored run. */
+export interface ReplayResults {
+  /** Whether both histories are the same. */
+  readonly identical: boolean;
+  /** The number of lines in the stored history. */
+  readonly lines: number;
+  /** SHA-256 (hex) of the stored history, uncompressed. */
+  readonly sha256: string;
+  readonly difference: Difference | null;
+  /** Whether the stored history is truncated because the run was killed. Only the stored part was compared. */
+  readonly cutShort: boolean;
+  /** The versions of ftest that recorded and replayed the run. */
+  readonly versions: { readonly recorded: string; readonly replaying: string };
+  /** The hashes of the code of those two builds. A run stored before 0.3.0 has none. */
+  readonly builds: { readonly recorded: string | null; readonly replaying: string | null };
+  /** The Node.js version and the files of both runs. Present only for Node.js programs. */
+  readonly code?: { readonly recorded: LoadedCode; readonly replaying: LoadedCode };
+}
+
+/** The options of `ftest replay`. `run` may also be a schedule file, or a folder of them. */
+export interface ReplayOptions<State, Config, B extends Body, D extends Description>
+  extends StoredRunInput<State, Config, B, D>,
+    Controls {
+  /** How often to repeat a test that runs in real time. Default: 5. */
+  readonly runs?: number | undefined;
+  /** The client command, if the test has one. The stored command is never run. */
+  readonly client?: string | undefined;
+}
+
+/**
+ * Repeats a stored run or schedule files, and resolves with the output of `ftest replay --json`. A run in real time is
+ * replayed like its schedule file. Throws a BadInput if the run cannot be repeated.
+ */
+export async function replay<State, Config, B extends Body, D extends Description>(
+  input: ReplayOptions<State, Config, B, D>,
+): Promise<ReplayResults | ReplayedSchedules> {
+  const [session, { run: path, target, workload, nemesis, ...fields }] = splitControls(
+    input as ReplayOptions<unknown, unknown, Body, Description>,
+  );
+  const { config, runs, client } = readOptions('replay', fields, ['run', 'target']);
+  const parts = { target, workload, nemesis };
+  const schedules = existsSync(requiredPath(path)) ? filesBelow(path, /\.ya?ml$/) : [];
+  const withClient = (subject: Subject): Subject => ({ ...subject, spec: withGivenClient(subject.spec, client) });
+  if (schedules.length > 0) {
+    const files = schedules.map((file) => ({
+      file,
+      prepare: () => prepareSchedule(file, config, parts).then(withClient),
+    }));
+    return replaySchedules(files, runs, session);
+  }
+  const { run, ...subject } = await openRun(path, config, parts, checkReplayable);
+  if (!capabilitiesOf(run.spec.runtime).deterministic) {
+    const original = run.results && realViolationOf(run.results, true);
+    const prepared = withClient(await withFaultsOf(run, subject));
+    return replaySchedules([{ file: path, prepare: async () => prepared, original }], runs, session);
+  }
+  const { registry } = subject;
+  await session.emit({ type: 'start', spec: run.spec });
+  const history = readStored(run);
+  const stored = history.split('\n');
+  if (stored.at(-1) === '') stored.pop();
+  const comparison = new Comparison(stored);
+  const { code } = (await perform(run.spec, registry, comparison, session.signal)).results;
+  session.signal.throwIfAborted();
+  const cutShort = run.results === undefined;
+  const difference = comparison.difference(cutShort);
+  return {
+    identical: difference === null,
+    lines: stored.length,
+    sha256: createHash('sha256').update(history).digest('hex'),
+    difference,
+    cutShort,
+    versions: { recorded: run.versions.ftest, replaying: version },
+    builds: { recorded: run.versions.build ?? null, replaying: build ?? null },
+    ...(code && run.results?.code && { code: { recorded: run.results.code, replaying: code } }),
+  };
+}
+
+/** Reads the faults from the history, because older versions of ftest and killed runs stored no schedule. */
+async function withFaultsOf(run: RecordedRun, subject: Subject): Promise<Subject> {
+  const history = await readHistory(run.historyPath);
+  const spec = scheduledTestOf({ spec: subject.spec, history, results: run.results ?? { nodeChanges: [] } });
+  const file = join(run.path, 'schedule.yaml');
+  return { ...subject, spec: { ...spec, schedule: { ...spec.schedule!, file } } };
+}
+
+function checkReplayable(path: string, { spec, results }: RecordedRun): void {
+  if (results?.interrupted && capabilitiesOf(spec.runtime).deterministic) {
+    throw new BadInput(
+      `${path} was interrupted, so it cannot be replayed: use ${asTyped('ftest check')} to check its history again`,
+      { code: 'unsupported' },
+    );
+  }
+}
+
+function readStored({ historyPath }: RecordedRun): string {
+  const bytes = readFileSync(historyPath);
+  return (historyPath.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString('utf8');
+}
+
+/** Compares each line of the new run with the stored one. */
+class Comparison implements Journal {
+  readonly #stored: readonly string[];
+  #lines = 0;
+  #first: Difference | null = null;
+
+  constructor(stored: readonly string[]) {
+    this.#stored = stored;
+  }
+
+  record(op: Op): void {
+    const index = this.#lines++;
+    if (this.#first !== null) return;
+    const replayed = encodeOp(op);
+    const stored = this.#stored[index] ?? null;
+    if (stored !== replayed) this.#first = { index, stored, replayed };
+  }
+
+  log(): void {}
+
+  flush(): void {}
+
+  difference(cutShort: boolean): Difference | null {
+    if (this.#first?.stored === null && cutShort) return null;
+    const missing = this.#stored[this.#lines];
+    return this.#first ?? (missing === undefined ? null : { index: this.#lines, stored: missing, replayed: null });
+  }
+}

@@ -1,0 +1,100 @@
+/** Tests whether a previously found violation still occurs. */
+
+import { availableParallelism } from 'node:os';
+import type { Validity } from '../../checkers/checker.ts';
+import { type Violation, violationOf } from '../../explore/search/violation.ts';
+import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
+import { unrecorded } from '../../harness/memory-journal.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
+import type { Results } from '../../harness/results.ts';
+import { seedMax, type TestSpec } from '../../harness/spec.ts';
+import { perform } from '../runs/perform.ts';
+import type { RunPool } from '../runs/run-pool.ts';
+import { type SeedRunner, searchSeeds } from '../runs/seed-search.ts';
+import type { Subject } from '../spec/parts.ts';
+
+/** The number of further seeds to try if the original seed passes. */
+const otherSeeds = 100;
+
+export interface Reproduction {
+  readonly runs: number;
+  /** The number of runs that showed the violation. Present only for runs in real time. */
+  readonly hits?: number;
+  /** The number of runs whose verdict was unknown. */
+  readonly unknown: number;
+  /** The violation of the first failing run. */
+  readonly violation: Violation | undefined;
+  readonly seed: number;
+}
+
+/** Repeats the run, and if it passes, tries other seeds until one fails. */
+export async function reproduceViolation(
+  { spec, registry }: Subject,
+  pool: RunPool,
+  signal: AbortSignal,
+): Promise<Reproduction> {
+  const { valid, violation } = await runTwice(spec, registry, signal);
+  signal.throwIfAborted();
+  if (violation !== undefined) return { runs: 1, unknown: 0, violation, seed: spec.seed };
+  const violations = new Map<number, Violation>();
+  const run = async (seed: number): Promise<Validity> => {
+    const tried = await attempt(spec, () => pool.run({ ...spec, seed }, signal));
+    if (tried.violation !== undefined) violations.set(seed, tried.violation);
+    return tried.valid;
+  };
+  const others = await searchSeeds({
+    first: Math.min(spec.seed + 1, seedMax - otherSeeds + 1),
+    runs: otherSeeds,
+    keepGoing: false,
+    runners: Array<SeedRunner>(availableParallelism()).fill(run),
+    signal,
+  });
+  signal.throwIfAborted();
+  const seed = others.firstFailure ?? spec.seed;
+  const unknown = others.unknownSeeds.length + (valid === 'unknown' ? 1 : 0);
+  return { runs: 1 + others.runs, unknown, violation: violations.get(seed), seed };
+}
+
+interface Attempt {
+  readonly valid: Validity;
+  readonly violation: Violation | undefined;
+  /** The hash of the history. */
+  readonly sha256?: string;
+}
+
+/** Runs a spec twice, because the saved violation may have been non-determinism. */
+async function runTwice(spec: TestSpec, registry: Registry, signal: AbortSignal): Promise<Attempt> {
+  const run = async (): Promise<Results> => (await perform(spec, registry, unrecorded, signal)).results;
+  const first = await attempt(spec, run);
+  if (first.violation !== undefined) return first;
+  const second = await attempt(spec, run);
+  if (second.violation !== undefined || first.sha256 === second.sha256) return second;
+  const reason = 'the nodes are not deterministic: the same seed gave two histories';
+  return { valid: false, violation: { checker: 'determinism', kind: '', reason, isVisible: false } };
+}
+
+/** Treats an exception in the target as a violation, as `explore` does. */
+async function attempt(spec: TestSpec, run: () => Promise<Results>): Promise<Attempt> {
+  try {
+    const results = await run();
+    const valid = results.valid === 'unknown' && testsInvariantsOnly(spec, results) ? true : results.valid;
+    return { valid, violation: violationOf(results, true), sha256: results.history.sha256 };
+  } catch (error) {
+    if (!isNodeFailure(error)) throw error;
+    return { valid: false, violation: { checker: 'nodes', kind: 'threw', reason: error.message, isVisible: false } };
+  }
+}
+
+/** Matches the name under which `storeSchedule` saves a broken invariant. The file does not record its checker. */
+const ofInvariant = /-invariants-\d+(?:-\d+)?\.yaml$/;
+
+/**
+ * Whether the steps that once broke an invariant now keep it, but serve too few ops to test anything else. Shrinking
+ * removes every op and reply that a broken invariant does not need, so such a schedule could otherwise never pass. Any
+ * other schedule needs its ops to succeed.
+ */
+const testsInvariantsOnly = ({ schedule }: TestSpec, { checkers: { invariants, stats } }: Results): boolean =>
+  schedule?.steps !== undefined &&
+  (schedule.ops?.length === 0 || ofInvariant.test(schedule.file)) &&
+  invariants?.valid === true &&
+  stats?.valid === 'unknown';

@@ -1,0 +1,112 @@
+/** Performs one run of a spec. Every command that runs a test uses this. */
+
+import { worst } from '../../checkers/checker.ts';
+import { firstDifference, repeatOneIn } from '../../explore/search/determinism.ts';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { locationOf } from '../../harness/diagnostics/error-location.ts';
+import {
+  definitionThrew,
+  ProgramFailed,
+  ProgramNotStarted,
+  RuntimeFailed,
+  TargetFailed,
+  withLocation,
+} from '../../harness/diagnostics/failures.ts';
+import { unrecorded } from '../../harness/memory-journal.ts';
+import type { Journal, Runtime } from '../../harness/ports.ts';
+import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
+import type { Results } from '../../harness/results.ts';
+import { type RunOutcome, runTest } from '../../harness/run.ts';
+import { maskSecrets, withSecretsMasked } from '../../harness/secrets.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { withHeadline } from '../../reports/explain/headline.ts';
+import { withCpuWatch } from '../../runtime/real/real-time/cpu-watch.ts';
+import { watched } from './step-watchdog.ts';
+
+/** The result of `run`: the results, the history, and the complete spec. */
+export interface TestedRun extends RunOutcome {
+  /** The whole test, including the defaults and the seed. */
+  readonly spec: TestSpec;
+}
+
+/**
+ * Runs the spec, and gives each line to the journal as it happens. Throws one of the errors in failures.ts if the run
+ * cannot continue, and kills the process if a target from a config file never returns from a step.
+ *
+ * A Node.js program can leave the simulation unnoticed, so each of its violations and a sample of its other runs are
+ * repeated. If the histories differ, the run is at best unknown.
+ */
+export async function perform(
+  spec: TestSpec,
+  registry: Registry,
+  journal: Journal,
+  signal?: AbortSignal,
+): Promise<TestedRun> {
+  const isStateMachine = registry.targets.get(spec.target)?.kind === 'state-machine';
+  const isWatched = spec.config !== undefined && isStateMachine && capabilitiesOf(spec.runtime).inProcess;
+  const run = await performWith(isWatched ? watchedRuntime : (runtime) => runtime, spec, registry, journal, signal);
+  const { valid, code } = run.results;
+  if (code === undefined || (valid !== false && spec.seed % repeatOneIn !== 0) || signal?.aborted) return run;
+  const again = await performWith((runtime) => runtime, spec, registry, unrecorded, signal);
+  const difference = firstDifference([...run.history.ops()], [...again.history.ops()], spec);
+  if (difference === undefined || signal?.aborted) return run;
+  const checkers = { ...run.results.checkers, determinism: { valid: 'unknown' as const, reason: difference.reason } };
+  return { ...run, results: { ...run.results, checkers, valid: worst([valid, 'unknown']) } };
+}
+
+const watchedRuntime = (runtime: Runtime): Runtime => ({
+  ...runtime,
+  execute: (session) => watched(() => runtime.execute(session)),
+});
+
+/** Like `perform`, but without the watchdog, for callers that enforce their own time limit. */
+export const performUnwatched: typeof perform = (...run) => performWith((runtime) => runtime, ...run);
+
+async function performWith(
+  wrap: (runtime: Runtime) => Runtime,
+  spec: TestSpec,
+  registry: Registry,
+  journal: Journal,
+  signal?: AbortSignal,
+): Promise<TestedRun> {
+  const runtime = await registry.runtimes.get(spec.runtime)?.(journal.announce);
+  if (runtime === undefined) throw new Error(`the registry has no runtime ${spec.runtime}`);
+  const test = resolveTest(spec, registry);
+  try {
+    const measured = capabilitiesOf(spec.runtime).virtualTime ? runtime : withCpuWatch(runtime);
+    const outcome = await runTest(test, wrap(measured), journal, signal);
+    const results = withHeadline(outcome.results, outcome.history);
+    return { ...outcome, results: test.system.kind === 'state-machine' ? results : maskedResults(results), spec };
+  } catch (error) {
+    const blamed = blame(error, spec);
+    if (blamed instanceof Error && maskSecrets(blamed.message) !== blamed.message) {
+      blamed.message = maskSecrets(blamed.message);
+    }
+    throw blamed;
+  }
+}
+
+/** Masks the parts of the results that can quote the system under test. */
+function maskedResults(results: Results): Results {
+  const { checkers, headline, warnings } = results;
+  return {
+    ...results,
+    ...withSecretsMasked({ checkers, ...(headline && { headline }), ...(warnings && { warnings }) }),
+  };
+}
+
+/** Gives a class to an error that the user's target has caused. Runtimes throw a plain Error if a node crashes. */
+function blame(error: unknown, { simulator, config, program }: TestSpec): unknown {
+  if (!(error instanceof Error)) return error;
+  const isPlain = error.constructor === Error && error.name === Error.name;
+  const options = { cause: error };
+  if (simulator !== undefined && error instanceof RuntimeFailed) return new ProgramNotStarted(error.message, options);
+  if (simulator !== undefined && isPlain) return new ProgramFailed(withLocation(error.message, error), options);
+  if (isPlain && (config ?? program) !== undefined)
+    return new TargetFailed(withLocation(error.message, error.cause ?? error), options);
+  // A function that no wrapper covers, such as a target's `describe`, can be recognized only by its stack.
+  const isUnattributed = [TypeError, RangeError, ReferenceError].some((kind) => error instanceof kind);
+  return isUnattributed && config !== undefined && locationOf(error) !== undefined
+    ? definitionThrew(`the code in ${config}`, error)
+    : error;
+}

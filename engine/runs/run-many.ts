@@ -1,0 +1,185 @@
+/** `runMany`: one test with many seeds. The first run that fails is stored with a report; runs that pass are not. */
+import { availableParallelism } from 'node:os';
+import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { type Results, reproduceCommand } from '../../harness/results.ts';
+import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import type { Body } from '../../node-contract/message.ts';
+import type { Description } from '../../node-contract/node.ts';
+import type { LibraryOptions, Options } from '../options/table.ts';
+import { type Session, splitControls } from '../progress.ts';
+import type { Subject } from '../spec/parts.ts';
+import { prepareTest } from '../spec/prepare-test.ts';
+import type { TestedRun } from './perform.ts';
+import { emitWarnings, type ManyRunsField, type ProgramRunSpec, type RunOptions } from './run.ts';
+import { type RunPool, startRunPool } from './run-pool.ts';
+import { type RunsResults, RunsSum, reportedToJunit, writeRunsJunit } from './runs-results.ts';
+import { inSeedOrder, type SeedRunner, type SeedTally, searchSeeds } from './seed-search.ts';
+import { readShard, type ShardResults, storeShard } from './shard.ts';
+import { performHeld, rerunStored } from './stored-run.ts';
+import { TimeBox } from './time-box.ts';
+import { checkStore, checkWritable } from './writable.ts';
+
+/** The options of `ftest TARGET --runs N` or `--for TIME`. */
+export type RunManyOptions<State, Config, B extends Body, D extends Description> = Pick<
+  LibraryOptions<'test'>,
+  ManyRunsField
+> &
+  (RunOptions<State, Config, B, D> | ProgramRunSpec);
+
+interface RunsOptions extends Options<'test'> {
+  readonly runs: number;
+  /** Called for each run that counts, in the order of the seeds. */
+  onOutcome(results: Results): void;
+}
+
+/**
+ * Runs a test with consecutive seeds until one fails, using all cores in the simulator and one run at a time otherwise.
+ * Resolves with the output of `--runs --json`. Throws a SpecError for an invalid option.
+ */
+export async function runMany<State, Config, B extends Body, D extends Description>(
+  input: RunManyOptions<State, Config, B, D>,
+): Promise<RunsResults | ShardResults> {
+  const [session, fields] = splitControls(input);
+  const { test, options, seeds, ...subject } = await prepareTest('test', fields);
+  const { junit, shard, keepGoing = false } = options;
+  if (junit !== undefined) checkWritable('--junit', junit);
+  if (options.queue !== undefined) checkQueue(subject, options);
+  const runs = options.runs === undefined && options.forMs !== undefined ? undefined : seeds.runs;
+  await session.emit({ type: 'start', spec: subject.spec, runs, keepGoing });
+  checkStore(options.store);
+  emitWarnings(test, session);
+
+  // No single run has to cover everything, so `strict` applies to the sum.
+  const { strict, ...others } = subject.spec.options;
+  const spec = { ...subject.spec, options: others };
+  const sum = new RunsSum();
+  const each: Results[] = [];
+  const onOutcome = (results: Results): void => {
+    sum.add(results);
+    if (junit !== undefined || shard !== undefined) each.push(results);
+    session.emit({ type: 'run', results });
+  };
+  const search = capabilitiesOf(spec.runtime).deterministic ? searchSimulator : searchRealTime;
+  const { tally, firstFailure } = await search(
+    { ...subject, spec },
+    { ...options, runs: seeds.runs, onOutcome },
+    session,
+  ).catch((error: unknown) => Promise.reject(reportedToJunit(error, subject.spec, junit)));
+  if (firstFailure !== undefined) session.emit({ type: 'failure', run: firstFailure });
+  const results = sum.results({
+    firstFailure: firstFailure?.results ?? null,
+    interrupted: tally.interrupted,
+    isStrict: strict !== undefined,
+  });
+  if (junit !== undefined) writeRunsJunit(junit, subject.spec, each, results);
+  if (shard === undefined) return results;
+  const whole = { spec: { ...subject.spec, seed: options.seed! }, runs: options.runs!, keepGoing };
+  const shardResults = { ...results, shard: { ...readShard(shard), ...whole, store: options.store, each } };
+  storeShard(shardResults);
+  return shardResults;
+}
+
+function checkQueue({ spec, isLocal }: Subject, { runs, forMs }: Options<'test'>): void {
+  if (runs === undefined || forMs !== undefined || !capabilitiesOf(spec.runtime).deterministic) {
+    throw new SpecError('--queue needs --runs N and the simulator, and cannot be combined with --for', {
+      code: 'conflict',
+    });
+  }
+  checkQueueable({ spec, isLocal });
+}
+
+/** Throws a SpecError if a job would have to contain code or name a program. */
+export function checkQueueable({ spec, isLocal }: Pick<Subject, 'spec' | 'isLocal'>): void {
+  if (spec.program !== undefined) {
+    throw new SpecError(
+      '--queue cannot be combined with --bin, because a worker never runs a program that a job names: remove --queue',
+      { code: 'conflict' },
+    );
+  }
+  if (isLocal)
+    throw new SpecError(
+      'a target, workload, or nemesis that is passed by value cannot be sent through a queue: put it in a config file',
+      { code: 'conflict' },
+    );
+}
+
+interface Found {
+  readonly tally: SeedTally;
+  readonly firstFailure: TestedRun | undefined;
+}
+
+async function searchSimulator(
+  { spec, registry, isLocal }: Subject,
+  options: RunsOptions,
+  session: Session,
+): Promise<Found> {
+  const { queue } = options;
+  const size = Math.min(isLocal ? 1 : queue === undefined ? availableParallelism() : queuedRunsMax, options.runs);
+  const pool =
+    queue === undefined ? startRunPool(size, isLocal ? registry : undefined) : await startQueuedRuns(queue, session);
+  // An interrupt does not wait for runs on other machines.
+  const interrupted = queue === undefined ? undefined : session.signal;
+  const run = (seed: number): Promise<Results | undefined> =>
+    pool.run({ ...spec, seed }, interrupted).catch((error: unknown) => {
+      if (interrupted?.aborted) return undefined;
+      throw error;
+    });
+  const tally = await search(spec, options, session.signal, Array<typeof run>(size).fill(run)).finally(() =>
+    pool.close(),
+  );
+  if (tally.firstFailure === null) return { tally, firstFailure: undefined };
+  const firstFailure = await rerunStored({ ...spec, seed: tally.firstFailure }, registry, options, session);
+  if (firstFailure.results.valid !== false) {
+    const message = `seed ${tally.firstFailure} failed, but passed when it was repeated, so ${spec.target} is not deterministic: its nodes must not use a clock, randomness, or state outside the result of create`;
+    session.emit({ type: 'notice', message });
+  }
+  return { tally, firstFailure };
+}
+
+/** A few seconds of work. */
+const runsPerBlock = 20;
+/** Enough for hundreds of workers. After a failure, at most this many runs are wasted. */
+const queuedRunsMax = 512 * runsPerBlock;
+
+async function startQueuedRuns(url: string, { emit }: Session): Promise<RunPool> {
+  const { startQueuePool } = await import('../fleet/queue-pool.ts');
+  const onWarning = (message: string): void => void emit({ type: 'warning', message });
+  const pool = await startQueuePool({ url, task: 'runs', perBlock: runsPerBlock, onWarning });
+  return {
+    ...pool,
+    // A worker loads the custom parts from its own config file, which the command to reproduce must not name.
+    run: async (spec, signal) => ({ ...(await pool.run(spec, signal)), reproduce: reproduceCommand(spec) }),
+  };
+}
+
+async function searchRealTime({ spec, registry }: Subject, options: RunsOptions, session: Session): Promise<Found> {
+  let firstFailure: TestedRun | undefined;
+  const runner = async (seed: number): Promise<Results> => {
+    const held = await performHeld({ ...spec, seed }, registry, options, session);
+    if (held.results.valid !== false || firstFailure !== undefined) return held.results;
+    firstFailure = await held.store();
+    return firstFailure.results;
+  };
+  const tally = await search(spec, options, session.signal, [runner]);
+  return { tally, firstFailure };
+}
+
+function search(
+  spec: TestSpec,
+  { runs, forMs = Number.POSITIVE_INFINITY, keepGoing = false, onOutcome }: RunsOptions,
+  signal: AbortSignal,
+  run: readonly ((seed: number) => Promise<Results | undefined>)[],
+): Promise<SeedTally> {
+  const sayOutcome = inSeedOrder<Results>({ first: spec.seed, keepGoing }, (_, results) => onOutcome(results));
+  const time = new TimeBox(forMs);
+  const runners = run.map(
+    (each): SeedRunner =>
+      async (seed) => {
+        const results = await time.run(() => each(seed));
+        if (results === undefined) return undefined;
+        sayOutcome(seed, results);
+        return results.valid;
+      },
+  );
+  return searchSeeds({ first: spec.seed, runs, keepGoing, runners, signal, hasTime: time.hasTime });
+}

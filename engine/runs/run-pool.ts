@@ -1,0 +1,37 @@
+/** A pool that runs specs on worker threads, which it starts only if there is enough work. */
+
+import type { Registry } from '../../harness/resolved-test.ts';
+import type { Results } from '../../harness/results.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { type Pool, startLocalPool, startPool } from '../../harness/worker-pool.ts';
+import { builtFile } from '../built-file.ts';
+import { runUnstored } from './unstored-run.ts';
+
+export type RunPool = Pool<TestSpec, Results>;
+
+/** Up to this many ops, the current thread is faster than workers, which must first load and compile all code. */
+const opsHereMax = 6000;
+
+/** Estimates the cost of a run in ops. Idle nodes also do work, even after the time limit. */
+const costOf = ({ timeLimitMs, rate, nodes }: TestSpec): number =>
+  (timeLimitMs / 1000 + 1) * Math.max(rate, 20 * nodes);
+
+/**
+ * Runs specs as `runUnstored` does. Code from a config file always runs on a worker, because it may end or block its
+ * thread. Parts that were passed by value exist only in this thread, so with their registry every run stays here.
+ */
+export function startRunPool(size: number, local?: Registry): RunPool {
+  const here = startLocalPool((spec: TestSpec) => runUnstored(spec, local));
+  if (local !== undefined) return here;
+  let workers: RunPool | undefined;
+  let opsHere = 0;
+  return {
+    run(spec, signal) {
+      opsHere += spec.config === undefined ? costOf(spec) : Number.POSITIVE_INFINITY;
+      if (opsHere <= opsHereMax) return here.run(spec, signal);
+      workers ??= startPool(builtFile('engine/runs/run-worker.js'), size);
+      return workers.run(spec, signal);
+    },
+    close: async () => workers?.close(),
+  };
+}

@@ -1,0 +1,111 @@
+/** `run`: one run of a test. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { unrecorded } from '../../harness/memory-journal.ts';
+import type { Test } from '../../harness/resolved-test.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { untestedWarnings } from '../../harness/systems/container-system.ts';
+import type { Body } from '../../node-contract/message.ts';
+import type { Description } from '../../node-contract/node.ts';
+import { renderJunit } from '../../reports/ci/junit.ts';
+import { warn } from '../options/read-options.ts';
+import type { LibraryOptions } from '../options/table.ts';
+import { type Controls, type ProgressEvent, type Session, splitControls } from '../progress.ts';
+import type { Parts } from '../spec/parts.ts';
+import { prepareTest, type SpecFields } from '../spec/prepare-test.ts';
+import { follow } from './follow.ts';
+import { perform, type TestedRun } from './perform.ts';
+import { reportedToJunit } from './runs-results.ts';
+import { createStoredRun, store, withMessagesNearViolation } from './stored-run.ts';
+import { checkStore, checkWritable } from './writable.ts';
+
+const manyRunsFields = ['runs', 'forMs', 'shard', 'queue', 'keepGoing'] as const;
+
+/** The options that only `runMany` takes. */
+export type ManyRunsField = (typeof manyRunsFields)[number];
+
+/**
+ * A test: the options of `ftest TARGET` in camelCase, with durations in milliseconds. Omitted options have the defaults
+ * of the command line, except that nothing is stored unless `store` is given.
+ */
+export interface RunOptions<State, Config, B extends Body, D extends Description>
+  extends Omit<LibraryOptions<'test'>, ManyRunsField | keyof Parts | keyof SpecFields | 'bug'>,
+    Parts<State, Config, B, D>,
+    SpecFields,
+    Controls {
+  readonly target: NonNullable<Parts<State, Config, B, D>['target']>;
+  readonly bug?: string | null | undefined;
+}
+
+type SpecPart = Partial<Omit<TestSpec, 'target' | 'workload' | 'nemesis'>>;
+
+/** `RunOptions` in which the fields of a `TestSpec` have exactly the same types as there. */
+export interface RunSpec<State, Config, B extends Body, D extends Description>
+  extends Omit<RunOptions<State, Config, B, D>, keyof SpecPart>,
+    SpecPart {}
+
+/** A test of a program that speaks Maelstrom's protocol: the options of `ftest --bin PROGRAM`. */
+export interface ProgramRunSpec extends Omit<LibraryOptions<'bin'>, ManyRunsField>, Controls {
+  readonly bin: string;
+  readonly args?: readonly string[] | undefined;
+}
+
+/**
+ * Runs a test once. Aborting the signal heals the faults and checks the history so far. With `store`, the run gets a
+ * folder and a report, whose paths are `results.store` and `results.report`. Throws a SpecError for an invalid option.
+ */
+export function run<State, Config, B extends Body, D extends Description>(
+  input: RunOptions<State, Config, B, D> | ProgramRunSpec,
+  signal?: AbortSignal,
+): Promise<TestedRun>;
+export function run<State, Config, B extends Body, D extends Description>(
+  input: RunSpec<State, Config, B, D>,
+  signal?: AbortSignal,
+): Promise<TestedRun>;
+export async function run<State, Config, B extends Body, D extends Description>(
+  input: RunOptions<State, Config, B, D> | ProgramRunSpec,
+  signal?: AbortSignal,
+): Promise<TestedRun> {
+  const [session, fields] = splitControls(signal === undefined ? input : { ...input, signal });
+  const ignored = manyRunsFields.filter((field) => field in fields);
+  for (const field of ignored) warn(`the option ${field} has no effect on run: use runMany`);
+  const withoutIgnored = { ...fields, ...Object.fromEntries(ignored.map((field) => [field, undefined])) };
+  const { spec, registry, test, given, options } = await prepareTest('test', withoutIgnored);
+  if (options.junit !== undefined) checkWritable('--junit', options.junit);
+  await session.emit({ type: 'start', spec });
+  if (given.store !== undefined) checkStore(given.store);
+  emitWarnings(test, session);
+
+  const folder = given.store === undefined ? undefined : createStoredRun(spec, options, session);
+  const violated = new AbortController();
+  const isReported = session.isObserved && options.quiet !== true;
+  const onEvent = (event: ProgressEvent): void => {
+    if (isReported) session.emit(event);
+    else if (event.type === 'runtime') process.stderr.write(`${event.message}\n`);
+    // The abort is deferred because the run is in the middle of a step.
+    if (event.type === 'violation' && options.failFast) setImmediate(() => violated.abort());
+  };
+  const follower = isReported || options.failFast ? follow(folder ?? unrecorded, test, onEvent) : undefined;
+  const stopped = AbortSignal.any([session.signal, violated.signal]);
+  try {
+    let outcome = await perform(spec, registry, follower?.journal ?? folder ?? unrecorded, stopped);
+    if (folder !== undefined)
+      outcome = await store(folder, await withMessagesNearViolation(outcome, registry, stopped), options);
+    if (options.junit !== undefined) writeFileSync(options.junit, renderJunit([outcome]));
+    return outcome;
+  } catch (error) {
+    throw reportedToJunit(error, spec, options.junit, folder && join(folder.path, 'junit.xml'));
+  } finally {
+    follower?.stop();
+  }
+}
+
+/** Emits the warnings that are known before a test starts. */
+export function emitWarnings({ faultObstacles: hindrances = [], system }: Test, { emit }: Session): void {
+  const messages = [
+    ...hindrances.map((hindrance) => `${hindrance}: the verdict may be unknown`),
+    ...untestedWarnings(system),
+  ];
+  for (const message of messages) emit({ type: 'warning', message });
+}

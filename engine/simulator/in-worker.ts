@@ -1,0 +1,118 @@
+/**
+ * Simulates Node.js programs on a worker thread. The simulator's patches then stay out of this thread, and a program that
+ * never yields can be stopped.
+ */
+
+import { statSync } from 'node:fs';
+import { Worker } from 'node:worker_threads';
+import { ProgramHung } from '../../harness/diagnostics/failures.ts';
+import type { Execution, Session } from '../../harness/ports.ts';
+import { maskSecrets, registerSecret } from '../../harness/secrets.ts';
+import { unpackError, workerLimits } from '../../harness/worker-pool.ts';
+import { builtFile } from '../built-file.ts';
+import { stepLimitS } from '../runs/step-watchdog.ts';
+import { progressSlots, type Reply, type Request } from './messages.ts';
+import { checkEveryMs, cpuMsOf, stepTimer } from './stall.ts';
+
+interface Simulator {
+  readonly worker: Worker;
+  readonly progress: Int32Array;
+}
+
+/** Idle workers keep their compiled code for this long. They do not keep the process alive. */
+const idleMsMax = 10_000;
+
+/** The idle workers, each with the conditions under which it can be used again. */
+const idle = new Map<Simulator, { readonly key: string; readonly expiry: NodeJS.Timeout }>();
+
+/**
+ * A worker loads its config file once, which may read the worker's copy of the environment. It must enable coverage
+ * before it compiles any of the program.
+ */
+function keyOf({ test: { spec }, journal }: Session): string {
+  const changedMs = spec.config && statSync(spec.config, { throwIfNoEntry: false })?.mtimeMs;
+  return JSON.stringify([process.cwd(), process.env, spec.config, changedMs, journal.covered !== undefined]);
+}
+
+function take(key: string): Simulator {
+  for (const [simulator, entry] of idle) {
+    if (entry.key !== key || simulator.worker.threadId === -1) continue;
+    clearTimeout(entry.expiry);
+    idle.delete(simulator);
+    return simulator;
+  }
+  return startSimulator();
+}
+
+function putBack(simulator: Simulator, key: string): void {
+  const expiry = setTimeout(() => idle.delete(simulator) && void simulator.worker.terminate(), idleMsMax).unref();
+  simulator.worker.unref();
+  idle.set(simulator, { key, expiry });
+}
+
+function startSimulator(): Simulator {
+  const progress = new Int32Array(new SharedArrayBuffer(4 * Object.keys(progressSlots).length));
+  const options = { resourceLimits: workerLimits, execArgv: [], workerData: progress };
+  // An idle worker can fail only through stray work of a config file, and the next run then starts another.
+  return { worker: new Worker(builtFile('engine/simulator/worker.js'), options).on('error', () => {}), progress };
+}
+
+export async function executeInWorker(session: Session): Promise<Execution> {
+  const key = keyOf(session);
+  const simulator = take(key);
+  const last = await lastReplyOf(simulator, session).catch(async (error: unknown) => {
+    await simulator.worker.terminate();
+    throw error;
+  });
+  putBack(simulator, key);
+  if (last.error !== undefined) throw unpackError(last.error);
+  return last.execution as Execution;
+}
+
+function lastReplyOf({ worker, progress }: Simulator, { test, journal, signal }: Session): Promise<Reply> {
+  const post = (request: Request): void => worker.postMessage(request);
+  const interrupt = (): void => post('interrupt');
+  let cleanUp = (): void => {};
+  return new Promise<Reply>((resolve, reject) => {
+    const onMessage = (reply: Reply): void => {
+      try {
+        for (const secret of reply.secrets) registerSecret(secret);
+        for (const entry of reply.entries) {
+          if ('op' in entry) journal.record(entry.op);
+          else if ('log' in entry) journal.log(...entry.log);
+          else if ('announced' in entry) process.stderr.write(`${maskSecrets(entry.announced)}\n`);
+          else journal.nodeChanged?.(entry.change);
+        }
+        if (reply.covered !== undefined) journal.covered?.(reply.covered);
+        if ('execution' in reply || 'error' in reply) resolve(reply);
+      } catch (error) {
+        reject(error);
+      }
+    };
+    const onExit = (): void =>
+      reject(new Error("the simulation exited: the target's clients must not call process.exit()"));
+    const onError = (error: Error): void => reject(new Error(`the simulation failed: ${error.message}`));
+    const watchdog = watch(progress, () => {
+      const node = test.nodeIds[progress[progressSlots.node] as number];
+      const message = `${node ?? "the target's client code"} ran for ${stepLimitS} s without returning to the event loop; if it is not an endless loop, set FTEST_STEP_LIMIT to more seconds`;
+      reject(node === undefined ? new Error(message) : new ProgramHung(message));
+    });
+    worker.on('message', onMessage).on('exit', onExit).on('error', onError).ref();
+    signal?.addEventListener('abort', interrupt);
+    cleanUp = () => {
+      clearInterval(watchdog);
+      worker.off('message', onMessage).off('exit', onExit).off('error', onError);
+      signal?.removeEventListener('abort', interrupt);
+    };
+    post({ spec: test.spec, messagesFromMs: journal.messagesFromMs, covers: journal.covered !== undefined });
+    if (signal?.aborted) interrupt();
+  }).finally(() => cleanUp());
+}
+
+function watch(progress: Int32Array, onStall: () => void): NodeJS.Timeout {
+  const slot = (name: keyof typeof progressSlots): number => Atomics.load(progress, progressSlots[name]);
+  const stepMsOf = stepTimer(slot('count'));
+  return setInterval(() => {
+    if (stepMsOf(slot('count'), cpuMsOf(slot('thread'))) >= stepLimitS * 1000) onStall();
+  }, checkEveryMs);
+}

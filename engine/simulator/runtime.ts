@@ -1,0 +1,26 @@
+/** The runtime `sim`, which passes each test to the simulator for its kind of target. */
+import type { Runtime } from '../../harness/ports.ts';
+import { withAnyOrder } from '../../runtime/sim/any-order/any-order.ts';
+import { programRefusalOf } from '../../runtime/sim/node/refusals.ts';
+import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
+
+/** @param isLocal Whether some parts were passed by value. A worker cannot get them, so programs run on this thread. */
+export function simulators(isLocal: boolean): Runtime {
+  const ofStateMachines = withAnyOrder(simRuntime());
+  return {
+    name: 'sim',
+    refuses: (fault, system) =>
+      system === undefined || system.kind === 'state-machine'
+        ? ofStateMachines.refuses(fault, system)
+        : programRefusalOf(fault, system),
+    async execute(session) {
+      if (session.test.system.kind === 'state-machine') return ofStateMachines.execute(session);
+      if (!isLocal) return (await import('./in-worker.ts')).executeInWorker(session);
+      const [{ executePrograms }, { watched }] = await Promise.all([
+        import('../../runtime/sim/node/execute.ts'),
+        import('../runs/step-watchdog.ts'),
+      ]);
+      return watched(() => executePrograms(session, { announce: (line) => void process.stderr.write(`${line}\n`) }));
+    },
+  };
+}

@@ -1,0 +1,70 @@
+/** The worker thread that simulates Node.js programs. It resolves each spec itself and streams the journal back. */
+
+import { parentPort, workerData } from 'node:worker_threads';
+import type { Execution, Journal } from '../../harness/ports.ts';
+import { resolveTest } from '../../harness/resolved-test.ts';
+import { interpret } from '../../harness/run.ts';
+import { registeredSecrets } from '../../harness/secrets.ts';
+import { packError } from '../../harness/worker-pool.ts';
+import { CodeCoverage } from '../../runtime/sim/node/code-coverage.ts';
+import { executePrograms } from '../../runtime/sim/node/execute.ts';
+import { cachedRegistryOf, publicModule } from '../config/config.ts';
+import { type Entry, progressSlots, type Reply, type Request } from './messages.ts';
+import { ownThreadId } from './stall.ts';
+
+const port = parentPort;
+if (port === null) throw new Error('engine/simulator/worker.ts runs as a worker thread only');
+const progress = workerData as Int32Array;
+progress[progressSlots.thread] = ownThreadId();
+
+/** Entries are sent in batches, but soon enough for the live view. */
+const sendEveryMs = 50;
+
+let interruption = new AbortController();
+const entries: Entry[] = [];
+let sentAtMs = 0;
+let coverage: CodeCoverage | undefined;
+
+function send(last?: Omit<Reply, 'entries' | 'secrets'>): void {
+  sentAtMs = performance.now();
+  port?.postMessage({ entries: entries.splice(0), secrets: registeredSecrets(), ...last } satisfies Reply);
+}
+
+async function execute({ spec, messagesFromMs }: Exclude<Request, string>): Promise<Execution> {
+  const { signal } = interruption;
+  const test = resolveTest(spec, await cachedRegistryOf(spec));
+  const journal: Journal = {
+    record: (op) => void entries.push({ op }),
+    log: (...log) => void entries.push({ log }),
+    nodeChanged: (change) => void entries.push({ change }),
+    flush() {},
+    messagesFromMs,
+  };
+  const { messages: log, ...execution } = await executePrograms(
+    { test, journal, signal, begin: (view) => interpret(test, view, journal) },
+    {
+      ftest: spec.config === undefined ? undefined : await publicModule(),
+      announce: (announced) => void entries.push({ announced }),
+      progressed({ machine }) {
+        progress[progressSlots.count] = (progress[progressSlots.count] as number) + 1;
+        progress[progressSlots.node] = test.nodeIds.indexOf(machine.id);
+      },
+      afterBatch() {
+        if (performance.now() - sentAtMs >= sendEveryMs) send();
+      },
+    },
+  );
+  // A clone would lose the log's getters.
+  return log === undefined ? execution : { ...execution, messages: { ...log, places: log.places, types: log.types } };
+}
+
+port.on('message', async (request: Request) => {
+  if (request === 'interrupt') return interruption.abort();
+  interruption = new AbortController();
+  try {
+    if (request.covers) coverage ??= new CodeCoverage();
+    send({ execution: await execute(request), covered: coverage?.take() });
+  } catch (error) {
+    send({ error: packError(error), covered: coverage?.take() });
+  }
+});

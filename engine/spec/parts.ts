@@ -1,0 +1,124 @@
+/** Targets, workloads, and nemeses, which a program may pass by name or by value. */
+
+import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import type { Nemesis, Registry, Workload } from '../../harness/resolved-test.ts';
+import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import type { AnySystem, ContainerSystem } from '../../harness/systems/container-system.ts';
+import type { ExternalCluster } from '../../harness/systems/external-cluster.ts';
+import { withKind } from '../../harness/systems/target-kind.ts';
+import { completeCluster } from '../../harness/systems/validate-cluster.ts';
+import { checkSystem } from '../../harness/systems/validate-target.ts';
+import type { Body } from '../../node-contract/message.ts';
+import type { Description } from '../../node-contract/node.ts';
+import type { NodeSystem } from '../../node-contract/system.ts';
+import { type RecordedRun, readRun } from '../../reports/store/recorded-run.ts';
+import { registryOf } from '../config/config.ts';
+import { type CustomParts, createRegistry } from '../registry.ts';
+import { withStack } from './stack-target.ts';
+
+export interface Parts<State = unknown, Config = unknown, B extends Body = Body, D extends Description = Description> {
+  /**
+   * The name of a target, or a target by value: a state machine, the result of defineTarget, or the result of
+   * defineCluster. A state machine that is passed by value runs only in the simulator.
+   */
+  readonly target?: string | NodeSystem<State, Config, B, D> | ContainerSystem | ExternalCluster | undefined;
+  /** The name of a workload, or the result of defineWorkload. */
+  readonly workload?: string | Workload | undefined;
+  /** Names of nemeses, and results of defineNemesis. */
+  readonly nemesis?: readonly (string | Nemesis)[] | undefined;
+}
+
+/** The input of a command that works on a stored run. If the run had parts that were passed by value, pass them again. */
+export interface StoredRunInput<State, Config, B extends Body, D extends Description>
+  extends Parts<State, Config, B, D> {
+  /** The folder of a stored run, such as `store/latest`. */
+  readonly run: string;
+  /** The config file that the target comes from. Default: the one that the run names. */
+  readonly config?: string | undefined;
+}
+
+/** A test that is ready to run. */
+export interface Subject {
+  readonly spec: TestSpec;
+  readonly registry: Registry;
+  /** Whether some part was passed by value. Such a test cannot be sent to a worker, so it runs in this thread. */
+  readonly isLocal: boolean;
+}
+
+interface SplitParts {
+  readonly names: { readonly target: string | undefined; readonly workload: unknown; readonly nemesis: unknown };
+  /** Undefined if every part was passed by name. */
+  readonly own: Required<CustomParts> | undefined;
+}
+
+const isNamedObject = (part: unknown): part is { readonly name: string } =>
+  typeof part === 'object' && part !== null && 'name' in part;
+
+const nameOf = (part: unknown): unknown => (isNamedObject(part) ? part.name : part);
+
+/** Replaces the parts that were passed by value with their names. Throws a SpecError for a malformed target. */
+export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
+  const name = nameOf(target);
+  if (name !== undefined && typeof name !== 'string') {
+    throw new SpecError('target must be the name of a target, or a target with a name', { code: 'invalid-value' });
+  }
+  const own = {
+    targets: [target].filter(isNamedObject) as AnySystem[],
+    workloads: [workload].filter(isNamedObject) as Workload[],
+    nemeses: [nemesis].flat().filter(isNamedObject) as Nemesis[],
+  };
+  for (const system of own.targets.map(withKind)) {
+    if (system.kind === 'existing-cluster') completeCluster(system);
+    else if (system.kind !== 'state-machine') checkSystem(system);
+    else if (typeof system.step !== 'function') {
+      throw new SpecError(`the target ${system.name} must define either step or clients`, {
+        code: 'invalid-definition',
+      });
+    }
+  }
+  return {
+    names: {
+      target: name,
+      workload: nameOf(workload),
+      nemesis: Array.isArray(nemesis) ? nemesis.map(nameOf) : nemesis,
+    },
+    own: Object.values(own).some((parts) => parts.length > 0) ? own : undefined,
+  };
+}
+
+/**
+ * Opens a stored run. Its custom parts come from `parts` if any are passed by value, and otherwise from `config` or the
+ * config file that the run names. `check` can refuse the run before any config file is loaded.
+ */
+export async function openRun(
+  path: string,
+  config: string | undefined,
+  parts: Parts,
+  check: (path: string, run: RecordedRun) => void,
+): Promise<Subject & { readonly run: RecordedRun }> {
+  const run = readRun(requiredPath(path));
+  check(path, run);
+  const spec = config === undefined ? run.spec : { ...run.spec, config };
+  const { own } = splitParts(parts);
+  const registry =
+    own === undefined ? await registryOf(spec) : await withStack(createRegistry({ own, isLocal: true }), spec);
+  return { run, spec, registry, isLocal: own !== undefined };
+}
+
+/** A stored run or a schedule may come from someone else, so its client command runs only if the caller gives it again. */
+export function withGivenClient(spec: TestSpec, client: string | undefined): TestSpec {
+  const stored = spec.options.client;
+  if (stored === undefined) return spec;
+  if (client !== undefined) return { ...spec, options: { ...spec.options, client } };
+  throw new SpecError(
+    `the test has a client command, which runs only if you give it: add --client ${shellWord(stored)}`,
+    {
+      code: 'missing-value',
+    },
+  );
+}
+
+export function requiredPath(run: unknown): string {
+  if (typeof run === 'string') return run;
+  throw new SpecError("run must be the path of a stored run, such as 'store/latest'", { code: 'invalid-value' });
+}

@@ -1,0 +1,105 @@
+/** The parts of a TestSpec that only a test of a program (`--bin`) has. */
+import { accessSync, constants, existsSync, readFileSync, statSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { type ProgramSpec, type RuntimeName, SpecError, type TestSpec } from '../../harness/spec.ts';
+import { nodeCommandOf } from '../../harness/systems/node-command.ts';
+import { programCommand } from '../../runtime/real/process/program.ts';
+import { isWebAssembly, simulatedCommandOf } from '../../runtime/sim/node/maelstrom/command.ts';
+import type { GivenOptions } from '../options/table.ts';
+
+export const defaultRuntimeOf = (program: ProgramSpec): RuntimeName => (isWebAssembly(program) ? 'sim' : 'process');
+
+export function isSimulable(program: ProgramSpec): boolean {
+  try {
+    checkPrograms(program, 'sim');
+    return true;
+  } catch (error) {
+    if (error instanceof BadInput) return false;
+    throw error;
+  }
+}
+
+/** Throws a BadInput or a SpecError unless the runtime can run the program, and the one that an upgrade switches to. */
+export function checkPrograms({ bin: first, args }: ProgramSpec, runtime: RuntimeName, upgradeTo = ''): void {
+  const later = /(?:^|,)bin=([^,]+)/.exec(upgradeTo)?.[1];
+  for (const bin of later === undefined ? [first] : [first, later]) {
+    if (runtime === 'sim') {
+      // The interpreter need not be installed, because the simulator takes its place.
+      if (nodeCommandOf([bin, ...args]) === undefined) findProgram(bin);
+      simulatedCommandOf(programCommand({ bin, args }));
+    } else if (isWebAssembly({ bin })) {
+      throw new SpecError(`${bin} is WebAssembly, which runs only in the simulator: use --runtime sim`, {
+        code: 'unsupported',
+      });
+    } else checkExecutable(bin);
+  }
+}
+
+function findProgram(bin: string): string {
+  const places = bin.includes('/')
+    ? [bin]
+    : [bin, ...(process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, bin))];
+  const path = places.find((place) => existsSync(place));
+  if (path === undefined) throw new BadInput(`--bin ${bin} does not exist`, { code: 'file-access' });
+  if (statSync(path).isDirectory())
+    throw new BadInput(`--bin ${bin} is a folder, not a program`, { code: 'file-access' });
+  return path;
+}
+
+function checkExecutable(bin: string): void {
+  const path = findProgram(bin);
+  try {
+    accessSync(path, constants.X_OK);
+  } catch {
+    throw new BadInput(
+      `${bin} is not executable: run chmod +x ${bin}, or name its interpreter, as in --bin python3 -- ${bin}`,
+      { code: 'file-access' },
+    );
+  }
+}
+
+/** As in Maelstrom, `--node-count` takes precedence and starts at n0. The names from the other options are combined. */
+export function programNodesOf({
+  nodes,
+  node = [],
+  nodesFile,
+  nodeCount,
+}: GivenOptions<'bin'>): Pick<TestSpec, 'nodes' | 'nodeNames'> {
+  if (nodeCount !== undefined) {
+    return { nodes: nodeCount, nodeNames: Array.from({ length: nodeCount }, (_, i) => `n${i}`) };
+  }
+  const names = [...namesInFile(nodesFile), ...(typeof nodes === 'object' ? nodes : []), ...node];
+  if (names.length === 0) return { nodes: typeof nodes === 'number' ? nodes : 5 };
+  if (typeof nodes === 'number') {
+    throw new SpecError(`--nodes ${nodes} is a number of nodes, so it cannot be combined with --node or --nodes-file`, {
+      code: 'conflict',
+    });
+  }
+  const wrong = names.find((name) => !/^[A-Za-z0-9_.:-]+$/.test(name) || name.startsWith('c'));
+  if (wrong !== undefined) {
+    throw new BadInput(
+      `invalid node name ${JSON.stringify(wrong)}: use letters and digits, as in n1, and do not start with c, which marks a client`,
+      { code: 'invalid-value' },
+    );
+  }
+  const repeated = names.find((name, i) => names.indexOf(name) < i);
+  if (repeated !== undefined) throw new BadInput(`the node ${repeated} is named twice`, { code: 'conflict' });
+  return { nodes: names.length, nodeNames: names };
+}
+
+function namesInFile(path: string | undefined): readonly string[] {
+  if (path === undefined) return [];
+  let text: string;
+  try {
+    text = readFileSync(path, 'utf8');
+  } catch (error) {
+    throw new BadInput(`--nodes-file cannot read ${path}: ${(error as Error).message}`, { code: 'file-access' });
+  }
+  const names = text.split(/\s+/).filter((name) => name !== '');
+  if (names.length === 0)
+    throw new BadInput(`--nodes-file expects one node name on each line, but ${path} is empty`, {
+      code: 'invalid-value',
+    });
+  return names;
+}

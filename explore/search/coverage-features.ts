@@ -1,0 +1,102 @@
+/** Coverage features: strings that describe what a run reached. Runs with the same features count as equivalent. */
+import { beginsFault } from '../../harness/fault.ts';
+import type { NodeChange } from '../../harness/ports.ts';
+import { randomStream } from '../../harness/random.ts';
+import type { Results } from '../../harness/results.ts';
+import type { Op, Process } from '../../history/op.ts';
+
+/** Only this many role changes at the start of a run are examined. */
+const changesMax = 2000;
+
+interface Role {
+  readonly name: string;
+  /** A hash of the name, so that different sets of roles have different sums. */
+  readonly number: number;
+}
+
+/**
+ * Collects the coverage features of runs: the hit count of each coverage point in power-of-two buckets, the roles that
+ * nodes held at the same time (including how many were primaries), and the pairs of faults in one run. Known hit counts
+ * and role sets are recognized without building their strings again.
+ */
+export class CoverageFeatures {
+  readonly names = new Set<string>();
+  /** For each coverage point, a bit mask of the buckets seen. */
+  readonly #magnitudes = new Map<string, number>();
+  readonly #primaryRoles = new Map<string, Role>();
+  readonly #otherRoles = new Map<string, Role>();
+  /** The sets of simultaneous roles seen, each identified by the sum of its hashes. */
+  readonly #roleSets = new Set<number>();
+
+  add({ marks, nodeChanges, faults }: Pick<Results, 'marks' | 'nodeChanges' | 'faults'>): void {
+    for (const name in marks) {
+      const magnitude = 32 - Math.clz32(marks[name] as number);
+      const known = this.#magnitudes.get(name) ?? 0;
+      if (known & (1 << magnitude)) continue;
+      this.#magnitudes.set(name, known | (1 << magnitude));
+      this.names.add(`${name} ${magnitude}`);
+    }
+    const kinds = Object.keys(faults);
+    for (const a of kinds) for (const b of kinds) if (a < b) this.names.add(`${a} with ${b}`);
+    const roles = new Map<string, Role>();
+    let cast = 0;
+    const count = Math.min(nodeChanges.length, changesMax);
+    for (let i = 0; i < count; i++) {
+      const change = nodeChanges[i] as NodeChange;
+      const role = this.#roleOf(change);
+      cast = (cast + role.number - (roles.get(change.node)?.number ?? 0)) | 0;
+      roles.set(change.node, role);
+      if (this.#roleSets.has(cast)) continue;
+      this.#roleSets.add(cast);
+      const names = Array.from(roles.values(), ({ name }) => name);
+      this.names.add(names.sort().join(' '));
+    }
+  }
+
+  #roleOf({ role, primary }: NodeChange): Role {
+    const known = primary ? this.#primaryRoles : this.#otherRoles;
+    let found = known.get(role);
+    if (found === undefined) {
+      const name = primary ? `${role}!` : role;
+      found = { name, number: randomStream(0, name).uint32() | 0 };
+      known.set(role, found);
+    }
+    return found;
+  }
+}
+
+/** Whether any run reached the coverage point. */
+export const hasMark = (traits: ReadonlySet<string>, mark: string): boolean =>
+  Array.from({ length: 32 }, (_, i) => `${mark} ${i + 1}`).some((trait) => traits.has(trait));
+
+/** Collects the outcomes of ops that were in flight when a fault began, such as `write info across kill`. */
+export class Overlaps {
+  readonly traits = new Set<string>();
+  readonly #faults: string[] = [];
+  /** For each process, the number of faults that had begun when it invoked its current op. */
+  readonly #before = new Map<Process, number>();
+
+  record({ process, type, f }: Op): void {
+    const faults = this.#faults;
+    if (process === 'nemesis') {
+      if (f !== 'phase' && f !== 'settle' && beginsFault(f)) faults.push(f);
+    } else if (type === 'invoke') this.#before.set(process, faults.length);
+    else {
+      for (let i = this.#before.get(process) ?? 0; i < faults.length; i++) {
+        this.traits.add(`${f} ${type} across ${faults[i]}`);
+      }
+    }
+  }
+}
+
+/** Marks the features that are phrases from logs. */
+export const phrasePrefix = 'logged ';
+
+/**
+ * Returns the longest sequence of at least three plain words near the start of a log line, which is usually the fixed part of
+ * its message. It matches itself as a regular expression.
+ */
+export function phraseOf(line: string): string | undefined {
+  const phrases = line.slice(0, 500).match(/\b[A-Za-z]{1,30}(?: [A-Za-z]{1,30}){2,7}\b/g) ?? [];
+  return phrases.toSorted((a, b) => b.length - a.length)[0];
+}

@@ -1,0 +1,46 @@
+/** Detects nondeterministic nodes. A run can be replayed only if the seed determines everything that the nodes do. */
+import type { TestSpec } from '../../harness/spec.ts';
+import { displayTime, displayValue } from '../../history/display.ts';
+import { encodeOp } from '../../history/jsonl.ts';
+import type { Op } from '../../history/op.ts';
+import type { Violation } from './violation.ts';
+
+/** One run of a Node.js program in this many is repeated. */
+export const repeatOneIn = 20;
+
+const stateMachineRule = 'a node must not use the system clock, random numbers, or state outside the node';
+const programRule =
+  'the simulator does not control randomness inside OpenSSL, such as RSA keys, or changes to built-in prototypes';
+
+/** @param how the evidence, as a clause */
+export const notDeterministic = (how: string, { simulator }: Pick<TestSpec, 'simulator'> = {}): Violation => ({
+  checker: 'determinism',
+  kind: '',
+  reason: `the nodes are not deterministic: ${how}; ${simulator === undefined ? stateMachineRule : programRule}`,
+  isVisible: false,
+});
+
+/** Compares two histories of the same spec and reports their first difference. Returns undefined if they are equal. */
+export function firstDifference(first: readonly Op[], second: readonly Op[], spec?: TestSpec): Violation | undefined {
+  for (let line = 0; line < Math.max(first.length, second.length); line++) {
+    const [a, b] = [first[line], second[line]];
+    if (a !== undefined && b !== undefined && encodeOp(a) === encodeOp(b)) continue;
+    // Times that differ by too little to show in the rounded form are printed in nanoseconds.
+    const time = a && b && displayTime(a.time) === displayTime(b.time) && a.time !== b.time ? inNs : displayTime;
+    const [one, other] = [a, b].map((op) =>
+      op === undefined ? 'no more ops' : `${describeOp(op)} at ${time(op.time)}`,
+    );
+    return notDeterministic(
+      `two runs with the same seed differ at line ${line + 1} of the history, where the first has ${one} and the second has ${other}`,
+      spec,
+    );
+  }
+  return undefined;
+}
+
+const inNs = (ns: number): string => `${ns} ns`;
+
+function describeOp({ process, type, f, key, value, node }: Op): string {
+  const what = [type, f, displayValue(value), ...(key === undefined ? [] : [`of key ${displayValue(key)}`])].join(' ');
+  return process === 'nemesis' ? `"${what}" by the nemesis` : `"${what}" by process ${process} on ${node}`;
+}

@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { createRegistry } from '../../engine/registry.ts';
+import { defaultSpec } from '../../harness/spec.ts';
+import { Exploration } from './exploration.ts';
+import { runJob, Tally } from './job.ts';
+import { spaceOf } from './settings.ts';
+
+const registry = createRegistry();
+const base = defaultSpec('raft', 'register', 1, 3);
+
+const explorationOf = (...fixed) =>
+  new Exploration(
+    spaceOf(base, new Set(fixed), registry.targets.get('raft'), registry, () => false),
+    1,
+  );
+
+const isShort = ({ spec }) => spec.nemesis.includes('any-order');
+
+test('every part of a round has both long and short runs', () => {
+  const jobs = explorationOf().plan();
+  for (let i = 0; i + 3 <= jobs.length; i++) expect(new Set(jobs.slice(i, i + 3).map(isShort)).size).toBe(2);
+});
+
+test('a search needs fewer runs if it has only long ones', () => {
+  expect([explorationOf().runsMin, explorationOf('nemesis').runsMin]).toEqual([100, 12]);
+});
+
+test('a setting whose runs end as unknown becomes rare, but still occurs', () => {
+  const exploration = explorationOf('workload');
+  const isHasty = ({ spec }) => spec.opTimeoutMs === 200;
+  const jobs = Array.from({ length: 20 }).flatMap(() => {
+    const round = exploration.plan();
+    const reportOf = (job) => ({ ...new Tally().sums(), runs: 10, unknown: isHasty(job) ? 10 : 0, findings: [] });
+    exploration.take(round, round.map(reportOf));
+    return round.filter(isShort);
+  });
+  const later = jobs.slice(jobs.length / 2);
+  const share = later.filter(isHasty).length / later.length;
+  // Half of all fresh settings have this timeout.
+  expect(share).toBeGreaterThan(0);
+  expect(share).toBeLessThan(0.25);
+});
+
+test('a job ends early if most of its runs are unknown', async () => {
+  const spec = { ...base, workload: 'set', nemesis: ['any-order'] };
+  const runsIf = async (valid) => {
+    const results = { valid, checkers: {}, marks: {}, nodeChanges: [], faults: {}, simulatedMs: 0 };
+    return (await runJob({ spec, runs: 20, before: 0 }, async () => results, registry)).runs;
+  };
+  expect([await runsIf(true), await runsIf('unknown')]).toEqual([20, 2]);
+});

@@ -1,0 +1,259 @@
+/**
+ * The search behind `explore`. It proceeds in rounds, and each round depends only on the seed and on the results of
+ * earlier rounds, never on which worker finished first. The same seed and number of rounds therefore give the same
+ * findings with any number of workers.
+ *
+ * Half of a round has fresh random settings. The other half mutates runs that reached new coverage: a cluster state, a
+ * coverage point, or a combination of faults. Once there is a violation that no client has observed, a third of the
+ * runs repeat its settings with other seeds. Settings that often end as unknown become rarer.
+ *
+ * Runs in real time follow the same scheme, but their results and therefore the later rounds vary.
+ */
+import { errorsChecker } from '../../harness/errors-without-faults.ts';
+import { type Random, randomStream } from '../../harness/random.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
+import { hasMark, phrasePrefix } from './coverage-features.ts';
+import { InconclusiveSettings } from './inconclusive-settings.ts';
+import {
+  addInconclusiveRun,
+  addRunError,
+  type Finding,
+  type InconclusiveRun,
+  isShorter,
+  type Job,
+  type JobReport,
+  type RunError,
+} from './job.ts';
+import { drawProgramRun, scenarioOf } from './program-settings.ts';
+import { drawRealRun, type RealSpace, realRunsPerRound } from './real-settings.ts';
+import { crossover, drawLongRun, drawShortRun, type SearchSpace } from './settings.ts';
+
+const longRunsPerRound = 12;
+const shortJobsPerLongRun = 2;
+/** The total duration of the runs of a short job, so that all jobs cost about the same. */
+const shortJobMs = 12_000;
+
+/** Short runs rarely reveal anything one by one, so a search that includes them needs more runs to be meaningful. */
+const runsMinWithShort = 100;
+
+/** The size of the corpus of runs that reached new coverage. The oldest are dropped first. */
+const corpusSizeMax = 200;
+
+/** Totals for an exploration so far. */
+export interface Progress {
+  /** Completed rounds. */
+  readonly rounds: number;
+  /** Runs in the any-order simulator. */
+  readonly shortRuns: number;
+  /** Runs in the timed simulator, or in real time. */
+  readonly longRuns: number;
+  /** Runs whose verdict was unknown. */
+  readonly unknown: number;
+  /** Runs that hit a known limitation of the target. */
+  readonly limits: number;
+  /** Valid runs that were executed in full, as opposed to quick runs. */
+  readonly validWhole: number;
+  /** The simulated time of all runs, or their real time without start-up, in milliseconds. */
+  readonly simulatedMs: number;
+  /** Set if the runs are in real time. */
+  readonly realTime?: true;
+  /** The versions that real servers reported. Absent if there are none. */
+  readonly versions?: readonly string[];
+  /** The number of distinct coverage features reached. */
+  readonly traits: number;
+  /** The number of injected faults, by kind. */
+  readonly faults: Readonly<Record<string, number>>;
+}
+
+const initialProgress: Progress = {
+  rounds: 0,
+  shortRuns: 0,
+  longRuns: 0,
+  unknown: 0,
+  limits: 0,
+  validWhole: 0,
+  simulatedMs: 0,
+  traits: 0,
+  faults: {},
+};
+
+export class Exploration {
+  readonly #space: SearchSpace | RealSpace;
+  readonly #breadth: number;
+  readonly #random: Random;
+  readonly #features = new Set<string>();
+  readonly #marks: Set<string>;
+  readonly #lines = new CoveredLines();
+  readonly #corpus: TestSpec[] = [];
+  readonly #inconclusive = new InconclusiveSettings();
+  readonly #findings = new Map<string, Finding>();
+  /** The first inconclusive run of each kind and checker. */
+  readonly doubts: InconclusiveRun[] = [];
+  /** The first error without a fault of each kind. */
+  readonly errors: RunError[] = [];
+  #planned = 0;
+  #progress: Progress;
+
+  /** @param breadth multiplies the number of runs per round, to keep the workers of several machines busy */
+  constructor(space: SearchSpace | RealSpace, seed: number, breadth = 1) {
+    this.#space = space;
+    this.#marks = new Set('marks' in space ? space.marks : []);
+    this.#progress = 'test' in space ? { ...initialProgress, realTime: true } : initialProgress;
+    this.#breadth = breadth;
+    this.#random = randomStream(seed, 'explore');
+  }
+
+  /** Whether the nodes are Node.js programs. */
+  get isOfPrograms(): boolean {
+    return 'base' in this.#space && this.#space.base.simulator !== undefined;
+  }
+
+  /** The number of runs below which finding nothing means nothing. It is enough to try each scenario once. */
+  get runsMin(): number {
+    if ('test' in this.#space) return realRunsPerRound;
+    return includesShortRuns(this.#space) ? runsMinWithShort : longRunsPerRound;
+  }
+
+  /** Returns the jobs of the next round. Long and short runs alternate, so that even part of a round has both. */
+  plan(): readonly Job[] {
+    const space = this.#space;
+    if ('test' in space) return this.#realJobs(space);
+    const random = this.#random;
+    return Array.from({ length: this.#breadth * longRunsPerRound }).flatMap(() => [
+      this.isOfPrograms ? this.#programJob(space) : this.#job(() => drawLongRun(random, space), false),
+      ...Array.from({ length: includesShortRuns(space) ? shortJobsPerLongRun : 0 }, () =>
+        this.#job(() => drawShortRun(random, space), true),
+      ),
+    ]);
+  }
+
+  #job(draw: () => TestSpec, isShort: boolean): Job {
+    const random = this.#random;
+    const spec = this.#inconclusive.draw(random, () => this.#chooseSpec(draw(), isShort));
+    const runs = isShort ? Math.ceil(shortJobMs / spec.timeLimitMs) : 1;
+    const before = this.#planned;
+    this.#planned += runs;
+    return { spec: { ...spec, seed: random.below(2 ** 31) }, runs, before };
+  }
+
+  /** Only the runs with random faults may be derived from earlier ones. */
+  #programJob(space: SearchSpace): Job {
+    const scenario = scenarioOf(this.#planned);
+    const draw = (): TestSpec => drawProgramRun(this.#random, space, scenario);
+    if (scenario.faults === undefined) return this.#job(draw, false);
+    return { spec: { ...draw(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
+  }
+
+  /** The first round has one run, so that a target that cannot start is reported at once. */
+  #realJobs(space: RealSpace): readonly Job[] {
+    const logged = [...this.#features].filter((feature) => feature.startsWith(phrasePrefix));
+    const phrases = logged.map((feature) => feature.slice(phrasePrefix.length));
+    // Early runs are novel only because they are early.
+    const recent = this.#corpus.slice(-realRunsPerRound);
+    return Array.from({ length: this.#planned === 0 ? 1 : this.#breadth * realRunsPerRound }, () => {
+      const novel = recent.length === 0 ? undefined : this.#random.pick(recent);
+      const before = this.#planned++;
+      return { spec: drawRealRun(this.#random, space, before, { novel, phrases }), runs: 1, before };
+    });
+  }
+
+  /** Chooses between the fresh spec and a spec derived from a promising earlier run. */
+  #chooseSpec(fresh: TestSpec, isShort: boolean): TestSpec {
+    const random = this.#random;
+    const isAlike = (spec: TestSpec): boolean => isShortRun(spec) === isShort;
+    const unseen = this.findings.filter(({ violation, spec }) => !violation.isVisible && isAlike(spec));
+    if (unseen.length > 0 && random.chance(1, 3)) return random.pick(unseen).spec;
+    const novel = this.#corpus.filter(isAlike);
+    return novel.length > 0 && random.chance(1, 2) ? crossover(random, random.pick(novel), fresh) : fresh;
+  }
+
+  /** Records the reports of a round, given in the order of its jobs. A round with a missing report is incomplete. */
+  take(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): void {
+    this.#progress = addReports(this.#progress, jobs, reports);
+    reports.forEach((report, i) => {
+      if (report === undefined) return;
+      const { spec } = jobs[i] as Job;
+      this.#lines.add(report.lines);
+      this.#inconclusive.add(spec, report.runs, report.unknown);
+      const isNovel = report.traits.some((trait) => !this.#features.has(trait));
+      for (const trait of report.traits) this.#features.add(trait);
+      for (const mark of report.missedMarks) this.#marks.add(mark);
+      if (isNovel) this.#corpus.push(spec);
+      if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
+      for (const doubt of report.doubts) addInconclusiveRun(this.doubts, doubt);
+      for (const error of report.errors ?? []) addRunError(this.errors, error);
+      for (const finding of report.findings) {
+        const name = nameOf(finding, report);
+        if (isShorter(finding, this.#findings.get(name))) this.#findings.set(name, finding);
+      }
+    });
+  }
+
+  /** The first finding of each kind, or for an invariant the shortest. Violations that clients can observe come first. */
+  get findings(): readonly Finding[] {
+    return [...this.#findings.values()].sort((a, b) => Number(b.violation.isVisible) - Number(a.violation.isVisible));
+  }
+
+  /** The target's coverage points that no run has reached. */
+  get unreached(): readonly string[] {
+    return [...this.#marks].filter((mark) => !hasMark(this.#features, mark));
+  }
+
+  /** Empty unless the nodes are Node.js programs. */
+  get unreachedCode(): readonly UnreachedCode[] {
+    return this.#lines.unreached;
+  }
+
+  get progress(): Progress {
+    return { ...this.#progress, traits: this.#features.size };
+  }
+
+  /** Returns the progress including the reports that the current round has produced so far. */
+  progressWith(jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): Progress {
+    return addReports(this.progress, jobs, reports);
+  }
+}
+
+/** Short runs choose their own duration and faults, so they are skipped if the user fixed either. */
+const includesShortRuns = ({ anyOrder, fixed }: SearchSpace): boolean =>
+  anyOrder && !fixed.has('nemesis') && !fixed.has('timeLimitMs');
+
+/** Findings with the same name count as one. */
+function nameOf({ spec, violation: { checker, kind } }: Finding, { faults }: JobReport): string {
+  if (['invariants', 'nodes', errorsChecker].includes(checker)) return `${checker} ${kind}`;
+  // A program that loses data in a crash would otherwise hide every other bug that the same checker detects.
+  const hasCrashes = spec.simulator !== undefined && ['kill', 'lose-unfsynced', 'torn-write'].some((f) => f in faults);
+  return hasCrashes ? `${checker} with crashes` : checker;
+}
+
+function addReports(before: Progress, jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): Progress {
+  const faults = { ...before.faults };
+  let { rounds, shortRuns, longRuns, unknown, limits, validWhole, simulatedMs } = before;
+  if (reports.every((report) => report !== undefined)) rounds++;
+  reports.forEach((report, i) => {
+    if (report === undefined) return;
+    if (isShortRun((jobs[i] as Job).spec)) shortRuns += report.runs;
+    else longRuns += report.runs;
+    simulatedMs += report.simulatedMs;
+    unknown += report.unknown;
+    limits += report.limits;
+    validWhole += report.validWhole;
+    for (const [f, count] of Object.entries(report.faults)) faults[f] = (faults[f] ?? 0) + count;
+  });
+  const versions = [...new Set([before, ...reports].flatMap((each) => each?.versions ?? []))];
+  return {
+    ...before,
+    ...(versions.length > 0 && { versions }),
+    rounds,
+    shortRuns,
+    longRuns,
+    unknown,
+    limits,
+    validWhole,
+    simulatedMs,
+    faults,
+  };
+}
+
+const isShortRun = ({ nemesis }: TestSpec): boolean => nemesis.includes('any-order');

@@ -1,0 +1,275 @@
+/** A job of `explore`: a series of runs with the same settings and consecutive seeds. */
+
+import { worst } from '../../checkers/checker.ts';
+import type { StatsVerdict } from '../../checkers/properties/stats.ts';
+import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
+import { type ErrorWithoutFault, kindOfError } from '../../harness/errors-without-faults.ts';
+import type { Journal, LineCoverage } from '../../harness/ports.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
+import type { Results } from '../../harness/results.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { displayText } from '../../history/display.ts';
+import type { Op } from '../../history/op.ts';
+import { CoveredLines } from './code-coverage.ts';
+import { CoverageFeatures, Overlaps } from './coverage-features.ts';
+import { firstDifference, repeatOneIn } from './determinism.ts';
+import { QuickRuns } from './quick-runs.ts';
+import type { Recording } from './real-job.ts';
+import { invariantViolationOf, isSameViolation, type Violation, violationOf } from './violation.ts';
+
+export interface Job {
+  /** The spec of the first run. */
+  readonly spec: TestSpec;
+  readonly runs: number;
+  /** The number of runs planned before this job. A sample of the runs is repeated to check determinism. */
+  readonly before: number;
+  /** If set, the job ignores other violations and stops when it finds this one. */
+  readonly wanted?: Violation;
+}
+
+export interface Finding {
+  readonly spec: TestSpec;
+  readonly violation: Violation;
+  /** When the invariant broke, if that is the violation. */
+  readonly brokenAtNs?: number;
+  /** The run itself, if it was in real time and therefore cannot be repeated exactly. */
+  readonly recording?: Recording;
+}
+
+/** An inconclusive run: it is neither valid nor a finding. */
+export interface InconclusiveRun {
+  /** The spec that reproduces the run. */
+  readonly spec: TestSpec;
+  /** `limit` if every violation is a known limitation of the target. */
+  readonly kind: 'unknown' | 'limit';
+  /** The checker whose verdict was not valid. */
+  readonly checker: string;
+  /** That checker's explanation. */
+  readonly reason: string;
+}
+
+/** An error without a fault, and a run that has it. */
+export interface RunError extends ErrorWithoutFault {
+  readonly spec: TestSpec;
+}
+
+export interface JobReport {
+  readonly runs: number;
+  readonly simulatedMs: number;
+  /** Runs whose verdict was unknown. */
+  readonly unknown: number;
+  /** Runs that hit a known limitation of the target. */
+  readonly limits: number;
+  /** Valid runs that were executed in full, as opposed to quick runs. */
+  readonly validWhole: number;
+  /** The first inconclusive run of each kind and checker. */
+  readonly doubts: readonly InconclusiveRun[];
+  /** The first error without a fault of each kind. Absent if there is none. */
+  readonly errors?: readonly RunError[];
+  /** The kinds of op that the system served in no attempt of the last complete run. Absent if there is none. */
+  readonly unservedOps?: readonly string[];
+  readonly traits: readonly string[];
+  /** The number of injected faults, by kind. */
+  readonly faults: Readonly<Record<string, number>>;
+  /** The coverage points that runs knew of but did not reach. A program reveals its points only as it runs. */
+  readonly missedMarks: readonly string[];
+  /** Empty unless the nodes are Node.js programs. */
+  readonly lines: LineCoverage;
+  /** The versions that real servers reported. Absent if there are none. */
+  readonly versions?: readonly string[];
+  /** The first finding of each checker. */
+  readonly findings: readonly Finding[];
+}
+
+/** Runs a spec in memory. Errors thrown by the target propagate. */
+export type Perform = (spec: TestSpec, journal: Journal) => Promise<Results>;
+
+/** Stands in for the checker of a run whose nodes did not start. */
+export const startUp = 'start-up';
+
+const determinismCheckInterval = 100;
+
+/** The number of extra steps given to a short run that broke an invariant. */
+const extraSteps = 4000;
+/** The number of runs in a job that get them. If most runs break an invariant, extending all would delay the report. */
+const extensionsMax = 3;
+
+/**
+ * Runs a job. It stops early at a violation that clients can observe, at the wanted violation, or at a failure to
+ * recover, because such runs take a hundred times longer than others. It also stops if most of its runs are unknown.
+ *
+ * In a job of short runs, the first is executed in full to catch bugs that appear only after the heal. The others are
+ * quick runs.
+ */
+export async function runJob(job: Job, perform: Perform, registry: Registry): Promise<JobReport> {
+  const { spec, runs, before, wanted } = job;
+  const tally = new Tally();
+  const isShort = spec.nemesis.includes('any-order') && wanted === undefined;
+  const quickRuns = isShort ? new QuickRuns(spec, registry) : undefined;
+  const findings = new Map<string, Finding>();
+  const checkInterval = spec.simulator === undefined ? determinismCheckInterval : repeatOneIn;
+  const measures = spec.simulator !== undefined && wanted === undefined;
+  const measured: Perform = (each, journal) =>
+    perform(each, { ...journal, covered: (lines) => tally.lines.add(lines) });
+  let done = 0;
+  let extensions = 0;
+  for (let isOver = false; done < runs && !isOver && !(isShort && tally.isMostlyUnknown(done)); done++) {
+    const each = { ...spec, seed: spec.seed + done };
+    const isTwice = (before + done) % checkInterval === checkInterval - 1;
+    const quickResult = done === 0 || isTwice ? undefined : quickRuns?.at(each.seed);
+    if (quickResult !== undefined && quickResult.valid !== false) {
+      tally.add(quickResult, spec.timeLimitMs);
+      continue;
+    }
+    const outcome = await attempt(each, measures ? measured : perform, isTwice, wanted?.isLimit === true);
+    if ('results' in outcome) tally.addWhole(each, outcome.results, outcome.overlaps);
+    if ('notStarted' in outcome) tally.addInconclusive(each, startUp, outcome.notStarted);
+    const broken = 'results' in outcome ? invariantViolationOf(outcome.results, wanted?.isLimit) : undefined;
+    const violation = wanted?.checker === 'invariants' ? broken : outcome.violation;
+    if (quickResult !== undefined && violation === undefined) quickRuns?.recordFalseAlarm();
+    if (violation === undefined || (wanted !== undefined && !isSameViolation(wanted, violation))) continue;
+    const shouldExtend = isShort && violation.checker === 'invariants' && extensions++ < extensionsMax;
+    const finding = (shouldExtend ? await extendUntilVisible(each, perform) : undefined) ?? { spec: each, violation };
+    const { checker, isVisible } = finding.violation;
+    if (!findings.has(checker)) findings.set(checker, finding);
+    // The first broken invariant is usually closer to the bug than the symptom that clients see.
+    if (broken !== undefined && (wanted === undefined || violation === broken) && 'results' in outcome) {
+      const early = { spec: each, violation: broken, brokenAtNs: outcome.results.brokenInvariants[0]?.time ?? 0 };
+      if (isShorter(early, findings.get(broken.checker))) findings.set(broken.checker, early);
+    }
+    isOver = isVisible || wanted !== undefined || checker === 'recovery';
+  }
+  return { runs: done, ...tally.sums(), findings: [...findings.values()] };
+}
+
+/**
+ * Extends a run to see whether an internal violation becomes visible to clients. This works because the longer run
+ * begins with the same steps. Returns undefined if clients still observe nothing.
+ */
+async function extendUntilVisible(spec: TestSpec, perform: Perform): Promise<Finding | undefined> {
+  const longer = { ...spec, timeLimitMs: spec.timeLimitMs + extraSteps };
+  const { violation } = await attempt(longer, perform, false, false);
+  return violation?.isVisible ? { spec: longer, violation } : undefined;
+}
+
+/** Whether a broken invariant is easier to shrink than another. The steps of a timed run cannot be removed at all. */
+export function isShorter(one: Finding, other: Finding | undefined): boolean {
+  if (other === undefined) return true;
+  if (one.brokenAtNs === undefined) return false;
+  const [isStepped, isOtherStepped] = [one, other].map(({ spec }) => spec.nemesis.includes('any-order'));
+  return isStepped === isOtherStepped ? one.brokenAtNs < (other.brokenAtNs ?? Number.POSITIVE_INFINITY) : isStepped!;
+}
+
+export function addInconclusiveRun(doubts: InconclusiveRun[], doubt: InconclusiveRun): void {
+  if (!doubts.some(({ kind, checker }) => kind === doubt.kind && checker === doubt.checker)) doubts.push(doubt);
+}
+
+const errorsMax = 20;
+
+export function addRunError(errors: RunError[], error: RunError): void {
+  if (errors.length < errorsMax && !errors.some((each) => kindOfError(each) === kindOfError(error))) errors.push(error);
+}
+
+/** No single run of a search has to cover everything, so `--strict` applies only to its errors. */
+function withoutCoverageCheck(results: Results): Results {
+  const { strict, ...checkers } = results.checkers;
+  if (strict === undefined) return results;
+  return { ...results, checkers, valid: worst(Object.values(checkers).map(({ valid }) => valid)) };
+}
+
+export class Tally {
+  readonly lines = new CoveredLines();
+  readonly #traits = new CoverageFeatures();
+  readonly #missedMarks = new Set<string>();
+  readonly #faults: Record<string, number> = {};
+  readonly #versions = new Set<string>();
+  #simulatedMs = 0;
+  #unknown = 0;
+  #limits = 0;
+  #validWhole = 0;
+  #unservedOps: readonly string[] = [];
+  readonly #doubts: InconclusiveRun[] = [];
+  readonly #errors: RunError[] = [];
+
+  addWhole(spec: TestSpec, given: Results, overlaps: Iterable<string> = []): void {
+    const results = withoutCoverageCheck(given);
+    for (const error of results.errorsWithoutFaults ?? []) addRunError(this.#errors, { ...error, spec });
+    this.add(results, results.simulatedMs);
+    for (const trait of overlaps) this.#traits.names.add(trait);
+    const { valid, expected, checkers, tested, servers = [], load } = results;
+    for (const { version } of servers) if (version !== null && load !== undefined) this.#versions.add(version);
+    if (spec.simulator !== undefined) for (const mark of tested?.marksNotReached ?? []) this.#missedMarks.add(mark);
+    const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
+    this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
+    if (valid === true) this.#validWhole++;
+    if (valid === true || (valid === false && expected !== 'limit')) return;
+    if (valid === false) this.#limits++;
+    const kind = valid === false ? 'limit' : 'unknown';
+    for (const [checker, verdict] of Object.entries(checkers)) {
+      if (verdict.valid === valid)
+        addInconclusiveRun(this.#doubts, { spec, kind, checker, reason: verdict.reason ?? '' });
+    }
+  }
+
+  isMostlyUnknown(runs: number): boolean {
+    return this.#unknown >= 2 && 2 * this.#unknown > runs;
+  }
+
+  addInconclusive(spec: TestSpec, checker: string, reason: string): void {
+    this.#unknown++;
+    addInconclusiveRun(this.#doubts, { spec, kind: 'unknown', checker, reason });
+  }
+
+  add(run: Pick<Results, 'valid' | 'marks' | 'nodeChanges' | 'faults'>, simulatedMs: number): void {
+    this.#simulatedMs += simulatedMs;
+    if (run.valid === 'unknown') this.#unknown++;
+    this.#traits.add(run);
+    for (const f in run.faults) this.#faults[f] = (this.#faults[f] ?? 0) + (run.faults[f] as number);
+  }
+
+  sums(): Omit<JobReport, 'runs' | 'findings'> {
+    return {
+      simulatedMs: this.#simulatedMs,
+      unknown: this.#unknown,
+      limits: this.#limits,
+      validWhole: this.#validWhole,
+      doubts: this.#doubts,
+      ...(this.#errors.length > 0 && { errors: this.#errors }),
+      ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),
+      traits: [...this.#traits.names],
+      faults: this.#faults,
+      missedMarks: [...this.#missedMarks],
+      lines: this.lines.coverage,
+      ...(this.#versions.size > 0 && { versions: [...this.#versions] }),
+    };
+  }
+}
+
+type Outcome =
+  | { readonly results: Results; readonly overlaps?: Iterable<string>; readonly violation: Violation | undefined }
+  | { readonly violation: Violation }
+  | { readonly notStarted: string; readonly violation?: undefined };
+
+async function attempt(spec: TestSpec, perform: Perform, isTwice: boolean, evenLimits: boolean): Promise<Outcome> {
+  try {
+    if (!isTwice) {
+      const overlaps = new Overlaps();
+      const results = await perform(spec, { ...discardingJournal, record: (op) => overlaps.record(op) });
+      return { results, overlaps: overlaps.traits, violation: violationOf(results, evenLimits) };
+    }
+    const [first, second]: [Op[], Op[]] = [[], []];
+    const results = await perform(spec, { ...discardingJournal, record: (op) => void first.push(op) });
+    await perform(spec, { ...discardingJournal, record: (op) => void second.push(op) });
+    return { results, violation: firstDifference(first, second, spec) ?? violationOf(results, evenLimits) };
+  } catch (error) {
+    if (!isNodeFailure(error) && !(error instanceof ProgramNotStarted)) throw error;
+    const reason = displayText(error.message.trim().replace(/\s*\n\s*/g, ' '));
+    if (error instanceof ProgramNotStarted) return { notStarted: reason };
+    return { violation: { checker: 'nodes', kind: 'threw', reason, isVisible: false } };
+  }
+}
+
+const digest = (): { readonly lines: number; readonly sha256: string } => ({ lines: 0, sha256: '' });
+
+/** Discards the history. The dummy digest saves hashing a run that is never stored. */
+const discardingJournal: Journal = { record() {}, log() {}, flush() {}, digest };

@@ -1,0 +1,123 @@
+/**
+ * A job of `explore`, `shrink`, or `replay` in real time: one run. It cannot be repeated exactly, so a finding carries the
+ * whole run.
+ */
+import { isDefinitionFailure } from '../../harness/diagnostics/failures.ts';
+import { isSaturated, timingCheckers } from '../../harness/load.ts';
+import type { Journal } from '../../harness/ports.ts';
+import type { Results } from '../../harness/results.ts';
+import type { RunOutcome } from '../../harness/run.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import { displayText } from '../../history/display.ts';
+import { encodeHistory } from '../../history/jsonl.ts';
+import { Overlaps, phraseOf, phrasePrefix } from './coverage-features.ts';
+import { type Finding, type Job, type JobReport, startUp, Tally } from './job.ts';
+import { withRecordedFaults } from './recorded-faults.ts';
+import { type Violation, violationOf } from './violation.ts';
+
+/** A finished run as plain JSON. */
+export interface Recording {
+  readonly results: Results;
+  /** The history as JSON Lines. */
+  readonly history: string;
+  readonly logs: readonly (readonly [node: string, time: number, text: string])[];
+}
+
+type Perform = (spec: TestSpec, journal: Journal) => Promise<RunOutcome>;
+
+/** The number of log phrases and error kinds that one run can contribute. */
+const featuresMax = 500;
+
+/** How often a failure that depends on speed is repeated if the machine was saturated. */
+const confirmationsMax = 2;
+
+/** Stands in for the checker of a run that began and then ended in an error, as when a state machine throws. */
+export const runError = 'error';
+
+/** Returns the violation of a run in real time, preferring one that does not depend on the machine's speed. */
+export function realViolationOf(results: Results, includeLimitations: boolean): Violation | undefined {
+  const checkers = Object.entries(results.checkers).filter(([name]) => !timingCheckers.has(name));
+  const certain = violationOf({ ...results, checkers: Object.fromEntries(checkers) }, includeLimitations);
+  return certain ?? violationOf(results, includeLimitations);
+}
+
+/**
+ * Runs a job. With `wanted`, known limitations count as violations. Without it, a violation that depends on speed counts on
+ * a saturated machine only if the same faults cause a violation again. An error makes the run inconclusive, unless it
+ * comes from the test's definition.
+ */
+export async function runRealJob({ spec, wanted }: Job, perform: Perform): Promise<JobReport> {
+  const tally = new Tally();
+  const report = (...findings: readonly Finding[]): JobReport => ({ runs: 1, ...tally.sums(), findings });
+  const run = await attempt(spec, perform, wanted !== undefined);
+  if ('doubts' in run) return run;
+  const { results, history, finding } = run;
+  tally.addWhole(spec, results, run.features);
+  if (finding === undefined) return report();
+  const { checker, reason } = finding.violation;
+  if (wanted !== undefined || !timingCheckers.has(checker) || !isSaturated(results.load)) return report(finding);
+  const same = withRecordedFaults(spec, history, results.nodeChanges);
+  for (let i = 0; i < confirmationsMax; i++) {
+    const again = await attempt(same, perform, false);
+    if ('doubts' in again || again.finding === undefined) continue;
+    return report(again.finding.violation.checker === checker ? finding : again.finding);
+  }
+  tally.addInconclusive(spec, checker, `${reason}; it did not recur in ${confirmationsMax} more runs`);
+  return report();
+}
+
+interface Attempt extends RunOutcome {
+  readonly features: readonly string[];
+  readonly finding?: Finding;
+}
+
+/** Performs one run. Returns a report if it ended without a verdict. */
+async function attempt(spec: TestSpec, perform: Perform, includeLimitations: boolean): Promise<Attempt | JobReport> {
+  let hasBegun = false;
+  const logs: [string, number, string][] = [];
+  const overlaps = new Overlaps();
+  const features = new Set<string>();
+  const note = (feature: string): unknown => features.size < featuresMax && features.add(feature);
+  const journal: Journal = {
+    record(op) {
+      hasBegun = true;
+      overlaps.record(op);
+      if (op.error !== undefined) note(`error ${op.f} ${op.type} ${JSON.stringify(op.error, withoutNumbers)}`);
+    },
+    log(node, time, text) {
+      logs.push([node, time, text]);
+      const phrase = time > 0 ? phraseOf(text) : undefined;
+      if (phrase !== undefined) note(phrasePrefix + phrase);
+    },
+    flush() {},
+  };
+  try {
+    const { results, history } = await perform(spec, journal);
+    const run = { results, history, features: [...overlaps.traits, ...features] };
+    const violation = realViolationOf(results, includeLimitations);
+    if (violation === undefined) return run;
+    const recording = { results, history: [...encodeHistory(history)].join(''), logs };
+    return { ...run, finding: { spec, violation, recording } };
+  } catch (error) {
+    if (!(error instanceof Error) || isDefinitionFailure(error)) throw error;
+    return failedJob(spec, error.message, hasBegun ? runError : startUp);
+  }
+}
+
+/** The report of a run that ended without a verdict. */
+export function failedJob(spec: TestSpec, reason: string, checker: string = runError): JobReport {
+  const tally = new Tally();
+  tally.addInconclusive(spec, checker, displayText(reason.trim().replace(/\s*\n\s*/g, ' ')));
+  return { runs: 1, ...tally.sums(), findings: [] };
+}
+
+/** Returns why a run ended without a verdict, or undefined if it has one. */
+export const failureOf = ({ doubts }: Pick<JobReport, 'doubts'>): string | undefined =>
+  doubts.find(({ checker }) => checker === startUp || checker === runError)?.reason;
+
+const withoutNumbers = (_: string, value: unknown): unknown =>
+  typeof value === 'object'
+    ? value
+    : String(value)
+        .replace(/\w*\d\w*/g, '#')
+        .slice(0, 60);

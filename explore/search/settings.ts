@@ -1,0 +1,333 @@
+/**
+ * Chooses random settings for each run of `explore`: cluster size, load, faults, and tuning parameters. This is swarm
+ * testing (Groce et al., ISSTA 2012). Settings that the user gave are never changed.
+ */
+import { beginsFault } from '../../harness/fault.ts';
+import type { Random } from '../../harness/random.ts';
+import type { Nemesis, Registry, Setting, Workload } from '../../harness/resolved-test.ts';
+import { nodeIdsOf, SpecError, type TestSpec } from '../../harness/spec.ts';
+import { operationsOf } from '../../harness/systems/container-system.ts';
+import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
+import type { TestedSystem } from '../../harness/systems/target-kind.ts';
+import { processesOf } from '../../harness/systems/validate-target.ts';
+import { versionOf } from '../../harness/systems/versions.ts';
+import { type Guarantee, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
+
+/** The settings that an exploration can choose from. */
+export interface SearchSpace {
+  /** The values of all settings that are not randomized. */
+  readonly base: TestSpec;
+  /** The names of the spec fields and options that the user gave. */
+  readonly fixed: ReadonlySet<string>;
+  readonly workloads: readonly string[];
+  /** The same workloads, grouped by their service. */
+  readonly services: readonly (readonly string[])[];
+  /** Whether the nodes report which of them are primaries. */
+  readonly hasPrimaries: boolean;
+  /** The numbers of nodes that the target supports, if it limits them. */
+  readonly sizes?: readonly number[] | undefined;
+  /** The nemeses under which all of the target's guarantees hold. */
+  readonly nemeses: readonly string[];
+  /** The subset of `nemeses` that `--nemesis all` includes. */
+  readonly defaultNemeses: readonly string[];
+  /** Whether the any-order simulator can be used. */
+  readonly anyOrder: boolean;
+  /** The possible durations of any-order runs, in milliseconds. */
+  readonly shortRunsMs: readonly number[];
+  readonly tuningParameters: readonly TuningParameter[];
+  /** The names of the target's triggers. */
+  readonly moments: readonly string[];
+  /** The names of the target's coverage points. */
+  readonly marks: readonly string[];
+}
+
+/** Faults that any server should survive, besides the default ones. A kill alone cannot reveal a missing fsync. */
+export const serverNemeses: ReadonlySet<string> = new Set([
+  'lose-unfsynced',
+  'torn-write',
+  'lost-response',
+  'reset',
+  'operation',
+]);
+
+/** Returns the search space: every workload and fault that the target tolerates and the simulator supports. */
+export function spaceOf(
+  base: TestSpec,
+  fixed: ReadonlySet<string>,
+  system: TestedSystem,
+  { workloads, nemeses }: Registry,
+  refuses: (nemesis: Nemesis) => boolean,
+): SearchSpace {
+  const { services } = system;
+  const stateMachine = system.kind === 'state-machine' ? system : undefined;
+  const moments = stateMachine?.moments ?? [];
+  const { promises } = versionOf(system, base, workloads.get(base.workload)?.service ?? '');
+  const isServerFault = ({ name }: Nemesis): boolean => system.kind !== 'state-machine' && serverNemeses.has(name);
+  const isTolerated = (nemesis: Nemesis): boolean => {
+    const begun = nemesis.faults.filter(beginsFault);
+    // A target that declares no guarantees is tested under the default faults.
+    if (promises.length === 0) return nemesis.usual === true || nemesis.alone === true || isServerFault(nemesis);
+    return promises.every(({ property, under }) => under === 'never' || !isKnownLimitation(promises, property, begun));
+  };
+  const processes =
+    system.kind === 'server' ? { processes: processesOf(system, base), operations: operationsOf(system, base) } : {};
+  const setting = {
+    spec: base,
+    nodeIds: nodeIdsOf(base),
+    moments,
+    ...(base.roles && { roles: base.roles }),
+    ...processes,
+  };
+  const sizes = system.kind === 'server' ? (system.sizes ?? (base.roles && [base.nodes])) : undefined;
+  const nodesMax =
+    fixed.has('nodes') || base.roles ? nodeIdsOf(base).length : Math.max(...(sizes ?? [Number.POSITIVE_INFINITY]));
+  const hasEnoughNodes = ({ nodesMin = 1 }: Nemesis): boolean => nodesMax >= nodesMin;
+  const tolerated = [...nemeses.values()].filter(
+    (nemesis) =>
+      (!nemesis.onRequest || isServerFault(nemesis)) &&
+      !refuses(nemesis) &&
+      hasEnoughNodes(nemesis) &&
+      isTolerated(nemesis) &&
+      appliesToTarget(nemesis, setting),
+  );
+  const offered = [...workloads.values()].filter(({ service }) => services.includes(service));
+  const checked = withGuarantees(offered, promises, setting);
+  return {
+    base,
+    fixed,
+    workloads: checked.map(({ name }) => name),
+    services: [...new Set(checked.map(({ service }) => service))].map((service) =>
+      checked.filter((each) => each.service === service).map(({ name }) => name),
+    ),
+    hasPrimaries: system.kind === 'server' ? system.status !== undefined : system.kind === 'state-machine',
+    nemeses: tolerated.filter(({ alone }) => !alone).map(({ name }) => name),
+    defaultNemeses: tolerated.filter(({ usual }) => usual).map(({ name }) => name),
+    anyOrder: tolerated.some(({ name }) => name === 'any-order'),
+    // Timed behaviour, such as lease expiry, needs longer runs. They stay cheap because most of the time passes without
+    // steps.
+    shortRunsMs: stateMachine?.trustsClocks ? [4000, 8000, 8000, 12_000] : [500, 1000, 1000, 2000],
+    tuningParameters: tuningParametersOf(system),
+    sizes,
+    marks: Object.keys(stateMachine?.marks ?? {}),
+    moments: moments.map(({ name }) => name),
+  };
+}
+
+/** Drops the workloads that check only properties the target never guarantees, unless that would leave none. */
+function withGuarantees(
+  workloads: readonly Workload[],
+  promises: readonly Guarantee[],
+  setting: Setting,
+): readonly Workload[] {
+  const never = new Set(promises.filter(({ under }) => under === 'never').map(({ property }) => property));
+  if (never.size === 0) return workloads;
+  const promised = workloads.filter((each) => each.create(setting).checkers.some(({ name }) => !never.has(name)));
+  return promised.length === 0 ? workloads : promised;
+}
+
+/** Whether the nemesis applies to the target. Some faults need a kind of node that few targets have. */
+function appliesToTarget(nemesis: Nemesis, setting: Setting): boolean {
+  try {
+    nemesis.create(setting);
+    return true;
+  } catch (error) {
+    if (error instanceof SpecError) return false;
+    throw error;
+  }
+}
+
+/**
+ * Chooses the settings of a timed run with up to a minute of load. Every run has several hundred ops and a similar
+ * number of faults. The fault interval ranges from so short that faults overlap to so long that the cluster settles
+ * during each.
+ */
+export function drawLongRun(random: Random, space: SearchSpace): TestSpec {
+  const nodes = drawNodes(random, space, [3, 3, 3, 3, 4, 5, 5]);
+  const { base, fixed } = space;
+  const drawnMs = random.pick([100, 200, 500, 1000, 1000, 2000, 2000, 5000, 10_000]);
+  const intervalMs = fixed.has('nemesisIntervalMs') ? base.nemesisIntervalMs : drawnMs;
+  const longEnoughMs = Math.min(60_000, Math.max(5000, intervalMs * random.pick([10, 20])));
+  const timeLimitMs = fixed.has('timeLimitMs') ? base.timeLimitMs : longEnoughMs;
+  const nemesisIntervalMs = Math.min(intervalMs, Math.ceil(timeLimitMs / 4));
+  return drawn(random, space, {
+    nodes,
+    concurrency: nodes * random.pick([1, 2, 2]),
+    rate: Math.round((random.pick([300, 600, 1200]) * 1000) / Math.min(60_000, Math.max(5000, timeLimitMs))),
+    timeLimitMs,
+    opTimeoutMs: random.pick([500, 1000, 5000]),
+    nemesisIntervalMs,
+    nemesis: withFailover(random, space, drawFaults(random, space)),
+  });
+}
+
+/** Adds a partition or a pause to half of the runs. Both leave a node with outdated beliefs, which most bugs need. */
+function withFailover(random: Random, { nemeses }: SearchSpace, chosen: readonly string[]): readonly string[] {
+  const added = random.pick(['partition', 'partition', 'pause']);
+  return random.chance(1, 2) && nemeses.includes(added) && !chosen.includes(added) ? [...chosen, added] : chosen;
+}
+
+/**
+ * Chooses the settings of an any-order run with hundreds of steps and dozens of ops. Its setup and teardown cost as
+ * much as a thousand steps. Several clients per node let even an isolated node make progress.
+ */
+export function drawShortRun(random: Random, space: SearchSpace): TestSpec {
+  const nodes = drawNodes(random, space, [3, 3, 3, 3, 3, 3, 2, 4, 5, 5]);
+  const timeLimitMs = random.pick(space.shortRunsMs);
+  const spec = drawn(random, space, {
+    nodes,
+    concurrency: nodes * random.pick([1, 2, 3, 4]),
+    rate: random.pick([20, 40, 80, 160]),
+    timeLimitMs,
+    opTimeoutMs: random.pick([200, 1000]),
+    nemesisIntervalMs: timeLimitMs / 4,
+    nemesis: ['any-order'],
+  });
+  // A stale read shows only if another client has written the same register. Small values would make the check slow.
+  const hasOneKey = spec.workload === 'register' && spec.options.values === undefined && random.chance(1, 2);
+  return hasOneKey ? { ...spec, options: { 'key-count': '1', ...spec.options } } : spec;
+}
+
+export function drawNodes(random: Random, { base, fixed, sizes }: SearchSpace, preferred: readonly number[]): number {
+  const supported = preferred.filter((size) => sizes?.includes(size) ?? true);
+  const drawn = random.pick(supported.length > 0 ? supported : (sizes as readonly number[]));
+  return fixed.has('nodes') ? base.nodes : drawn;
+}
+
+/**
+ * Chooses the nemeses of a run. Most runs get a few, often default ones, because no cluster state lasts when all faults
+ * are mixed. The other runs include each nemesis independently, and about one in ten has none.
+ */
+export function drawFaults(random: Random, { nemeses, defaultNemeses }: SearchSpace): readonly string[] {
+  const among = defaultNemeses.length > 0 && random.chance(1, 2) ? defaultNemeses : nemeses;
+  if (among.length === 0 || random.chance(1, 10)) return [];
+  const some = random.chance(1, 4) ? among.filter(() => random.chance(2, 5)) : [];
+  const chosen = some.length > 0 ? some : random.shuffle(among).slice(0, random.between(1, 3));
+  // A disk fault takes effect only when the node restarts.
+  const mayKill = among === nemeses && nemeses.includes('kill') && !chosen.includes('kill');
+  return mayKill && random.chance(1, 2) ? [...chosen, 'kill'] : chosen;
+}
+
+/** Gives half of a server's runs with power failures the disk model of XFS, which keeps less than the default. */
+export function withDiskModel(random: Random, spec: TestSpec): TestSpec {
+  const losesPower = spec.nemesis.some((name) => name === 'lose-unfsynced' || name === 'torn-write');
+  if (!losesPower || spec.options['disk-model'] !== undefined || random.chance(1, 2)) return spec;
+  return { ...spec, options: { ...spec.options, 'disk-model': 'xfs' } };
+}
+
+/** Maps each option that targets or times faults to the nemesis that reads it. */
+const nemesisByOption: Readonly<Record<string, string>> = {
+  partition: 'partition',
+  direction: 'partition',
+  kill: 'kill',
+  'lose-unfsynced': 'lose-unfsynced',
+  restart: 'kill',
+  pause: 'pause',
+  operation: 'operation',
+};
+
+/** Chooses triggers, one-way partitions, and restart storms. Each option is set in at least half of the runs. */
+function drawFaultOptions(random: Random, { moments, hasPrimaries }: SearchSpace): Readonly<Record<string, string>> {
+  // The fewer the selectors, the more faults wait for a trigger. One remains, because the triggers may never fire.
+  const among = (others: string): string => {
+    if (moments.length === 0) return others;
+    const triggers = random.chance(1, 2) ? moments : [random.pick(moments)];
+    return `${triggers},${random.pick(['one', 'primaries', others])}`;
+  };
+  const options = {
+    partition: random.chance(1, moments.length === 0 ? 2 : 3) ? 'primaries' : among('one,halves,primaries,swizzle'),
+    direction: 'random',
+    kill: among('one,primaries,all'),
+    restart: 'together,one-by-one,storm',
+    pause: among('one,primaries'),
+  };
+  const chosen = Object.entries(options).filter(() => random.chance(moments.length === 0 ? 2 : 3, 4));
+  if (hasPrimaries) return Object.fromEntries(chosen);
+  const others = chosen.map(([name, text]) => [name, text.replace(/,?primaries/, '')] as const);
+  return Object.fromEntries(others.filter(([, text]) => text !== ''));
+}
+
+/** Removes the options of nemeses that the spec does not use. */
+export function withoutUnusedOptions(spec: TestSpec): TestSpec {
+  const isUsed = (name: string): boolean => {
+    const nemesis = nemesisByOption[name];
+    return nemesis === undefined || spec.nemesis.includes(nemesis);
+  };
+  const options = Object.entries(spec.options).filter(([name]) => isUsed(name));
+  return { ...spec, options: Object.fromEntries(options) };
+}
+
+type Drawn = Pick<
+  TestSpec,
+  'nodes' | 'concurrency' | 'rate' | 'timeLimitMs' | 'opTimeoutMs' | 'nemesisIntervalMs' | 'nemesis'
+>;
+
+/** Returns the base spec with the random values applied to every field that is not fixed. */
+export function drawn(random: Random, space: SearchSpace, fields: Drawn): TestSpec {
+  const { base, fixed, workloads } = space;
+  const workload = random.chance(1, 2) ? base.workload : random.pick(workloads);
+  const own = drawOptions(random, space, fixed.has('workload') ? base.workload : workload);
+  const options = withGivenOptions({ ...own, ...drawFaultOptions(random, space) }, base.options);
+  const free = Object.entries({ workload, ...fields }).filter(([name]) => !fixed.has(name));
+  return withoutUnusedOptions({ ...base, ...Object.fromEntries(free), options });
+}
+
+/** The user's options take precedence. Target options are merged by name. */
+export function withGivenOptions(drawn: TestSpec['options'], options: TestSpec['options']): TestSpec['options'] {
+  const [given, low] = [options['target-option'], drawn['target-option']];
+  if (given === undefined || low === undefined) return { ...drawn, ...options };
+  const nameOf = (choice: string): string | undefined => choice.split('=')[0]?.trim();
+  const named = given.split(',').map(nameOf);
+  const others = low.split(',').filter((choice) => !named.includes(nameOf(choice)));
+  return { ...drawn, ...options, 'target-option': [given, ...others].join(',') };
+}
+
+/**
+ * Half of the runs lower the tuning parameters so that rare code paths, such as snapshots, run often. Half of those set
+ * every parameter very low. With `isEager`, both are more frequent, because short runs reach few paths otherwise.
+ */
+export function drawTuning(
+  random: Random,
+  parameters: readonly TuningParameter[],
+  isEager = false,
+): TestSpec['options'] {
+  const percent = isEager ? 65 : 50;
+  const isLow = random.chance(percent, 100);
+  const isLowest = isLow && random.chance(percent, 100);
+  const low = parameters.flatMap(({ name, min, default: highest }) => {
+    const value = Math.min(highest, Math.max(min, random.pick(isLowest ? [0, 0, 2] : [0, 1, 2, 4, 8, 16])));
+    return isLowest || (isLow && random.chance(2, 3)) ? [`${name}=${value}`] : [];
+  });
+  return low.length === 0 ? {} : { 'target-option': low.join(',') };
+}
+
+const transactional: ReadonlySet<string> = new Set(['list-append', 'rw-register']);
+
+/** Chooses workload and target options. */
+function drawOptions(
+  random: Random,
+  { tuningParameters, base }: SearchSpace,
+  workload: string,
+): Readonly<Record<string, string>> {
+  const tuning = drawTuning(random, tuningParameters, base.simulator === undefined);
+  return {
+    ...(workload === 'register' && random.chance(1, 8) ? { values: 'small' } : {}),
+    // Cached values matter only if a register is read more often than it is written.
+    ...(workload === 'register' && random.chance(1, 4) ? { reads: '80' } : {}),
+    // Transaction bugs need contention on a few keys.
+    ...(transactional.has(workload) && random.chance(1, 2) ? { 'key-count': `${random.between(1, 3)}` } : {}),
+    ...tuning,
+  };
+}
+
+const fieldGroups: readonly (readonly (keyof TestSpec)[])[] = [
+  ['nodes', 'concurrency'],
+  ['rate', 'timeLimitMs', 'opTimeoutMs', 'nemesisIntervalMs'],
+  ['nemesis'],
+  ['workload', 'options'],
+];
+
+/** Crossover: takes about two thirds of the settings from `like` and the rest from `other`. */
+export function crossover(random: Random, like: TestSpec, other: TestSpec): TestSpec {
+  const kept = fieldGroups.filter(() => random.chance(2, 3)).flat();
+  return withoutUnusedOptions({ ...other, ...Object.fromEntries(kept.map((field) => [field, like[field]])) });
+}

@@ -1,0 +1,83 @@
+/** Classifies the violation of a run, so that findings can be compared. */
+
+import type { Verdict } from '../../checkers/checker.ts';
+import type { Finding } from '../../checkers/properties/findings.ts';
+import type { RecoveryVerdict } from '../../checkers/properties/recovery.ts';
+import type { AssertionsVerdict } from '../../harness/assertions.ts';
+import { errorsChecker, kindOfError } from '../../harness/errors-without-faults.ts';
+import type { NodeExit } from '../../harness/ports.ts';
+import type { Results } from '../../harness/results.ts';
+
+/** A violation that `explore` found. */
+export interface Violation {
+  /** The name of the checker that reported it. */
+  readonly checker: string;
+  /** The anomaly or invariant. Empty if the checker does not distinguish kinds. */
+  readonly kind: string;
+  /** The checker's explanation. */
+  readonly reason: string;
+  /** Whether clients could observe it, as a wrong reply or as an outage. */
+  readonly isVisible: boolean;
+  /** Set if it is a known limitation of the target. Shrinking never turns a bug into a known limitation. */
+  readonly isLimit?: true;
+}
+
+/** The checkers that examine liveness or internal state. All others examine the replies that clients received. */
+const internalCheckers = new Set(['invariants', 'recovery', 'availability', 'nodes', 'convergence']);
+
+/** Whether the verdict says that clients went unserved for too long. */
+const isOutage = (checker: string, verdict: Verdict): boolean =>
+  checker === 'availability' ||
+  (checker === 'recovery' && ((verdict as Partial<RecoveryVerdict>).notRecovered ?? []).length > 0);
+
+/**
+ * Returns the violation of a run, preferring one that clients can observe. Returns undefined if there is none. Known
+ * limitations are ignored unless `includeLimitations` is set.
+ */
+export function violationOf(results: Results, includeLimitations = false): Violation | undefined {
+  const { valid, expected, checkers, brokenInvariants } = results;
+  if (valid !== false || (expected === 'limit' && !includeLimitations)) return strictErrorOf(results);
+  // A program fails `stats` if some kind of op never succeeded, as any program does in a short enough run.
+  const violated = Object.keys(checkers).filter((name) => checkers[name]?.valid === false && name !== 'stats');
+  const outage = violated.find((name) => isOutage(name, checkers[name] as Verdict));
+  const checker = violated.find((name) => !internalCheckers.has(name)) ?? outage ?? violated[0];
+  if (checker === undefined) return undefined;
+  const verdict = checkers[checker] as Verdict;
+  const { reason = '' } = verdict;
+  const kind = (checker === 'invariants' ? brokenInvariants[0]?.name : kindOf(verdict)) ?? '';
+  const isVisible = !internalCheckers.has(checker) || checker === outage;
+  return { checker, kind, reason, isVisible, ...(expected === 'limit' ? { isLimit: true } : {}) };
+}
+
+/** With `--strict`, an error without a fault makes a run unknown, but it is a finding of a search. */
+function strictErrorOf({ checkers, errorsWithoutFaults: [first] = [] }: Results): Violation | undefined {
+  const reason = checkers[errorsChecker]?.reason;
+  if (first === undefined || reason === undefined) return undefined;
+  return { checker: errorsChecker, kind: kindOfError(first), reason, isVisible: true };
+}
+
+/** Returns the first invariant that the run broke, even if clients observed a violation too. */
+export function invariantViolationOf(results: Results, includeLimitations = false): Violation | undefined {
+  const { invariants } = results.checkers;
+  return invariants && violationOf({ ...results, checkers: { invariants } }, includeLimitations);
+}
+
+/**
+ * Returns the same kind for one key as for several. Otherwise shrinking could never remove the last op on another key.
+ */
+function kindOf({ findings, results, exits, violated }: Verdict): string | undefined {
+  if (Array.isArray(violated)) return (violated as AssertionsVerdict['violated'])[0]?.message;
+  if (Array.isArray(exits)) return uncaughtErrorOf(exits[0]);
+  if (Array.isArray(findings)) return (findings as readonly Finding[])[0]?.kind;
+  const keys = Array.isArray(results) ? (results as readonly { readonly verdict?: Verdict }[]) : [];
+  const wrong = keys.find(({ verdict }) => verdict?.valid === false)?.verdict;
+  return wrong && kindOf(wrong);
+}
+
+/** Identifies a crash by the error that Node printed last, without the numbers in it. */
+const uncaughtErrorOf = ({ log }: NodeExit): string | undefined =>
+  log.findLast((line) => /^\w*Error\b/.test(line))?.replace(/\d+/g, '#');
+
+/** Whether two violations have the same checker and kind, and are equally visible to clients. Their ops and nodes may differ. */
+export const isSameViolation = (a: Violation, b: Violation | undefined): boolean =>
+  a.checker === b?.checker && a.kind === b.kind && a.isVisible === b.isVisible;

@@ -1,0 +1,109 @@
+/** Records a run as a schedule: the injected faults and the invoked ops, each with its time. */
+import type { Fault } from '../../harness/fault.ts';
+import type { Journal } from '../../harness/ports.ts';
+import { isTriggerName, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
+import { timedOpOf, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
+import { isAskStep, type TimedStep, writeTimedStep } from '../../harness/schedule/step-syntax.ts';
+import { nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
+import type { Op } from '../../history/op.ts';
+import { nsPerMs } from '../../history/time-units.ts';
+
+export interface RecordedSchedule {
+  readonly whole: ScheduleSpec;
+  /** The schedule without the ops and without the faults after the load, which a run generates again. */
+  readonly faultsOnly: ScheduleSpec;
+}
+
+/** More than the nanoseconds by which the lines of one instant are spread. */
+const triggerLeadNs = 200;
+
+export class ScheduleRecorder implements Journal {
+  readonly #nodeIds: readonly string[];
+  readonly #concurrency: number;
+  readonly #faults: TimedFault[] = [];
+  readonly #ops: string[] = [];
+  #steps: readonly TimedStep[] = [];
+  #isFaultOpen = false;
+  #lastInstant = -1;
+  /** The number of faults that were recorded before the heal. */
+  #underLoad: number | undefined;
+
+  constructor(spec: TestSpec) {
+    this.#nodeIds = nodeIdsOf(spec);
+    this.#concurrency = spec.concurrency;
+  }
+
+  record(op: Op): void {
+    if (op.process !== 'nemesis') {
+      if (op.type === 'invoke')
+        this.#ops.push(writeTimedOp({ ...timedOpOf(op, this.#concurrency), at: this.#timeOf(op) }));
+      return;
+    }
+    // Each fault has two lines in the history: its invocation and its completion.
+    this.#isFaultOpen = !this.#isFaultOpen;
+    if (op.f === 'phase' && op.value === 'heal') this.#underLoad ??= this.#faults.length;
+    if (op.f === 'phase' || op.f === 'settle') return;
+    if (this.#isFaultOpen) {
+      // Lines of one instant are nanoseconds apart. Round down, so that no message is delivered before any-order mode
+      // begins.
+      const at = op.f === 'any-order' ? Math.floor(op.time / nsPerMs) * nsPerMs : op.time;
+      this.#faults.push({ at, fault: op.value as unknown as Fault });
+      return;
+    }
+    const [trigger] = (op.value as { readonly moments?: readonly string[] } | null)?.moments ?? [];
+    if (trigger === undefined || !isTriggerName(trigger)) return;
+    // The node was stopped within a step, which no time can express. The entry must already wait when that step begins.
+    const { at, fault } = this.#faults.pop() as TimedFault;
+    this.#faults.push({ at: Math.max(this.#faults.at(-1)?.at ?? 0, at - triggerLeadNs), fault, trigger });
+  }
+
+  /**
+   * The lines of one instant are nanoseconds apart. Under any-order, such a delay would move the timers that the op sets
+   * behind steps that they preceded. Later ops of the instant keep it, because they may follow a reply to the first.
+   */
+  #timeOf({ time }: Op): number {
+    const instant = time - (time % 1000);
+    const isFirst = instant !== this.#lastInstant;
+    this.#lastInstant = instant;
+    return isFirst && this.#isInAnyOrder ? instant : time;
+  }
+
+  get #isInAnyOrder(): boolean {
+    return this.#faults.at(-1)?.fault.f === 'any-order';
+  }
+
+  steps(steps: readonly TimedStep[]): void {
+    this.#steps = steps;
+  }
+
+  log(): void {}
+
+  flush(): void {}
+
+  digest(): { readonly lines: number; readonly sha256: string } {
+    return { lines: 0, sha256: '' };
+  }
+
+  schedule(): RecordedSchedule {
+    const common = { file: 'schedule.yaml', options: [] };
+    const steps = this.#steps.map(writeTimedStep);
+    const lastStep = this.#steps.at(-1);
+    // If a node threw, the run has no heal. Without one, a schedule with ops would end at its last op.
+    const isOpen = lastStep !== undefined && this.#isInAnyOrder;
+    const end: readonly TimedFault[] = isOpen ? [{ at: lastStep.at + nsPerMs, fault: { f: 'in-order' } }] : [];
+    const faults = [...this.#faults, ...end].map((timed) => writeInjectedFault(timed, this.#nodeIds));
+    const underLoad = faults.slice(0, this.#underLoad ?? this.#faults.length);
+    if (steps.length === 0) {
+      return {
+        whole: { ...common, faults, ops: this.#ops },
+        faultsOnly: { ...common, faults: underLoad },
+      };
+    }
+    // With explicit ops, the `ask` steps that request the workload's next op are not needed.
+    const others = steps.filter((text) => !isAskStep(text));
+    return {
+      whole: { ...common, faults, ops: this.#ops, steps: others },
+      faultsOnly: { ...common, faults: underLoad, steps },
+    };
+  }
+}

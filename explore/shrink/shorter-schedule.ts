@@ -1,0 +1,39 @@
+/** Shrinks a schedule with explicit ops by dropping its end or its beginning. */
+import { secondsOf } from '../../harness/schedule/fault-syntax.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+
+/** The timestamp at the start of every fault, op, and step. */
+const timestampPattern = /^(?:at )?(\d+(?:\.\d+)?) ?s /;
+
+/** The time that nodes get to elect a leader before the first remaining entry. */
+const warmUpNs = 1e9;
+
+const timeOf = (text: string): number => Math.round(Number(timestampPattern.exec(text)?.[1]) * 1e9);
+
+/**
+ * Returns shorter candidates. Dropping the end leaves the run unchanged up to the cut. Dropping the beginning gives a
+ * different run, but a much cheaper one.
+ */
+export function shorterSchedules(spec: TestSpec): readonly TestSpec[] {
+  const { schedule } = spec;
+  if (schedule?.ops === undefined) return [];
+  const { faults, ops, steps } = schedule;
+  const times = [...faults, ...ops].map(timeOf).sort((a, b) => a - b);
+  const timesAt = (shares: readonly number[]): readonly number[] => [
+    ...new Set(shares.flatMap((share) => times[Math.floor(share * times.length)] ?? [])),
+  ];
+  const part = (kept: (texts: readonly string[]) => readonly string[]): TestSpec => ({
+    ...spec,
+    schedule: { ...schedule, faults: kept(faults), ops: kept(ops), ...(steps && { steps: kept(steps) }) },
+  });
+  const until = (ns: number): TestSpec => part((texts) => texts.filter((text) => timeOf(text) < ns));
+  const from = (ns: number): TestSpec =>
+    part((texts) =>
+      texts
+        .filter((text) => timeOf(text) >= ns)
+        .map((text) => text.replace(timestampPattern, `at ${secondsOf(timeOf(text) - ns + warmUpNs)} s `)),
+    );
+  // Steps refer to messages that earlier steps produced, so their beginning cannot be dropped.
+  const beginnings = steps === undefined ? timesAt([3 / 4, 1 / 2, 1 / 4, 0]).filter((ns) => ns >= 2 * warmUpNs) : [];
+  return [...timesAt([1 / 2, 3 / 4, 7 / 8]).map(until), ...beginnings.map(from)];
+}

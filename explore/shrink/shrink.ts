@@ -1,0 +1,375 @@
+/**
+ * Shrinks a failing run by removing faults, ops, clients, nodes, and time for as long as the violation remains. It uses
+ * delta debugging: it tries to remove halves, then quarters, and so on, until no single element can be removed (Zeller
+ * and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 2002).
+ *
+ * Removing part of a run changes its random latencies, so each candidate is tried with several seeds. Any-order runs
+ * have no latencies. Their steps are recorded and removed like faults and ops.
+ *
+ * Unless time runs out, the last pass has tried in vain to remove each entry, and to replace it with a milder one.
+ */
+import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
+import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
+import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
+import {
+  defaultNemesisIntervalMs,
+  defaultSpec,
+  nodeIdsOf,
+  type ScheduleSpec,
+  type TestSpec,
+} from '../../harness/spec.ts';
+import type { Finding } from '../search/job.ts';
+import { withoutUnusedOptions } from '../search/settings.ts';
+import type { RecordedSchedule } from './recorded-schedule.ts';
+import { shorterSchedules } from './shorter-schedule.ts';
+import {
+  kindsOfSteps,
+  milderEntries,
+  withMilderFaultStep,
+  withoutDuplicates,
+  withoutSteps,
+} from './simpler-schedule.ts';
+import { smallerClusters } from './smaller-cluster.ts';
+
+/**
+ * Runs each spec with up to `seeds` seeds. Returns, for each, the first run with the wanted violation, or undefined.
+ */
+export type Attempt = (specs: readonly TestSpec[], seeds: number) => Promise<readonly (Finding | undefined)[]>;
+
+export interface Shrinking {
+  readonly attempt: Attempt;
+  /** The number of specs to try in parallel. */
+  readonly width: number;
+  /** Records a run as a schedule. Returns undefined if it did not finish in time. */
+  record(spec: TestSpec): Promise<RecordedSchedule | undefined>;
+  /**
+   * Returns a workload that can check any subset of this workload's ops: the workload itself, or another one of the
+   * same service with `judgesAnyOps`. Violations such as broken invariants and outages do not depend on the choice.
+   */
+  workloadOfGivenOps(workload: string): string | undefined;
+  /** Whether shrinking must stop and return its best result so far. */
+  isOver(): boolean;
+}
+
+const lists = ['ops', 'faults', 'steps'] as const;
+type List = (typeof lists)[number];
+
+/** With about this many chunks, each is large enough to be worth several seeds. */
+const fewParts = 8;
+const seedsTried = 6;
+/** The default op timeout. */
+const defaultOpTimeoutMs = 5000;
+/** Explicit steps leave almost nothing to chance, so one seed is enough. */
+const seedsFor = ({ schedule }: TestSpec): number => (schedule?.steps === undefined ? seedsTried : 1);
+/** Any change reshuffles an any-order run that has no recorded steps, so the violation has to be found again. */
+const seedsTriedAnyOrder = 300;
+/** Without a schedule, no fault can be removed, so finding one is worth many seeds. */
+const seedsToSchedule = 40;
+const seedsAtOnce = 20;
+const cachedFailuresMax = 500;
+
+/** Caches failed candidates, because later passes try them again. */
+function cachingFailures(attempt: Attempt): Attempt {
+  const failed = new Set<string>();
+  return async (specs, seeds) => {
+    const nameOf = (spec: TestSpec): string => `${seeds} ${JSON.stringify(spec)}`;
+    const fresh = specs.filter((spec) => !failed.has(nameOf(spec)));
+    const found = await attempt(fresh, seeds);
+    // After a success, all candidates derive from the smaller run and the cache is stale.
+    if (found.some((each) => each !== undefined) || failed.size > cachedFailuresMax) failed.clear();
+    else for (const spec of fresh) failed.add(nameOf(spec));
+    return specs.map((spec) => found[fresh.indexOf(spec)]);
+  };
+}
+
+export async function shrink(finding: Finding, given: Shrinking): Promise<Finding> {
+  const shrinking = { ...given, attempt: cachingFailures(given.attempt) };
+  const { spec, violation } = finding;
+  // No seed reproduces a nondeterministic run.
+  if (violation.checker === 'determinism') return finding;
+  const isAnyOrder = spec.nemesis.includes('any-order');
+  const recorded = await shrinking.record(spec);
+  if (recorded === undefined) return finding;
+  const { whole, faultsOnly } = recorded;
+  const options = withoutUnusedOptions({ ...spec, nemesis: [] });
+  const workload = shrinking.workloadOfGivenOps(spec.workload);
+  const schedules = [
+    ...(workload === undefined ? [] : [{ ...options, workload, schedule: whole }]),
+    { ...options, schedule: faultsOnly },
+  ];
+  // A schedule may heal its faults in another order than the nemeses did, so it may need another seed.
+  const repeated =
+    (await firstOf(schedules, { ...shrinking, isOver: () => false }, 1)) ??
+    (await firstOf(schedules, shrinking, seedsToSchedule));
+  if (isAnyOrder && repeated === undefined) {
+    return shrinkToFixpoint(finding, smallerShortRuns, shrinking, seedsTriedAnyOrder);
+  }
+  let smallest = repeated ?? finding;
+  // The heal delivers everything that is in flight, so it could replace most steps, and would bury the cause in noise.
+  const beforeHeal: Shrinking = {
+    ...shrinking,
+    attempt: async (specs, seeds) =>
+      (await shrinking.attempt(specs, seeds)).map((found) => (found && breaksBeforeHeal(found) ? found : undefined)),
+  };
+  while (breaksBeforeHeal(smallest)) {
+    smallest = await minimize(smallest, beforeHeal);
+    if (shrinking.isOver()) return smallest;
+    // A fault is needed only if the violation disappears altogether without it.
+    const milder = await firstOf(withMilderFaultStep(smallest.spec), shrinking, 1);
+    if (milder === undefined) return smallest;
+    smallest = milder;
+  }
+  return minimize(smallest, shrinking);
+}
+
+/** Whether an invariant broke while a schedule's steps were still in control. */
+function breaksBeforeHeal({ spec, brokenAtNs }: Finding): boolean {
+  const heal = spec.schedule?.faults.find((text) => text.endsWith(' in-order'));
+  return heal !== undefined && brokenAtNs !== undefined && !isBefore(heal, (brokenAtNs + 1) / 1e6, spec);
+}
+
+/** Shrinks a schedule until no candidate keeps the violation. */
+async function minimize(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  let smallest = finding;
+  // Remove large chunks of every list before small chunks of any, because that makes all later attempts faster.
+  for (const partsMax of [fewParts, Number.POSITIVE_INFINITY]) {
+    const isFine = partsMax > fewParts;
+    for (let before: Finding | undefined; before !== smallest && !shrinking.isOver(); ) {
+      before = smallest;
+      smallest = await shrinkToFixpoint(smallest, shorterSchedules, shrinking);
+      smallest = await shrinkToFixpoint(smallest, smallerRuns, shrinking);
+      if (isFine) smallest = await removeKindsOfSteps(smallest, shrinking);
+      for (const list of lists) smallest = await removeChunks(list, partsMax, smallest, shrinking);
+      smallest = await asPerformed(smallest, shrinking);
+      if (isFine) smallest = await shrinkToFixpoint(smallest, withoutDuplicates, shrinking);
+      if (isFine) for (const list of lists) smallest = await makeMilder(list, smallest, shrinking);
+      smallest = await shrinkToFixpoint(smallest, smallerClusters, shrinking);
+    }
+  }
+  return smallest;
+}
+
+/** Repeatedly takes the first smaller spec that still has the violation, until there is none. */
+async function shrinkToFixpoint(
+  finding: Finding,
+  smaller: (spec: TestSpec) => readonly TestSpec[],
+  shrinking: Shrinking,
+  seeds = seedsFor(finding.spec),
+): Promise<Finding> {
+  let smallest = finding;
+  // Listing the candidates of a long schedule takes time too.
+  while (!shrinking.isOver()) {
+    const found = await firstOf(smaller(smallest.spec), shrinking, seeds);
+    if (found === undefined) break;
+    smallest = found;
+  }
+  return smallest;
+}
+
+/** Tries `width` specs at a time and returns the first success in list order. */
+async function firstOf(specs: readonly TestSpec[], shrinking: Shrinking, seeds: number): Promise<Finding | undefined> {
+  for (let i = 0; i < specs.length && !shrinking.isOver(); i += shrinking.width) {
+    const first = await firstAmong(specs.slice(i, i + shrinking.width), shrinking, seeds);
+    if (first !== undefined) return first;
+  }
+  return undefined;
+}
+
+/** Tries the seeds in batches and checks the deadline between them. Batching does not change which spec wins. */
+async function firstAmong(
+  specs: readonly TestSpec[],
+  shrinking: Shrinking,
+  seeds: number,
+): Promise<Finding | undefined> {
+  let before = specs;
+  let first: Finding | undefined;
+  for (let tried = 0; tried < seeds && before.length > 0 && !shrinking.isOver(); tried += seedsAtOnce) {
+    const further = before.map((spec) => ({ ...spec, seed: spec.seed + tried }));
+    const found = await shrinking.attempt(further, Math.min(seedsAtOnce, seeds - tried));
+    const place = found.findIndex((each) => each !== undefined);
+    if (place < 0) continue;
+    first = found[place];
+    before = before.slice(0, place);
+  }
+  return first;
+}
+
+/** Tries to remove each kind of step once. */
+async function removeKindsOfSteps(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  let smallest = finding;
+  for (const kind of kindsOfSteps(finding.spec)) {
+    if (shrinking.isOver()) break;
+    smallest = (await firstOf([withoutSteps(kind, smallest.spec)], shrinking, 1)) ?? smallest;
+  }
+  return smallest;
+}
+
+/** Replaces each entry of one list with its mildest form that keeps the violation. */
+async function makeMilder(list: List, finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  let smallest = finding;
+  for (let i = 0; i < itemsOf(smallest.spec, list).length && !shrinking.isOver(); i++) {
+    const milder = (spec: TestSpec): readonly TestSpec[] => {
+      const items = itemsOf(spec, list);
+      return milderEntries(list, items[i] as string, spec).map((text) => withList(spec, list, items.with(i, text)));
+    };
+    smallest = await shrinkToFixpoint(smallest, milder, shrinking);
+  }
+  return smallest;
+}
+
+/**
+ * Replaces the steps and ops with those that the run performs. This removes all steps whose message is no longer sent at
+ * once, and updates the ops that the workload adapts.
+ */
+async function asPerformed(finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  const { spec } = finding;
+  const { schedule } = spec;
+  if (schedule === undefined || (schedule.ops ?? schedule.steps) === undefined || shrinking.isOver()) return finding;
+  const performed = (await shrinking.record(spec))?.[schedule.ops === undefined ? 'faultsOnly' : 'whole'];
+  let smallest = finding;
+  const untimed = (texts: readonly string[]): string => `${texts.map((text) => text.replace(/^at \S+/, '')).sort()}`;
+  for (const list of ['steps', 'ops'] as const) {
+    const [before, after] = [schedule[list], performed?.[list]];
+    if (before === undefined || after === undefined || after.length > before.length) continue;
+    if (list === 'steps' ? after.length === before.length : untimed(after) === untimed(before)) continue;
+    smallest = (await firstOf([withList(smallest.spec, list, after)], shrinking, 1)) ?? smallest;
+  }
+  return smallest;
+}
+
+/** Removes chunks from one list of the schedule, large chunks first. */
+async function removeChunks(list: List, partsMax: number, finding: Finding, shrinking: Shrinking): Promise<Finding> {
+  let smallest = finding;
+  let size = Math.ceil(itemsOf(smallest.spec, list).length / 2);
+  for (let end = itemsOf(smallest.spec, list).length; size >= 1 && !shrinking.isOver(); ) {
+    // Work backwards, so that entries after the violation are removed first.
+    const items = itemsOf(smallest.spec, list);
+    const parts = items.length / size;
+    if (parts > partsMax) break;
+    const cuts: TestSpec[] = [];
+    for (let to = end; to > 0 && cuts.length < shrinking.width; to -= size) {
+      cuts.push(withList(smallest.spec, list, items.toSpliced(Math.max(0, to - size), Math.min(size, to))));
+    }
+    const found = await shrinking.attempt(cuts, parts > 2 * fewParts ? 1 : seedsFor(smallest.spec));
+    const first = found.findIndex((each) => each !== undefined);
+    if (first >= 0) {
+      smallest = found[first] as Finding;
+      end -= (first + 1) * size;
+    } else end -= cuts.length * size;
+    if (end > 0) continue;
+    end = itemsOf(smallest.spec, list).length;
+    if (size === 1) break;
+    size = Math.min(Math.ceil(size / 2), Math.max(1, Math.ceil(end / 2)));
+  }
+  return smallest;
+}
+
+const itemsOf = ({ schedule }: TestSpec, list: List): readonly string[] => schedule?.[list] ?? [];
+
+function withList(spec: TestSpec, list: List, items: readonly string[]): TestSpec {
+  return { ...spec, schedule: { ...(spec.schedule as ScheduleSpec), [list]: items } };
+}
+
+/** Returns candidates with less time, less load, or fewer options. */
+function smallerRuns(spec: TestSpec): readonly TestSpec[] {
+  const { timeLimitMs, opTimeoutMs, rate, concurrency, nodes, schedule } = spec;
+  if (schedule?.ops !== undefined) return [...smallerSchedules(spec, schedule.ops), ...withoutOptions(spec)];
+  const shorter = (ms: number): TestSpec => ({
+    ...spec,
+    timeLimitMs: ms,
+    nemesisIntervalMs: Math.min(spec.nemesisIntervalMs, defaultNemesisIntervalMs(ms)),
+    ...(schedule === undefined
+      ? {}
+      : { schedule: { ...schedule, faults: schedule.faults.filter((text) => isBefore(text, ms, spec)) } }),
+  });
+  // The rate must allow at least one op.
+  const slower = roundedUp(Math.max(rate / 2, 1000 / timeLimitMs));
+  // Also round a rate that the user gave with more digits.
+  const rounded = Number.isInteger(rate) ? [] : [roundedUp(rate), Number(rate.toPrecision(2))];
+  const rates = [...new Set([...(slower < rate ? [slower] : []), ...rounded])].filter((each) => each !== rate);
+  return [
+    ...(timeLimitMs > 100 ? [shorter(roundedUp(timeLimitMs / 2)), shorter(roundedUp(timeLimitMs * 0.8))] : []),
+    ...rates.map((each) => ({ ...spec, rate: each })),
+    // Clients retry until the cluster recovers, so fewer clients and longer timeouts both mean fewer ops.
+    ...(concurrency > nodes ? [{ ...spec, concurrency: nodes }] : []),
+    ...(concurrency > 1
+      ? [
+          { ...spec, concurrency: 1 },
+          { ...spec, concurrency: concurrency - 1 },
+        ]
+      : []),
+    ...(opTimeoutMs < defaultOpTimeoutMs ? [{ ...spec, opTimeoutMs: defaultOpTimeoutMs }] : []),
+    ...withoutOptions(spec),
+  ];
+}
+
+/** Rounds up to two significant digits, because people read and type these numbers. */
+function roundedUp(number: number): number {
+  const nearest = Number(number.toPrecision(2));
+  const [digits, exponent] = nearest.toExponential(1).replace('.', '').split('e');
+  return nearest >= number ? nearest : Number(`${Number(digits) + 1}e${Number(exponent) - 1}`);
+}
+
+/** Returns candidates with the ops of only half of the keys, or without the faults and steps after the last op. */
+function smallerSchedules(spec: TestSpec, ops: readonly string[]): readonly TestSpec[] {
+  const schedule = spec.schedule as ScheduleSpec;
+  const timed = ops.map((text) => ({ text, op: readTimedOp(text, spec.concurrency) }));
+  const keys = [...new Set(timed.map(({ op }) => JSON.stringify(op.key)))];
+  const half = Math.ceil(keys.length / 2);
+  const opsOnHalf = [keys.slice(half), keys.slice(0, half)].map((some) => {
+    const kept = new Set(some);
+    return timed.filter(({ op }) => kept.has(JSON.stringify(op.key))).map(({ text }) => text);
+  });
+  const lastMs = Math.max(0, ...timed.map(({ op }) => op.at / 1e6));
+  const faults = schedule.faults.filter((text) => isBefore(text, lastMs, spec));
+  const steps = schedule.steps ?? [];
+  const stepsBefore = steps.filter((text) => readTimedStep(text, nodeIdsOf(spec)).at <= lastMs * 1e6);
+  // These settings have no effect if the ops are explicit, so reset them to their defaults.
+  const { rate, timeLimitMs, nemesisIntervalMs } = defaultSpec(spec.target, spec.workload, spec.seed, spec.nodes);
+  const isDefault = spec.rate === rate && spec.timeLimitMs === timeLimitMs;
+  return [
+    ...(keys.length > 1 ? opsOnHalf.map((some) => withList(spec, 'ops', some)) : []),
+    ...(faults.length < schedule.faults.length ? [withList(spec, 'faults', faults)] : []),
+    ...(stepsBefore.length < steps.length ? [withList(spec, 'steps', stepsBefore)] : []),
+    ...(isDefault ? [] : [{ ...spec, rate, timeLimitMs, nemesisIntervalMs }]),
+  ];
+}
+
+const isBefore = (text: string, ms: number, spec: TestSpec): boolean =>
+  readTimedFault(text, nodeIdsOf(spec), spec.roles).at < ms * 1e6;
+
+/** Without these options, a run could fail for behaviour that the user has allowed. */
+const allowances = new Set(['consistency-models', 'settle', 'settle-timeout']);
+
+/** Without these options, a run would test another release. */
+const releases = new Set(['program-dir', 'image', 'dockerfile']);
+
+const withoutOptions = (spec: TestSpec): readonly TestSpec[] =>
+  Object.keys(spec.options)
+    .filter((name) => !allowances.has(name) && !releases.has(name))
+    .map((name) => {
+      const { [name]: _, ...options } = spec.options;
+      return { ...spec, options };
+    });
+
+/** Returns any-order candidates with fewer nodes, clients, ops, or steps. */
+function smallerShortRuns(spec: TestSpec): readonly TestSpec[] {
+  const { nodes, concurrency, rate, timeLimitMs } = spec;
+  const ops = Math.round((rate * timeLimitMs) / 1000);
+  const withOps = (count: number, ms: number): TestSpec => ({
+    ...spec,
+    timeLimitMs: ms,
+    nemesisIntervalMs: ms / 4,
+    rate: Math.max(1, Math.round((count * 1000) / ms)),
+  });
+  return [
+    ...(nodes > 3 ? [{ ...spec, nodes: 3, concurrency: Math.min(3, concurrency) }] : []),
+    ...(ops > 2 ? [withOps(Math.ceil(ops / 2), timeLimitMs)] : []),
+    ...(timeLimitMs > 20
+      ? [withOps(ops, roundedUp(Math.ceil(timeLimitMs / 2))), withOps(ops, roundedUp(Math.ceil(timeLimitMs * 0.8)))]
+      : []),
+    ...(ops > 2 ? [withOps(ops - 1, timeLimitMs)] : []),
+    ...(concurrency > 2 ? [{ ...spec, concurrency: concurrency - 1 }] : []),
+    ...withoutOptions(spec),
+  ];
+}

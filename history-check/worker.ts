@@ -1,0 +1,30 @@
+/** The worker thread for parallel.ts. Receives the calls on an object and replies whether they are linearizable. */
+import { parentPort } from 'node:worker_threads';
+import { checkBySearch, type ObjectResult } from '../checkers/linearizable/check-object.ts';
+import { Search } from '../checkers/linearizable/search.ts';
+import { createModel } from '../checkers/models/index.ts';
+import type { WorkerReply } from '../harness/worker-pool.ts';
+import { unpackCalls, unpackOptions } from './packed-calls.ts';
+import type { CheckAnswer, CheckJob } from './parallel.ts';
+
+const port = parentPort;
+if (port === null) throw new Error('history-check/worker.ts must run as a worker thread');
+const search = new Search();
+
+function answer({ model, options, calls, budget }: CheckJob): WorkerReply<CheckAnswer> {
+  try {
+    // Drop `order`, because functions cannot be sent between threads.
+    const { order, ...judged }: ObjectResult = checkBySearch(
+      search,
+      createModel(model, unpackOptions(options))!,
+      unpackCalls(calls),
+      budget,
+    );
+    return { answer: judged };
+  } catch (error) {
+    const { name, message } = error instanceof Error ? error : new Error(String(error));
+    return { error: { name, message } };
+  }
+}
+
+port.on('message', (job: CheckJob) => port.postMessage(answer(job)));

@@ -1,0 +1,39 @@
+/** Builds and pulls the images of a stack. */
+
+import { unlessAborted } from '../../interruption.ts';
+import { dockerRequest } from '../docker/engine.ts';
+import { ensureImageOf } from '../docker/image-sources.ts';
+import { announced, exists } from '../docker/images.ts';
+import { runCompose } from './command.ts';
+import { buildProjectOf, imageOf } from './run-project.ts';
+import type { StackOptions } from './running-stack.ts';
+import type { Stack } from './stack.ts';
+
+/** Returns the TCP ports that each service's image exposes. */
+export async function prepareImages(
+  { compose, folder, project, containers }: Stack,
+  { docker, labels, announce }: Pick<StackOptions, 'docker' | 'labels' | 'announce'>,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, readonly number[]>> {
+  const built = Object.keys(project.services).filter((name) => project.services[name]!.build !== undefined);
+  if (built.length > 0) {
+    const building = runCompose(compose, { folder, project: buildProjectOf(project, labels) }, ['build'], signal);
+    await announced(announce, `building the images of ${built.join(', ')}`, building);
+  }
+  const ports = new Map<string, readonly number[]>();
+  for (const name of new Set(containers.map(({ name }) => name))) {
+    const image = imageOf(project, name, labels);
+    // Compose pulls an image for another platform when it creates the container.
+    if (project.services[name]!.platform !== undefined && !(await exists(docker, image))) continue;
+    await unlessAborted(ensureImageOf(docker, { image }, announce), signal);
+    ports.set(name, await exposedPortsOf(docker, image));
+  }
+  return ports;
+}
+
+/** Returns the TCP ports of a local image in ascending order. Throws a DockerFailed if the image is missing. */
+export async function exposedPortsOf(docker: StackOptions['docker'], image: string): Promise<readonly number[]> {
+  const { Config } = await dockerRequest(`inspect the image ${image}`, docker.getImage(image).inspect());
+  const exposed = Object.keys(Config?.ExposedPorts ?? {}).filter((port) => !/\/(?!tcp)/.test(port));
+  return exposed.map((port) => Number.parseInt(port, 10)).sort((a, b) => a - b);
+}

@@ -1,0 +1,207 @@
+/** Resolves a stack's Compose files into containers, nodes, and ports. */
+import { statSync } from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { unknownName } from '../../../harness/diagnostics/did-you-mean.ts';
+import { SpecError } from '../../../harness/spec.ts';
+import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { StackSettings, Variables } from '../../../harness/systems/stack.ts';
+import { isPort } from '../../../harness/systems/validate-target.ts';
+import { obstaclesToCopying, rootsToCopy } from './bind-mounts.ts';
+import { type Compose, configOf, findCompose, readProject } from './command.ts';
+import { hazardsOf } from './hazards.ts';
+import { declaredPorts, type Project, type Service, serviceIn } from './project.ts';
+import { registerSecretsOf } from './stack-secrets.ts';
+import { readVariables } from './variables.ts';
+
+/** One replica of a service. */
+export interface StackContainer {
+  /** The service's name, followed by the replica's number if there are several: `db`, `app-1`, `app-2`. */
+  readonly id: string;
+  readonly name: string;
+  readonly service: Service;
+  /** False for a one-shot service that others wait for, and for a sidecar in another service's namespaces. */
+  readonly isNode: boolean;
+  /** Whether clients call the service. */
+  readonly isCalled: boolean;
+  /** The ports that clients call, the main one first. If the files declare none, `withImagePorts` adds them. */
+  readonly ports: readonly number[];
+}
+
+export interface Stack {
+  readonly compose: Compose;
+  /** The project's directory. */
+  readonly folder: string;
+  readonly project: Project;
+  readonly variables: Variables;
+  /** The services that clients call come first. */
+  readonly containers: readonly StackContainer[];
+  /** The sources of bind mounts that each run copies. */
+  readonly copied: readonly string[];
+  readonly allowsNetwork: boolean;
+}
+
+export type StackSystem = ContainerSystem & { readonly resolved: Stack };
+
+const nodesMax = 99;
+
+/** Resolves the files with Compose. Throws a SpecError if they are missing or invalid. */
+export async function readStack(
+  settings: StackSettings,
+): Promise<Pick<Stack, 'compose' | 'folder' | 'project' | 'variables'>> {
+  const paths = [settings.compose].flat();
+  const missing = paths.find((path) => statSync(path, { throwIfNoEntry: false }) === undefined);
+  if (missing !== undefined) throw new SpecError(`cannot find the Compose file ${missing}`, { code: 'file-access' });
+  const files = paths.length === 1 && statSync(paths[0]!).isDirectory() ? [] : paths.map((path) => resolve(path));
+  const folder = files.length === 0 ? resolve(paths[0]!) : dirname(files[0]!);
+  const compose = await findCompose();
+  const config = configOf(compose, folder, files, [settings.profile ?? []].flat());
+  const [project, variables] = await Promise.all([readProject(config), readVariables(config)]);
+  registerSecretsOf(project, variables);
+  return { compose, folder, project, variables };
+}
+
+/**
+ * Reads the files and lists the containers. Throws a SpecError that lists everything that prevents a run.
+ *
+ * @param replicas replaces the number of replicas of the first service
+ */
+export async function resolveStack(settings: StackSettings, replicas?: number): Promise<Stack> {
+  const paths = [settings.compose].flat();
+  const read = await readStack(settings);
+  const { project } = read;
+  const problems = [...hazardsOf(project)];
+  const copied = rootsToCopy(project);
+  // A refused mount, such as /, could take long to measure.
+  if (!problems.some((problem) => problem.includes(' mounts /'))) problems.push(...obstaclesToCopying(copied));
+  const isRefused = problems.length > 0;
+  const containers = containersOf(project, [settings.service ?? []].flat(), replicas, problems);
+  if (problems.length === 0) {
+    return { ...read, containers, copied, allowsNetwork: settings.allowNetwork === true };
+  }
+  const advice = isRefused
+    ? `\nA test must not reach your data or your machine. Override these settings in a second file: --compose ${paths.join(',')},test.yml`
+    : '';
+  throw new SpecError(`cannot test ${paths.join(', ')}:\n${problems.map((each) => `- ${each}`).join('\n')}${advice}`, {
+    code: isRefused ? 'unsupported' : 'invalid-value',
+  });
+}
+
+/** Lists the containers, and appends what is wrong with the selection of services to `problems`. */
+export function containersOf(
+  { services }: Project,
+  called: readonly string[],
+  replicas: number | undefined,
+  problems: string[],
+): readonly StackContainer[] {
+  const awaited = Object.values(services)
+    .flatMap(({ depends_on = {} }) => Object.entries(depends_on))
+    .flatMap(([name, { condition }]) => (condition === 'service_completed_successfully' ? name : []));
+  const isNode = (name: string): boolean =>
+    !awaited.includes(name) &&
+    (['network_mode', 'pid', 'ipc'] as const).every((field) => serviceIn(services[name]![field]) === undefined);
+  const countOf = ({ scale, deploy }: Service): number => deploy?.replicas ?? scale ?? 1;
+  const nodes = Object.keys(services).filter((name) => isNode(name) && countOf(services[name]!) > 0);
+  const ports = new Map<string, readonly number[]>();
+  for (const text of called) {
+    const [name = '', port] = text.split(/:(.*)/);
+    if (!nodes.includes(name)) {
+      problems.push(
+        Object.hasOwn(services, name)
+          ? `clients cannot call ${name}, which runs once, has no replicas, or shares a namespace with another service`
+          : unknownName('service', name, nodes),
+      );
+      continue;
+    }
+    const all = new Set([...(port === undefined ? [] : [Number(port)]), ...declaredPorts(services[name]!)]);
+    if (port !== undefined && !isPort(Number(port))) problems.push(`the port in ${text} must be from 1 to 65535`);
+    else ports.set(name, [...all]);
+  }
+  const containers = [...new Set([...ports.keys(), ...nodes, ...Object.keys(services)])].flatMap((name, index) => {
+    const service = services[name]!;
+    const count = (index === 0 ? replicas : undefined) ?? countOf(service);
+    return Array.from({ length: Math.min(count, nodesMax + 1) }, (_, i) => ({
+      id: count === 1 ? name : `${name}-${i + 1}`,
+      name,
+      service,
+      isNode: isNode(name),
+      isCalled: ports.has(name),
+      ports: ports.get(name) ?? [],
+    }));
+  });
+  const twice = containers.find(({ id }, index) => containers.findIndex((other) => other.id === id) !== index);
+  if (twice !== undefined) problems.push(`${twice.id} is the name of both a service and a replica: rename the service`);
+  if (nodes.length === 0) problems.push('the stack has no service that keeps running: enable one with --profile');
+  if (containers.length > nodesMax) problems.push(`the stack has more than ${nodesMax} containers`);
+  return containers;
+}
+
+/**
+ * Gives each service that clients call, and that declares no port, the ports that its image exposes. Throws a SpecError
+ * if there are none.
+ */
+export function withImagePorts(stack: Stack, exposed: ReadonlyMap<string, readonly number[]>): Stack {
+  const containers = stack.containers.map((container) => {
+    const { name, isCalled } = container;
+    if (!isCalled || container.ports.length > 0) return container;
+    const ports = exposed.get(name) ?? [];
+    if (ports.length > 0) return { ...container, ports };
+    throw new SpecError(`neither the service ${name} nor its image declares a port: name one, as in ${name}:8080`, {
+      code: 'invalid-value',
+    });
+  });
+  return { ...stack, containers };
+}
+
+/** Adds a resolved stack's nodes and ports to its target. Each service is a role. */
+export function withResolvedStack(system: ContainerSystem, stack: Stack): StackSystem {
+  const nodes = stack.containers.filter(({ isNode }) => isNode);
+  const portsOf = (id: string): readonly number[] => nodes.find((node) => node.id === id)?.ports ?? [];
+  const clientPorts = [...new Set(nodes.flatMap(({ ports }) => ports))];
+  const services = [...new Set(nodes.map(({ name }) => name))];
+  const quorums = [system.stack?.quorums ?? []].flat();
+  const unknown = quorums.find((name) => !services.includes(name));
+  if (unknown !== undefined)
+    throw new SpecError(unknownName('service in quorums', unknown, services), { code: 'unknown-name' });
+  const roles = services.map((role) => {
+    const names = nodes.filter(({ name }) => name === role).map(({ id }) => id);
+    // Test commands have no clients, but a test needs some nodes to assign its threads to.
+    const clients =
+      nodes.every(({ isCalled }) => !isCalled) || nodes.some(({ name, isCalled }) => name === role && isCalled);
+    return [role, { nodes: names.length, names, clients, quorum: quorums.includes(role) }] as const;
+  });
+  return {
+    ...system,
+    resolved: stack,
+    roles: Object.fromEntries(roles),
+    clientPorts,
+    clientPortsOf: portsOf,
+    peerPorts: peerPortsOf(stack.project),
+    hostNames: (id) => hostNamesOf(stack, id),
+  };
+}
+
+/** Returns the declared ports, and those that follow a service's name anywhere in the files, as in `db:5432`. */
+function peerPortsOf({ services }: Project): readonly number[] {
+  const settings = Object.values(services).map(({ image: _, ...others }) => others);
+  const mentioned = [...JSON.stringify(settings).matchAll(/([\w.-]{1,255}):(\d{1,5})\b/g)]
+    .filter(([, host]) => Object.hasOwn(services, host!))
+    .map(([, , port]) => Number(port));
+  return [...new Set([...Object.values(services).flatMap(declaredPorts), ...mentioned])].filter(isPort);
+}
+
+/** Returns every name under which Compose would let other containers reach this one. */
+export function hostNamesOf({ project, containers }: Stack, id: string): readonly string[] {
+  const { name, service } = containers.find((each) => each.id === id)!;
+  const linked = Object.values(project.services)
+    .flatMap(({ links = [] }) => links.map((link) => link.split(':')))
+    .flatMap(([to, alias]) => (to === name ? alias : undefined));
+  const names = [
+    name,
+    `${project.name}-${id === name ? `${id}-1` : id}`,
+    service.container_name,
+    service.hostname,
+    ...Object.values(service.networks ?? {}).flatMap((network) => network?.aliases),
+    ...linked,
+  ];
+  return [...new Set(names)].filter((each): each is string => each !== undefined && each !== id);
+}

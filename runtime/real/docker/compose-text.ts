@@ -1,0 +1,98 @@
+/** Parses the strings in a compose file: variable interpolation and shell-style word splitting. */
+import { SpecError } from '../../../harness/spec.ts';
+
+/** Environment variables by name, as in `process.env`. */
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+/**
+ * Interpolates variables as Compose does: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`, `${NAME:?error}`,
+ * `${NAME?error}`, `${NAME:+instead}`, `${NAME+instead}`, and `$$` for a dollar sign. The forms with a colon treat an
+ * empty variable as unset. The text after the operator may contain variables too. A plain reference to an unset
+ * variable expands to the empty string and is reported to `missing`.
+ *
+ * @throws SpecError if the syntax is invalid or a required variable is unset
+ * @see https://docs.docker.com/reference/compose-file/interpolation/
+ */
+export function interpolate(text: string, variables: Variables, missing: (name: string) => void): string {
+  let result = '';
+  let rest = text;
+  while (true) {
+    const dollar = rest.indexOf('$');
+    if (dollar < 0) return result + rest;
+    result += rest.slice(0, dollar);
+    rest = rest.slice(dollar);
+    const simple = /^\$(?:(\$)|([A-Za-z_][A-Za-z0-9_]*))/.exec(rest);
+    if (simple !== null) {
+      const [whole, escaped, name] = simple;
+      result += escaped ?? valueOr(name as string, variables, missing);
+      rest = rest.slice(whole.length);
+      continue;
+    }
+    const begin = /^\$\{([A-Za-z_][A-Za-z0-9_]*)(:?[-?+])?/.exec(rest);
+    const length = begin === null ? -1 : lengthOfBraces(rest);
+    if (begin === null || length < 0)
+      throw new SpecError(`"${text}" contains a $ that does not start a variable: write $$ for a dollar sign`, {
+        code: 'invalid-value',
+      });
+    const [opening, name, sign] = begin as unknown as readonly [string, string, string?];
+    const word = rest.slice(opening.length, length - 1);
+    if (sign === undefined && word !== '')
+      throw new SpecError(`"${text}" contains the invalid variable ${rest.slice(0, length)}`, {
+        code: 'invalid-value',
+      });
+    const value = variables[name];
+    const isThere = sign?.startsWith(':') ? value !== undefined && value !== '' : value !== undefined;
+    const filled = () => interpolate(word, variables, missing);
+    if (sign === undefined) result += valueOr(name, variables, missing);
+    else if (sign.endsWith('-')) result += isThere ? value : filled();
+    else if (sign.endsWith('+')) result += isThere ? filled() : '';
+    else if (isThere) result += value;
+    else
+      throw new SpecError(`the variable ${name} must be set${word === '' ? '' : `: ${filled()}`}`, {
+        code: 'missing-value',
+      });
+    rest = rest.slice(length);
+  }
+}
+
+function valueOr(name: string, variables: Variables, missing: (name: string) => void): string {
+  const value = variables[name];
+  if (value === undefined) missing(name);
+  return value ?? '';
+}
+
+/** Returns the length of the `${...}` at the start of `text`, or -1 if it is not closed. */
+function lengthOfBraces(text: string): number {
+  let depth = 0;
+  for (let i = 0; i < text.length; i++) {
+    if (text.startsWith('${', i)) depth++;
+    if (text[i] === '}' && --depth === 0) return i + 1;
+  }
+  return -1;
+}
+
+/** Splits a command line into words. Quotes and backslashes work as in a shell; no other character is special. */
+export function splitWords(line: string): readonly string[] {
+  const words: string[] = [];
+  let word: string | undefined;
+  let quote = '';
+  for (let i = 0; i < line.length; i++) {
+    const character = line[i] as string;
+    if (quote !== '') {
+      if (character === quote) quote = '';
+      else if (character === '\\' && quote === '"' && /["\\$`]/.test(line[i + 1] ?? '')) word += line[++i] as string;
+      else word += character;
+    } else if (character === '"' || character === "'") {
+      quote = character;
+      word ??= '';
+    } else if (/\s/.test(character)) {
+      if (word !== undefined) words.push(word);
+      word = undefined;
+    } else {
+      word = (word ?? '') + (character === '\\' ? (line[++i] ?? '') : character);
+    }
+  }
+  if (quote !== '') throw new SpecError(`the command ${line} has an unclosed ${quote}`, { code: 'invalid-value' });
+  if (word !== undefined) words.push(word);
+  return words;
+}

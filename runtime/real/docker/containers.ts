@@ -1,0 +1,252 @@
+/** Creates the Docker resources of one run: a network, a pod for each node, and the containers that join the pods. */
+import { buffer } from 'node:stream/consumers';
+import type Docker from 'dockerode';
+import type { ContainerPlan, ImageSource } from '../../../harness/systems/container-system.ts';
+import { unlessAborted } from '../../interruption.ts';
+import type { Disks } from '../fuse-disk/disks.ts';
+import { type Labels, runLabel } from '../os/labels.ts';
+import type { Attach } from '../os/shell.ts';
+import type { PodMaker, PodSpec } from '../pods/pod.ts';
+import type { Sandbox } from '../pods/sandbox.ts';
+import { listenersIn } from '../pods/sockets.ts';
+import { dataFolder } from '../pods/state-machine-node.ts';
+import { proxyGroupId } from '../third-party/delay-proxies.ts';
+import { fillVolumes } from '../third-party/initial-data.ts';
+import { filesOutsideVolumes } from '../third-party/planned-files.ts';
+import { sandboxForPlan } from '../third-party/several-programs.ts';
+import type { SystemClock, SystemSandbox } from '../third-party/system-node.ts';
+import type { SystemMaker } from '../third-party/system-nodes.ts';
+import { attach, hostDefaults, stdinOf } from './attached.ts';
+import { DockerFailed, dockerRequest } from './engine.ts';
+import { environmentWithClock, type MountedClock, mountClock, programOf } from './faketime.ts';
+import { type Announce, ensureImageOf, type PreparedImage } from './image-sources.ts';
+import { ensureNodeImage, ensureProgramImage, nodeBinary, programInImage } from './images.ts';
+import { followLogs } from './log-reader.ts';
+import { type ContainerPod, startPod } from './pod.ts';
+import { ContainerSandbox } from './sandbox.ts';
+import { ownerOf } from './tar.ts';
+
+export interface ContainersOptions {
+  readonly docker: Docker;
+  readonly podImage: string;
+  readonly labels: Labels;
+  /** The path of a JavaScript bundle of cli/proxy.ts. */
+  readonly proxyProgram: string;
+  readonly announce: Announce;
+  /** The faulty disks that back the volumes, if the test injects disk faults. */
+  readonly disks?: Disks | undefined;
+  /** Returns further settings of a node's pod. */
+  podSettings?(id: string): Docker.ContainerCreateOptions;
+}
+
+export class Containers implements PodMaker, SystemMaker {
+  readonly #options: ContainersOptions;
+  readonly #pods = new Map<string, ContainerPod>();
+  readonly #ensured = new Map<string, Promise<PreparedImage>>();
+  #proxyImage: Promise<string> | undefined;
+
+  constructor(options: ContainersOptions) {
+    this.#options = options;
+  }
+
+  async makeNetwork(): Promise<void> {
+    const { docker, labels } = this.#options;
+    // A daemon may enable IPv6 on all networks, which would bypass the fault rules.
+    const network = { Name: this.#name('net'), Driver: 'bridge', EnableIPv6: false, Labels: labels };
+    await dockerRequest('create a network', docker.createNetwork(network));
+  }
+
+  async makePod(needs: PodSpec): Promise<ContainerPod> {
+    const { docker, podImage: image, labels } = this.#options;
+    const named = { name: this.#name(`${needs.id}-pod`), network: this.#name('net') };
+    const pod = await startPod(docker, needs, {
+      image,
+      labels,
+      ...named,
+      settings: this.#options.podSettings?.(needs.id),
+    });
+    this.#pods.set(needs.id, pod);
+    return pod;
+  }
+
+  /**
+   * Returns the container for a state-machine node. It has no privileges, keeps its data on a volume, and exits when
+   * its stdin closes.
+   */
+  hostedSandboxFor(id: string, image: string, [program, ...args]: readonly string[]): Sandbox {
+    const { docker, labels } = this.#options;
+    const configuration = {
+      ...stdinOf(labels),
+      Image: image,
+      // Override the image's entrypoint and user.
+      Entrypoint: [program as string],
+      Cmd: args,
+      User: '0:0',
+      Labels: labels,
+      HostConfig: hostDefaults(),
+    };
+    const volumes = [{ name: this.#name(id), folder: dataFolder }];
+    return new ContainerSandbox({ id, docker, pod: this.podOf(id), name: this.#name(id), configuration, volumes });
+  }
+
+  async sandboxOf(id: string, plan: ContainerPlan, needsClock: boolean, signal: AbortSignal): Promise<SystemSandbox> {
+    const { docker, labels, podImage, disks } = this.#options;
+    let latestImage = await unlessAborted(this.ensureImage(plan.image), signal);
+    const { volumes: folders = [], logFiles: files = [] } = plan;
+    const disk = await disks?.add(id, folders.length);
+    const volumes = folders.map((folder, index) => ({
+      name: this.#name(`${id}-volume${index + 1}`),
+      folder,
+      device: disk?.folders[index],
+    }));
+    const clock =
+      plan.clock === undefined || !needsClock
+        ? undefined
+        : await mountClock({ docker, image: podImage, name: this.#name(`${id}-clock`), labels });
+    const make = (planned: ContainerPlan, image: PreparedImage) =>
+      sandboxForPlan(planned, (each, process) => {
+        const name = this.#name(process === undefined ? id : `${id}-process-${process}`);
+        const configuration = configurationOf(each, image, labels, clock);
+        return new ContainerSandbox({
+          id,
+          docker,
+          pod: this.podOf(id),
+          name,
+          configuration,
+          volumes,
+          files: each.files,
+        });
+      });
+    let made = make(plan, latestImage);
+    const logs = { image: podImage, name: this.#name(`${id}-logs`), labels, volumes, files };
+    return {
+      sandbox: made.sandbox,
+      upgraded: async (next) => {
+        latestImage = await this.ensureImage(next.image);
+        made = make(next, latestImage);
+        return made.sandbox;
+      },
+      initialize: async () => {
+        if (plan.initialize === undefined) return;
+        const { container } = made.first;
+        const shared = { id, docker, pod: this.podOf(id), name: this.#name(`${id}-initialize`), volumes };
+        const filled = fillVolumes(plan, {
+          installation: (await dockerRequest(`inspect ${id}`, container.inspect())).Image,
+          sandboxFor: (each) =>
+            new ContainerSandbox({
+              ...shared,
+              configuration: configurationOf(each, latestImage, labels, undefined),
+              files: each.files,
+            }),
+          pack: async (folder) => buffer(await container.getArchive({ path: `${folder}/.` })),
+          unpack: async (path, archive) =>
+            void (await dockerRequest(`fill ${path} on ${id}`, container.putArchive(archive, { path }))),
+        });
+        await unlessAborted(filled, signal);
+      },
+      source: () => latestImage.source,
+      openPorts: () => this.openPortsOf(id),
+      disk,
+      clock: clock === undefined ? undefined : clockOf(clock, () => made.first.container, id),
+      followLogs: async (line) => {
+        if (files.length > 0) await followLogs(docker, logs, line);
+      },
+    };
+  }
+
+  proxyIn(id: string): Attach {
+    const { docker, labels, proxyProgram } = this.#options;
+    return async (line) => {
+      this.#proxyImage ??= ensureNodeImage(docker).then((base) => ensureProgramImage(docker, proxyProgram, base));
+      const image = await this.#proxyImage;
+      const name = this.#name(`${id}-proxy`);
+      const container = await dockerRequest(
+        `create the container ${name}`,
+        docker.createContainer({
+          ...stdinOf(labels),
+          name,
+          Image: image,
+          Cmd: [nodeBinary, await programInImage(proxyProgram)],
+          User: `${proxyGroupId}:${proxyGroupId}`,
+          Labels: labels,
+          HostConfig: { ...hostDefaults(), NetworkMode: `container:${this.podOf(id)}` },
+        }),
+      );
+      const attached = await attach(docker, container, line);
+      await dockerRequest(`start the container ${name}`, container.start());
+      return attached;
+    };
+  }
+
+  /** Prepares an image. The result is cached because most nodes share one. */
+  ensureImage(source: ImageSource | undefined): Promise<PreparedImage> {
+    const { docker, announce } = this.#options;
+    if (source === undefined)
+      throw new DockerFailed('the plan does not name an image, which the docker runtime needs: add --image');
+    const key = JSON.stringify(source);
+    const image = this.#ensured.get(key) ?? ensureImageOf(docker, source, announce);
+    this.#ensured.set(key, image);
+    return image;
+  }
+
+  /** Returns the id of the container that owns a node's network. */
+  podOf(id: string): string {
+    return (this.#pods.get(id) as ContainerPod).container;
+  }
+
+  /** Returns the ports on which a node listens for outside connections. Those of its proxy do not count. */
+  async openPortsOf(id: string): Promise<readonly number[]> {
+    const listeners = await listenersIn(this.#pods.get(id) as ContainerPod);
+    return [
+      ...new Set(listeners.flatMap(({ port, isLoopback, uid }) => (isLoopback || uid === proxyGroupId ? [] : port))),
+    ];
+  }
+
+  #name(part: string): string {
+    return `ftest-${this.#options.labels[runLabel]}-${part}`;
+  }
+}
+
+const clockOf = ({ clock }: MountedClock, container: () => Docker.Container, id: string): SystemClock => ({
+  bump: (deltaMs) => clock.bump(deltaMs),
+  drift: (partsPerMillion) => clock.drift(partsPerMillion),
+  reset: () => clock.reset(),
+  starting: () => clock.started(Date.now()),
+  async started() {
+    const { State } = await dockerRequest('inspect a container', container().inspect());
+    await clock.started(Date.parse(State.StartedAt));
+  },
+  verify: () => clock.verify(programOf(container(), id)),
+});
+
+function configurationOf(
+  plan: ContainerPlan,
+  image: PreparedImage,
+  labels: Labels,
+  clock: MountedClock | undefined,
+): Docker.ContainerCreateOptions {
+  const { entrypoint, command, user, workingFolder = image.workingFolder } = plan;
+  const environment = clock === undefined ? plan.environment : environmentWithClock(plan.environment ?? {});
+  return {
+    Image: image.name,
+    Labels: labels,
+    Env: Object.entries(environment ?? {}).map(([name, value]) => `${name}=${value}`),
+    ...(entrypoint === undefined ? {} : { Entrypoint: [...entrypoint] }),
+    ...(command === undefined ? {} : { Cmd: [...command] }),
+    ...(user === undefined ? {} : { User: user }),
+    ...(workingFolder === undefined ? {} : { WorkingDir: workingFolder }),
+    HostConfig: {
+      ...(image.isMachineImage ? hostDefaults() : thirdPartyDefaults()),
+      // With a read-only root, Docker could not write the plan's files or change the owner of the volumes.
+      ...(filesOutsideVolumes(plan).length > 0 || ownerOf(user ?? '') !== undefined ? { ReadonlyRootfs: false } : {}),
+      Mounts: clock === undefined ? [] : [clock.mount],
+    },
+  };
+}
+
+/** Third-party images expect Docker's default capabilities, so only NET_RAW, which could bypass faults, is dropped. */
+const thirdPartyDefaults = (): Docker.HostConfig => ({
+  ...hostDefaults(),
+  CapDrop: ['NET_RAW'],
+  ReadonlyRootfs: false,
+});

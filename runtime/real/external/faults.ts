@@ -1,0 +1,201 @@
+/**
+ * Injects faults through the target's callbacks. Each fault is recorded before it is injected, and counts as active or
+ * undone only once the target's check confirms that.
+ */
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import type { Fault } from '../../../harness/fault.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import type { ExternalCluster, FaultControl } from '../../../harness/systems/external-cluster.ts';
+import { settleAll } from '../../interruption.ts';
+import { describeError, withTimeout } from '../../with-timeout.ts';
+import { changesFor, type Injected, idOf, narrowFault } from './injected.ts';
+
+/** The timeout for each callback. */
+const answerTimeoutMs = 60_000;
+/** How long a fault may take to become visible, and to disappear. */
+const injectTimeoutMs = 5000;
+const undoTimeoutMs = 30_000;
+const pollIntervalMs = 100;
+
+/** A fault did not take effect anywhere. `message` gives the reason. */
+export class FaultHadNoEffect extends Error {
+  override readonly name = 'FaultNotThere';
+}
+
+interface Options {
+  readonly nodes: readonly Endpoint[];
+  /** Persists all faults that may be active. Called before each injection and after each undo. */
+  readonly persist: (there: readonly Injected[]) => void;
+  /** Logs an injection, an undo, or a failure for the affected node. */
+  readonly log: (node: string, words: string) => void;
+  /** Faults that an earlier run may have left active. */
+  readonly active?: readonly Injected[];
+}
+
+export class ControlledFaults {
+  readonly #cluster: ExternalCluster;
+  readonly #options: Options;
+  #active: readonly Injected[];
+
+  constructor(cluster: ExternalCluster, options: Options) {
+    this.#cluster = cluster;
+    this.#options = options;
+    this.#active = options.active ?? [];
+  }
+
+  /** The faults that have been injected or attempted, and not yet undone. */
+  get active(): readonly Injected[] {
+    return this.#active;
+  }
+
+  /**
+   * Applies a fault and returns it, narrowed to the nodes or links where it took effect. Rejects with a FaultHadNoEffect
+   * if every injection failed, and with a RuntimeFailed if an undo fails or a callback times out.
+   */
+  async apply(fault: Fault): Promise<Fault> {
+    const { undoneBefore, injected, undoneAfter } = changesFor(fault, this.#active);
+    await this.#undo(undoneBefore);
+    this.#note([...this.#active, ...injected]);
+    const reasons = await this.#atEach(injected, (each) => this.#inject(each));
+    await this.#undo(undoneAfter);
+    const happened = injected.filter((_, index) => reasons[index] === undefined);
+    const reason = reasons.find((each) => each !== undefined);
+    if (happened.length === 0 && reason !== undefined) throw new FaultHadNoEffect(reason);
+    // A partition includes the links that were already blocked.
+    if (fault.f === 'partition')
+      return narrowFault(
+        fault,
+        this.#active.filter((each) => each.f === 'partition'),
+      );
+    return narrowFault(fault, injected.length > 0 ? happened : undoneBefore);
+  }
+
+  /** Undoes all faults. Rejects with a RuntimeFailed if one remains, after trying those on the other nodes. */
+  undoAll(): Promise<void> {
+    return this.#undo([...this.#active].reverse());
+  }
+
+  /** Injects a fault at one node or link. Returns the reason if it did not take effect. */
+  async #inject(injected: Injected): Promise<string | undefined> {
+    this.#log(injected, `injecting ${this.#name(injected)}`);
+    let reason = await this.#call(injected, 'inject');
+    const seen = await this.#pollUntil(injected, true, reason === undefined ? injectTimeoutMs : 0);
+    if (seen === true) return undefined;
+    reason ??= `it was not seen within ${injectTimeoutMs / 1000} s${seen === false ? '' : `: ${seen}`}`;
+    const words = `${this.#name(injected)} did not take effect: ${reason}`;
+    this.#log(injected, words);
+    // The fault may have been applied in part.
+    await this.#undo([injected]);
+    return words;
+  }
+
+  async #undo(undone: readonly Injected[]): Promise<void> {
+    await this.#atEach(undone, async (each) => {
+      let reason: string | undefined;
+      // Try twice, because the failure may be transient.
+      this.#log(each, `undoing ${this.#name(each)}`);
+      for (const _ of [1, 2]) {
+        reason = await this.#call(each, 'undo');
+        const seen = await this.#pollUntil(each, false, reason === undefined ? undoTimeoutMs : pollIntervalMs);
+        if (seen === true) {
+          this.#note(this.#active.filter((other) => idOf(other) !== idOf(each)));
+          return;
+        }
+        reason ??= seen === false ? 'it is still active' : seen;
+      }
+      throw new RuntimeFailed(`could not undo ${this.#name(each)}: ${reason}`);
+    });
+  }
+
+  #log({ node, link }: Injected, words: string): void {
+    this.#options.log(node ?? (link?.to as string), words);
+  }
+
+  #note(there: readonly Injected[]): void {
+    this.#options.persist(there);
+    this.#active = there;
+  }
+
+  /** Applies `act` concurrently across nodes and sequentially within each node. */
+  async #atEach<Result>(
+    all: readonly Injected[],
+    act: (injected: Injected) => Promise<Result>,
+  ): Promise<readonly Result[]> {
+    const results: Result[] = [];
+    const nodeOf = ({ node, link }: Injected): string | undefined => node ?? link?.to;
+    await settleAll(
+      [...new Set(all.map(nodeOf))].map(async (node) => {
+        for (const [index, each] of all.entries()) if (nodeOf(each) === node) results[index] = await act(each);
+      }),
+    );
+    return results;
+  }
+
+  /**
+   * Calls a fault's callback and returns the reason if it failed. Rejects on a timeout, because the callback could then
+   * take effect at any time.
+   */
+  async #call(injected: Injected, part: 'inject' | 'undo'): Promise<string | undefined> {
+    const control = this.#controlOf(injected);
+    let isLate = false;
+    try {
+      await withTimeout(answerTimeoutMs, async (signal) => {
+        signal.addEventListener('abort', () => (isLate = true));
+        await control[part](this.#placeOf(injected), signal);
+      });
+      return undefined;
+    } catch (error) {
+      if (!isLate) return describeError(error);
+      throw new RuntimeFailed(
+        `faults.${injected.f}.${part} of ${this.#cluster.name} did not return within ${answerTimeoutMs / 1000} s and may still take effect`,
+      );
+    }
+  }
+
+  /**
+   * Polls until the fault's state equals `isWanted`. On timeout, returns false or the reason why the last check failed.
+   */
+  async #pollUntil(injected: Injected, isWanted: boolean, withinMs: number): Promise<true | false | string> {
+    const control = this.#controlOf(injected);
+    const due = performance.now() + withinMs;
+    while (true) {
+      let seen: false | string = false;
+      try {
+        const isThere = await withTimeout(answerTimeoutMs, async (signal) =>
+          control.isThere(this.#placeOf(injected), signal),
+        );
+        if (isThere === isWanted) return true;
+        if (typeof isThere !== 'boolean') seen = `isActive returned ${String(isThere)} instead of true or false`;
+      } catch (error) {
+        seen = describeError(error);
+      }
+      if (performance.now() >= due) return seen;
+      await sleep(pollIntervalMs);
+    }
+  }
+
+  #controlOf({ f }: Injected): FaultControl<unknown> {
+    const control = this.#cluster.faults[f];
+    if (control === undefined)
+      throw new RuntimeFailed(`cannot undo ${f}: ${this.#cluster.name} no longer defines this fault`);
+    return control as FaultControl<unknown>;
+  }
+
+  /** Builds the argument for a fault's callbacks. */
+  #placeOf({ node, link, details }: Injected): unknown {
+    if (link === undefined) return { ...this.#endpoint(node), ...details };
+    return { from: this.#endpoint(link.from), to: this.#endpoint(link.to), ...details };
+  }
+
+  #endpoint(id: string | undefined): Endpoint {
+    return this.#options.nodes.find(({ node }) => node === id) as Endpoint;
+  }
+
+  /** Describes a fault, as in `kill of n2 (10.0.0.2:2379)`. */
+  #name({ f, node, link }: Injected): string {
+    const shown = (id: string | undefined): string => `${id} (${this.#endpoint(id).address})`;
+    return link === undefined ? `${f} of ${shown(node)}` : `${f} from ${shown(link.from)} to ${shown(link.to)}`;
+  }
+}

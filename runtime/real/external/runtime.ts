@@ -1,0 +1,101 @@
+/** The external runtime: tests an existing cluster through the target's clients and fault callbacks. */
+import { resolve } from 'node:path';
+import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
+import type { FaultName } from '../../../harness/fault.ts';
+import type { Execution, Runtime, Session } from '../../../harness/ports.ts';
+import { driveRealTime } from '../../../harness/real-time-driver.ts';
+import { canBeInjected, type ExternalCluster } from '../../../harness/systems/external-cluster.ts';
+import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
+import { unlessAborted } from '../../interruption.ts';
+import { newRunLabels, runLabel } from '../os/labels.ts';
+import { onFatalSignal } from '../os/signals.ts';
+import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
+import { triggerRefusal } from '../real-time/node-faults.ts';
+import { machineNs, Observer } from '../real-time/observer.ts';
+import { ServerVersion, serversOf } from '../third-party/server-versions.ts';
+import { setUp } from '../third-party/set-up.ts';
+import { ClusterInUse } from './cluster.ts';
+import { ControlledFaults } from './faults.ts';
+import { undoEarlierRuns, undoRun } from './leftovers.ts';
+import { type RunRecord, writeRecord } from './record.ts';
+
+export interface ExternalOptions {
+  /** Called if this process exits during a run. It should start another process that undoes the run's changes. */
+  readonly abandon?: (run: string) => void;
+  readonly announce?: (words: string) => void;
+}
+
+export const externalRuntime = (options: ExternalOptions = {}): Runtime => ({
+  name: 'external',
+  refuses: refusalOf,
+  refusesMoments: triggerRefusal,
+  execute: (session) => execute(session, options),
+});
+
+function refusalOf(fault: FaultName, system?: TestedSystem): string | undefined {
+  if (!canBeInjected(fault)) return 'existing clusters do not support this fault';
+  if (system?.kind !== 'existing-cluster' || canBeInjected(fault, system.faults)) return undefined;
+  return `${system.name} does not define it: add ${fault} to its faults`;
+}
+
+async function execute({ test, journal, signal, begin }: Session, options: ExternalOptions): Promise<Execution> {
+  const { abandon = () => {}, announce = () => {} } = options;
+  const cluster = test.system as ExternalCluster;
+  await undoEarlierRuns(cluster, announce);
+  const labels = newRunLabels();
+  const run = labels[runLabel];
+  let left: RunRecord = {
+    format: 1,
+    run,
+    labels,
+    target: cluster.name,
+    config: test.spec.config === undefined ? null : resolve(test.spec.config),
+    folder: process.cwd(),
+    nodes: cluster.nodes,
+    faults: [],
+  };
+  const observer = new Observer(journal);
+  const faults = new ControlledFaults(cluster, {
+    nodes: cluster.nodes,
+    persist(there) {
+      left = { ...left, faults: there };
+      writeRecord(left);
+    },
+    log: (node, words) => observer.log(node, words),
+  });
+  const inUse = new ClusterInUse(cluster, test, run, faults, observer);
+  writeRecord(left);
+  const leave = (): void => abandon(run);
+  process.on('exit', leave);
+  const release = onFatalSignal(leave);
+  try {
+    await unlessAborted(inUse.ready(signal), signal);
+    await unlessAborted(setUp(cluster, cluster.nodes, test.targetOptions), signal);
+    const versions = cluster.nodes.map(({ node }) => new ServerVersion(node, undefined));
+    await Promise.all(cluster.nodes.map((endpoint, i) => versions[i]?.ask(cluster, endpoint)));
+    observer.begin();
+    inUse.watch();
+    const watch = new EventLoopWatch();
+    const invoke = (op: Parameters<ClusterInUse['invoke']>[0]) => inUse.invoke(op, signal);
+    const duration = await driveRealTime({ decider: begin(inUse), journal, signal, clock: machineNs, invoke });
+    return {
+      duration,
+      ...observer.observed(),
+      remarks: watch.end(),
+      thrownErrors: inUse.thrownErrors,
+      servers: serversOf(versions),
+    };
+  } catch (error) {
+    if (signal === undefined || error !== signal.reason) throw error;
+    // The run was interrupted during startup.
+    return { duration: 0, ...observer.observed() };
+  } finally {
+    // Wait for the fault in flight. Otherwise it could take effect after the undo and remain unnoticed.
+    await inUse.close();
+    await undoRun(left, cluster).catch((error: Error) =>
+      announce(`could not undo all changes: run ${asTyped('ftest clean')} to retry (${error.message})\n`),
+    );
+    process.off('exit', leave);
+    release();
+  }
+}

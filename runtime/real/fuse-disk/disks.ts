@@ -1,0 +1,169 @@
+/**
+ * The harness's interface to the nodes' disks, which are folders in a FUSE file system that a separate process serves.
+ * The harness never accesses their files, so it cannot block if that process hangs.
+ */
+
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import type { FaultName } from '../../../harness/fault.ts';
+import type { Test } from '../../../harness/resolved-test.ts';
+import { type DiskModel, diskModelOf, SpecError } from '../../../harness/spec.ts';
+import { holdsSyncs } from '../../../harness/systems/server-triggers.ts';
+import { withTimeout } from '../../with-timeout.ts';
+import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
+import { type Program, startProgram } from '../os/program.ts';
+import type { DiskFault } from './faulty-disk.ts';
+import { removeDisks } from './leftovers.ts';
+import type { DiskCommand } from './serve-disks.ts';
+
+/** The disk server normally responds in milliseconds. */
+const answerTimeoutMs = 30_000;
+const endTimeoutMs = 5000;
+
+export interface NodeDisk {
+  /** Resolves when the disk server exits, after which the node's files are gone. */
+  readonly ended: Promise<void>;
+  /** The host folders that back the node's volumes. */
+  readonly folders: readonly string[];
+  /** Whether syncs may have silently lost data. If so, a kill must also fail the power, to expose the loss. */
+  readonly hasLost: boolean;
+  inject(fault: DiskFault): Promise<void>;
+  /** Holds the nth sync from now for a moment, and calls `held` when it begins. A count of 0 cancels the request. */
+  holdSync?(nth: number, held: () => void): Promise<void>;
+  /** Makes the current contents durable. */
+  keep(): Promise<void>;
+  /** Discards the data that failed syncs lost. Call this before starting the node. */
+  reread(): Promise<void>;
+  /**
+   * Loses everything that no completed sync has made durable. The disk has no power while `kill` runs, so the node can
+   * make nothing more durable between the failure and its exit.
+   */
+  failPower(kill?: () => Promise<void>): Promise<void>;
+}
+
+/** The faults that need the FUSE disk when they are injected into a third-party system. */
+export const diskFaults: ReadonlySet<FaultName> = new Set<FaultName>([
+  'lose-unfsynced',
+  'torn-write',
+  'eio',
+  'enospc',
+  'failed-fsync',
+  'slow-disk',
+  'misdirect',
+  'ignored-fsync',
+  'restore-disks',
+]);
+
+/**
+ * Starts the disk server if the test injects disk faults into servers or waits for their syncs. State machines do not need it, because their
+ * host injects those faults.
+ */
+export async function disksFor(test: Test, program: string, labels: Labels): Promise<Disks | undefined> {
+  const fault = test.system.kind === 'server' ? test.faults?.find((each) => diskFaults.has(each)) : undefined;
+  if (fault === undefined && !holdsSyncs(test.moments)) return undefined;
+  if (labels[keptLabel] === undefined) return Disks.open(program, labels, diskModelOf(test.spec));
+  throw new SpecError(
+    `--keep cannot be combined with ${fault === undefined ? 'fsync triggers' : `the fault ${fault}`}, because the disks disappear when ftest exits: omit one of them`,
+    { code: 'conflict' },
+  );
+}
+
+export class Disks {
+  readonly #labels: Labels;
+  readonly #folder: string;
+  readonly #program: Program;
+  readonly #output: string[];
+  /** The resolvers of pending commands, oldest first. */
+  readonly #waiting: (() => void)[];
+  /** The callback of each node whose sync is to be held. */
+  readonly #held = new Map<string, () => void>();
+  #model: DiskModel = 'ext4';
+
+  private constructor(labels: Labels, folder: string, program: Program, said: string[], waiting: (() => void)[]) {
+    this.#labels = labels;
+    this.#folder = folder;
+    this.#program = program;
+    this.#output = said;
+    this.#waiting = waiting;
+  }
+
+  /**
+   * @param program The path of a bundle of cli/disks.ts.
+   * @param labels The run's labels.
+   */
+  static async open(program: string, labels: Labels, model: DiskModel = 'ext4'): Promise<Disks> {
+    await removeDisks(isOrphan);
+    const folder = join(tmpdir(), `ftest-disks-${labels[runLabel]}`);
+    const said: string[] = [];
+    const waiting: (() => void)[] = [];
+    const started = startProgram([process.execPath, program, folder, JSON.stringify(labels)], (line) => {
+      if (line === 'done') waiting.shift()?.();
+      else if (line.startsWith('holding ')) disks.#held.get(line.slice('holding '.length))?.();
+      else said.push(line);
+    });
+    const disks: Disks = new Disks(labels, folder, started, said, waiting);
+    disks.#model = model;
+    await disks.#answer();
+    return disks;
+  }
+
+  async add(node: string, volumes: number): Promise<NodeDisk> {
+    await this.#command({ do: 'add', node, volumes, model: this.#model });
+    let hasLost = false;
+    return {
+      ended: this.#program.ended,
+      folders: Array.from({ length: volumes }, (_, i) => join(this.#folder, node, String(i + 1))),
+      get hasLost() {
+        return hasLost;
+      },
+      inject: (fault) => {
+        if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') hasLost = true;
+        if (fault.f === 'restore-disks') hasLost = false;
+        return this.#command({ do: 'inject', node, fault });
+      },
+      holdSync: (nth, held) => {
+        this.#held.set(node, held);
+        return this.#command({ do: 'hold', node, nth });
+      },
+      keep: () => this.#command({ do: 'keep', node }),
+      reread: () => this.#command({ do: 'reread', node }),
+      failPower: async (kill) => {
+        await this.#command({ do: 'cut-power', node });
+        await kill?.();
+        await this.#command({ do: 'restart', node });
+      },
+    };
+  }
+
+  /** Stops the disk server and waits until the disks are unmounted. */
+  async close(): Promise<void> {
+    const { pid, ended, end } = this.#program;
+    end();
+    await withTimeout(endTimeoutMs, () => ended).catch(async () => {
+      // The server hangs, which also blocks every process that accesses its files.
+      if (pid !== undefined) process.kill(pid, 'SIGKILL');
+      await ended;
+      await removeDisks((labels) => labels[runLabel] === this.#labels[runLabel]);
+    });
+  }
+
+  #command(order: DiskCommand): Promise<void> {
+    this.#program.write(`${JSON.stringify(order)}\n`);
+    return this.#answer();
+  }
+
+  async #answer(): Promise<void> {
+    const answered = new Promise<void>((resolve) => {
+      this.#waiting.push(resolve);
+    });
+    const gone = this.#program.ended.then(() => {
+      throw new RuntimeFailed(`the disk server exited: ${this.#output.join(' ')}`);
+    });
+    await withTimeout(answerTimeoutMs, () => Promise.race([answered, gone])).catch((error: Error) => {
+      throw error instanceof RuntimeFailed
+        ? error
+        : new RuntimeFailed(`a request to the disk server failed: ${error.message}`);
+    });
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * The fault model of a third-party node's disk:
+ *
+ * - `eio`: the given percentage of syncs fail, and later syncs do not retry their data.
+ * - `failed-fsync`: the next sync that has data to write fails in the same way.
+ * - `enospc`: no space can be allocated. Creating files fails, and writes succeed only within allocated pages.
+ * - `slow-disk`: each sync takes `factor` milliseconds, and its data is not durable until then.
+ * - `torn-write`: the power fails during the next sync, and only part of the last write reaches the disk.
+ * - `misdirect`: the next sync writes one page to the wrong offset in the file.
+ * - `ignored-fsync`: syncs do nothing.
+ *
+ * The last two become visible only after a power failure.
+ */
+import type { Fault } from '../../../harness/fault.ts';
+import type { DiskFault as HostDiskFault } from '../../host/disk-faults.ts';
+import { Disk, File, FileError, type Node } from './disk.ts';
+
+export type DiskFault = HostDiskFault | Extract<Fault, { readonly f: 'ignored-fsync' }>;
+
+/** Long enough for a fault to arrive, and shorter than common election timeouts. */
+const holdMs = 300;
+
+export class FaultyDisk extends Disk {
+  #failingPercent = 0;
+  /** Accumulates `failingPercent` on each sync, which fails at 100. At 30%, every third or fourth sync fails. */
+  #due = 0;
+  #isFull = false;
+  #ignoresSyncs = false;
+  /** The fault for the next sync that has data to write. */
+  #next: 'failed-fsync' | 'torn-write' | 'misdirect' | undefined;
+  /** Whether a sync has failed since the node started. */
+  #hasLost = false;
+  /** The extra latency of each sync. */
+  delayMs = 0;
+  #syncsUntilHold = 0;
+  #held = (): void => {};
+  /** When the power failed, by `performance.now()`. Undefined while the disk has power. */
+  diedAtMs: number | undefined;
+
+  inject(fault: DiskFault): void {
+    switch (fault.f) {
+      case 'eio':
+        this.#failingPercent = fault.percent;
+        break;
+      case 'enospc':
+        this.#isFull = true;
+        break;
+      case 'slow-disk':
+        this.delayMs = fault.factor;
+        break;
+      case 'ignored-fsync':
+        this.#ignoresSyncs = true;
+        break;
+      case 'restore-disks':
+        this.#failingPercent = 0;
+        this.#isFull = false;
+        this.#ignoresSyncs = false;
+        this.#next = undefined;
+        this.delayMs = 0;
+        break;
+      default:
+        this.#next = fault.f;
+    }
+  }
+
+  /** Delays the nth sync from now, and calls `held` when it begins. A count of 0 cancels the request. */
+  holdSync(nth: number, held: () => void): void {
+    [this.#syncsUntilHold, this.#held] = [nth, held];
+  }
+
+  get mayDelaySyncs(): boolean {
+    return (this.delayMs > 0 || this.#syncsUntilHold > 0) && this.diedAtMs === undefined;
+  }
+
+  /** Returns the extra latency of a sync that begins now, in milliseconds. */
+  beginSync(): number {
+    if (this.#syncsUntilHold === 0 || --this.#syncsUntilHold > 0) return this.delayMs;
+    this.#held();
+    return holdMs;
+  }
+
+  get isFull(): boolean {
+    return this.#isFull;
+  }
+
+  /** Throws ENOSPC if the disk is full and `bytes` is positive. */
+  requireSpace(bytes: number): void {
+    if (this.#isFull && bytes > 0) throw new FileError('ENOSPC');
+  }
+
+  override sync(node: Node): void {
+    if (this.#ignoresSyncs) return;
+    if (!(node instanceof File) || node.content.isSynced) {
+      super.sync(node);
+      return;
+    }
+    const next = this.#next;
+    this.#next = undefined;
+    this.#due += this.#failingPercent;
+    if (next === 'failed-fsync' || this.#due >= 100) {
+      if (next !== 'failed-fsync') this.#due -= 100;
+      node.content.loseSync();
+      this.#hasLost = true;
+      throw new FileError('EIO');
+    }
+    if (next === 'torn-write') {
+      this.#die(true);
+      return;
+    }
+    super.sync(node, next === 'misdirect');
+  }
+
+  /**
+   * Reverts the pages that failed syncs lost to their contents on disk, before the node restarts. The kernel may evict
+   * such pages at any time. Other unsynced data is kept.
+   */
+  reread(): void {
+    if (!this.#hasLost) return;
+    this.#hasLost = false;
+    for (const { content } of this.files()) content.reread();
+  }
+
+  override failPower(torn = false): void {
+    this.#hasLost = false;
+    super.failPower(torn);
+  }
+
+  /** Fails the power, unless it is off already. */
+  cutPower(): void {
+    if (this.diedAtMs === undefined) this.#die(this.#next === 'torn-write');
+    if (this.#next === 'torn-write') this.#next = undefined;
+  }
+
+  /** Fails the power, unless it is off already, and restores it. */
+  restart(): void {
+    this.cutPower();
+    this.diedAtMs = undefined;
+  }
+
+  #die(torn: boolean): void {
+    this.diedAtMs = performance.now();
+    this.failPower(torn);
+  }
+}

@@ -1,0 +1,160 @@
+/** Runs third-party nodes as plain processes that share this machine's network, files, and user. */
+
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import { SpecError } from '../../../harness/spec.ts';
+import {
+  type ContainerPlan,
+  type ContainerSystem,
+  type Placement,
+  type Ports,
+  portsOf,
+} from '../../../harness/systems/container-system.ts';
+import type { Reaper } from '../os/reaper.ts';
+import type { Pod, PodMaker, PodSpec } from '../pods/pod.ts';
+import type { Sandbox } from '../pods/sandbox.ts';
+import { sandboxForPlan } from '../third-party/several-programs.ts';
+import type { SystemSandbox } from '../third-party/system-node.ts';
+import type { SystemMaker } from '../third-party/system-nodes.ts';
+import { portsOfOtherProcesses } from './connections.ts';
+import { freePorts } from './free-ports.ts';
+import { LoopbackNetwork } from './network.ts';
+import { LoopbackSandbox } from './sandbox.ts';
+
+const address = '127.0.0.1';
+
+/** Discards tail's warnings about files that do not exist yet. */
+const followCommand = ['sh', '-c', 'exec tail -q -n +1 -F -- "$@" 2> /dev/null', 'tail'];
+
+/** The check is repeated because a process that is starting or exiting may briefly appear not to belong to its node. */
+const checksMax = 5;
+const retryMs = 50;
+
+export interface LoopbackMachineOptions {
+  readonly system: ContainerSystem;
+  readonly nodeIds: readonly string[];
+  /** The parent of the nodes' folders. */
+  readonly folder: string;
+  readonly reaper: Reaper;
+  /** Called if the run cannot continue. */
+  fail(error: Error): void;
+}
+
+export class LoopbackMachine implements PodMaker, SystemMaker {
+  readonly #options: LoopbackMachineOptions;
+  readonly #sandboxes = new Map<string, LoopbackSandbox[]>();
+  readonly #followers: LoopbackSandbox[] = [];
+  network: LoopbackNetwork | undefined;
+
+  constructor(options: LoopbackMachineOptions) {
+    this.#options = options;
+  }
+
+  async makeNetwork(): Promise<void> {
+    const { system, nodeIds, fail } = this.#options;
+    const ports = portsOf(system);
+    const free = await freePorts(nodeIds.length * ports.length);
+    const portsOfNode = (node: number): Ports =>
+      Object.fromEntries(ports.map((port, index) => [port, free[node * ports.length + index] as number]));
+    this.network = await LoopbackNetwork.open({
+      listening: new Map(nodeIds.map((id, index) => [id, portsOfNode(index)])),
+      processesOf: (id) => this.#processesOf(id),
+      fail,
+    });
+  }
+
+  makePod({ id }: PodSpec): Promise<Pod> {
+    const network = this.network as LoopbackNetwork;
+    const own = network.portsFor(id, id);
+    // The system may advertise any of the node's proxy ports. Clients map each one to the node's real port.
+    const named = this.#options.nodeIds.flatMap((from) =>
+      Object.entries(network.portsFor(from, id)).map(([port, way]) => [way, own[Number(port)] as number] as const),
+    );
+    const none = (): never => {
+      throw new Error('nodes on the loopback network have no pod to run commands in');
+    };
+    return Promise.resolve({
+      address,
+      host: address,
+      ports: { ...Object.fromEntries(named), ...own },
+      ended: new Promise<void>(() => {}),
+      run: none,
+      feed: none,
+    });
+  }
+
+  placeOf(id: string): Pick<Placement, 'ports' | 'folder' | 'members'> {
+    const network = this.network as LoopbackNetwork;
+    return {
+      ports: network.portsFor(id, id),
+      folder: join(this.#options.folder, id),
+      members: this.#options.nodeIds.map((to) => ({ id: to, address, ports: network.portsFor(id, to) })),
+    };
+  }
+
+  sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
+    if (plan.user !== undefined)
+      throw new SpecError(`the plan of ${id} sets a user, but the process runtime runs all nodes as the current user`, {
+        code: 'unsupported',
+      });
+    const { reaper } = this.#options;
+    const checkReach = (): Promise<void> => this.#checkReach(id);
+    const sandboxes: LoopbackSandbox[] = [];
+    this.#sandboxes.set(id, sandboxes);
+    const { sandbox } = sandboxForPlan(plan, ({ image, entrypoint = [], command = [], ...each }) => {
+      const made = new LoopbackSandbox({ id, command: [...entrypoint, ...command], plan: each, reaper, checkReach });
+      sandboxes.push(made);
+      return made;
+    });
+    const upgraded = async (next: ContainerPlan): Promise<Sandbox> => (await this.sandboxOf(id, next)).sandbox;
+    return Promise.resolve({
+      sandbox,
+      upgraded,
+      followLogs: (line) => this.#followLogs(id, plan.logFiles ?? [], line),
+    });
+  }
+
+  async #processesOf(id: string): Promise<readonly number[]> {
+    const all = await Promise.all((this.#sandboxes.get(id) ?? []).map((sandbox) => sandbox.listProcesses()));
+    return all.flat().map(({ pid }) => pid);
+  }
+
+  /** Throws if a process that is not known to belong to a node listens on its ports, since no fault would reach it. */
+  async #checkReach(id: string): Promise<void> {
+    const ports = Object.values((this.network as LoopbackNetwork).portsFor(id, id));
+    for (let looks = 1; ; looks++) {
+      const [port] = await portsOfOtherProcesses(await this.#processesOf(id), ports);
+      if (port === undefined) return;
+      if (looks === checksMax) {
+        throw new RuntimeFailed(
+          `a process that detached from ${id} listens on 127.0.0.1:${port}, where faults cannot reach it: keep it in the foreground, or use --runtime namespace or docker`,
+        );
+      }
+      await sleep(retryMs);
+    }
+  }
+
+  async #followLogs(id: string, files: readonly string[], line: (line: string) => void): Promise<void> {
+    if (files.length === 0) return;
+    const { reaper } = this.#options;
+    const follower = new LoopbackSandbox({ id, command: [...followCommand, ...files], plan: {}, reaper });
+    this.#followers.push(follower);
+    await follower.attach(line);
+    await follower.start();
+  }
+
+  get proxies(): LoopbackNetwork | undefined {
+    return this.network;
+  }
+
+  proxyIn(): never {
+    throw new Error('nodes on the loopback network have no pod to run a proxy in');
+  }
+
+  /** Kills all processes and waits for them to exit. */
+  async close(): Promise<void> {
+    await Promise.allSettled([...this.#sandboxes.values(), this.#followers].flat().map((sandbox) => sandbox.kill()));
+    this.network?.close();
+  }
+}

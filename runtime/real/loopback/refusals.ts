@@ -1,0 +1,31 @@
+/** The faults that cannot be injected into nodes that run as plain processes. */
+
+import type { FaultName } from '../../../harness/fault.ts';
+import type { OfKind } from '../../../harness/systems/target-kind.ts';
+import { firstPlan } from '../../../harness/systems/validate-target.ts';
+import { singleProcessRefusals } from '../../one-process.ts';
+import { undeclaredRefusal } from '../../undeclared-faults.ts';
+import { diskFaults } from '../fuse-disk/disks.ts';
+import { impossibleFaults } from '../pods/impossible-faults.ts';
+
+const instead = 'use --runtime namespace or docker';
+const sharedNetwork = `plain processes share this machine's network: ${instead}`;
+const sharedClock = `plain processes share this machine's clock: ${instead}`;
+
+const refusals: Readonly<Partial<Record<FaultName, string>>> = {
+  ...impossibleFaults,
+  rate: sharedNetwork,
+  bump: sharedClock,
+  drift: sharedClock,
+  strobe: sharedClock,
+};
+
+/** Returns the reason why a fault cannot be injected, or undefined if it can. */
+export function loopbackRefusalOf(fault: FaultName, system: OfKind<'server'>): string | undefined {
+  if (diskFaults.has(fault)) return `plain processes share this machine's disk: ${instead}`;
+  return (
+    refusals[fault] ??
+    undeclaredRefusal(fault, system) ??
+    (firstPlan(system).processes === undefined ? singleProcessRefusals[fault] : undefined)
+  );
+}

@@ -1,0 +1,40 @@
+/**
+ * Runs a third-party system as plain local processes, on Linux or macOS, without root. If ftest is killed, the reaper
+ * kills the nodes and removes their files.
+ */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Execution, Session } from '../../../harness/ports.ts';
+import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import { Reaper } from '../os/reaper.ts';
+import { Cluster } from '../pods/cluster.ts';
+import { runOn } from '../pods/run.ts';
+import { Observer } from '../real-time/observer.ts';
+import { SystemNodes } from '../third-party/system-nodes.ts';
+import { LoopbackMachine } from './machine.ts';
+
+export async function executeOnLoopback(session: Session, system: ContainerSystem): Promise<Execution> {
+  const { test, signal } = session;
+  const { nodeIds } = test;
+  const folder = await mkdtemp(join(tmpdir(), 'ftest-'));
+  const reaper = new Reaper(folder);
+  const observer = new Observer(session.journal);
+  const fail = (error: Error): void => cluster.fail(error);
+  const machine = new LoopbackMachine({ system, nodeIds, folder, reaper, fail });
+  const hosting = new SystemNodes(system, test, machine);
+  const cluster: Cluster = new Cluster(test, machine, hosting, observer);
+  try {
+    return await runOn(cluster, session, hosting, observer);
+  } catch (error) {
+    if (signal === undefined || error !== signal.reason) throw error;
+    // The run was interrupted during startup.
+    return { duration: 0, ...observer.observed() };
+  } finally {
+    cluster.stop();
+    await machine.close();
+    await cluster.startEnded;
+    await rm(folder, { recursive: true, force: true });
+    reaper.dismiss();
+  }
+}

@@ -1,0 +1,214 @@
+/**
+ * Runs a node's program as a plain local process, with its own process group and folders.
+ *
+ * Fault model: a kill or pause reaches every descendant that process-list.ts can find, while `slow` reaches only the
+ * process group. If a process escapes a fault, the run ends with an error.
+ */
+
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
+import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import { damageFileIn } from '../os/damage.ts';
+import { exitCodeOf, followOutput } from '../os/program.ts';
+import type { Reaper } from '../os/reaper.ts';
+import type { Attached } from '../os/shell.ts';
+import { Throttle } from '../os/throttle.ts';
+import type { Sandbox, SandboxState } from '../pods/sandbox.ts';
+import { filesToWrite } from '../third-party/planned-files.ts';
+import { type Family, type ListedProcess, processesOf } from './process-list.ts';
+
+/** A signal normally takes effect within milliseconds, but not while the process is blocked in the kernel. */
+const signalTimeoutMs = 30_000;
+const pollIntervalMs = 5;
+
+export interface LoopbackSandboxOptions {
+  /** The node's id. */
+  readonly id: string;
+  readonly command: readonly string[];
+  readonly plan: Pick<ContainerPlan, 'environment' | 'workingFolder' | 'volumes' | 'files'>;
+  readonly reaper: Reaper;
+  /** Called after each kill and pause. Rejects if one of the node's processes escaped. */
+  checkReach?(): Promise<void>;
+}
+
+export class LoopbackSandbox implements Sandbox {
+  readonly #options: LoopbackSandboxOptions;
+  readonly #throttle = new Throttle(() => (this.#paused ? undefined : { signal: (name) => this.#signalGroup(name) }));
+  /** The processes of the current incarnation. */
+  #family: Family | undefined;
+  #code: Promise<number> = Promise.resolve(0);
+  #isFirst = true;
+  #paused = false;
+  #begin: () => void = () => {};
+
+  constructor(options: LoopbackSandboxOptions) {
+    this.#options = options;
+  }
+
+  async listProcesses(): Promise<readonly ListedProcess[]> {
+    return this.#family === undefined ? [] : processesOf(this.#family);
+  }
+
+  async create(): Promise<void> {
+    for (const folder of this.#options.plan.volumes ?? []) await mkdir(folder, { recursive: true });
+  }
+
+  attach(line: (line: string) => void): Promise<Attached> {
+    const ended = new Promise<void>((resolve) => {
+      this.#begin = () => this.#run(line, resolve);
+    });
+    return Promise.resolve({ write() {}, ended });
+  }
+
+  async start(): Promise<void> {
+    for (const { path, text, secret } of filesToWrite(this.#options.plan, this.#isFirst)) {
+      await mkdir(dirname(path), { recursive: true });
+      await writeFile(path, text, secret ? { mode: 0o600 } : {});
+    }
+    this.#isFirst = false;
+    this.#begin();
+  }
+
+  async kill(): Promise<void> {
+    const family = this.#family;
+    // Keep the throttle from resuming the processes while they are being stopped.
+    this.#paused = true;
+    if (family !== undefined) await this.#end(family);
+    this.#paused = false;
+  }
+
+  wait(): Promise<number> {
+    return this.#code;
+  }
+
+  async pause(): Promise<void> {
+    this.#paused = true;
+    if (this.#family === undefined) return;
+    await this.#signalAll(this.#family, 'SIGSTOP', 'paused', ({ isStopped }) => isStopped);
+    await this.#options.checkReach?.();
+  }
+
+  async resume(): Promise<void> {
+    if (this.#family !== undefined)
+      await this.#signalAll(this.#family, 'SIGCONT', 'resumed', ({ isStopped }) => !isStopped);
+    this.#paused = false;
+  }
+
+  async state(): Promise<SandboxState> {
+    const all = await this.listProcesses();
+    const running = all.length > 0;
+    const paused = running && this.#paused && all.every(({ isStopped }) => isStopped);
+    return { running, paused, words: paused ? 'paused' : running ? 'running' : 'down' };
+  }
+
+  async limitCpu(percent: number): Promise<void> {
+    this.#throttle.set(percent);
+    // Check even when the limit is lifted, because a process may have left the group in the meantime.
+    const group = this.#family?.group;
+    if ((await this.listProcesses()).every((each) => each.group === group)) return;
+    throw new RuntimeFailed(
+      `${this.#options.id} has processes outside its process group, which \`slow\` cannot reach: omit that fault, or use --runtime namespace or docker`,
+    );
+  }
+
+  damage(fault: FileDamage): Promise<DamagedFile | undefined> {
+    const { id, plan } = this.#options;
+    return damageFileIn(
+      (plan.volumes ?? []).map((folder) => ({ source: folder, folder })),
+      id,
+      fault,
+    );
+  }
+
+  #run(line: (line: string) => void, ended: () => void): void {
+    const { command, plan, reaper } = this.#options;
+    const [name, ...args] = command;
+    const mark = randomUUID();
+    const program = spawn(name as string, args, {
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: { ...process.env, ...plan.environment, FTEST_NODE: mark },
+      cwd: plan.workingFolder,
+    });
+    const { pid } = program;
+    const family = pid === undefined ? undefined : { group: pid, mark: `FTEST_NODE=${mark}` };
+    this.#family = family;
+    if (pid !== undefined) reaper.watch(pid);
+    const endLines = followOutput(program, line);
+    this.#code = new Promise((resolve) => {
+      program.on('error', (error) => {
+        line(error.message);
+        resolve(127);
+      });
+      program.on('exit', (code, signal) => {
+        // Kill the program's descendants when it exits, as a container would.
+        const remains = this.#end(family as Family);
+        resolve(remains.then(() => exitCodeOf(code, signal)));
+      });
+    });
+    // A failure is reported to the caller of `wait`.
+    const over = this.#code.catch(() => {});
+    program.on('close', async () => {
+      endLines();
+      await over;
+      if (pid !== undefined) reaper.forget(pid);
+      if (this.#family === family) this.#family = undefined;
+      ended();
+    });
+  }
+
+  #signalGroup(signal: Signal): void {
+    if (this.#family !== undefined) send(-this.#family.group, signal);
+  }
+
+  async #end(family: Family): Promise<void> {
+    // Stop all processes first. A stopped process cannot fork, and its children can still be found through it.
+    const isStill = ({ isStopped, isInKernel }: ListedProcess, isTold: boolean): boolean =>
+      isStopped || (isInKernel && isTold);
+    const pids = await this.#signalAll(family, 'SIGSTOP', 'killed', isStill);
+    await this.#signalAll({ ...family, pids }, 'SIGKILL', 'killed', () => false);
+    await this.#options.checkReach?.();
+  }
+
+  /**
+   * Signals all processes in a family, including newly found ones, until each satisfies `matches` or has exited. Resolves
+   * with the pids that were signaled.
+   */
+  async #signalAll(
+    family: Family,
+    signal: Signal,
+    what: string,
+    matches: (each: ListedProcess, isTold: boolean) => boolean,
+  ): Promise<ReadonlySet<number>> {
+    const told = new Set<number>();
+    const due = performance.now() + signalTimeoutMs;
+    for (;;) {
+      const late = (await processesOf(family)).filter((each) => !matches(each, told.has(each.pid)));
+      if (late.length === 0) return told;
+      if (performance.now() > due)
+        throw new RuntimeFailed(`${this.#options.id} could not be ${what} within ${signalTimeoutMs / 1000} s`);
+      for (const { pid } of late) {
+        send(pid, signal);
+        told.add(pid);
+      }
+      await sleep(pollIntervalMs);
+    }
+  }
+}
+
+type Signal = 'SIGKILL' | 'SIGSTOP' | 'SIGCONT';
+
+/** @param to A pid, or a negated process group id. */
+function send(to: number, signal: Signal): void {
+  try {
+    process.kill(to, signal);
+  } catch (error) {
+    // The processes have exited. macOS returns EPERM for a group that contains only zombies.
+    if (!['ESRCH', 'EPERM'].includes((error as NodeJS.ErrnoException).code ?? '')) throw error;
+  }
+}

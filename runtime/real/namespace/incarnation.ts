@@ -1,0 +1,144 @@
+/**
+ * One incarnation of a node's program, in a private PID namespace whose init process is a shell. The program's
+ * descendants can neither kill that shell nor outlive it. A private IPC namespace likewise discards System V shared
+ * memory. The shell starts the program and exits with it, while a helper process executes commands. Each command is a
+ * line on descriptor 3, and is acknowledged with a line.
+ *
+ * Signaling all processes in the namespace skips only init and the sender, and cannot miss a process that is forking.
+ */
+
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import { LineSplitter } from '../../host/wire.ts';
+import { withTimeout } from '../../with-timeout.ts';
+import { type Program, startProgram } from '../os/program.ts';
+import type { Command } from '../os/root.ts';
+
+/** The init script. `$1` is the working folder, followed by the program and its arguments. */
+const script = `cd -- "$1" || exit
+shift
+"$@" <&0 3>&- &
+program=$!
+exec < /dev/null 2> /dev/null
+
+# Whether all threads, except those of init and this helper, are stopped or dead; see proc(5).
+stand_still() {
+  for stat in /proc/[0-9]*/task/[0-9]*/stat; do
+    case $stat in "/proc/1/"* | "/proc/$BASHPID/"*) continue ;; esac
+    read -r state < "$stat" || continue
+    case \${state##*) } in [TtXZ]*) ;; *) return 1 ;; esac
+  done
+}
+
+# Reads the first character of a command, with an optional timeout in seconds. Reading a whole line could lose the part
+# that had arrived when the timeout expired.
+hear() {
+  read -r -N 1 -u 3 \${1:+-t "$1"} first; heard=$?
+  [ -z "$first" ] || heard=0
+  [ $heard = 0 ] || [ $heard -gt 128 ] || exit
+  return $heard
+}
+
+obey() {
+  while :; do
+    if [ -n "$paused" ] || [ -z "$runs" ]; then
+      hear
+    else
+      # Slow mode: stop for part of each period and run for the rest, until a command arrives.
+      kill -STOP -1
+      hear "$stands"
+      kill -CONT -1
+      [ $heard = 0 ] || hear "$runs" || continue
+    fi
+    read -r -u 3 order words
+    answer=
+    case $first$order in
+      kill) kill -KILL -1 ;;
+      pause) paused=yes; until kill -STOP -1 && stand_still; do sleep 0.005; done ;;
+      resume) paused=; kill -CONT -1 ;;
+      slow) read -r stands runs <<< "$words" ;;
+      maps) answer=$(grep -c -- "$words" "/proc/$program/maps") ;;
+    esac
+    echo "$answer" >&3
+  done
+}
+obey &
+exec 3>&-
+wait "$program"`;
+
+/** A command normally takes milliseconds, but a process cannot stop while it is blocked in the kernel. */
+const orderTimeoutMs = 30_000;
+
+const slowPeriodS = 0.1;
+
+type Order = 'kill' | 'pause' | 'resume' | `slow${string}` | `maps ${string}`;
+
+export class ProcessIncarnation {
+  paused = false;
+  /** Whether the program has exited. */
+  over = false;
+  readonly #program: Program;
+  /** The resolvers of pending commands, oldest first. */
+  readonly #waiting: ((answer: string) => void)[] = [];
+
+  /**
+   * @param enter Wraps a command so that it runs in the node's namespaces.
+   * @param folder The program's working folder.
+   */
+  constructor(enter: (command: Command) => Command, folder: string, command: Command, line: (line: string) => void) {
+    const first = ['unshare', '--pid', '--ipc', '--fork', '--mount-proc', '--', 'bash', '-c', script, 'ftest', folder];
+    this.#program = startProgram(enter([...first, ...command]), line);
+    const answers = new LineSplitter((answer) => this.#waiting.shift()?.(answer));
+    this.#program.control.on('data', (chunk: Buffer) => answers.push(chunk));
+    this.code
+      .then(() => {
+        this.over = true;
+      })
+      .catch(() => {});
+  }
+
+  /** Resolves with the exit code once all the program's processes have exited and their output has been read. */
+  get code(): Promise<number> {
+    return this.#program.code;
+  }
+
+  async kill(): Promise<void> {
+    await this.#order('kill');
+    await withTimeout(orderTimeoutMs, () => this.code);
+  }
+
+  /** Resolves when all threads have stopped. */
+  async pause(): Promise<void> {
+    await this.#order('pause');
+    this.paused = !this.over;
+  }
+
+  async resume(): Promise<void> {
+    await this.#order('resume');
+    this.paused = false;
+  }
+
+  /** Lets the program run for only `percent` of the time. */
+  async slow(percent: number): Promise<void> {
+    const runs = (slowPeriodS * percent) / 100;
+    await this.#order(percent === 100 ? 'slow' : `slow ${(slowPeriodS - runs).toFixed(4)} ${runs.toFixed(4)}`);
+  }
+
+  /** Whether the program has mapped a file with this name. Undefined if it has exited. */
+  async maps(name: string): Promise<boolean | undefined> {
+    const lines = await this.#order(`maps ${name}`);
+    return lines === undefined ? undefined : lines !== '0';
+  }
+
+  /** Executes a command and resolves with its reply, or with undefined if the program has exited. */
+  async #order(order: Order): Promise<string | undefined> {
+    if (this.over) return undefined;
+    const answer = new Promise<string>((resolve) => {
+      this.#waiting.push(resolve);
+    });
+    this.#program.control.write(`${order}\n`);
+    const ended = this.code.then(() => undefined);
+    return withTimeout(orderTimeoutMs, () => Promise.race([answer, ended])).catch((error: Error) => {
+      throw new RuntimeFailed(`the command "${order}" failed on a node: ${error.message}`);
+    });
+  }
+}

@@ -1,0 +1,216 @@
+import { appendFile, mkdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import type { ContainerPlan } from '../../../harness/systems/container-system.ts';
+import { findProgram, serverOf } from '../../installed.ts';
+import { settleAll } from '../../interruption.ts';
+import type { Disks } from '../fuse-disk/disks.ts';
+import { type Labels, runLabel } from '../os/labels.ts';
+import { startProgram } from '../os/program.ts';
+import { type Command, runAsRoot } from '../os/root.ts';
+import type { Attach } from '../os/shell.ts';
+import type { Pod, PodMaker, PodSpec } from '../pods/pod.ts';
+import type { Sandbox } from '../pods/sandbox.ts';
+import { dataFolder } from '../pods/state-machine-node.ts';
+import { proxyGroupId } from '../third-party/delay-proxies.ts';
+import { fillVolumes } from '../third-party/initial-data.ts';
+import { sandboxForPlan } from '../third-party/several-programs.ts';
+import type { SystemSandbox } from '../third-party/system-node.ts';
+import type { SystemMaker } from '../third-party/system-nodes.ts';
+import { ProcessClock } from './clock.ts';
+import type { Volume } from './files.ts';
+import { checkInstallation, fingerprintOf } from './installation.ts';
+import { folderOf, linkOf, ownerFile } from './leftovers.ts';
+import { Namespaces } from './namespaces.ts';
+import { prefixLength, Range } from './range.ts';
+import { type ProcessOptions, ProcessSandbox } from './sandbox.ts';
+
+const ip = (...words: readonly string[]): Promise<string> => runAsRoot('ip', ...words);
+
+/** IPv6 traffic would bypass the fault rules. */
+const withoutIpv6 = `for each in /proc/sys/net/ipv6/conf/{all,default}/disable_ipv6; do
+  [ ! -e "$each" ] || echo 1 > "$each"
+done`;
+
+/** Discards tail's warnings about files that do not exist yet. */
+const followCommand: Command = ['bash', '-c', 'exec tail -q -n +1 -F -- "$@" 2> /dev/null', 'tail'];
+
+export interface ProcessesOptions {
+  readonly labels: Labels;
+  /** The path of a JavaScript bundle of cli/proxy.ts. */
+  readonly proxyProgram: string;
+  /** The faulty disks that back the volumes, if the test injects disk faults. */
+  readonly disks?: Disks | undefined;
+}
+
+export class Processes implements PodMaker, SystemMaker {
+  readonly #options: ProcessesOptions;
+  readonly #run: string;
+  readonly #folder: string;
+  readonly #spaces = new Map<string, Namespaces>();
+  readonly #sandboxes: ProcessSandbox[] = [];
+  /** The state-machine nodes whose mounts an earlier sandbox has set up. */
+  readonly #mountedNodes = new Set<string>();
+  #range: Range | undefined;
+  #bridge: Namespaces | undefined;
+  #closed = false;
+
+  constructor(options: ProcessesOptions) {
+    this.#options = options;
+    this.#run = options.labels[runLabel] as string;
+    this.#folder = folderOf(this.#run);
+  }
+
+  async makeNetwork(): Promise<void> {
+    await mkdir(join(this.#folder, 'root'), { recursive: true, mode: 0o700 });
+    await writeFile(join(this.#folder, ownerFile), JSON.stringify(this.#options.labels));
+    await writeFile(join(this.#folder, 'hosts'), '127.0.0.1 localhost\n');
+    this.#range = await Range.find(this.#run);
+    const link = linkOf(this.#run);
+    const address = `${this.#range.next()}/${prefixLength}`;
+    const bridge = await this.#open('bridge');
+    this.#bridge = bridge;
+    // The loopback interface starts out down if ftest itself runs in a new network namespace.
+    await ip('link', 'set', 'lo', 'up');
+    await bridge.shell.run(`${withoutIpv6}\nip link add bridge type bridge && ip link set bridge up`);
+    await ip('link', 'add', link, 'type', 'veth', 'peer', 'name', 'host', 'netns', String(bridge.pid));
+    await bridge.shell.run('ip link set host master bridge up');
+    await ip('link', 'set', link, 'addrgenmode', 'none', 'up');
+    await ip('address', 'add', address, 'dev', link);
+  }
+
+  async makePod({ id, hostNames, ports, tcpRetries }: PodSpec): Promise<Pod> {
+    const address = (this.#range as Range).next();
+    await appendFile(join(this.#folder, 'hosts'), `${[address, id, ...hostNames].join(' ')}\n`);
+    const { shell, pid } = await this.#open(id);
+    const bridge = this.#bridge as Namespaces;
+    await shell.run(withoutIpv6);
+    await ip(
+      ...['link', 'add', 'eth0', 'netns', String(pid), 'type', 'veth'],
+      ...['peer', 'name', id, 'netns', String(bridge.pid)],
+    );
+    await bridge.shell.run(`ip link set ${id} master bridge up`);
+    const settings = [
+      // Let unprivileged nodes listen on any port.
+      ['net/ipv4/ip_unprivileged_port_start', '0'],
+      ...(tcpRetries === undefined ? [] : [['net/ipv4/tcp_retries2', tcpRetries]]),
+    ].map(([name, value]) => `echo ${value} > /proc/sys/${name}`);
+    await shell.run(
+      [`hostname ${id}`, `ip address add ${address}/${prefixLength} dev eth0`, 'ip link set eth0 up', ...settings].join(
+        ' && ',
+      ),
+    );
+    return {
+      address,
+      host: address,
+      ports: Object.fromEntries(ports.map((port) => [port, port])),
+      ended: shell.ended,
+      run: (script) => shell.run(script),
+      feed: (program, input) => shell.feed(program, input),
+    };
+  }
+
+  /** Returns the sandbox for a state-machine node. */
+  hostedSandboxFor(id: string, command: Command): Sandbox {
+    const volumes = [{ source: join(this.#folder, id), folder: dataFolder }];
+    const sharesFiles = this.#mountedNodes.has(id);
+    this.#mountedNodes.add(id);
+    return this.#sandbox({ id, volumes, command, sharesFiles });
+  }
+
+  async sandboxOf(id: string, plan: ContainerPlan, needsClock: boolean): Promise<SystemSandbox> {
+    await checkInstallation(id, plan);
+    const { volumes: folders = [], logFiles = [] } = plan;
+    const clock =
+      plan.clock === undefined || !needsClock
+        ? undefined
+        : await ProcessClock.make(join(this.#folder, id, 'clock'), id, this.#spaceOf(id));
+    const disk = await this.#options.disks?.add(id, folders.length);
+    const volumes = folders.map((folder, index) => ({
+      source: disk?.folders[index] ?? join(this.#folder, id, `volume${index + 1}`),
+      folder,
+    }));
+    const mounts = clock === undefined ? [] : [clock.mount];
+    const make = (planned: ContainerPlan, isUpgrade: boolean) =>
+      sandboxForPlan(planned, (each, _, isFirst) =>
+        this.#sandbox({
+          id,
+          volumes,
+          mounts,
+          environment: { ...each.environment, ...clock?.environment(each.environment) },
+          user: each.user,
+          workingFolder: each.workingFolder,
+          command: [...(each.entrypoint ?? []), ...(each.command ?? [])],
+          ...(isFirst ? { files: each.files } : {}),
+          sharesFiles: isUpgrade || !isFirst,
+        }),
+      );
+    let [made, latest] = [make(plan, false), plan];
+    const followLogs = (line: (line: string) => void): Promise<void> => {
+      const followed = logFiles.map((file) => sourceOf(file, volumes));
+      if (followed.length > 0) startProgram(this.#spaceOf(id).enterNetwork([...followCommand, ...followed]), line);
+      return Promise.resolve();
+    };
+    return {
+      sandbox: made.sandbox,
+      upgraded: async (next) => {
+        await checkInstallation(id, next);
+        [made, latest] = [make(next, true), next];
+        return made.sandbox;
+      },
+      initialize: async () => {
+        const installation = plan.initialize && findProgram('tar') && fingerprintOf(plan);
+        if (!installation) return;
+        await fillVolumes(plan, {
+          installation,
+          sandboxFor: ({ entrypoint: command = [], environment, user, workingFolder, files }) =>
+            this.#sandbox({ id, volumes, command, environment, user, workingFolder, files, sharesFiles: true }),
+          pack: (folder) => made.first.tar(folder),
+          unpack: async (folder, archive) => void (await made.first.tar(folder, archive)),
+        });
+      },
+      source: () => serverOf(latest),
+      disk,
+      clock: clock?.of(() => made.first),
+      followLogs,
+    };
+  }
+
+  proxyIn(id: string): Attach {
+    const group = ['setpriv', `--regid=${proxyGroupId}`, '--clear-groups', '--no-new-privs', '--'];
+    const command = [...group, process.execPath, this.#options.proxyProgram];
+    return (line) => Promise.resolve(startProgram(this.#spaceOf(id).enterNetwork(command), line));
+  }
+
+  /** Kills all processes and waits for them to exit. No pods can be created afterwards. */
+  async close(): Promise<void> {
+    this.#closed = true;
+    // Kill the nodes first, so that their connections are closed while their network still exists.
+    await Promise.allSettled(this.#sandboxes.map((sandbox) => sandbox.kill()));
+    await settleAll([...this.#spaces.values()].map((space) => space.close()));
+  }
+
+  async #open(name: string): Promise<Namespaces> {
+    const space = await Namespaces.open();
+    this.#spaces.set(name, space);
+    if (!this.#closed) return space;
+    await space.close();
+    throw new RuntimeFailed('the run has ended');
+  }
+
+  #sandbox(options: Omit<ProcessOptions, 'space' | 'runFolder'>): ProcessSandbox {
+    const sandbox = new ProcessSandbox({ ...options, space: this.#spaceOf(options.id), runFolder: this.#folder });
+    this.#sandboxes.push(sandbox);
+    return sandbox;
+  }
+
+  #spaceOf(id: string): Namespaces {
+    return this.#spaces.get(id) as Namespaces;
+  }
+}
+
+/** Translates a path in a node's volume to its path on this machine. */
+function sourceOf(file: string, volumes: readonly Volume[]): string {
+  const { source, folder } = volumes.find((volume) => file.startsWith(`${volume.folder}/`)) as Volume;
+  return join(source, file.slice(folder.length));
+}

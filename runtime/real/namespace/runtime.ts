@@ -1,0 +1,129 @@
+/**
+ * The namespace runtime: runs state machines or a third-party system as local processes, in real time. Each node has a
+ * network namespace, in which the kernel injects faults.
+ */
+
+import { existsSync } from 'node:fs';
+import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
+import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import type { FaultName } from '../../../harness/fault.ts';
+import type { Execution, Runtime, Session } from '../../../harness/ports.ts';
+import type { Test } from '../../../harness/resolved-test.ts';
+import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
+import { needsProxy } from '../../connection-faults.ts';
+import { disksFor } from '../fuse-disk/disks.ts';
+import { newRunLabels, runLabel } from '../os/labels.ts';
+import { type Command, isRoot, soleUser } from '../os/root.ts';
+import { onFatalSignal } from '../os/signals.ts';
+import { Cluster, type Hosting } from '../pods/cluster.ts';
+import { type Kernel, kernelScript, readKernel } from '../pods/kernel.ts';
+import { refusalOf } from '../pods/refusals.ts';
+import { runOn } from '../pods/run.ts';
+import { dataFolder, nodePort } from '../pods/state-machine-node.ts';
+import { StateMachineNodes } from '../pods/state-machine-nodes.ts';
+import { nodeArguments, writeNodeArguments } from '../real-time/command-line.ts';
+import { triggerRefusal } from '../real-time/node-faults.ts';
+import { Observer } from '../real-time/observer.ts';
+import { SystemNodes } from '../third-party/system-nodes.ts';
+import { removeOrphans, removeRun } from './leftovers.ts';
+import { Namespaces } from './namespaces.ts';
+import { missingNamespacePrerequisite, namespaceAlternatives } from './prerequisites.ts';
+import { Processes } from './processes.ts';
+
+export interface NamespaceOptions {
+  /** The path of a JavaScript program that hosts a node, using `parseNodeArguments` and `hostNodeOnTcp`. */
+  readonly program: string;
+  /** Returns extra arguments for `program`. */
+  readonly argumentsOf?: (test: Test) => readonly string[];
+  /** The path of a bundle of cli/proxy.ts. Required to delay the traffic of third-party nodes. */
+  readonly proxyProgram?: string;
+  /** The path of a bundle of cli/disks.ts. Required for disk faults on third-party nodes. */
+  readonly diskProgram?: string;
+  /** Called if this process exits during a run. It should start another process that removes the run's resources. */
+  readonly abandon?: (run: string) => void;
+  readonly announce?: (words: string) => void;
+}
+
+/** Opens the namespace runtime. Throws a RuntimeFailed if this process cannot create namespaces. */
+export async function namespaceRuntime(options: NamespaceOptions): Promise<Runtime> {
+  const kernel = await probeKernel();
+  return {
+    name: 'namespace',
+    refuses: (fault, system) => refusalOf(fault, kernel, system) ?? refusalWithoutRoot(fault, system),
+    refusesMoments: triggerRefusal,
+    execute: (session) => execute(session, options),
+  };
+}
+
+/** Proxies need real root, because a proxy's traffic is identified by its group and a user namespace has only one. */
+const refusalWithoutRoot = (fault: FaultName, system: TestedSystem | undefined): string | undefined =>
+  needsProxy(fault) && system?.kind === 'server' && (!isRoot() || soleUser() !== undefined)
+    ? 'delay proxies must run under a separate group, which needs root (use sudo)'
+    : undefined;
+
+/** Probes the kernel's features. Throws a RuntimeFailed if this process cannot create namespaces. */
+export async function probeKernel(): Promise<Kernel> {
+  const lack = missingNamespacePrerequisite();
+  if (lack !== undefined) throw new RuntimeFailed(`--runtime namespace needs ${lack}; ${namespaceAlternatives}`);
+  const space = await Namespaces.open();
+  try {
+    return readKernel((await space.shell.run(kernelScript)).split('\n'));
+  } finally {
+    await space.close();
+  }
+}
+
+async function execute(session: Session, options: NamespaceOptions): Promise<Execution> {
+  if (!isRoot())
+    throw new RuntimeFailed(
+      '--runtime namespace needs root: run this program with sudo, or under unshare --user --map-root-user --net',
+    );
+  const { test, signal } = session;
+  const { abandon = () => {}, announce = () => {}, proxyProgram = '', diskProgram = '' } = options;
+  const complain = (error: Error): void =>
+    announce(`could not remove all leftovers: run ${asTyped('ftest clean')} to retry (${error.message})\n`);
+  await removeOrphans().catch(complain);
+  const labels = newRunLabels();
+  const run = labels[runLabel];
+  const observer = new Observer(session.journal);
+  // Mount the disks first, because a namespace inherits only the mounts that exist when it is created.
+  const disks = await disksFor(test, diskProgram, labels);
+  const processes = new Processes({ labels, proxyProgram, disks });
+  const hosting = host(test, processes, observer, options);
+  const cluster = new Cluster(test, processes, hosting, observer);
+  const leave = (): void => abandon(run);
+  process.on('exit', leave);
+  const release = onFatalSignal(leave);
+  try {
+    return await runOn(cluster, session, hosting, observer);
+  } catch (error) {
+    if (signal === undefined || error !== signal.reason) throw error;
+    // The run was interrupted during startup.
+    return { duration: 0, ...observer.observed() };
+  } finally {
+    cluster.stop();
+    await processes.close();
+    await cluster.startEnded;
+    await disks?.close();
+    await removeRun(run).catch(complain);
+    process.off('exit', leave);
+    release();
+  }
+}
+
+function host(
+  test: Test,
+  processes: Processes,
+  observer: Observer,
+  { program, argumentsOf = () => [] }: NamespaceOptions,
+): Hosting {
+  if (test.system.kind === 'server') return new SystemNodes(test.system, test, processes);
+  if (!existsSync(program)) throw new Error(`the nodes' program ${program} is missing: run npm run build`);
+  const commandOf = (each: Test): Command => [
+    process.execPath,
+    program,
+    ...writeNodeArguments(nodeArguments(each, dataFolder, nodePort)),
+    ...argumentsOf(each),
+  ];
+  return new StateMachineNodes(test, (id, each) => processes.hostedSandboxFor(id, commandOf(each)), observer);
+}

@@ -1,0 +1,60 @@
+/** The harness's line-based TCP connection to a node, through a port of the node's pod. */
+import { connect, type Socket } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { LineSplitter, LineWriter } from '../../host/wire.ts';
+
+const retryMs = 20;
+
+export class LineSocket {
+  readonly #socket: Socket;
+  readonly #writer: LineWriter;
+  readonly closed: Promise<void>;
+
+  constructor(socket: Socket, line: (line: string) => void) {
+    this.#socket = socket;
+    this.#writer = new LineWriter(socket);
+    const lines = new LineSplitter(line);
+    socket.on('data', (chunk: Buffer) => lines.push(chunk));
+    socket.on('error', () => {});
+    this.closed = new Promise((resolve) => socket.on('close', () => resolve()));
+  }
+
+  write(line: string): void {
+    this.#writer.write(line);
+  }
+
+  close(): void {
+    this.#socket.destroy();
+  }
+}
+
+/**
+ * Connects and sends `greeting` repeatedly until it is answered. A successful connect is not enough, because Docker
+ * accepts and then closes connections while the program is not listening. Resolves with the answered connection, or
+ * with undefined once `over` resolves.
+ */
+export async function greet(
+  host: string,
+  port: number,
+  greeting: string,
+  hear: (line: string, answered: () => void) => void,
+  over: Promise<unknown>,
+): Promise<LineSocket | undefined> {
+  let isOver = false;
+  const ended = over.then(() => {
+    isOver = true;
+    return false;
+  });
+  while (!isOver) {
+    let answered = (): void => {};
+    const answer = new Promise<boolean>((resolve) => {
+      answered = () => resolve(true);
+    });
+    const link = new LineSocket(connect({ host, port, noDelay: true }), (line) => hear(line, answered));
+    link.write(greeting);
+    if (await Promise.race([answer, link.closed.then(() => false), ended])) return link;
+    link.close();
+    await sleep(retryMs);
+  }
+  return undefined;
+}

@@ -1,0 +1,299 @@
+/** A node across its incarnations. Its program is restarted in the same sandbox, in its pod's network. */
+import { isAssertionLine } from '../../../harness/assertions.ts';
+import type { DamagedFile, FileDamage, StrobeFault } from '../../../harness/fault.ts';
+import { withTimeout } from '../../with-timeout.ts';
+import type { Pod } from './pod.ts';
+import { expectState, type Sandbox } from './sandbox.ts';
+
+/** The number of log lines kept for error messages. */
+const lastLinesMax = 20;
+
+/** The exit code after SIGKILL. */
+const killedCode = 137;
+
+/** How long to wait for the remaining output of a killed node. */
+const drainTimeoutMs = 30_000;
+
+/** A node's self-reported status. */
+export interface Description {
+  readonly role: string;
+  readonly term: number;
+  readonly primary: boolean;
+  /** The node's view of the membership. Absent if membership is fixed. */
+  readonly members?: readonly string[] | undefined;
+}
+
+/** The callbacks through which a node reports to its cluster. */
+export interface ClusterCallbacks {
+  /** Whether the node's files have been damaged, in which case it may crash and stay down. */
+  isDamaged(node: PodNode): boolean;
+  log(node: Pick<PodNode, 'id'>, line: string): void;
+  /** Called when the node's role or description changes. */
+  changed(node: PodNode): void;
+  /** Called when the node exits without being killed. */
+  endedByItself(node: PodNode, code: number): void;
+  /** Called if the run cannot continue. */
+  fail(error: Error): void;
+}
+
+export interface NodeOptions {
+  readonly id: string;
+  readonly pod: Pod;
+  readonly sandbox: Sandbox;
+}
+
+/** One incarnation, from the program's start to its exit. */
+export interface Incarnation {
+  /** Resolves when the program has exited and all its output has been read. */
+  readonly ended: Promise<void>;
+  /** Whether the program has exited or is being killed. */
+  over: boolean;
+}
+
+export abstract class PodNode {
+  readonly id: string;
+  readonly pod: Pod;
+  #sandbox: Sandbox;
+  readonly #callbacks: ClusterCallbacks;
+  #incarnation: Incarnation | undefined;
+  /** Prevents a double start when a heal and a planned restart coincide. */
+  #isAttaching = false;
+  #lastLines: string[] = [];
+  /** The requested speed, and below it the limit that is currently applied to the sandbox. */
+  #speedPercent = 100;
+  #limitPercent = 100;
+
+  /** Whether the node has become ready and has not been killed since. */
+  up = false;
+  paused = false;
+  hasEndedByItself = false;
+  /** The status that this incarnation last reported. */
+  description: Description | undefined;
+
+  constructor({ id, pod, sandbox }: NodeOptions, callbacks: ClusterCallbacks) {
+    this.id = id;
+    this.pod = pod;
+    this.#sandbox = sandbox;
+    this.#callbacks = callbacks;
+  }
+
+  /** Creates the node's sandbox. */
+  create(): Promise<void> {
+    return this.#sandbox.create();
+  }
+
+  /** Starts an incarnation and waits until it is ready. Returns false if it was already running or never got ready. */
+  async start(): Promise<boolean> {
+    if (this.#incarnation !== undefined || this.#isAttaching) return false;
+    this.#lastLines = [];
+    this.hasEndedByItself = false;
+    this.#isAttaching = true;
+    const attached = await this.#sandbox
+      .attach((line) => this.log(line))
+      .finally(() => {
+        this.#isAttaching = false;
+      });
+    const incarnation: Incarnation = { ended: attached.ended, over: false };
+    this.#incarnation = incarnation;
+    const settled = attached.ended.then(() => this.#ended(incarnation)).catch((error) => this.#callbacks.fail(error));
+    await this.starting();
+    if (this.#limitPercent !== 100) await this.#limitCpu(100);
+    await this.#sandbox.start();
+    await this.started();
+    const serves = await this.serves(incarnation);
+    // If it crashed, wait until that is recorded, so that the next caller sees it as down.
+    if (!serves && incarnation.over) await settled;
+    this.up = serves && this.#incarnation === incarnation;
+    if (this.up && this.#speedPercent !== 100) await this.#limitCpu(this.#speedPercent);
+    if (this.up) this.changed();
+    return this.up;
+  }
+
+  /** Kills the node and waits for its remaining output. Returns false if it was already down or had just crashed. */
+  async kill(): Promise<boolean> {
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined) return false;
+    this.#incarnation = undefined;
+    incarnation.over = true;
+    this.up = false;
+    this.paused = false;
+    await this.#sandbox.kill();
+    const code = await this.#sandbox.wait();
+    await withTimeout(drainTimeoutMs, () => Promise.all([incarnation.ended, this.lastHeard()]));
+    await expectState(this.#sandbox, this.id, (state) => !state.running, 'killed');
+    if (!this.wasKilled(code)) {
+      this.#hasEndedByItself(code);
+      return false;
+    }
+    this.description = undefined;
+    this.died();
+    this.changed();
+    return true;
+  }
+
+  /** Moves the node to a sandbox that shares its files. A running node is killed and restarted. */
+  async upgrade(sandbox: Sandbox): Promise<void> {
+    const ran = await this.kill();
+    await this.#sandbox.remove?.();
+    await sandbox.create();
+    this.#sandbox = sandbox;
+    this.#limitPercent = 100;
+    if (ran) await this.start();
+  }
+
+  /** Pauses the node. Returns false if it is down, is already paused, or has just exited. */
+  async pause(): Promise<boolean> {
+    if (this.#incarnation === undefined || this.paused) return false;
+    this.paused = true;
+    this.changed();
+    await this.#sandbox.pause();
+    const { running } = await expectState(this.#sandbox, this.id, (state) => state.paused || !state.running, 'paused');
+    if (!running) this.paused = false;
+    return this.paused;
+  }
+
+  /** Resumes the node. Returns false if it was not paused. */
+  async resume(): Promise<boolean> {
+    if (this.#incarnation === undefined || !this.paused) return false;
+    await this.#sandbox.resume();
+    await expectState(this.#sandbox, this.id, (state) => !state.paused, 'resumed');
+    this.paused = false;
+    this.changed();
+    return true;
+  }
+
+  /** Kills one of the node's processes. Returns false if the node is not running or has no such process. */
+  async killProcess(name: string): Promise<boolean> {
+    return this.runs && ((await this.#sandbox.processes?.kill(name)) ?? false);
+  }
+
+  /** Like `killProcess`, but pauses the process. */
+  async pauseProcess(name: string): Promise<boolean> {
+    return this.runs && ((await this.#sandbox.processes?.pause(name)) ?? false);
+  }
+
+  /** Restarts the processes that were killed individually, and waits for the node to recover. */
+  async startProcesses(): Promise<void> {
+    const incarnation = this.#incarnation;
+    if (incarnation === undefined || this.#sandbox.processes === undefined) return;
+    await this.#sandbox.processes.startAll();
+    await this.comesBack(incarnation);
+  }
+
+  async resumeProcesses(): Promise<void> {
+    if (this.#incarnation !== undefined) await this.#sandbox.processes?.resumeAll();
+  }
+
+  /**
+   * Limits the node to `percent` of one core. Later incarnations are limited only once they are ready, because starting
+   * at 1% would take minutes.
+   */
+  async setSpeed(percent: number): Promise<void> {
+    this.#speedPercent = percent;
+    if (this.up) await this.#limitCpu(percent);
+  }
+
+  /** Damages one of the node's files. Returns undefined if the node is running or has no eligible file. */
+  async damage(fault: FileDamage): Promise<DamagedFile | undefined> {
+    return this.#incarnation === undefined ? this.#sandbox.damage(fault) : undefined;
+  }
+
+  abstract bump(deltaMs: number): void | Promise<void>;
+  abstract drift(partsPerMillion: number): void | Promise<void>;
+  abstract strobe(fault: StrobeFault): void | Promise<void>;
+  abstract resetClock(): void | Promise<void>;
+
+  log(line: string): void {
+    if (!isAssertionLine(line)) this.#lastLines.push(line);
+    if (this.#lastLines.length > lastLinesMax) this.#lastLines.shift();
+    this.#callbacks.log(this, line);
+  }
+
+  /** `down`, `paused`, or the role that the node reports. */
+  get role(): string {
+    if (this.#incarnation === undefined) return 'down';
+    return this.paused ? 'paused' : (this.description?.role ?? 'up');
+  }
+
+  /** The last lines of the node's log. */
+  get lastLines(): readonly string[] {
+    return [...this.#lastLines];
+  }
+
+  /** The last lines of the node's log, formatted for an error message. */
+  get logTailText(): string {
+    const lines = this.#lastLines;
+    return lines.length === 0 ? 'Its log is empty.' : `Its log ends with:\n${lines.join('\n')}`;
+  }
+
+  /** Whether a program that exited with this code during a kill counts as killed, and not as crashed. */
+  protected wasKilled(code: number): boolean {
+    return code === killedCode;
+  }
+
+  /** Called before the program starts. */
+  protected starting(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  /** Called after the program has started. */
+  protected started(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  /** Resolves with true once this incarnation is ready, or with false if it never will be. */
+  protected abstract serves(incarnation: Incarnation): Promise<boolean>;
+
+  /** Resolves when the node is ready again after one of its processes restarted, or after a timeout. */
+  protected comesBack(_life: Incarnation): Promise<unknown> {
+    return Promise.resolve();
+  }
+
+  /** Resolves when a killed node's output on channels other than its log has been read. */
+  protected lastHeard(): Promise<unknown> {
+    return Promise.resolve();
+  }
+
+  /** Called after an incarnation has ended and can produce no more output. */
+  protected died(): void {}
+
+  /** Whether `incarnation` is the current, running incarnation. */
+  protected isNow(incarnation: Incarnation): boolean {
+    return this.#incarnation === incarnation && !incarnation.over;
+  }
+
+  /** Whether the node is running and not paused. */
+  protected get runs(): boolean {
+    return this.#incarnation !== undefined && !this.#incarnation.over && !this.paused;
+  }
+
+  protected changed(): void {
+    this.#callbacks.changed(this);
+  }
+
+  /** Handles the program's exit, whether it was killed or crashed. */
+  async #ended(incarnation: Incarnation): Promise<void> {
+    incarnation.over = true;
+    if (this.#incarnation !== incarnation) return;
+    const code = await this.#sandbox.wait();
+    if (this.#incarnation !== incarnation) return;
+    this.#incarnation = undefined;
+    this.up = false;
+    this.paused = false;
+    this.#hasEndedByItself(code);
+  }
+
+  #hasEndedByItself(code: number): void {
+    this.hasEndedByItself = true;
+    this.description = undefined;
+    this.#callbacks.log(this, `${this.id} exited with code ${code}`);
+    this.changed();
+    this.#callbacks.endedByItself(this, code);
+    this.died();
+  }
+
+  async #limitCpu(percent: number): Promise<void> {
+    await this.#sandbox.limitCpu(percent);
+    this.#limitPercent = percent;
+  }
+}

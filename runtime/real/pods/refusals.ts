@@ -1,0 +1,64 @@
+/** Decides which faults cannot be injected into pods, in general or because of the system or the kernel. */
+
+import type { FaultName } from '../../../harness/fault.ts';
+import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
+import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
+import { firstPlan } from '../../../harness/systems/validate-target.ts';
+import { connectionRefusals } from '../../connection-faults.ts';
+import { faketimePackage, findLibfaketime } from '../../installed.ts';
+import { singleProcessRefusals } from '../../one-process.ts';
+import { undeclaredRefusal } from '../../undeclared-faults.ts';
+import { diskFaults } from '../fuse-disk/disks.ts';
+import { missingDiskPrerequisite } from '../fuse-disk/prerequisites.ts';
+import { impossibleFaults } from './impossible-faults.ts';
+import { type Kernel, kernelRefusal, missingFeature } from './kernel.ts';
+
+const thirdPartyClockReason =
+  "the target reads the machine's clock; clock faults need a state machine or a plan with clock: 'libfaketime'";
+
+/** Returns the reason why a third-party system cannot get a fault that a state machine's host would inject. */
+function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: ContainerSystem): string | undefined {
+  switch (fault) {
+    case 'delay':
+    case 'lose-response':
+    case 'reset-connection':
+      if (system.peerPorts.length === 0 && system.stack === undefined)
+        return 'the target does not declare the peerPorts on which its nodes communicate';
+      return missingFeature('nftables redirects', redirect);
+    case 'strobe':
+      return "libfaketime's clock cannot be updated fast enough; only state machines support strobe";
+    case 'bump':
+    case 'drift':
+      if (firstPlan(system).clock === undefined) return thirdPartyClockReason;
+      return findLibfaketime() === undefined ? `libfaketime is missing: apt-get install ${faketimePackage}` : undefined;
+    default:
+      return undefined;
+  }
+}
+
+/** Returns the reason why a system's volumes cannot be placed on faulty disks. */
+function diskRefusal(system: ContainerSystem): string | undefined {
+  if ((firstPlan(system).volumes ?? []).length === 0)
+    return "the target's plan has no volumes to place on a faulty disk";
+  const lack = missingDiskPrerequisite();
+  return lack === undefined ? undefined : `disk faults need ${lack}`;
+}
+
+/** Returns the reason why a fault cannot be injected into a system's pods on this kernel, or undefined if it can. */
+export function refusalOf(fault: FaultName, kernel: Kernel, system: TestedSystem | undefined): string | undefined {
+  const others = system?.kind === 'server' ? system : undefined;
+  if (others?.stack !== undefined && (diskFaults.has(fault) || ['bump', 'drift', 'upgrade'].includes(fault))) {
+    return "a stack's clocks, disks, and images belong to Compose; define the target with defineTarget instead";
+  }
+  if (others !== undefined && diskFaults.has(fault)) return diskRefusal(others);
+  const refusal = others === undefined ? connectionRefusals[fault] : thirdPartyRefusal(fault, kernel, others);
+  const hasOneProcess = others === undefined || firstPlan(others).processes === undefined;
+  const refusalOfOne = hasOneProcess ? singleProcessRefusals[fault] : undefined;
+  return (
+    impossibleFaults[fault] ??
+    undeclaredRefusal(fault, system) ??
+    refusalOfOne ??
+    refusal ??
+    kernelRefusal(fault, kernel)
+  );
+}

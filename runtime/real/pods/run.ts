@@ -1,0 +1,45 @@
+/** Runs a test on a cluster of pods. */
+import type { Execution, Session } from '../../../harness/ports.ts';
+import { driveRealTime } from '../../../harness/real-time-driver.ts';
+import { unlessAborted } from '../../interruption.ts';
+import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
+import { machineNs, type Observer } from '../real-time/observer.ts';
+import type { Cluster, Hosting } from './cluster.ts';
+
+/**
+ * Starts the cluster and drives the test. The caller must stop the cluster. Rejects with the signal's reason if it is
+ * aborted before all nodes are ready.
+ */
+export async function runOn(
+  cluster: Cluster,
+  { journal, signal, begin }: Session,
+  hosting: Hosting,
+  observer: Observer,
+): Promise<Execution> {
+  await unlessAborted(cluster.start(), signal);
+  observer.begin();
+  const { exits } = hosting;
+  // Only third-party clients run custom code in this process, which could block the event loop.
+  const watch = exits === undefined ? undefined : new EventLoopWatch();
+  const decider = begin(cluster);
+  const duration = await driveRealTime({
+    decider,
+    journal,
+    signal,
+    clock: machineNs,
+    triggers: cluster.triggers,
+    invoke: (op) => cluster.invoke(op, signal),
+  });
+  const remarks = watch?.end() ?? [];
+  const further = await hosting.observed?.();
+  cluster.check();
+  return {
+    duration,
+    ...observer.observed(),
+    ...further,
+    remarks: [...remarks, ...(further?.remarks ?? [])],
+    servers: hosting.servers ?? [],
+    thrownErrors: hosting.thrownErrors ?? [],
+    ...(exits === undefined ? {} : { exits }),
+  };
+}

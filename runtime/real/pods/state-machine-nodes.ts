@@ -1,0 +1,143 @@
+/** Hosts state-machine nodes, which use Maelstrom's protocol over TCP with clients, peers, and the harness. */
+import type { ConnectionHits, Link } from '../../../harness/fault.ts';
+import type { Completion } from '../../../harness/ports.ts';
+import type { Test } from '../../../harness/resolved-test.ts';
+import type { Op } from '../../../history/op.ts';
+import { isClientId, type Message } from '../../../node-contract/message.ts';
+import { type DescribeBody, harnessId, type MarkBody } from '../../host/wire.ts';
+import type { MembershipFault } from '../../operator.ts';
+import { Clients } from '../real-time/clients.ts';
+import type { Observer } from '../real-time/observer.ts';
+import { nodeIn } from '../real-time/real-nodes.ts';
+import { RealOperator } from '../real-time/real-operator.ts';
+import type { ClusterParts, Hosting } from './cluster.ts';
+import type { ClusterCallbacks, PodNode } from './node.ts';
+import type { Delay } from './peer-link.ts';
+import { stateMachineTcpRetries } from './pod.ts';
+import type { Sandbox } from './sandbox.ts';
+import { nodePort, type StateMachineCallbacks, StateMachineNode } from './state-machine-node.ts';
+
+/** Returns a node's sandbox, whose program must host the node as `hostNodeOnTcp` does. */
+export type SandboxFactory = (id: string, test: Test) => Sandbox | Promise<Sandbox>;
+
+export class StateMachineNodes implements Hosting, StateMachineCallbacks {
+  readonly network = { ports: [nodePort], tcpRetries: stateMachineTcpRetries };
+  readonly #clients: Clients;
+  readonly #test: Test;
+  readonly #sandboxOf: SandboxFactory;
+  readonly #operator: RealOperator<StateMachineNode>;
+  readonly #observer: Observer;
+  readonly #delays = new Map<string, Map<string, Delay>>();
+  #nodes: ReadonlyMap<string, StateMachineNode> = new Map();
+  #callbacks: ClusterCallbacks | undefined;
+
+  constructor(test: Test, sandboxOf: SandboxFactory, observer: Observer) {
+    this.#test = test;
+    this.#operator = new RealOperator(
+      test,
+      () => this.#nodes.values(),
+      (node, message) => node.deliver(JSON.stringify(message)),
+    );
+    this.#clients = new Clients(test.service);
+    this.#sandboxOf = sandboxOf;
+    this.#observer = observer;
+  }
+
+  hostNames(): readonly string[] {
+    return [];
+  }
+
+  async create({ pods, callbacks }: ClusterParts): Promise<readonly PodNode[]> {
+    this.#callbacks = callbacks;
+    const addresses = Object.fromEntries([...pods].map(([id, { address }]) => [id, `${address}:${nodePort}`]));
+    const nodes = await Promise.all(
+      [...pods].map(
+        async ([id, pod]) =>
+          new StateMachineNode({ id, pod, sandbox: await this.#sandboxOf(id, this.#test), addresses }, this),
+      ),
+    );
+    this.#nodes = new Map(nodes.map((node) => [node.id, node]));
+    return nodes;
+  }
+
+  changeMembers(fault: MembershipFault): void {
+    this.#operator.carryOut(fault);
+  }
+
+  async upgrade(node: PodNode, test: Test): Promise<void> {
+    await node.upgrade(await this.#sandboxOf(node.id, test));
+  }
+
+  setUp(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  ask(op: Op, node: PodNode): Promise<Completion> {
+    return this.#clients.ask(op, node.id, (message) => (node as StateMachineNode).deliver(JSON.stringify(message)));
+  }
+
+  delay(links: readonly Link[], delay: Delay): Promise<void> {
+    for (const { from, to } of links) {
+      const delays = this.#delays.get(from) ?? new Map<string, Delay>();
+      this.#delays.set(from, delays.set(to, delay));
+    }
+    for (const [id, delays] of this.#delays) nodeIn(this.#nodes, id).setDelays(Object.fromEntries(delays));
+    return Promise.resolve();
+  }
+
+  restoreLinks(): Promise<ConnectionHits> {
+    for (const id of this.#delays.keys()) nodeIn(this.#nodes, id).setDelays({});
+    this.#delays.clear();
+    return Promise.resolve({});
+  }
+
+  /** Fails the run, because these nodes must run until they are killed unless their files are damaged. */
+  endedByItself(node: PodNode, code: number): void {
+    if (this.isDamaged(node)) return;
+    this.fail(new Error(`${node.id} exited with code ${code} unexpectedly. ${node.logTailText}`));
+  }
+
+  close(error: Error | undefined): void {
+    this.#operator.end();
+    if (error !== undefined) this.#clients.fail(error);
+  }
+
+  // Callbacks from the nodes.
+
+  isDamaged(node: PodNode): boolean {
+    return this.#callbacks?.isDamaged(node) ?? false;
+  }
+
+  said(node: StateMachineNode, message: Message): void {
+    const { dest } = message;
+    if (isClientId(dest)) this.#clients.reply(message);
+    else if (dest === harnessId) this.#hear(node, message.body as DescribeBody | MarkBody);
+    else this.fail(new Error(`${node.id} sent a message to ${dest}, which is neither a node nor a client`));
+  }
+
+  died(node: StateMachineNode): void {
+    this.#clients.reset(node.id);
+  }
+
+  log(node: PodNode, line: string): void {
+    this.#callbacks?.log(node, line);
+  }
+
+  changed(node: PodNode): void {
+    this.#callbacks?.changed(node);
+  }
+
+  fail(error: Error): void {
+    this.#callbacks?.fail(error);
+  }
+
+  #hear(node: StateMachineNode, body: DescribeBody | MarkBody): void {
+    if (body.type === 'mark') {
+      this.#observer.mark(body.name);
+      return;
+    }
+    node.description = body;
+    // The message predates the pause, so the change is recorded when the node resumes.
+    if (!node.paused) this.#observer.changed(node);
+  }
+}

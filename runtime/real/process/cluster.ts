@@ -1,0 +1,405 @@
+/**
+ * A cluster of processes in real time. The harness acts as the network, so every message passes through here.
+ *
+ * Fault model: links between nodes behave as in the simulator (sim/network.ts) but have no base latency, so undisturbed
+ * messages arrive immediately and in order. A client's link is never partitioned and closes when its node dies. A kill
+ * is a SIGKILL and loses what the node had not synced. A pause is a SIGSTOP. Clock faults are applied by the hosts of
+ * state machines. Files are damaged only while their node is down. From then on the node may crash or fail to start
+ * without failing the run.
+ *
+ * The Node.js simulator runs this same cluster on a simulated platform (runtime/sim/node/maelstrom/platform.ts).
+ */
+import { assertionsToStderr, isAssertionLine } from '../../../harness/assertions.ts';
+import type { Fault } from '../../../harness/fault.ts';
+import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
+import { allClients, MessageLog } from '../../../harness/message-log.ts';
+import type { Completion, Execution } from '../../../harness/ports.ts';
+import { type Random, randomStream } from '../../../harness/random.ts';
+import type { Test } from '../../../harness/resolved-test.ts';
+import type { TestSpec } from '../../../harness/spec.ts';
+import type { Op } from '../../../history/op.ts';
+import type { Value } from '../../../history/value.ts';
+import { stringifyExact } from '../../../node-contract/exact-json.ts';
+import { type Body, isClientId, type Message } from '../../../node-contract/message.ts';
+import { serviceVariable } from '../../host/stdio.ts';
+import { type DescribeBody, harnessId, type MarkBody } from '../../host/wire.ts';
+import { providedServices } from '../../maelstrom-services/index.ts';
+import { isMembershipFault } from '../../operator.ts';
+import { isUpgrade, type UpgradeFault, Versions } from '../../rollout.ts';
+import { headerBytes, Network } from '../../sim/timed/network.ts';
+import type { Command } from '../os/node-process.ts';
+import { Clients } from '../real-time/clients.ts';
+import { injectIntoNodes, nodesAllowedToCrash } from '../real-time/node-faults.ts';
+import { machineNs } from '../real-time/observer.ts';
+import { nodeIn, primariesIn, stateIn } from '../real-time/real-nodes.ts';
+import { RealOperator } from '../real-time/real-operator.ts';
+import { envelopeSchemaError, replySchemaError } from './maelstrom-schemas.ts';
+import { type ClusterCallbacks, ClusterNode } from './node.ts';
+import type { Platform } from './platform.ts';
+import { type ProgramNetwork, programNetwork } from './program.ts';
+import { plainLine, typeOf } from './program-messages.ts';
+import { ProtocolViolations } from './protocol-violations.ts';
+import { refusals } from './refusals.ts';
+import { TrafficCount } from './traffic.ts';
+
+/** The callbacks through which a cluster reports to its run. */
+export interface ClusterEvents {
+  log(node: string, line: string): void;
+  changed(node: ClusterNode): void;
+  mark(name: string): void;
+}
+
+/** Returns the command that starts a node. `directory` may not exist yet. */
+export type NodeCommand = (test: Test, directory: string) => Command;
+
+export interface ClusterOptions {
+  readonly command: NodeCommand;
+  /** How long a node has to answer `init`. Default: 30 s. */
+  readonly initTimeoutMs?: number | undefined;
+  /** Receives the output of `--log-stderr`, `--log-net-send`, and `--log-net-recv`. */
+  readonly announce?: ((line: string) => void) | undefined;
+  /** Earlier messages are only counted. Default: 0. */
+  readonly messagesFromMs?: number | undefined;
+}
+
+/** A message in flight, with its row in the message log. */
+interface Envelope {
+  readonly line: string;
+  readonly row: number;
+  /** Whether the message answers a request of its recipient. */
+  readonly isReply: boolean;
+}
+
+/** The live log outputs. Each is undefined unless it was requested. */
+interface LiveLogs {
+  readonly sent?: ((line: string) => void) | undefined;
+  readonly received?: ((line: string) => void) | undefined;
+  readonly stderr?: ((node: string, line: string) => void) | undefined;
+}
+
+function logOf(options: TestSpec['options'], announce: ClusterOptions['announce']): LiveLogs {
+  if (announce === undefined) return {};
+  return {
+    ...(options['log-net-send'] ? { sent: (line) => announce(`send ${line}`) } : {}),
+    ...(options['log-net-recv'] ? { received: (line) => announce(`recv ${line}`) } : {}),
+    ...(options['log-stderr'] ? { stderr: (node, line) => announce(`${node}: ${line}`) } : {}),
+  };
+}
+
+export class Cluster implements ClusterView, ClusterCallbacks {
+  readonly nodeIds: readonly string[];
+  /** Rejects when the run cannot continue, and never resolves. */
+  readonly failure: Promise<never>;
+  readonly #events: ClusterEvents;
+  readonly #platform: Platform;
+  readonly #versions: Versions;
+  readonly #operator: RealOperator<ClusterNode>;
+  readonly #commandOf: (test: Test, id: string) => Command;
+  readonly #nodes: ReadonlyMap<string, ClusterNode>;
+  readonly #clients: Clients;
+  readonly #network: Network<Envelope>;
+  readonly #damaged = new Set<string>();
+  readonly #provided = providedServices();
+  readonly #random: Random;
+  readonly #log: LiveLogs;
+  readonly #programNetwork: ProgramNetwork;
+  readonly #traffic = new TrafficCount();
+  readonly #messages: MessageLog;
+  readonly #workload: string;
+  #messageCount = 0;
+  #begunNs = machineNs();
+  /** Set only for user programs, whose protocol violations give a verdict. Those of a hosted node fail the run. */
+  readonly #violations: ProtocolViolations | undefined;
+  #failed: Error | undefined;
+  #rejectFailure: (error: Error) => void = () => {};
+
+  constructor(
+    test: Test,
+    { command, initTimeoutMs, announce, messagesFromMs = 0 }: ClusterOptions,
+    platform: Platform,
+    events: ClusterEvents,
+  ) {
+    this.nodeIds = test.nodeIds;
+    this.#events = events;
+    this.#platform = platform;
+    this.#versions = new Versions(test);
+    this.#operator = new RealOperator(
+      test,
+      () => this.#nodes.values(),
+      (node, message) => node.receive(JSON.stringify(message)),
+    );
+    this.#commandOf = (each, id) => command(each, platform.folderOf(id));
+    this.#random = randomStream(test.spec.seed, 'services');
+    this.#programNetwork = programNetwork(test.spec, randomStream(test.spec.seed, 'latency'));
+    const ofProgram = test.system.kind === 'program';
+    this.#violations = ofProgram ? new ProtocolViolations((id) => this.#nodes.get(id)?.lastLines ?? []) : undefined;
+    this.#workload = test.spec.workload;
+    this.#clients = new Clients(test.service, (answer) => this.#violations?.answered(answer));
+    this.#log = logOf(test.spec.options, announce);
+    this.#nodes = new Map(
+      test.nodeIds.map((id) => {
+        const greeting = test.greeting?.(id);
+        const env = { [serviceVariable]: test.service.name, ...(ofProgram && assertionsToStderr) };
+        const start = { command: this.#commandOf(test, id), isProgram: ofProgram, greeting, initTimeoutMs };
+        return [
+          id,
+          new ClusterNode(
+            { id, nodeIds: test.nodeIds, machineOf: (node) => platform.machineOf(node, env), ...start },
+            this,
+          ),
+        ];
+      }),
+    );
+    const nowUs = (): number => Math.max(0, Math.round((machineNs() - this.#begunNs) / 1000));
+    this.#messages = new MessageLog([allClients, ...test.nodeIds], nowUs, messagesFromMs * 1000);
+    this.#network = new Network(test.nodeIds, randomStream(test.spec.seed, 'network'), {
+      now: machineNs,
+      latencyNs: () => this.#programNetwork.latencyNs(),
+      sizeOf: ({ line }) => headerBytes + Buffer.byteLength(line),
+      deliver: (delayNs, from, to, letter) => {
+        platform.transmit(test.nodeIds[from] as string, test.nodeIds[to] as string, delayNs, () =>
+          this.#arrive(from, to, letter),
+        );
+      },
+    });
+    this.failure = new Promise((_, reject) => {
+      this.#rejectFailure = reject;
+    });
+    // Avoid an unhandled rejection. Later callers get the error from `check`.
+    this.failure.catch(() => {});
+  }
+
+  /** Starts all nodes concurrently and waits until each has answered `init` and the greeting. */
+  async start(): Promise<void> {
+    await Promise.all([...this.#nodes.values()].map((node) => node.start()));
+    this.check();
+    await Promise.all([...this.#nodes.values()].map((node) => node.greet()));
+    this.check();
+  }
+
+  /** Starts the run's clock. */
+  begin(): void {
+    this.#violations?.begin();
+    this.#begunNs = machineNs();
+  }
+
+  /** Aborted when a program's protocol violation ends the run. */
+  get ended(): AbortSignal | undefined {
+    return this.#violations?.signal;
+  }
+
+  observed(): Pick<Execution, 'traffic' | 'messages' | 'misdeeds' | 'remarks' | 'lastLines'> {
+    const { misdeeds, remarks } = this.#violations ?? {};
+    const lastLines = Object.fromEntries([...this.#nodes.values()].map(({ id, lastLines: lines }) => [id, lines]));
+    return {
+      traffic: this.#traffic.counted(),
+      messages: this.#messages,
+      ...(misdeeds === undefined || remarks === undefined ? {} : { misdeeds, remarks, lastLines }),
+    };
+  }
+
+  /** Kills all processes and waits for them to exit. */
+  async stop(): Promise<void> {
+    this.#operator.end();
+    await Promise.all(
+      [...this.#nodes.values()].map((node) => {
+        node.setSpeed(100);
+        return node.kill();
+      }),
+    );
+  }
+
+  stateOf(id: string): NodeState {
+    return stateIn(this.#nodes, id);
+  }
+
+  primaries(): readonly string[] {
+    return primariesIn(this.#nodes);
+  }
+
+  /** Executes an op and resolves with its completion, which may never happen. Rejects if the run cannot continue. */
+  async invoke(op: Op): Promise<Completion> {
+    this.check();
+    const { process, value } = op;
+    if (process === 'nemesis') {
+      const done = await this.#inject(value as unknown as Fault);
+      return { process, type: 'info', value: done as unknown as Value };
+    }
+    const node = nodeIn(this.#nodes, op.node as string);
+    if (!node.up) return { process, type: 'fail', value, error: 'connection-refused' };
+    return this.#clients.ask(op, node.id, (message) => {
+      const line = stringifyExact(message);
+      this.#log.sent?.(line);
+      this.#deliver(node, {
+        line,
+        row: this.#messages.sent(allClients, node.id, message.body.type, op),
+        isReply: false,
+      });
+    });
+  }
+
+  /** Throws if the run cannot continue. */
+  check(): void {
+    if (this.#failed !== undefined) throw this.#failed;
+  }
+
+  // Callbacks from the nodes.
+
+  said(node: ClusterNode, written: string, message: Message): void {
+    const { dest } = message;
+    const receiver = this.#nodes.get(dest);
+    if (dest === harnessId) {
+      this.#hear(node, message.body as DescribeBody | MarkBody);
+      return;
+    }
+    this.#violations?.malformed(node.id, envelopeSchemaError(message));
+    const line = this.#violations === undefined ? written : plainLine(message, written);
+    this.#log.sent?.(line);
+    if (receiver !== undefined) this.#route(node, receiver, message, line);
+    else if (isClientId(dest)) {
+      const op = this.#clients.askedBy(message);
+      this.#messages.arrived(this.#messages.sent(node.id, allClients, typeOf(message), op));
+      if (op !== undefined) this.#violations?.malformed(node.id, replySchemaError(this.#workload, message.body));
+      this.#clients.reply(message, node.id);
+    } else if (this.#provided.has(dest)) this.#serve(node, message, line);
+    else
+      node.misbehave(
+        `sent a message to ${dest}, which is not a node, a client, or a service (${[...this.#provided.keys()].join(', ')})`,
+      );
+  }
+
+  greeted({ id }: ClusterNode, reply: Body): void {
+    this.#violations?.malformed(
+      id,
+      reply.type === 'error' ? 'an error in reply to topology' : replySchemaError(this.#workload, reply),
+    );
+  }
+
+  nextMessageId(): number {
+    return this.#messageCount++;
+  }
+
+  /** Delivers a request to a service and its reply to the node, both subject to latency and loss. */
+  #serve(node: ClusterNode, message: Message, line: string): void {
+    const { dest, body } = message;
+    this.#traffic.add(typeOf(message), line.length);
+    const row = this.#messages.sent(node.id, dest, typeOf(message));
+    if (this.#programNetwork.loses()) return;
+    this.#transmit(node.id, dest, () => {
+      this.#messages.arrived(row);
+      const answer = this.#provided.get(dest)?.answer(node.id, body, this.#random);
+      if (answer === undefined) return;
+      const reply = stringifyExact({ src: dest, dest: node.id, body: answer });
+      this.#traffic.add(answer.type, reply.length);
+      this.#log.sent?.(reply);
+      const replyRow = this.#messages.sent(dest, node.id, answer.type);
+      if (this.#programNetwork.loses()) return;
+      this.#transmit(dest, node.id, () => this.#deliver(node, { line: reply, row: replyRow, isReply: true }));
+    });
+  }
+
+  misbehaved(node: ClusterNode, deed: string): void {
+    const { id, lastLines } = node;
+    if (this.#violations?.misbehaved(id, deed)) return;
+    const words = lastLines.length === 0 ? 'Its stderr is empty.' : `Its stderr ends with:\n${lastLines.join('\n')}`;
+    this.#fail(new Error(`${id} ${deed}. ${words}`));
+  }
+
+  isDamaged({ id }: ClusterNode): boolean {
+    return this.#damaged.has(id);
+  }
+
+  log(node: ClusterNode, line: string): void {
+    if (!isAssertionLine(line)) this.#log.stderr?.(node.id, line);
+    this.#events.log(node.id, line);
+  }
+
+  changed(node: ClusterNode): void {
+    this.#events.changed(node);
+  }
+
+  died(node: ClusterNode): void {
+    this.#clients.reset(node.id);
+  }
+
+  #fail(error: Error): void {
+    if (this.#failed !== undefined) return;
+    this.#failed = error;
+    this.#rejectFailure(error);
+    this.#clients.fail(error);
+  }
+
+  #route(from: ClusterNode, to: ClusterNode, message: Message, line: string): void {
+    const [sender, receiver] = [from.index, to.index];
+    const isReply = (message.body.in_reply_to ?? null) !== null;
+    const letter = { line, row: this.#messages.sent(from.id, to.id, typeOf(message)), isReply };
+    // Maelstrom classifies messages by `src`, so a request that is forwarded unchanged still counts as the client's.
+    if (isClientId(message.src)) {
+      this.#deliver(to, letter);
+      return;
+    }
+    this.#traffic.add(typeOf(message), line.length);
+    if (this.#programNetwork.loses()) return;
+    if (from !== to) this.#network.send(sender, receiver, letter);
+    else this.#transmit(from.id, to.id, () => this.#arrive(sender, receiver, letter));
+  }
+
+  /** Sends over a link that faults do not affect. */
+  #transmit(from: string, to: string, arrive: () => void): void {
+    this.#platform.transmit(from, to, this.#programNetwork.latencyNs(), arrive);
+  }
+
+  #arrive(from: number, to: number, letter: Envelope): void {
+    if (!this.#network.admits(from, to)) {
+      this.#events.mark('messages-cut');
+      return;
+    }
+    this.#events.mark('messages');
+    this.#deliver(nodeIn(this.#nodes, this.nodeIds[to] as string), letter);
+  }
+
+  #deliver(receiver: ClusterNode, { line, row, isReply }: Envelope): void {
+    if (!receiver.isStarted) return;
+    this.#messages.arrived(row);
+    this.#log.received?.(line);
+    receiver.receive(line, isReply);
+  }
+
+  #hear(node: ClusterNode, body: DescribeBody | MarkBody): void {
+    if (body.type === 'mark') {
+      this.#events.mark(body.name);
+      return;
+    }
+    if (body.type !== 'describe') return;
+    const { type, role, term, primary, members } = body;
+    const said = { type, role: String(role), term: Number.isInteger(term) ? term : 0, primary: primary === true };
+    node.description = { ...said, members };
+    // The message predates the pause, so the change is recorded when the node resumes.
+    if (!node.paused) this.#events.changed(node);
+  }
+
+  // Faults.
+
+  /** Injects a fault and returns what took effect. For example, a kill omits the nodes that were already down. */
+  async #inject(fault: Fault): Promise<Fault> {
+    if (this.#network.inject(fault)) return fault;
+    // Do not restart nodes after a protocol violation has ended the run.
+    if (fault.f === 'start' && this.ended?.aborted) return { ...fault, nodes: [] };
+    if (isUpgrade(fault)) return this.#upgrade(fault);
+    if (isMembershipFault(fault)) {
+      this.#operator.carryOut(fault);
+      return fault;
+    }
+    for (const id of nodesAllowedToCrash(fault)) this.#damaged.add(id);
+    const done = await injectIntoNodes(fault, this.#nodes);
+    if (done === undefined) throw new Error(`cannot inject ${fault.f} into processes: ${refusals[fault.f]}`);
+    return done;
+  }
+
+  /** Upgrades the nodes one at a time, waiting for each to answer `init`. */
+  async #upgrade(fault: UpgradeFault): Promise<Fault> {
+    const { nodes, test } = this.#versions.rollOut(fault);
+    for (const id of nodes) await nodeIn(this.#nodes, id).upgrade(this.#commandOf(test, id));
+    return fault.f === 'upgrade' ? { ...fault, nodes } : fault;
+  }
+}

@@ -1,0 +1,107 @@
+/** Runs a cluster's nodes as processes of this machine. The hosts of state machines apply clock and disk faults. */
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import type { DamagedFile, FileDamage, StrobeFault } from '../../../harness/fault.ts';
+import { nsPerMs } from '../../../history/time-units.ts';
+import { NodeClock } from '../../host/clock.ts';
+import { DiskFaultMessages } from '../../host/disk-fault-messages.ts';
+import { clockBody } from '../../host/wire.ts';
+import type { DiskFault } from '../fuse-disk/faulty-disk.ts';
+import { damageFileIn } from '../os/damage.ts';
+import { type Command, NodeProcess, type NodeProcessEvents, type SpawnOptions } from '../os/node-process.ts';
+import type { Reaper } from '../os/reaper.ts';
+import { Throttle } from '../os/throttle.ts';
+import { machineNs } from '../real-time/observer.ts';
+import type { MachineNode, NodeMachine, Platform, RunningProcess } from './platform.ts';
+import { refusals } from './refusals.ts';
+
+type Watcher = Pick<Reaper, 'watch' | 'forget'>;
+
+/** @param ofProgram Whether the nodes are a user's program, which runs with its data folder as the working folder. */
+export function localPlatform(directory: string, reaper: Watcher, ofProgram: boolean): Platform {
+  const folderOf = (id: string): string => join(directory, id);
+  return {
+    time: { clock: machineNs },
+    folderOf,
+    machineOf(node, env) {
+      const folder = folderOf(node.id);
+      if (ofProgram) mkdirSync(folder);
+      return new LocalMachine(node, folder, reaper, { cwd: ofProgram ? folder : undefined, env });
+    },
+    transmit(_from, _to, delayNs, arrive) {
+      if (delayNs === 0) arrive();
+      else setTimeout(arrive, delayNs / nsPerMs).unref();
+    },
+  };
+}
+
+class LocalMachine implements NodeMachine {
+  readonly #node: MachineNode;
+  readonly #folder: string;
+  readonly #reaper: Watcher;
+  readonly #options: SpawnOptions;
+  /** The harness's copy of the host's clock, which must persist across restarts. */
+  readonly #clock = new NodeClock();
+  readonly #diskOrders = new DiskFaultMessages();
+  readonly #throttle = new Throttle(() => this.#node.running());
+
+  constructor(node: MachineNode, folder: string, reaper: Watcher, options: SpawnOptions) {
+    this.#node = node;
+    this.#folder = folder;
+    this.#reaper = reaper;
+    this.#options = options;
+  }
+
+  spawn(command: Command, events: NodeProcessEvents): RunningProcess {
+    const exited: NodeProcessEvents['exited'] = (ended) => {
+      if (spawned.group !== undefined) this.#reaper.forget(spawned.group);
+      events.exited(ended);
+    };
+    const spawned: NodeProcess = new NodeProcess(command, { ...events, exited }, this.#options);
+    if (spawned.group !== undefined) this.#reaper.watch(spawned.group);
+    return spawned;
+  }
+
+  started(): void {
+    if (!this.#clock.isSynchronized) this.#sendClock();
+    for (const order of this.#diskOrders.active) this.#node.order(order);
+  }
+
+  setSpeed(percent: number): void {
+    this.#throttle.set(percent);
+  }
+
+  bump(deltaMs: number): void {
+    this.#clock.bump(deltaMs);
+    this.#sendClock();
+  }
+
+  drift(partsPerMillion: number): void {
+    this.#clock.drift(partsPerMillion);
+    this.#sendClock();
+  }
+
+  strobe({ deltaMs, periodMs, durationMs }: StrobeFault): void {
+    this.#clock.strobe({ delta: deltaMs, period: periodMs, duration: durationMs });
+    this.#sendClock();
+  }
+
+  resetClock(): void {
+    this.#clock.reset();
+    this.#sendClock();
+  }
+
+  damage(fault: FileDamage): Promise<DamagedFile | undefined> {
+    const folder = this.#folder;
+    return damageFileIn([{ source: folder, folder }], this.#node.id, fault);
+  }
+
+  failDisk(fault: DiskFault): void {
+    if (fault.f === 'ignored-fsync') throw new Error(`cannot inject ${fault.f} into processes: ${refusals[fault.f]}`);
+    this.#node.order(this.#diskOrders.order(fault));
+  }
+
+  #sendClock(): void {
+    this.#node.order(clockBody(this.#clock));
+  }
+}

@@ -1,0 +1,41 @@
+/** The command and the network model for a user's Maelstrom program. */
+import { statSync } from 'node:fs';
+import { resolve } from 'node:path';
+import type { Random } from '../../../harness/random.ts';
+import type { ProgramSpec, TestSpec } from '../../../harness/spec.ts';
+import { nsPerMs } from '../../../history/time-units.ts';
+import type { Command } from '../os/node-process.ts';
+
+/**
+ * Returns the command that starts a program. Each node runs in its own folder, so the program's path and any arguments
+ * that name files are made absolute. A bare name that is not a local file is looked up on PATH.
+ */
+export function programCommand({ bin, args }: ProgramSpec): Command {
+  const found = (word: string): string => (statSync(word, { throwIfNoEntry: false })?.isFile() ? resolve(word) : word);
+  return [bin.includes('/') ? resolve(bin) : found(bin), ...args.map(found)];
+}
+
+/** The latency and loss between a program's nodes, as set by Maelstrom's options. */
+export interface ProgramNetwork {
+  /** Returns the latency of the next message. */
+  latencyNs(): number;
+  /** Whether the next message is lost. */
+  loses(): boolean;
+}
+
+/** @see https://github.com/jepsen-io/maelstrom/blob/main/src/maelstrom/net.clj `latency-dist` */
+export function programNetwork({ options }: TestSpec, random: Random): ProgramNetwork {
+  const meanNs = Number(options.latency ?? 0) * nsPerMs;
+  const loss = Number(options['p-loss'] ?? 0);
+  const chance = (): number => random.uint32() / 2 ** 32;
+  const factors: Readonly<Record<string, () => number>> = {
+    constant: () => 1,
+    uniform: () => 2 * chance(),
+    exponential: () => -Math.log(1 - chance()),
+  };
+  const factor = factors[options['latency-dist'] ?? 'constant'] ?? (() => 1);
+  return {
+    latencyNs: () => (meanNs === 0 ? 0 : Math.round(meanNs * factor())),
+    loses: () => loss > 0 && chance() < loss,
+  };
+}

@@ -1,0 +1,58 @@
+/**
+ * The process runtime: runs state machines or any Maelstrom program as processes, in real time. Third-party servers are
+ * delegated to loopback/.
+ */
+import { existsSync } from 'node:fs';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Execution, Runtime, Session } from '../../../harness/ports.ts';
+import { undeclaredRefusal } from '../../undeclared-faults.ts';
+import { loopbackRefusalOf } from '../loopback/refusals.ts';
+import { executeOnLoopback } from '../loopback/run.ts';
+import { Reaper } from '../os/reaper.ts';
+import { nodeArguments, nodeCommand } from '../real-time/command-line.ts';
+import { triggerRefusal } from '../real-time/node-faults.ts';
+import type { ClusterOptions, NodeCommand } from './cluster.ts';
+import { localPlatform } from './local-platform.ts';
+import { programRefusals, refusals } from './refusals.ts';
+import { runCluster } from './run.ts';
+
+/** @param command Returns the command that starts a node. */
+export function processRuntime(command: NodeCommand, options: Omit<ClusterOptions, 'command'> = {}): Promise<Runtime> {
+  return Promise.resolve({
+    name: 'process',
+    refuses: (fault, system) =>
+      system?.kind === 'server'
+        ? loopbackRefusalOf(fault, system)
+        : (undeclaredRefusal(fault, system) ??
+          refusals[fault] ??
+          (system?.kind === 'program' ? programRefusals[fault] : undefined)),
+    refusesMoments: triggerRefusal,
+    execute: (session) =>
+      session.test.system.kind === 'server'
+        ? executeOnLoopback(session, session.test.system)
+        : execute(session, { ...options, command }),
+  });
+}
+
+export { programCommand } from './program.ts';
+
+/** Returns the command for state-machine nodes. `program` must use `parseNodeArguments` and `hostNode`. */
+export function hostedBy(program: string): NodeCommand {
+  return (test, directory) => {
+    if (!existsSync(program)) throw new Error(`the nodes' program ${program} is missing: run npm run build`);
+    return nodeCommand(program, nodeArguments(test, directory));
+  };
+}
+
+async function execute(session: Session, options: ClusterOptions): Promise<Execution> {
+  const directory = await mkdtemp(join(tmpdir(), 'ftest-'));
+  const reaper = new Reaper(directory);
+  try {
+    return await runCluster(session, options, localPlatform(directory, reaper, session.test.system.kind === 'program'));
+  } finally {
+    await rm(directory, { recursive: true, force: true });
+    reaper.dismiss();
+  }
+}

@@ -1,0 +1,145 @@
+/** Injects node faults in real time, for both processes and containers. */
+import { setTimeout as wait } from 'node:timers/promises';
+import {
+  type DamagedFile,
+  type Fault,
+  type FileDamage,
+  isFileDamage,
+  type StrobeFault,
+} from '../../../harness/fault.ts';
+import { damageRecord } from '../../file-damage.ts';
+import type { DiskFault } from '../fuse-disk/faulty-disk.ts';
+import { nodeIn } from './real-nodes.ts';
+
+/** The reason why the triggers of state machines are unsupported in real time: the node has moved on before the harness can react. */
+export const triggerRefusal = 'real nodes keep running while a fault is being injected; use the simulator';
+
+/** How long to wait for a node's next write to be torn. After that the node is killed. */
+const tearingMs = 200;
+
+/**
+ * Returns the nodes that are allowed to crash after this fault, because it damages their files or fails their disks.
+ */
+export const nodesAllowedToCrash = (fault: Fault): readonly string[] =>
+  isFileDamage(fault) || ['torn-write', 'eio', 'enospc', 'failed-fsync', 'misdirect'].includes(fault.f)
+    ? (fault as FileDamage).nodes
+    : [];
+
+/** The fault operations of a node. Those that return a boolean return false if they had no effect. */
+interface FaultyNode {
+  kill(): boolean | Promise<boolean>;
+  start(): boolean | Promise<boolean>;
+  pause(): boolean | Promise<boolean>;
+  resume(): boolean | Promise<boolean>;
+  bump(deltaMs: number): void | Promise<void>;
+  drift(partsPerMillion: number): void | Promise<void>;
+  strobe(fault: StrobeFault): void | Promise<void>;
+  resetClock(): void | Promise<void>;
+  /** 100 is full speed. */
+  setSpeed(percent: number): void | Promise<void>;
+  /** Whether the node has crashed and has not been restarted. */
+  readonly hasEndedByItself: boolean;
+  /** Injects a disk fault. Returns false if the node is down. */
+  failDisk?(fault: DiskFault): boolean | Promise<boolean>;
+  /** Kills the node and discards its unsynced writes. Absent if `kill` already does that. */
+  failPower?(): Promise<boolean>;
+  /** Kills one of the node's processes. `start` and `resume` do not undo per-process faults. */
+  killProcess?(name: string): Promise<boolean>;
+  pauseProcess?(name: string): Promise<boolean>;
+  startProcesses?(): Promise<void>;
+  resumeProcesses?(): Promise<void>;
+  /** Damages one of the node's files. Returns undefined if the node is running or has no eligible file. */
+  damage(fault: FileDamage): Promise<DamagedFile | undefined>;
+}
+
+/** A state machine's host keeps unsynced writes in memory, so a kill is equivalent to a power failure. */
+const failPower = (node: FaultyNode): boolean | Promise<boolean> => node.failPower?.() ?? node.kill();
+
+/** Injects a node fault and returns it, narrowed to the affected nodes. Returns undefined for any other fault. */
+export async function injectIntoNodes(
+  fault: Fault,
+  nodes: ReadonlyMap<string, FaultyNode>,
+): Promise<Fault | undefined> {
+  /** Applies `act` to each node and resolves with the ids of those that it affected. */
+  const concerned = async (
+    ids: readonly string[],
+    act: (node: FaultyNode) => boolean | undefined | Promise<boolean>,
+  ): Promise<readonly string[]> => {
+    const answers = await Promise.all(ids.map((id) => act(nodeIn(nodes, id))));
+    return ids.filter((_, index) => answers[index]);
+  };
+  switch (fault.f) {
+    case 'kill':
+    case 'start':
+    case 'pause':
+    case 'resume':
+      return { ...fault, nodes: await concerned(fault.nodes, (node) => node[fault.f]()) };
+    case 'kill-process':
+      return { ...fault, nodes: await concerned(fault.nodes, (node) => node.killProcess?.(fault.process)) };
+    case 'pause-process':
+      return { ...fault, nodes: await concerned(fault.nodes, (node) => node.pauseProcess?.(fault.process)) };
+    case 'start-process':
+      await Promise.all([...nodes.values()].map((node) => node.startProcesses?.()));
+      return fault;
+    case 'resume-process':
+      await Promise.all([...nodes.values()].map((node) => node.resumeProcesses?.()));
+      return fault;
+    case 'lose-unfsynced':
+      return { ...fault, nodes: await concerned(fault.nodes, failPower) };
+    case 'torn-write': {
+      const writing = await concerned(fault.nodes, (node) => node.failDisk?.(fault));
+      await wait(tearingMs);
+      // Kill the nodes that did not write anything in the meantime.
+      await concerned(writing, failPower);
+      return { ...fault, nodes: writing };
+    }
+    case 'eio':
+    case 'enospc':
+    case 'failed-fsync':
+    case 'slow-disk':
+    case 'misdirect':
+      await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).failDisk?.(fault)));
+      return fault;
+    case 'ignored-fsync':
+      // The hosts of state machines do not support this fault.
+      if (fault.nodes.some((id) => nodeIn(nodes, id).failPower === undefined)) return undefined;
+      await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).failDisk?.(fault)));
+      return fault;
+    case 'restore-disks':
+      await Promise.all(
+        [...nodes.values()].map(async (node) => {
+          await node.failDisk?.(fault);
+          return node.hasEndedByItself && node.start();
+        }),
+      );
+      return fault;
+    case 'bump':
+      await Promise.all(Object.entries(fault.deltaMs).map(([id, deltaMs]) => nodeIn(nodes, id).bump(deltaMs)));
+      return fault;
+    case 'drift':
+      await Promise.all(Object.entries(fault.partsPerMillion).map(([id, ppm]) => nodeIn(nodes, id).drift(ppm)));
+      return fault;
+    case 'strobe':
+      await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).strobe(fault)));
+      return fault;
+    case 'slow':
+      await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).setSpeed(fault.percent)));
+      return fault;
+    case 'restore-speed':
+      await Promise.all([...nodes.values()].map((node) => node.setSpeed(100)));
+      return fault;
+    case 'reset-clock':
+      await Promise.all([...nodes.values()].map((node) => node.resetClock()));
+      return fault;
+    case 'truncate':
+    case 'bitflip': {
+      const files = await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).damage(fault)));
+      return damageRecord(
+        fault,
+        files.filter((file) => file !== undefined),
+      );
+    }
+    default:
+      return undefined;
+  }
+}

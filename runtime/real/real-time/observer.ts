@@ -1,0 +1,76 @@
+/** Records a real-time run's coverage points, assertions, node changes, and logs, with times relative to the run's start. */
+import { performance } from 'node:perf_hooks';
+import { AssertionLog, assertionPrefix, coverageOf } from '../../../harness/assertions.ts';
+import type { Execution, Journal, NodeChange } from '../../../harness/ports.ts';
+
+interface Observed {
+  readonly id: string;
+  readonly role: string;
+  readonly description: { readonly role: string; readonly term: number; readonly primary: boolean } | undefined;
+}
+
+export const machineNs = (): number => Math.round(performance.now() * 1_000_000);
+
+export class Observer {
+  readonly assertions = new AssertionLog();
+  readonly #journal: Journal;
+  readonly #marks = new Map<string, number>();
+  readonly #nodeChanges: NodeChange[] = [];
+  readonly #lastChange = new Map<string, NodeChange>();
+  #begunNs: number | undefined;
+
+  constructor(journal: Journal) {
+    this.#journal = journal;
+  }
+
+  begin(): void {
+    this.#begunNs = machineNs();
+  }
+
+  /** Records a line of a node's output. The reports of `ftest/assert` are kept out of the log. */
+  log(node: string, line: string): void {
+    const start = line.indexOf(assertionPrefix);
+    const report = start === -1 ? undefined : line.slice(start).replace(`"file":"${process.cwd()}/`, '"file":"');
+    if (report === undefined || !this.assertions.add(report, { node }, this.now())) {
+      this.#journal.log(node, this.now(), line);
+    } else if (start > 0) this.#journal.log(node, this.now(), line.slice(0, start));
+  }
+
+  mark(name: string): void {
+    this.#marks.set(name, (this.#marks.get(name) ?? 0) + 1);
+  }
+
+  changed({ id: node, role, description }: Observed): void {
+    const last = this.#lastChange.get(node);
+    const term = description?.term ?? last?.term ?? 0;
+    const primary = description?.primary === true && role === description.role;
+    if (last?.role === role && last.term === term && last.primary === primary) return;
+    const change = { time: this.now(), node, role, term, primary };
+    this.#lastChange.set(node, change);
+    this.#nodeChanges.push(change);
+    this.#journal.nodeChanged?.(change);
+  }
+
+  observed(): Omit<Execution, 'duration'> {
+    const reached = coverageOf(this.assertions.assertions).flatMap(([name, isReached]) =>
+      isReached ? [[name, 1] as const] : [],
+    );
+    return {
+      marks: Object.fromEntries([...this.#marks, ...reached].sort(([a], [b]) => (a < b ? -1 : 1))),
+      nodeChanges: [...this.#nodeChanges],
+      brokenInvariants: [],
+      ...this.asserted(),
+    };
+  }
+
+  /** Returns nothing if the system has reported no assertions, so that the run gets no verdict on them. */
+  asserted(): Pick<Execution, 'assertions' | 'coverage'> {
+    const { assertions } = this.assertions;
+    return assertions.length === 0 ? {} : { assertions, coverage: Object.fromEntries(coverageOf(assertions)) };
+  }
+
+  /** Returns the nanoseconds since the run began, or 0 before that. */
+  now(): number {
+    return this.#begunNs === undefined ? 0 : machineNs() - this.#begunNs;
+  }
+}

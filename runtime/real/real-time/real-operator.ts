@@ -1,0 +1,51 @@
+/** Drives the membership operator in real time by polling the cluster. */
+import type { Test } from '../../../harness/resolved-test.ts';
+import type { Message } from '../../../node-contract/message.ts';
+import { type MembershipFault, Operator } from '../../operator.ts';
+
+const pollIntervalMs = 50;
+
+/** A node and its self-reported status. */
+interface DescribedNode {
+  readonly id: string;
+  readonly up: boolean;
+  readonly paused: boolean;
+  readonly description?:
+    | { readonly term: number; readonly primary: boolean; readonly members?: readonly string[] | undefined }
+    | undefined;
+}
+
+export class RealOperator<Node extends DescribedNode> {
+  readonly #test: Test;
+  readonly #nodes: () => Iterable<Node>;
+  readonly #send: (node: Node, message: Message) => void;
+  #operator: Operator | undefined;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(test: Test, nodes: () => Iterable<Node>, tell: (node: Node, message: Message) => void) {
+    this.#test = test;
+    this.#nodes = nodes;
+    this.#send = tell;
+  }
+
+  /** Applies a membership fault. The first one starts the polling. */
+  carryOut(fault: MembershipFault): void {
+    this.#operator ??= new Operator(this.#test);
+    this.#operator.apply(fault);
+    this.#timer ??= setInterval(() => this.#poll(), pollIntervalMs).unref();
+  }
+
+  /** Stops the polling. */
+  end(): void {
+    clearInterval(this.#timer);
+  }
+
+  #poll(): void {
+    for (const node of this.#nodes()) {
+      const { id, up, paused, description: { term = 0, primary = false, members } = {} } = node;
+      if (!up || paused || members === undefined) continue;
+      const message = this.#operator?.requestTo({ id, term, primary, members }, performance.now());
+      if (message !== undefined) this.#send(node, message);
+    }
+  }
+}

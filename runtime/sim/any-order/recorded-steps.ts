@@ -1,0 +1,81 @@
+/**
+ * Records an any-order run as a schedule's steps. A message that is withheld or duplicated stays in flight until its
+ * last delivery, so steps can be classified only after the run has ended.
+ */
+import type { MessageAt, Step, TimedStep } from '../../../harness/schedule/step-syntax.ts';
+import type { Message } from '../../../node-contract/message.ts';
+import type { Act } from './stepped-cluster.ts';
+
+type Event =
+  | { readonly at: number; readonly left: Message }
+  /** `isStep` distinguishes any-order steps from actions that happened in order. */
+  | { readonly at: number; readonly act: Act; readonly isStep: boolean };
+
+export class RecordedSteps {
+  readonly #events: Event[] = [];
+
+  leave(at: number, message: Message): void {
+    this.#events.push({ at, left: message });
+  }
+
+  act(at: number, act: Act, isStep: boolean): void {
+    this.#events.push({ at, act, isStep });
+  }
+
+  steps(): readonly TimedStep[] {
+    const lastArrivals = new Map<Message, number>();
+    this.#events.forEach((event, i) => {
+      if ('act' in event && event.act.does === 'deliver') lastArrivals.set(event.act.message, i);
+    });
+    const underWay = new InFlight();
+    return this.#events.flatMap((event, i) => {
+      if ('left' in event) {
+        underWay.add(event.left, event.at);
+        return [];
+      }
+      const step = stepOf(event.act, underWay, (message) => (lastArrivals.get(message) ?? -1) > i);
+      return event.isStep && step !== undefined ? [{ at: event.at, step }] : [];
+    });
+  }
+}
+
+function stepOf(act: Act, underWay: InFlight, comesLater: (message: Message) => boolean): Step | undefined {
+  if (!('message' in act)) return act;
+  const { does, message } = act;
+  const found = underWay.find(message);
+  if (comesLater(message)) return does === 'lose' ? undefined : { does: 'copy', message: found };
+  underWay.remove(message);
+  return { does, message: found };
+}
+
+/** The messages in flight, grouped by sender, receiver, and type, oldest first. */
+class InFlight {
+  readonly #kinds = new Map<string, Message[]>();
+  readonly #sentAt = new Map<Message, number>();
+
+  #alike({ src, dest, body }: Message): Message[] {
+    const kind = `${src}>${dest} ${body.type}`;
+    const known = this.#kinds.get(kind);
+    if (known !== undefined) return known;
+    const fresh: Message[] = [];
+    this.#kinds.set(kind, fresh);
+    return fresh;
+  }
+
+  add(message: Message, at: number): void {
+    this.#sentAt.set(message, at);
+    this.#alike(message).push(message);
+  }
+
+  find(message: Message): MessageAt {
+    const { src, dest, body } = message;
+    const since = this.#sentAt.get(message) as number;
+    const recent = this.#alike(message).filter((other) => (this.#sentAt.get(other) as number) >= since);
+    return { from: src, to: dest, type: body.type, place: recent.indexOf(message) + 1, since };
+  }
+
+  remove(message: Message): void {
+    const alike = this.#alike(message);
+    alike.splice(alike.indexOf(message), 1);
+  }
+}

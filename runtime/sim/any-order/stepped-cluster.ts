@@ -1,0 +1,443 @@
+/**
+ * A cluster in which the caller chooses every step: which message arrives, which timer fires, which sync completes, and
+ * how many unsynced writes survive a crash. It enforces the node contract and makes no choices itself.
+ */
+import { observeStep } from '../../../harness/broken-invariant.ts';
+import type { MessageAt, Step } from '../../../harness/schedule/step-syntax.ts';
+import { nodeIdsOf } from '../../../harness/spec.ts';
+import type { Write } from '../../../harness/trace.ts';
+import { type Body, isClientId, type Json, type Message } from '../../../node-contract/message.ts';
+import type { Description, Durable, Effect, Event } from '../../../node-contract/node.ts';
+import type { ServiceName } from '../../../node-contract/service.ts';
+import type { InvariantMonitor, NodeSystem } from '../../../node-contract/system.ts';
+
+export type Timer = Extract<Effect, { readonly type: 'set-timer' }>;
+
+/** The initial value of each node's wall clock. */
+const startMs = 1_000_000;
+
+interface DurableLog {
+  first: number;
+  entries: Json[];
+}
+
+interface Waiting<B extends Body> {
+  readonly message: Message<B>;
+  readonly afterSync: number;
+}
+
+export interface Node<State, B extends Body> {
+  readonly id: string;
+  /** The node's position in the cluster. */
+  readonly index: number;
+  /** Undefined while the node is down. */
+  state: State | undefined;
+  incarnation: number;
+  nowMs: number;
+  /** From the node's description after its latest step. The role is empty while it is down, and only a primary has progress. */
+  role: string;
+  term: number;
+  progress: number | undefined;
+  readonly values: Map<string, Json>;
+  readonly logs: Map<string, DurableLog>;
+  unsynced: Write[];
+  /** For each pending sync, the number of unsynced writes that it covers. */
+  syncs: number[];
+  syncsRequested: number;
+  waiting: Waiting<B>[];
+  readonly timers: Map<string, Timer>;
+}
+
+/** A step that the caller has chosen. */
+export type Act<B extends Body = Body> =
+  | { readonly does: 'deliver' | 'lose'; readonly message: Message<B> }
+  | Exclude<Step, { readonly message: MessageAt }>;
+
+/** Follows a cluster in order to choose its next steps. */
+export interface Observer<B extends Body> {
+  /** Called when a message leaves for another node. */
+  sent(message: Message<B>): void;
+  /**
+   * Called when a node takes a role or reaches a coverage point, with its name. The other triggers are `start`, `commit`, and
+   * `unsynced send` if a node has sent a message while some of its writes are not yet durable.
+   */
+  reached(node: string, trigger: string): void;
+  timerSet(index: number, timer: Timer): void;
+}
+
+export interface Options<Config, B extends Body> {
+  readonly nodes?: number;
+  /** The service that the nodes provide. Default: register. */
+  readonly service?: ServiceName;
+  readonly bug?: string;
+  readonly config?: Partial<Config>;
+  /** Called for every effect, before it is performed. */
+  readonly onEffect?: (node: string, effect: Effect<B>) => void;
+  /** `onLog` and `onTimer` are cheaper alternatives to `onEffect` for these two effects. */
+  readonly onLog?: (node: string, text: string) => void;
+  readonly onTimer?: (index: number, timer: Timer) => void;
+  /** Called when a message between nodes is sent. */
+  readonly onLeave?: ((message: Message<B>) => void) | undefined;
+  /** Called when a message between nodes reaches a running node. */
+  readonly onArrive?: ((message: Message<B>) => void) | undefined;
+  /** Called for each chosen step, before it takes effect. */
+  readonly onAct?: ((act: Act<B>) => void) | undefined;
+  /** Called with a step's effects, before any of them is performed. */
+  readonly onDecided?:
+    | ((node: string, event: Event<B>, effects: readonly Effect<B>[], description: Description) => void)
+    | undefined;
+  /** Called for each write that becomes durable. */
+  readonly onStored?: ((node: string, write: Write) => void) | undefined;
+  /** Called after each step, with the node's index. */
+  readonly onStep?: (index: number, description: Description) => void;
+  /** Called once for each violated invariant. */
+  readonly onBroken?: (name: string, node: string, reason: string) => void;
+}
+
+export class SteppedCluster<State, Config, B extends Body, D extends Description> {
+  readonly nodeIds: readonly string[];
+  readonly nodes: readonly Node<State, B>[];
+  readonly config: Config;
+  /** The messages in flight between nodes, in the order they were sent. */
+  readonly network: Message<B>[] = [];
+  /** The messages sent to clients, in order. */
+  readonly replies: Message[] = [];
+  readonly marks = new Map<string, number>();
+  /** The first violation of each invariant, by name. */
+  readonly broken = new Map<string, string>();
+  observer: Observer<B> | undefined;
+  readonly #system: NodeSystem<State, Config, B, D>;
+  readonly #onEffect: Options<Config, B>['onEffect'];
+  readonly #onLog: Options<Config, B>['onLog'];
+  readonly #onTimer: Options<Config, B>['onTimer'];
+  readonly #onLeave: ((message: Message<B>) => void) | undefined;
+  readonly #onArrive: ((message: Message<B>) => void) | undefined;
+  readonly #onAct: ((act: Act<B>) => void) | undefined;
+  readonly #onDecided: Options<Config, B>['onDecided'];
+  readonly #onStored: Options<Config, B>['onStored'];
+  readonly #onStep: ((index: number, description: Description) => void) | undefined;
+  readonly #onBroken: ((name: string, node: string, reason: string) => void) | undefined;
+  /** An entry is undefined while its node is down. */
+  readonly #descriptions: (D | undefined)[];
+  readonly #monitors: readonly { readonly name: string; readonly monitor: InvariantMonitor<D> }[];
+  #nextMsgId = 1;
+
+  constructor(system: NodeSystem<State, Config, B, D>, options: Options<Config, B>) {
+    const { nodes = 3, service = 'register', bug, config = {} } = options;
+    const found = system.bugs.find(({ name }) => name === bug);
+    if (bug !== undefined && found === undefined) throw new Error(`unknown bug ${bug}`);
+    this.#system = system;
+    this.config = { ...system.configure(service), ...found?.config, ...config };
+    this.#onEffect = options.onEffect;
+    this.#onLog = options.onLog;
+    this.#onTimer = options.onTimer;
+    this.#onLeave = options.onLeave;
+    this.#onArrive = options.onArrive;
+    this.#onAct = options.onAct;
+    this.#onDecided = options.onDecided;
+    this.#onStored = options.onStored;
+    this.#onStep = options.onStep;
+    this.#onBroken = options.onBroken;
+    this.nodeIds = nodeIdsOf({ nodes });
+    this.#descriptions = this.nodeIds.map(() => undefined);
+    this.#monitors = system.invariants.map(({ name, monitor }) => ({ name, monitor: monitor(this.nodeIds) }));
+    this.nodes = this.nodeIds.map((id, index) => ({
+      id,
+      index,
+      state: undefined,
+      incarnation: 0,
+      nowMs: startMs,
+      role: '',
+      term: 0,
+      progress: 0,
+      values: new Map(),
+      logs: new Map(),
+      unsynced: [],
+      syncs: [],
+      syncsRequested: 0,
+      waiting: [],
+      timers: new Map(),
+    }));
+    for (const id of this.nodeIds) this.start(id);
+  }
+
+  node(id: string): Node<State, B> {
+    const { nodes } = this;
+    for (let i = 0; i < nodes.length; i++) if (nodes[i]!.id === id) return nodes[i]!;
+    throw new Error(`unknown node ${id}`);
+  }
+
+  /** Returns a node's state. Throws if the node is down. */
+  state(id: string): State {
+    const { state } = this.node(id);
+    if (state === undefined) throw new Error(`${id} is down`);
+    return state;
+  }
+
+  /** Whether a node is running and believes it is primary. */
+  isPrimary(id: string): boolean {
+    const { state } = this.node(id);
+    return state !== undefined && this.#system.describe(state).primary;
+  }
+
+  start(id: string): void {
+    const node = this.node(id);
+    if (node.state !== undefined) throw new Error(`${id} is already up`);
+    this.#onAct?.({ does: 'start', node: id });
+    node.state = this.#system.create({ id, nodeIds: this.nodeIds, config: this.config });
+    node.incarnation++;
+    const { nowMs, incarnation } = node;
+    this.#step(node, { type: 'start', nowMs, incarnation, durable: durableOf(node) });
+  }
+
+  /** Crashes a node. The first `kept` of its unsynced writes survive. */
+  crash(id: string, kept = 0): void {
+    const node = this.node(id);
+    this.#onAct?.({ does: 'crash', node: id, kept });
+    for (const write of node.unsynced.slice(0, kept)) this.#store(node, write);
+    node.state = undefined;
+    node.role = '';
+    this.#descriptions[node.index] = undefined;
+    node.unsynced = [];
+    node.syncs = [];
+    node.waiting = [];
+    node.syncsRequested = 0;
+    node.timers.clear();
+  }
+
+  /** Fires a timer, which must be set. */
+  fire(id: string, name: string): void {
+    const node = this.node(id);
+    if (!node.timers.delete(name)) throw new Error(`${id} has no timer ${name}`);
+    this.#onAct?.({ does: 'fire', node: id, timer: name });
+    this.#step(node, { type: 'timer', nowMs: node.nowMs, name });
+  }
+
+  /** Completes a node's oldest pending sync. Returns false if there is none. */
+  sync(id: string): boolean {
+    return this.#sync(this.node(id));
+  }
+
+  /** Like `sync`, for the first node that has a pending sync. */
+  syncAny(): boolean {
+    for (const node of this.nodes) if (this.#sync(node)) return true;
+    return false;
+  }
+
+  #store(node: Node<State, B>, write: Write): void {
+    apply(node, write);
+    this.#onStored?.(node.id, write);
+  }
+
+  #sync(node: Node<State, B>): boolean {
+    if (node.syncs.length === 0) return false;
+    const writes = node.syncs.shift() as number;
+    this.#onAct?.({ does: 'sync', node: node.id });
+    for (let i = 0; i < writes; i++) this.#store(node, node.unsynced[i] as Write);
+    node.unsynced = without(node.unsynced, writes);
+    for (let i = 0; i < node.syncs.length; i++) node.syncs[i] = (node.syncs[i] as number) - writes;
+    const done = node.syncsRequested - node.syncs.length;
+    const { waiting } = node;
+    let released = 0;
+    while (released < waiting.length && (waiting[released] as Waiting<B>).afterSync <= done) released++;
+    node.waiting = without(waiting, released);
+    for (let i = 0; i < released; i++) this.#leave((waiting[i] as Waiting<B>).message);
+    return true;
+  }
+
+  /** Delivers the message at a position in `network`. With `again`, it also stays in flight. */
+  deliver(position: number, again = false): void {
+    const message = this.network[position];
+    if (message === undefined) throw new Error(`there is no message ${position}`);
+    if (!again) removeAt(this.network, position);
+    this.bring(message);
+  }
+
+  /** Delivers a previously sent message, even if it is no longer in `network`. It is lost if its receiver is down. */
+  bring(message: Message<B>): void {
+    this.#onAct?.({ does: 'deliver', message });
+    const node = this.node(message.dest);
+    if (node.state === undefined) return;
+    this.#onArrive?.(message);
+    this.#step(node, { type: 'message', nowMs: node.nowMs, message });
+  }
+
+  /** Drops the message at a position in `network`. */
+  lose(position: number): void {
+    const message = this.network[position];
+    if (message === undefined) return;
+    removeAt(this.network, position);
+    this.#onAct?.({ does: 'lose', message });
+  }
+
+  /** Shifts a node's wall clock by `ms`. */
+  bump(id: string, ms: number): void {
+    this.#onAct?.({ does: 'bump', node: id, ms });
+    this.node(id).nowMs += ms;
+  }
+
+  /** Whether the system supports membership changes. */
+  get isChangeable(): boolean {
+    return this.#system.membership !== undefined;
+  }
+
+  /** Whether this node accepts membership changes. */
+  takesChanges(id: string): boolean {
+    return this.#system.membership?.byAnyNode ? this.node(id).state !== undefined : this.isPrimary(id);
+  }
+
+  /** Returns a running node's view of the membership. */
+  membersOf(id: string): readonly string[] {
+    return this.#system.membership?.membersOf(this.#system.describe(this.state(id))) ?? this.nodeIds;
+  }
+
+  /** Sends a membership change to the node `by`. */
+  change(does: 'add' | 'remove', node: string, by: string): void {
+    const body = this.#system.membership?.request(does, node);
+    if (body === undefined) throw new Error('this system does not support membership changes');
+    this.#onAct?.({ does, node, by });
+    this.receive({ src: 'operator', dest: by, body: body as B });
+  }
+
+  /** Delivers an arbitrary message, which no node needs to have sent. */
+  receive(message: Message<B>): void {
+    const node = this.node(message.dest);
+    this.#step(node, { type: 'message', nowMs: node.nowMs, message });
+  }
+
+  /** Delivers a client request and returns its `msg_id`. */
+  request(client: string, id: string, body: Body, msgId = this.#nextMsgId++): number {
+    this.receive({ src: client, dest: id, body: { ...body, msg_id: msgId } as unknown as B });
+    return msgId;
+  }
+
+  reply(client: string, msgId: number): Body | undefined {
+    return this.replies.find(({ dest, body }) => dest === client && body.in_reply_to === msgId)?.body;
+  }
+
+  /** Syncs and delivers messages, oldest first, until the cluster is quiescent. The nodes in `cut` are isolated. */
+  settle(cut: readonly string[] = []): void {
+    const isCut = ({ src, dest }: Message): boolean => src !== dest && (cut.includes(src) || cut.includes(dest));
+    for (let steps = 0; steps < 10_000; steps++) {
+      const synced = this.nodeIds.filter((id) => this.sync(id)).length;
+      const message = this.network[0];
+      if (message === undefined) {
+        if (synced === 0) return;
+      } else if (isCut(message)) this.network.shift();
+      else this.deliver(0);
+    }
+    throw new Error('the cluster did not become quiescent');
+  }
+
+  #step(node: Node<State, B>, event: Event<B>): void {
+    const state = node.state ?? this.state(node.id);
+    const effects = this.#system.step(state, event);
+    this.#onDecided?.(node.id, event, effects, this.#system.describe(state));
+    this.#perform(node, effects);
+  }
+
+  #perform(node: Node<State, B>, effects: readonly Effect<B>[]): void {
+    const inFlight = this.network.length;
+    for (const effect of effects) {
+      this.#onEffect?.(node.id, effect);
+      switch (effect.type) {
+        case 'send': {
+          const message = { src: node.id, dest: effect.to, body: effect.body };
+          if (node.syncs.length === 0) this.#leave(message);
+          else node.waiting.push({ message, afterSync: node.syncsRequested });
+          break;
+        }
+        case 'sync':
+          node.syncs.push(node.unsynced.length);
+          node.syncsRequested++;
+          break;
+        case 'set-timer':
+          this.#onTimer?.(node.index, effect);
+          this.observer?.timerSet(node.index, effect);
+          node.timers.set(effect.name, effect);
+          break;
+        case 'clear-timer':
+          node.timers.delete(effect.name);
+          break;
+        case 'mark':
+          this.marks.set(effect.name, (this.marks.get(effect.name) ?? 0) + 1);
+          this.observer?.reached(node.id, effect.name);
+          break;
+        case 'log':
+          this.#onLog?.(node.id, effect.text);
+          break;
+        default:
+          node.unsynced.push(effect);
+      }
+    }
+    if (node.unsynced.length > 0 && this.network.length > inFlight) this.observer?.reached(node.id, 'unsynced send');
+    this.#observe(node);
+  }
+
+  #leave(message: Message<B>): void {
+    if (isClientId(message.dest)) this.replies.push(message);
+    else {
+      this.#onLeave?.(message);
+      if (message.src !== message.dest) this.observer?.sent(message);
+      this.network.push(message);
+    }
+  }
+
+  #observe(node: Node<State, B>): void {
+    const changed = node.index;
+    const description = this.#system.describe(node.state as State);
+    const { role, term, primary } = description;
+    const progress = primary ? description.progress : undefined;
+    const newRole = node.role === '' ? 'start' : role;
+    const trigger = role !== node.role ? newRole : progress !== node.progress ? 'commit' : undefined;
+    node.role = role;
+    node.term = term;
+    node.progress = progress;
+    if (trigger !== undefined) this.observer?.reached(node.id, trigger);
+    this.#descriptions[changed] = description;
+    this.#onStep?.(changed, description);
+    for (const watched of this.#monitors) {
+      const { name } = watched;
+      const reason = observeStep(watched, changed, this.#descriptions);
+      if (reason === undefined || this.broken.has(name)) continue;
+      this.broken.set(name, reason);
+      this.#onBroken?.(name, this.nodeIds[changed] as string, reason);
+    }
+  }
+}
+
+/** Avoids `splice`, whose result array costs as much as a node's step. */
+function removeAt<Item>(items: Item[], position: number): void {
+  // V8 shifts in constant time, which matters if a schedule has left many messages in flight.
+  if (position === 0) return void items.shift();
+  for (let i = position + 1; i < items.length; i++) items[i - 1] = items[i] as Item;
+  items.pop();
+}
+
+/** Returns `items` without the `first` ones, which usually are all of them. */
+const without = <Item>(items: Item[], first: number): Item[] => (first === items.length ? [] : items.slice(first));
+
+function durableOf(node: Node<unknown, Body>): Durable {
+  const durable = { values: new Map<string, Json>(), logs: new Map<string, DurableLog>() };
+  for (const [key, value] of node.values) durable.values.set(key, value);
+  for (const [name, { first, entries }] of node.logs) durable.logs.set(name, { first, entries: entries.slice() });
+  return durable;
+}
+
+function apply(node: Node<unknown, Body>, write: Write): void {
+  if (write.type === 'put') {
+    node.values.set(write.key, write.value);
+    return;
+  }
+  let log = node.logs.get(write.log);
+  if (log === undefined) {
+    log = { first: 1, entries: [] };
+    node.logs.set(write.log, log);
+  }
+  if (write.type === 'append') for (const entry of write.entries) log.entries.push(entry);
+  else if (write.type === 'truncate') log.entries.splice(Math.max(0, write.from - log.first));
+  else if (write.before > log.first) {
+    log.entries.splice(0, write.before - log.first);
+    log.first = write.before;
+  }
+}

@@ -1,0 +1,239 @@
+/**
+ * The file system of a simulated machine. It is held in memory, and has the durability rules and the faults of the disk
+ * that real nodes get (fuse-disk/). A file of the real machine is copied in when it is first used, so that a program can
+ * read its own assets. Volumes start empty, and no write reaches a real file.
+ */
+import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { posix } from 'node:path';
+import type { DamagedFile, FileDamage } from '../../../../harness/fault.ts';
+import { nsPerMs } from '../../../../history/time-units.ts';
+import { applyDamage, dataEnd, fileToDamage } from '../../../file-damage.ts';
+import { type Attributes, File, FileError, Folder, type Node, Special } from '../../../real/fuse-disk/disk.ts';
+import type { NodeDisk } from '../../../real/fuse-disk/disks.ts';
+import { type DiskFault, FaultyDisk } from '../../../real/fuse-disk/faulty-disk.ts';
+import type { Machine } from '../incarnation.ts';
+import { runAs } from '../running.ts';
+import type { World } from '../world.ts';
+import { diskPathOf, nativePathOf } from './paths.ts';
+
+/** How long a machine stays silent after a power failure. It then resets its old connections. */
+const rebootNs = 1000 * nsPerMs;
+const symbolicLinksMax = 40;
+const nameBytesMax = 255;
+
+/** The real contents of these folders would differ between runs. */
+const hiddenFolders = ['/proc', '/sys', '/dev'];
+
+/** Real files all get this time, because a fresh checkout changes theirs. */
+const importedMs = Date.UTC(2025, 0, 1);
+
+export const attributesOf = (mode: number, timeMs = Date.now()): Attributes & { readonly bornMs: number } => ({
+  bornMs: timeMs,
+  mode,
+  uid: 0,
+  gid: 0,
+  readMs: timeMs,
+  changedMs: timeMs,
+});
+
+/** A path after its symbolic links have been followed. `node` is undefined if the last part does not exist. */
+export interface Place {
+  readonly path: string;
+  readonly folder: Folder;
+  readonly name: string;
+  readonly node: Node | undefined;
+}
+
+export function contentOf({ content }: File): Buffer {
+  const bytes = Buffer.allocUnsafeSlow(content.size);
+  content.read(0, bytes);
+  return bytes;
+}
+
+/** Adds an entry that is durable from the start, without syncing the program's own changes. */
+function provide(folder: Folder, name: string, node: Node): void {
+  node.links = 1;
+  folder.set(name, node);
+  folder.onDisk.set(name, node);
+}
+
+export class MachineDisk implements NodeDisk {
+  readonly ended = new Promise<void>(() => {});
+  readonly folders = [];
+  readonly disk = new FaultyDisk(attributesOf(constants.S_IFDIR | 0o755, importedMs));
+  /** Receives what is written to the plan's log files, by path. */
+  readonly followers = new Map<string, (bytes: Buffer) => void>();
+  hasLost = false;
+  /** Called when a torn write has cut the power. */
+  readonly onPowerFailure = new Set<() => void>();
+  readonly #machine: Machine;
+  readonly #top = new Folder(attributesOf(constants.S_IFDIR | 0o755, importedMs));
+  readonly #volumes = new Set<string>();
+  /** The real paths that have been looked at. Each is copied only once, so that it can be deleted. */
+  readonly #imported = new Set<string>();
+  readonly #inodeNumbers = new WeakMap<Node, number>();
+  #inodes = 0;
+
+  constructor(machine: Machine) {
+    this.#machine = machine;
+    this.disk.root.set('/', this.#top);
+  }
+
+  addVolume(path: string): void {
+    this.#volumes.add(diskPathOf('/', path));
+    this.makeFolders(diskPathOf('/', path), 0o755, provide);
+  }
+
+  /** Creates a folder and its parents, and returns the first one that was missing. */
+  makeFolders(
+    path: string,
+    mode: number,
+    link: typeof provide = (...entry) => this.disk.link(...entry),
+  ): string | undefined {
+    const first = path === '/' ? undefined : this.makeFolders(posix.dirname(path), mode, link);
+    const { folder, name, node } = this.find(path);
+    if (node instanceof Folder) return first;
+    if (node !== undefined) throw new FileError('EEXIST');
+    link(folder, name, new Folder(attributesOf(constants.S_IFDIR | mode)));
+    return first ?? path;
+  }
+
+  /** Writes a file of the plan, durably. */
+  put(given: string, bytes: Buffer): void {
+    const path = diskPathOf('/', given);
+    this.makeFolders(posix.dirname(path), 0o755, provide);
+    const { folder, name, node = new File(attributesOf(constants.S_IFREG | 0o644)) } = this.find(path);
+    if (!(node instanceof File)) throw new FileError('EISDIR');
+    if (!folder.entries.has(name)) provide(folder, name, node);
+    node.content.resize(0);
+    node.content.write(0, bytes);
+    node.content.sync();
+  }
+
+  /** Resolves an absolute path. */
+  find(path: string, followsLast = true, links = 0): Place {
+    let place: Place = { path: '', folder: this.disk.root, name: '/', node: this.#top };
+    const names = path.split('/').filter((name) => name !== '');
+    for (const [i, name] of names.entries()) {
+      const folder = place.node;
+      if (!(folder instanceof Folder)) throw new FileError(folder === undefined ? 'ENOENT' : 'ENOTDIR');
+      if (Buffer.byteLength(name) > nameBytesMax)
+        throw Object.assign(new FileError('EINVAL'), { code: 'ENAMETOOLONG' });
+      const parent = place.path;
+      place = { path: `${parent}/${name}`, folder, name, node: this.#entryOf(folder, parent, name) };
+      if (place.node instanceof Special && (followsLast || i < names.length - 1)) {
+        if (links === symbolicLinksMax) throw Object.assign(new FileError('EINVAL'), { code: 'ELOOP' });
+        return this.find(
+          posix.resolve(parent || '/', place.node.target, ...names.slice(i + 1)),
+          followsLast,
+          links + 1,
+        );
+      }
+    }
+    return place;
+  }
+
+  /** Returns a folder's names in sorted order, without reading the real files among them. */
+  namesIn({ path, node }: Place): readonly string[] {
+    if (!(node instanceof Folder)) throw new FileError(node === undefined ? 'ENOENT' : 'ENOTDIR');
+    const real = this.#readReal(path || '/', (folder) => readdirSync(folder)) ?? [];
+    const unseen = real.filter((name) => !this.#imported.has(`${path}/${name}`));
+    return [...new Set([...node.entries.keys(), ...unseen])].sort();
+  }
+
+  inodeOf(node: Node): number {
+    if (!this.#inodeNumbers.has(node)) this.#inodeNumbers.set(node, ++this.#inodes);
+    return this.#inodeNumbers.get(node) as number;
+  }
+
+  sync(node: Node): void {
+    this.disk.sync(node);
+    if (this.disk.diedAtMs === undefined) return;
+    this.#goSilent();
+    for (const kill of this.onPowerFailure) kill();
+    this.disk.restart();
+  }
+
+  async inject(fault: DiskFault): Promise<void> {
+    if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') this.hasLost = true;
+    if (fault.f === 'restore-disks') this.hasLost = false;
+    this.disk.inject(fault);
+  }
+
+  async keep(): Promise<void> {
+    this.disk.syncAll();
+  }
+
+  async reread(): Promise<void> {
+    this.disk.reread();
+  }
+
+  async failPower(kill?: () => Promise<void>): Promise<void> {
+    this.#goSilent();
+    this.disk.restart();
+    await kill?.();
+  }
+
+  damage(fault: FileDamage): DamagedFile | undefined {
+    const files = [...this.#volumes]
+      .flatMap((volume) => this.#filesIn(this.find(volume)))
+      .map(({ path, bytes }) => ({ path, bytes, sizeBytes: bytes.length, dataBytes: dataEnd(bytes) }));
+    const file = fileToDamage(fault, this.#machine.id, files);
+    if (file === undefined) return undefined;
+    const { content, done } = applyDamage(fault, this.#machine.id, file.path, file.bytes);
+    this.put(file.path, content);
+    return done;
+  }
+
+  #filesIn(place: Place): readonly { readonly path: string; readonly bytes: Buffer }[] {
+    const { path, node } = place;
+    if (!(node instanceof Folder)) return node instanceof File ? [{ path, bytes: contentOf(node) }] : [];
+    return this.namesIn(place).flatMap((name) => this.#filesIn(this.find(`${path}/${name}`, false)));
+  }
+
+  #goSilent(): void {
+    const machine = this.#machine;
+    machine.hasPower = false;
+    machine.world.at(machine.world.now + rebootNs, undefined, () => Object.assign(machine, { hasPower: true }));
+  }
+
+  #entryOf(folder: Folder, parent: string, name: string): Node | undefined {
+    const path = `${parent}/${name}`;
+    if (!this.#imported.has(path)) {
+      this.#imported.add(path);
+      const node = folder.entries.has(name) ? undefined : this.#readReal(path, copyOf);
+      if (node !== undefined) provide(folder, name, node);
+    }
+    return folder.entries.get(name)?.node;
+  }
+
+  #readReal<Result>(path: string, read: (path: string) => Result): Result | undefined {
+    if ([...hiddenFolders, ...this.#volumes].some((hidden) => `${path}/`.startsWith(`${hidden}/`))) return undefined;
+    try {
+      return runAs(undefined, () => read(nativePathOf(path)));
+    } catch {
+      return undefined;
+    }
+  }
+}
+
+function copyOf(path: string): Node | undefined {
+  const stats = lstatSync(path, { throwIfNoEntry: false });
+  if (stats === undefined) return undefined;
+  const attributes = attributesOf(stats.mode, importedMs);
+  if (stats.isDirectory()) return new Folder(attributes);
+  if (stats.isSymbolicLink()) return new Special(attributes, readlinkSync(path), 0);
+  if (!stats.isFile()) return undefined;
+  const file = new File(attributes);
+  file.content.write(0, readFileSync(path));
+  file.content.sync();
+  return file;
+}
+
+const disksOf = (_: World): Map<Machine, MachineDisk> => new Map();
+
+export function diskOf(machine: Machine): MachineDisk {
+  const disks = machine.world.stateOf(disksOf);
+  if (!disks.has(machine)) disks.set(machine, new MachineDisk(machine));
+  return disks.get(machine) as MachineDisk;
+}

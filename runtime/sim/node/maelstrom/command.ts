@@ -1,0 +1,108 @@
+/** Decides how the simulator runs the command of a Maelstrom program. This file must not load the simulator. */
+import { execFileSync } from 'node:child_process';
+import { closeSync, existsSync, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { delimiter, dirname, join, resolve } from 'node:path';
+import { type ProgramSpec, SpecError } from '../../../../harness/spec.ts';
+import { type NodeCommand, nodeCommandOf } from '../../../../harness/systems/node-command.ts';
+import type { Command } from '../../../real/os/node-process.ts';
+
+/** `file` is an absolute path. */
+export interface SimulatedCommand extends NodeCommand {
+  /** Present if `file` is a Go module: its bytes, and the path of Go's wasm_exec.js. */
+  readonly go?: { readonly bytes: Buffer; readonly support: string };
+}
+
+export const isWebAssembly = ({ bin }: Pick<ProgramSpec, 'bin'>): boolean => bin.endsWith('.wasm');
+
+const goBuild = 'GOOS=js GOARCH=wasm go build -o node.wasm';
+
+/** Throws a SpecError if a file is missing, or if the program is not JavaScript, TypeScript, or Go for `GOOS=js`. */
+export function simulatedCommandOf(command: Command): SimulatedCommand {
+  const [bin, ...args] = command;
+  const named = nodeCommandOf(command);
+  if (named !== undefined) return { ...named, file: scriptOf(named.file) };
+  const folders = bin.includes('/') ? [''] : ['', ...(process.env.PATH ?? '').split(delimiter)];
+  const file = folders.map((folder) => resolve(folder, bin)).find((each) => existsSync(each));
+  if (file === undefined) throw new SpecError(`--bin ${bin} does not exist`, { code: 'file-access' });
+  if (isWebAssembly({ bin })) return { runner: 'node', execArgv: [], file, args, go: goModuleOf(file) };
+  const interpreter = interpreterOf(file) ?? (/\.[cm]?[jt]s$/.test(file) ? ['node'] : []);
+  const parsed = interpreter.length === 0 ? undefined : nodeCommandOf([...interpreter, realpathSync(file), ...args]);
+  if (parsed !== undefined) return parsed;
+  throw new SpecError(
+    `the simulator cannot run ${command.join(' ')}, because it is not a Node.js program: use --runtime process, or build a Go program with ${goBuild}`,
+    { code: 'unsupported' },
+  );
+}
+
+function scriptOf(name: string): string {
+  try {
+    return createRequire(resolve('index.js')).resolve(resolve(name));
+  } catch {
+    throw new SpecError(`the program ${name} does not exist`, { code: 'file-access' });
+  }
+}
+
+/** Returns the command in a file's `#!` line, without `env`. */
+function interpreterOf(file: string): readonly string[] | undefined {
+  const head = Buffer.alloc(256);
+  const fd = openSync(file, 'r');
+  try {
+    const [, line] = /^#!\s*(?:\S*\/env\s+(?:-S\s*)?)?(.*)/.exec(head.toString('utf8', 0, readSync(fd, head))) ?? [];
+    return line?.trim().split(/\s+/);
+  } finally {
+    closeSync(fd);
+  }
+}
+
+function goModuleOf(file: string): NonNullable<SimulatedCommand['go']> {
+  const bytes = readFileSync(file);
+  const imported = importsOf(bytes);
+  if (imported.includes('gojs') || imported.includes('go')) return { bytes, support: supportFileOf(file) };
+  const problem = imported.some((name) => name.startsWith('wasi'))
+    ? 'is a WASI module, which the simulator cannot run'
+    : 'is not a WebAssembly module that Go built for GOOS=js';
+  throw new SpecError(`${file} ${problem}: build it with ${goBuild}, or test a native build with --runtime process`, {
+    code: 'unsupported',
+  });
+}
+
+declare const WebAssembly: {
+  readonly Module: { new (bytes: Buffer): object; imports(module: object): readonly { readonly module: string }[] };
+};
+
+function importsOf(bytes: Buffer): readonly string[] {
+  try {
+    return WebAssembly.Module.imports(new WebAssembly.Module(bytes)).map(({ module }) => module);
+  } catch {
+    return [];
+  }
+}
+
+/** Finds wasm_exec.js, which must come from the Go release that built the module. Go 1.24 moved it from misc/ to lib/. */
+function supportFileOf(module: string): string {
+  const beside = join(dirname(module), 'wasm_exec.js');
+  if (existsSync(beside)) return beside;
+  const root = goRootFor(dirname(module));
+  const places = root === undefined ? [] : ['lib', 'misc'].map((folder) => join(root, folder, 'wasm/wasm_exec.js'));
+  const found = places.find((place) => existsSync(place));
+  if (found !== undefined) return found;
+  throw new SpecError(
+    `${module} needs wasm_exec.js, which is not beside it or in a Go installation on the PATH: install Go, or copy lib/wasm/wasm_exec.js (misc/wasm before Go 1.24) from the release that built the module to ${beside}`,
+    { code: 'unavailable' },
+  );
+}
+
+const goRoots = new Map<string, string>();
+
+/** The folder matters, because its go.mod may select another toolchain. */
+function goRootFor(cwd: string): string | undefined {
+  try {
+    if (!goRoots.has(cwd)) {
+      goRoots.set(cwd, execFileSync('go', ['env', 'GOROOT'], { cwd, encoding: 'utf8', stdio: 'pipe' }).trim());
+    }
+  } catch {
+    return undefined;
+  }
+  return goRoots.get(cwd);
+}

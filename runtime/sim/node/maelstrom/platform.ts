@@ -1,0 +1,93 @@
+/**
+ * Simulated machines for Maelstrom programs. Fault model: every link and pipe has a small random latency, so the seed
+ * decides the order of messages from different senders. A link keeps its own messages in order, as between real
+ * processes. Each machine has its own clock, and the disk of fs/machine-disk.ts. A kill alone loses no writes.
+ */
+import { existsSync, readFileSync } from 'node:fs';
+import { randomStream } from '../../../../harness/random.ts';
+import type { Command } from '../../../real/os/node-process.ts';
+import type { NodeMachine, Platform } from '../../../real/process/platform.ts';
+import { clientLatency } from '../../timed/latency.ts';
+import { driverTimeOf } from '../driver-time.ts';
+import { diskOf } from '../fs/machine-disk.ts';
+import { Machine } from '../incarnation.ts';
+import { linksOf } from '../network/links.ts';
+import { changeClockRate } from '../private/timers.ts';
+import { settingsOf } from '../programs/node-options.ts';
+import type { Launch } from '../programs/program.ts';
+import { runAs } from '../running.ts';
+import type { World } from '../world.ts';
+import { simulatedCommandOf } from './command.ts';
+import { goMain } from './go.ts';
+import { SimulatedProcess } from './process.ts';
+
+/** Every node has this working folder, on its own disk. */
+const folder = '/var/lib/ftest';
+
+type Start = Omit<Launch, 'output' | 'exited'>;
+
+/** A program does not inherit ftest's environment, because a replay would depend on it. */
+function startOf(command: Command): Start {
+  const parsed = simulatedCommandOf(command);
+  const { file, args, go } = parsed;
+  const place = { cwd: process.cwd(), given: {}, defaults: { HOME: '/root', PATH: '/usr/bin:/bin' } };
+  const settings = settingsOf(parsed, place, (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
+  return { ...settings, file, args, cwd: folder, ...(go && { main: goMain(file, go) }) };
+}
+
+export function simulatedPlatform(world: World): Platform {
+  const random = randomStream(world.seed, 'links');
+  const lastArrivals = new Map<string, number>();
+  const starts = new Map<string, Start>();
+  let count = 0;
+  return {
+    time: driverTimeOf(world),
+    folderOf: () => folder,
+    machineOf({ id }, env) {
+      const machine = new Machine(world, id, `10.0.${Math.floor(count / 250)}.${(count++ % 250) + 1}`);
+      world.stateOf(linksOf).add(machine, []);
+      return nodeMachineOf(machine, (command) => {
+        const key = command.join('\0');
+        const start = starts.get(key) ?? runAs(undefined, () => startOf(command));
+        starts.set(key, start);
+        return { ...start, env: { ...start.env, HOSTNAME: id, ...env } };
+      });
+    },
+    transmit(from, to, delayNs, arrive) {
+      const link = `${from} ${to}`;
+      const time = Math.max(world.now + clientLatency.draw(random), lastArrivals.get(link) ?? 0);
+      lastArrivals.set(link, time);
+      world.at(time + Math.round(delayNs), world.harness, arrive);
+    },
+  };
+}
+
+function nodeMachineOf(machine: Machine, startFor: (command: Command) => Start): NodeMachine {
+  const { clock, world } = machine;
+  const disk = diskOf(machine);
+  let latest: SimulatedProcess | undefined;
+  disk.addVolume(folder);
+  void disk.keep();
+  disk.onPowerFailure.add(() => latest?.signal('SIGKILL'));
+  return {
+    spawn(command, events) {
+      void disk.reread();
+      machine.hasPower = true;
+      latest = new SimulatedProcess(machine, startFor(command), events);
+      return latest;
+    },
+    setSpeed(percent) {
+      machine.speedPercent = percent;
+    },
+    bump: (deltaMs) => clock.bump(deltaMs),
+    drift: (partsPerMillion) => changeClockRate(machine, () => clock.drift(partsPerMillion, world.now)),
+    strobe: ({ deltaMs, periodMs, durationMs }) => clock.strobe(deltaMs, periodMs, durationMs, world.now),
+    resetClock: () => changeClockRate(machine, () => clock.reset(world.now)),
+    damage: async (fault) => disk.damage(fault),
+    failDisk: (fault) => void disk.inject(fault),
+    failPower: () => void disk.failPower(),
+    get hasLostWrites() {
+      return disk.hasLost;
+    },
+  };
+}

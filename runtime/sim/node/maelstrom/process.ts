@@ -1,0 +1,112 @@
+/** One incarnation of a Maelstrom node as a simulated program, with pipes to the harness. */
+import { constants } from 'node:os';
+import { LineSplitter } from '../../../host/wire.ts';
+import {
+  type Ended,
+  logLineLengthMax,
+  messageLengthMax,
+  type NodeProcessEvents,
+} from '../../../real/os/node-process.ts';
+import type { RunningProcess } from '../../../real/process/platform.ts';
+import { clientLatency } from '../../timed/latency.ts';
+import type { Incarnation, Machine } from '../incarnation.ts';
+import { type Launch, Program } from '../programs/program.ts';
+import { withoutOwnFrames } from '../stack-traces.ts';
+
+/** Passes items to another incarnation in order. A reader that was paused or busy gets several at once. */
+class Pipe<Item> {
+  readonly #reader: Incarnation;
+  readonly #read: (items: readonly Item[]) => void;
+  readonly #items: Item[] = [];
+  readonly #times: number[] = [];
+
+  constructor(reader: Incarnation, read: (items: readonly Item[]) => void) {
+    this.#reader = reader;
+    this.#read = read;
+  }
+
+  write(item: Item, time: number): void {
+    const { world } = this.#reader;
+    const last = this.#times.at(-1) ?? -1;
+    this.#items.push(item);
+    // Items of the same instant share an event. An item that would overtake another follows it instead.
+    this.#times.push(time < last ? last + 1 : time);
+    if (time !== last) world.at(this.#times.at(-1) as number, this.#reader, () => this.flush(world.now));
+  }
+
+  flush(until = Number.POSITIVE_INFINITY): void {
+    const later = this.#times.findIndex((time) => time > until);
+    const count = later === -1 ? this.#times.length : later;
+    this.#times.splice(0, count);
+    if (count > 0) this.#read(this.#items.splice(0, count));
+  }
+}
+
+export class SimulatedProcess implements RunningProcess {
+  readonly ended: Promise<Ended>;
+  readonly #program: Program;
+  readonly #input: Pipe<string>;
+  #inPipe = 0;
+  #inStream = 0;
+  #isKilled = false;
+
+  constructor(machine: Machine, launch: Omit<Launch, 'output' | 'exited'>, events: NodeProcessEvents) {
+    const output = new Pipe<() => void>(machine.world.harness, (reports) => {
+      for (const report of reports) report();
+    });
+    const log = (line: string): void => {
+      const shown = withoutOwnFrames(line);
+      if (shown !== '' || line === '') events.log(shown);
+    };
+    // A line leaves at the program's own time, which is later than the world's after a synchronous fsync.
+    const splitterOf = (report: (line: string) => void, lengthMax: number): LineSplitter =>
+      new LineSplitter((line) => output.write(() => report(line), this.#program.now), lengthMax);
+    const splitters = [splitterOf(events.line, messageLengthMax), splitterOf(log, logLineLengthMax)];
+    let resolve: (ended: Ended) => void;
+    this.ended = new Promise((given) => {
+      resolve = given;
+    });
+    this.#program = new Program(machine, {
+      ...launch,
+      output: (fd, bytes) => splitters[fd - 1]?.push(bytes),
+      exited: (code) => {
+        for (const splitter of splitters) splitter.end();
+        output.flush();
+        const ended = this.#endingOf(code);
+        events.exited(ended);
+        resolve(ended);
+      },
+    });
+    this.#input = new Pipe(this.#program, (lines) => {
+      const { stdin } = this.#program.process;
+      const text = lines.join('');
+      this.#inPipe -= text.length;
+      stdin.push(text);
+      this.#inStream = stdin.readableLength;
+    });
+  }
+
+  write(line: string): void {
+    const { world, timing, isAlive } = this.#program;
+    if (!isAlive) return;
+    this.#inPipe += line.length + 1;
+    this.#input.write(`${line}\n`, world.now + clientLatency.draw(timing));
+  }
+
+  get waitingLength(): number {
+    return this.#inPipe + this.#inStream;
+  }
+
+  signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {
+    if (!this.#program.isAlive) return;
+    this.#isKilled = signal === 'SIGKILL';
+    if (signal === 'SIGCONT') this.#program.resume();
+    else this.#program.signal(signal);
+  }
+
+  #endingOf(code: number): Ended {
+    const [signal] = Object.entries(constants.signals).find(([, number]) => 128 + number === code) ?? [];
+    if (signal === undefined) return { how: `exited with code ${code}`, code, killed: false };
+    return { how: `was terminated by ${signal}`, killed: this.#isKilled };
+  }
+}

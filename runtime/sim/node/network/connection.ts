@@ -1,0 +1,335 @@
+/**
+ * TCP as a program experiences it on Linux.
+ *
+ * Bytes arrive in order, but not in the pieces in which they were written. Lost segments are sent again (outbox.ts).
+ * A writer waits once a megabyte is unread. The kernel accepts and acknowledges for a paused process, and closes or
+ * resets the connections of one that has ended. A machine without power does neither.
+ */
+import { nsPerMs } from '../../../../history/time-units.ts';
+import type { Incarnation, Machine } from '../incarnation.ts';
+import type { World } from '../world.ts';
+import { isLoopback, type Links, linksOf, type OneWay } from './links.ts';
+import { backoffNs, Outbox, type Segment } from './outbox.ts';
+import { type Bound, Ports } from './ports.ts';
+import { type Traffic, trafficOf } from './traffic.ts';
+
+/** The combined size of the send and receive buffers. */
+const bufferBytes = 1024 * 1024;
+const segmentBytesMax = 64 * 1024;
+/** One write in this many arrives in two pieces. */
+const splitOneIn = 20;
+
+/** Node's settings for keep-alive probes. */
+const probes = { count: 10, intervalNs: 1000 * nsPerMs };
+
+/** The sizes of this many first TLS writes depend on OpenSSL's random numbers, so they must not affect any timing. */
+const tlsHandshakeWrites = 4;
+
+export type ConnectionError = 'ECONNREFUSED' | 'ECONNRESET' | 'ETIMEDOUT' | 'EPIPE';
+
+export interface Address {
+  readonly address: string;
+  /** The path of a Unix socket, or a port. */
+  readonly port: number | string;
+}
+
+export interface Listener extends Bound {
+  readonly owner: Incarnation;
+  /** Called in an event of the owner. */
+  accept(end: End): void;
+}
+
+export const listenersOf = (): Ports<Listener> => new Ports();
+
+/** The socket of an end. Its methods are called in events of its owner. */
+export interface Receiver {
+  readonly isReading: boolean;
+  connected(error?: ConnectionError): void;
+  /** Null is the end of the stream. */
+  received(bytes: Buffer | null): void;
+  failed(error: ConnectionError): void;
+}
+
+/** One end of a connection. */
+export class End {
+  readonly owner: Incarnation;
+  readonly local: Address;
+  readonly remote: Address;
+  receiver: Receiver | undefined;
+  isEncrypted = false;
+  peer: End | undefined;
+  readonly #world: World;
+  readonly #links: Links;
+  readonly #traffic: Traffic;
+  readonly #to: Machine;
+  readonly #there: OneWay;
+  readonly #back: OneWay;
+  readonly #forget: () => void;
+  readonly #outbox: Outbox;
+  #isCaller = false;
+  /** Accepts this end once the handshake is complete. */
+  #listener: Listener | undefined;
+  #inbox: Segment[] = [];
+  #error: ConnectionError | undefined;
+  #isWaking = false;
+  #isShutDown = false;
+  #isClosed = false;
+  /** Set if the machine lost power, or if a fault swallows everything that this end sends. */
+  #isSilent = false;
+  /** Whether this end sent the connection's latest data. */
+  #spokeLast = false;
+  #writes = 0;
+  #unreadBytes = 0;
+  #onWritable: ((error?: ConnectionError) => void) | undefined;
+  #keepAliveNs = 0;
+  #heardAt: number;
+
+  constructor(owner: Incarnation, local: Address, to: Machine, remote: Address) {
+    const { world, machine } = owner;
+    this.owner = owner;
+    this.local = local;
+    this.remote = remote;
+    this.#world = world;
+    this.#links = world.stateOf(linksOf);
+    this.#traffic = world.stateOf(trafficOf);
+    this.#to = to;
+    this.#there = this.#links.between(machine, to);
+    this.#back = this.#links.between(to, machine);
+    this.#outbox = new Outbox(world, {
+      there: this.#there,
+      back: this.#back,
+      arrived: (segment) => this.#arrive(segment),
+      timedOut: () => this.#fail('ETIMEDOUT'),
+    });
+    this.#heardAt = world.now;
+    this.#forget = owner.onEnd(() => {
+      this.#isSilent ||= !machine.hasPower;
+      this.close();
+    });
+  }
+
+  static connect(owner: Incarnation, to: Machine, remote: Address): End {
+    const { world, machine } = owner;
+    const address = isLoopback(remote.address) ? remote.address : machine.address;
+    const port = typeof remote.port === 'string' ? '' : world.stateOf(listenersOf).draw(machine);
+    const end = new End(owner, { address, port }, to, remote);
+    end.#isCaller = true;
+    end.#send('syn');
+    return end;
+  }
+
+  /** Sends bytes, and returns false if the writer must wait for `onWritable`. */
+  write(bytes: Buffer, onWritable: (error?: ConnectionError) => void): boolean {
+    if (this.#error !== undefined) {
+      const error = this.#error === 'ETIMEDOUT' ? this.#error : 'EPIPE';
+      this.owner.complete(() => onWritable(error), 0);
+      return false;
+    }
+    if (bytes.length === 0) return true;
+    if (!this.#spokeLast) this.#beginTurn();
+    const row = this.#traffic.sent(this, this.#to, bytes);
+    const { random } = this.#there;
+    const isSplit = random.chance(1, splitOneIn) && !this.isEncrypted && bytes.length > 1;
+    let size = isSplit ? 1 + random.below(Math.min(segmentBytesMax, bytes.length - 1)) : segmentBytesMax;
+    const isHandshake = this.isEncrypted && this.#writes++ < tlsHandshakeWrites && bytes.length < 16_384;
+    for (let at = 0; at < bytes.length; at += size, size = segmentBytesMax) {
+      const piece = bytes.subarray(at, at + size);
+      this.#send(piece, isHandshake ? 1024 : piece.length, at + size >= bytes.length ? row : -1);
+    }
+    if (this.#unreadBytes <= bufferBytes) return true;
+    this.owner.refs++;
+    this.#onWritable = onWritable;
+    return false;
+  }
+
+  shutDown(): void {
+    if (!this.#isShutDown && this.#error === undefined) this.#send('fin');
+    this.#isShutDown = true;
+  }
+
+  /** Closing with unread data resets the connection. */
+  close(resets = this.#inbox.some(({ content }) => typeof content !== 'string')): void {
+    if (this.#isClosed) return;
+    // The bytes of a blocked write have not reached the kernel.
+    const { segments } = this.#outbox;
+    while (this.#onWritable !== undefined && this.#unreadBytes > bufferBytes && segments.length > 1) {
+      this.#unreadBytes -= (segments.pop() as Segment).weight;
+    }
+    if (this.peer === undefined) this.#isSilent = true;
+    else if (resets) this.#send('reset');
+    else this.shutDown();
+    if (this.#isSilent) this.#outbox.clear();
+    if (this.#isSilent && this.peer !== undefined) this.peer.#askAgain();
+    this.#isClosed = true;
+    this.#inbox = [];
+    this.receiver = undefined;
+    this.#wakeWriter('EPIPE');
+    this.#there.resets.delete(this.#reset);
+    this.#forget();
+  }
+
+  /** Probes the connection whenever it has been idle for this long. 0 disables the probes. */
+  keepAlive(idleNs: number): void {
+    const wasOff = this.#keepAliveNs === 0;
+    this.#keepAliveNs = idleNs;
+    if (wasOff && idleNs > 0) this.#probe(idleNs, 0);
+  }
+
+  /** Passes on what has arrived, if the socket is reading. */
+  wake(): void {
+    if (this.#isWaking || !this.receiver?.isReading || (this.#inbox.length === 0 && this.#error === undefined)) return;
+    this.#isWaking = true;
+    this.owner.after(0, this.#read);
+  }
+
+  readonly #read = (): void => {
+    this.#isWaking = false;
+    const { receiver, peer } = this;
+    const inbox = this.#inbox;
+    if (!receiver?.isReading) return;
+    const pieces: Buffer[] = [];
+    let weight = 0;
+    while (inbox[0]?.content instanceof Buffer && weight + inbox[0].weight <= segmentBytesMax) {
+      const segment = inbox.shift() as Segment;
+      pieces.push(segment.content as Buffer);
+      weight += segment.weight;
+      this.#traffic.arrived(segment.row);
+    }
+    if (pieces.length > 0) {
+      if (peer !== undefined) peer.#wasRead(weight);
+      this.wake();
+      receiver.received(pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces));
+    } else if (inbox.shift() !== undefined) receiver.received(null);
+    else if (this.#error !== undefined) receiver.failed(this.#error);
+  };
+
+  #wasRead(weight: number): void {
+    this.#unreadBytes -= weight;
+    if (this.#unreadBytes <= bufferBytes / 2) this.#wakeWriter();
+  }
+
+  #wakeWriter(error?: ConnectionError): void {
+    const onWritable = this.#onWritable;
+    if (onWritable === undefined) return;
+    this.#onWritable = undefined;
+    this.owner.after(0, () => {
+      this.owner.refs--;
+      onWritable(error);
+    });
+  }
+
+  /** Applies the connection faults to a request or a response that begins. */
+  #beginTurn(): void {
+    const peer = this.peer as End;
+    this.#spokeLast = true;
+    peer.#spokeLast = false;
+    const [caller, link] = this.#isCaller ? [this, this.#there] : [peer, this.#back];
+    const fault = link.faults[this.#isCaller ? 'reset-connection' : 'lose-response'];
+    if (fault === undefined || this.#isSilent || !link.strikes(fault.percent)) return;
+    this.#links.countHit(fault.f);
+    this.#isSilent = true;
+    if (fault.f === 'lose-response') this.#links.silenced.add(caller.#reset);
+    const delayNs = fault.f === 'lose-response' ? fault.silenceMs * nsPerMs : 0;
+    this.#world.at(this.owner.now + delayNs, undefined, caller.#reset);
+  }
+
+  /** Resets both ends, as a middlebox does. */
+  readonly #reset = (): void => {
+    this.#links.silenced.delete(this.#reset);
+    this.#there.resets.delete(this.#reset);
+    for (const end of [this, this.peer]) if (end !== undefined) end.#fail('ECONNRESET');
+  };
+
+  #send(content: Segment['content'], weight = 0, row = -1): void {
+    const arrivesAt = this.#there.arrivalOf(this.owner.now);
+    this.#unreadBytes += weight;
+    if (!this.#isSilent) this.#outbox.add({ content, weight, row, arrivesAt });
+  }
+
+  #arrive(segment: Segment): void {
+    const { content } = segment;
+    const { peer } = this;
+    if (peer === undefined) this.#knock();
+    else if (peer.#isClosed || peer.#error !== undefined) {
+      if (content !== 'fin' && content !== 'reset') this.#answerWith('ECONNRESET');
+    } else if (content === 'reset') peer.#fail('ECONNRESET');
+    else if (content === 'syn-ack') peer.#establish(this);
+    else {
+      peer.#heardAt = this.#world.now;
+      peer.#inbox.push(segment);
+      peer.wake();
+    }
+  }
+
+  /** Called when the other end has vanished. The kernel repeats an unanswered SYN, and probes a full window. */
+  #askAgain(): void {
+    if (this.#isClosed) return;
+    if (this.peer === undefined) this.#send('syn');
+    else if (this.#onWritable !== undefined) this.#send(Buffer.alloc(0));
+  }
+
+  /** Delivers this end's SYN. */
+  #knock(): void {
+    const { address, port } = this.remote;
+    const [listener] = this.#world.stateOf(listenersOf).receivers(this.#to, address, port);
+    if (listener === undefined) {
+      this.#answerWith('ECONNREFUSED');
+      return;
+    }
+    const callee = new End(listener.owner, this.remote, this.owner.machine, this.local);
+    callee.peer = this;
+    callee.isEncrypted = this.isEncrypted;
+    callee.#listener = listener;
+    callee.#send('syn-ack');
+  }
+
+  /** Completes the handshake. The listener accepts the connection only now, because both directions must work. */
+  #establish(callee: End): void {
+    this.peer = callee;
+    this.#there.resets.add(this.#reset);
+    this.owner.after(0, () => this.receiver?.connected());
+    callee.owner.after(0, () => callee.#listener?.accept(callee));
+  }
+
+  /** Lets the other machine's kernel reject what this end sent, as soon as the link back allows it. */
+  #answerWith(error: ConnectionError, retries = 0, waitNs = 0): void {
+    // The answer follows the data that is already in flight.
+    const ahead = this.peer === undefined ? [] : this.peer.#outbox.segments;
+    const earliest = this.#back.arrivalOf(this.#world.now + waitNs);
+    const arrival = ahead.reduce((time, { arrivesAt }) => Math.max(time, arrivesAt + 1), earliest);
+    this.#world.at(arrival, undefined, () => {
+      if (this.#isClosed || this.#error !== undefined) return;
+      const nextWaitNs = backoffNs(retries);
+      if (this.#back.delivers()) this.#fail(error);
+      else if (nextWaitNs === undefined) this.#fail('ETIMEDOUT');
+      else this.#answerWith(error, retries + 1, nextWaitNs);
+    });
+  }
+
+  #fail(error: ConnectionError): void {
+    if (this.#error !== undefined) return;
+    this.#error = error;
+    this.#outbox.clear();
+    this.#isSilent = true;
+    const { peer } = this;
+    if (peer === undefined) this.owner.after(0, () => this.receiver?.connected(error));
+    // The caller is still waiting for the answer to its SYN.
+    else if (peer.peer === undefined) peer.#fail(error);
+    this.#wakeWriter(error);
+    this.wake();
+  }
+
+  #probe(delayNs: number, unanswered: number): void {
+    this.#world.at(this.#world.now + delayNs, undefined, () => {
+      const { peer } = this;
+      const idleNs = this.#world.now - this.#heardAt;
+      if (this.#isClosed || this.#error !== undefined || this.#keepAliveNs === 0) return;
+      if (idleNs < this.#keepAliveNs) this.#probe(this.#keepAliveNs - idleNs, 0);
+      else if (peer === undefined || this.#outbox.segments.length > 0) this.#probe(this.#keepAliveNs, 0);
+      else if (unanswered === probes.count) this.#fail('ETIMEDOUT');
+      else if (!this.#there.delivers() || !this.#back.delivers()) this.#probe(probes.intervalNs, unanswered + 1);
+      else if (peer.#isSilent && (peer.#isClosed || peer.#error !== undefined)) this.#fail('ECONNRESET');
+      else this.#probe(this.#keepAliveNs, 0);
+    });
+  }
+}

@@ -1,0 +1,97 @@
+/** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
+import type { DiskModel } from '../../../../harness/spec.ts';
+import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
+import { LineSplitter } from '../../../host/wire.ts';
+import type { Pod, PodMaker, PodSpec } from '../../../real/pods/pod.ts';
+import { type Certificates, makeCertificates } from '../../../real/third-party/certificates.ts';
+import { sandboxForPlan } from '../../../real/third-party/several-programs.ts';
+import type { SystemClock, SystemSandbox } from '../../../real/third-party/system-node.ts';
+import type { SystemMaker } from '../../../real/third-party/system-nodes.ts';
+import { offload } from '../apis/thread-pool.ts';
+import { diskOf } from '../fs/machine-disk.ts';
+import { Machine } from '../incarnation.ts';
+import { type Links, linksOf } from '../network/links.ts';
+import { changeClockRate } from '../private/timers.ts';
+import { runAs } from '../running.ts';
+import type { World } from '../world.ts';
+import { SimulatedSandbox } from './sandbox.ts';
+
+const noPod = (): never => {
+  throw new Error('simulated machines have no pod to run commands in');
+};
+
+function clockOf(machine: Machine): SystemClock {
+  const { clock, world } = machine;
+  const nothing = async (): Promise<void> => {};
+  return {
+    bump: async (deltaMs) => clock.bump(deltaMs),
+    drift: async (partsPerMillion) => changeClockRate(machine, () => clock.drift(partsPerMillion, world.now)),
+    strobe: ({ deltaMs, periodMs, durationMs }) => clock.strobe(deltaMs, periodMs, durationMs, world.now),
+    reset: async () => changeClockRate(machine, () => clock.reset(world.now)),
+    starting: nothing,
+    started: nothing,
+    verify: nothing,
+  };
+}
+
+/** Certificates by the hosts that they name. All runs of a thread share them, because openssl is slow. */
+const certificates = new Map<string, Promise<Certificates>>();
+
+export class SimulatedMachines implements PodMaker, SystemMaker {
+  readonly network: Links;
+  readonly proxies: Links;
+  readonly proxyIn = noPod;
+  readonly #world: World;
+  readonly #machines = new Map<string, Machine>();
+  readonly #diskModel: DiskModel;
+
+  constructor(world: World, diskModel: DiskModel) {
+    this.#diskModel = diskModel;
+    this.#world = world;
+    this.network = this.proxies = world.stateOf(linksOf);
+  }
+
+  async makeNetwork(): Promise<void> {}
+
+  async makePod({ id, hostNames, ports }: PodSpec): Promise<Pod> {
+    const number = this.#machines.size;
+    const address = `10.0.${Math.floor(number / 250)}.${(number % 250) + 1}`;
+    const machine = new Machine(this.#world, id, address);
+    this.#machines.set(id, machine);
+    this.network.add(machine, hostNames);
+    const same = Object.fromEntries(ports.map((port) => [port, port]));
+    return { address, host: address, ports: same, ended: new Promise(() => {}), run: noPod, feed: noPod };
+  }
+
+  readonly makeCertificates: typeof makeCertificates = (hosts) => {
+    const key = JSON.stringify([...hosts]);
+    return offload(this.#world.harness, () => {
+      if (!certificates.has(key)) certificates.set(key, makeCertificates(hosts));
+      return certificates.get(key) as Promise<Certificates>;
+    });
+  };
+
+  async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
+    const machine = this.#machines.get(id) as Machine;
+    const sandboxFor = (each: ContainerPlan) => sandboxForPlan(each, (one) => new SimulatedSandbox(machine, one));
+    const disk = diskOf(machine);
+    disk.disk.model = this.#diskModel;
+    let latest = sandboxFor(plan);
+    return {
+      sandbox: latest.sandbox,
+      async upgraded(next) {
+        latest = sandboxFor(next);
+        return latest.sandbox;
+      },
+      source: () => latest.first.file,
+      clock: clockOf(machine),
+      disk,
+      followLogs: async (line) => {
+        for (const path of plan.logFiles ?? []) {
+          const lines = new LineSplitter((text) => runAs(this.#world.harness, () => line(text)));
+          disk.followers.set(path, (bytes) => lines.push(bytes));
+        }
+      },
+    };
+  }
+}

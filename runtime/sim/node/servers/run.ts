@@ -1,0 +1,55 @@
+/** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
+
+import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
+import type { Execution, Session } from '../../../../harness/ports.ts';
+import { driveRealTime } from '../../../../harness/real-time-driver.ts';
+import { diskModelOf } from '../../../../harness/spec.ts';
+import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
+import { Cluster } from '../../../real/pods/cluster.ts';
+import { Observer } from '../../../real/real-time/observer.ts';
+import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
+import { driverTimeOf } from '../driver-time.ts';
+import { trafficOf } from '../network/traffic.ts';
+import type { World } from '../world.ts';
+import { SimulatedMachines } from './machines.ts';
+import { listeningHints, missingServerHints } from './port-hints.ts';
+
+export async function runServers(session: Session, system: ContainerSystem, world: World): Promise<Execution> {
+  const { test, journal, signal } = session;
+  const observer = new Observer(journal);
+  const machines = new SimulatedMachines(world, diskModelOf(test.spec));
+  const hosting = new SystemNodes(system, test, machines);
+  const cluster = new Cluster(test, machines, hosting, observer);
+  const traffic = world.stateOf(trafficOf);
+  try {
+    await cluster.start().catch((error: Error) => {
+      if (!(error instanceof RuntimeFailed)) throw error;
+      const [listening = []] = test.nodeIds
+        .map((id) => listeningHints(world, id, mainPortOf(system, id)))
+        .filter((hints) => hints.length > 0);
+      throw new RuntimeFailed([error.message, ...listening, ...missingServerHints(world)].join('\n'));
+    });
+    observer.begin();
+    traffic.begin(test.nodeIds, journal.messagesFromMs);
+    const duration = await driveRealTime({
+      decider: session.begin(cluster),
+      journal,
+      signal,
+      ...driverTimeOf(world),
+      triggers: cluster.triggers,
+      invoke: (op) => traffic.during(op, () => cluster.invoke(op, signal)),
+    });
+    cluster.check();
+    return {
+      duration,
+      ...observer.observed(),
+      ...traffic.observed(),
+      remarks: missingServerHints(world),
+      servers: hosting.servers.filter(({ version }) => version !== null),
+      thrownErrors: hosting.thrownErrors,
+      exits: hosting.exits,
+    };
+  } finally {
+    cluster.stop();
+  }
+}

@@ -1,0 +1,84 @@
+/** Runs a function as the harness of a new simulation on this thread. */
+import { Writable } from 'node:stream';
+import type { Execution, Journal, Session } from '../../../harness/ports.ts';
+import { LineSplitter } from '../../host/wire.ts';
+import { install } from './install.ts';
+import { nodeSupportOf } from './node-support.ts';
+import { observeResources } from './private/async-resources.ts';
+import { unlistTimeouts } from './private/timers.ts';
+import { separateGlobals } from './programs/globals.ts';
+import { digestOfSources } from './programs/modules.ts';
+import { clientOutputOf } from './programs/process.ts';
+import { saveSharedObjects } from './programs/shared-objects.ts';
+import { World, type WorldObserver } from './world.ts';
+
+/** Callbacks for the thread that supervises a simulation. */
+export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch'>>;
+
+/** The simulations of a thread run one at a time, because they share its globals. */
+let last: Promise<unknown> = Promise.resolve();
+
+/** Resolves with the result of `main`, which runs in simulated time. */
+export function simulate<Result>(
+  seed: number,
+  main: (world: World) => Promise<Result>,
+  { progressed = () => {}, afterBatch = () => {} }: Supervision = {},
+): Promise<Result> {
+  const result = last.then(async () => {
+    install();
+    const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch });
+    const undos = [separateGlobals(), observeResources(), saveSharedObjects()];
+    try {
+      return await world.run(() => main(world));
+    } finally {
+      for (const undo of undos) undo();
+    }
+  });
+  last = result.then(
+    () => {},
+    () => {},
+  );
+  return result;
+}
+
+/**
+ * Executes a session in simulated time. The journal is written outside the simulation, because it may start real I/O and
+ * timers.
+ */
+export function simulateSession(
+  session: Session,
+  execute: (session: Session, world: World) => Promise<Execution>,
+  supervision: Supervision = {},
+): Promise<Execution> {
+  const writes: (() => void)[] = [];
+  const outer = session.journal;
+  const journal: Journal = {
+    record: (op) => void writes.push(() => outer.record(op)),
+    log: (node, time, text) => void writes.push(() => outer.log(node, time, text)),
+    nodeChanged: (change) => void writes.push(() => outer.nodeChanged?.(change)),
+    flush() {},
+    messagesFromMs: outer.messagesFromMs,
+  };
+  let interrupt: (() => void) | undefined;
+  const afterBatch = (): void => {
+    for (const write of writes.splice(0)) write();
+    if (session.signal?.aborted) interrupt?.();
+    supervision.afterBatch?.();
+  };
+  const main = async (world: World): Promise<Execution> => {
+    const controller = new AbortController();
+    interrupt = () => {
+      interrupt = undefined;
+      world.harness.after(0, () => controller.abort());
+    };
+    const lines = new LineSplitter((line) => journal.log('harness', world.now, line));
+    world.harness.stateOf(clientOutputOf).stream = new Writable({
+      write: (bytes, _, done) => done(void lines.push(bytes)),
+    });
+    const execution = await execute({ ...session, journal, signal: controller.signal }, world);
+    const support = nodeSupportOf();
+    const remarks = [...(support.status === 'untested' ? [support.message] : []), ...(execution.remarks ?? [])];
+    return { ...execution, remarks, code: { node: process.versions.node, ...digestOfSources(world) } };
+  };
+  return simulate(session.test.spec.seed, main, { ...supervision, afterBatch });
+}

@@ -1,0 +1,158 @@
+/**
+ * The event loop of the Node.js simulator. Each event runs in a real immediate of its own, because Node drains all ticks
+ * and microtasks between two immediates. No guess about quiescence is needed.
+ */
+import { setImmediate } from 'node:timers';
+import { EventQueue } from '../timed/queue.ts';
+import { Incarnation, Machine } from './incarnation.ts';
+import { running } from './running.ts';
+
+/** The number of events between two turns of the real loop, in which the rest of the thread can run. */
+const batchSizeMax = 256;
+
+export interface WorldObserver {
+  /** Called whenever an incarnation begins a piece of work. */
+  progressed(incarnation: Incarnation): void;
+  /** Called after each event, once its ticks and microtasks have run. */
+  afterEvent(): void;
+  /** Called outside the simulation, after each batch of events. */
+  afterBatch(): void;
+}
+
+interface Event {
+  /** Undefined for the network and the kernel, which run none of the program's code. */
+  readonly owner: Incarnation | undefined;
+  readonly work: () => void;
+}
+
+export class World {
+  readonly seed: number;
+  /** Nanoseconds since the simulation began. */
+  now = 0;
+  readonly incarnations = new Set<Incarnation>();
+  /** The incarnations that have ended but still hold resources. */
+  readonly ended: Incarnation[] = [];
+  /** Runs ftest's own clients, nemeses, and interpreter. */
+  readonly harness: Incarnation;
+  readonly observer: WorldObserver;
+  readonly #state = new Map<unknown, unknown>();
+  #queue = new EventQueue<Event>();
+  #outcome: { readonly value: unknown } | { readonly error: unknown } | undefined;
+  /** Real work that must finish before the next event. */
+  #awaited: Promise<unknown> | undefined;
+  /** Set once the rest of the batch must be skipped, so that the real loop can turn. */
+  #yields = false;
+
+  constructor(seed: number, observer: WorldObserver) {
+    this.seed = seed;
+    this.observer = observer;
+    this.harness = new Incarnation(new Machine(this, 'clients', '10.0.255.254'));
+  }
+
+  at(time: number, owner: Incarnation | undefined, work: () => void): void {
+    this.#queue.push(time, 0, 0, { owner, work });
+  }
+
+  /** Returns the state that `create` makes once for each run. */
+  stateOf<State>(create: (world: World) => State): State {
+    if (!this.#state.has(create)) this.#state.set(create, create(this));
+    return this.#state.get(create) as State;
+  }
+
+  /** Stops simulated time until real work has finished. */
+  waitFor(work: Promise<unknown>): void {
+    this.#awaited = Promise.allSettled([this.#awaited, work]);
+  }
+
+  /** Ends the run with an error, whether or not the program catches anything. */
+  fail(error: unknown): void {
+    this.#outcome ??= { error };
+  }
+
+  /** Runs events until `main`, which runs as the harness, has settled. */
+  async run<Result>(main: () => Promise<Result>): Promise<Result> {
+    this.harness.after(0, () =>
+      main().then(
+        (value) => {
+          this.#outcome ??= { value };
+        },
+        (error) => this.fail(error),
+      ),
+    );
+    for (
+      let size = 2;
+      this.#outcome === undefined || this.incarnations.size + this.ended.length > 0 || this.#yields;
+    ) {
+      await this.#runBatch(size);
+      size = this.#yields || this.#awaited !== undefined ? 2 : Math.min(batchSizeMax, 2 * size);
+      // Native code may still call the program in the next turn, and that must not happen while real work is awaited.
+      if (!this.#yields) {
+        await this.#awaited;
+        this.#awaited = undefined;
+      }
+      try {
+        this.observer.afterBatch();
+      } catch (error) {
+        this.fail(error);
+      }
+    }
+    this.#queue = new EventQueue();
+    this.#state.clear();
+    const outcome = this.#outcome;
+    this.#outcome = { value: undefined };
+    if ('error' in outcome) throw outcome.error;
+    return outcome.value as Result;
+  }
+
+  #runBatch(size: number): Promise<void> {
+    this.#yields = false;
+    for (let i = 0; i < size; i++) setImmediate(this.#step);
+    return new Promise((resolve) => setImmediate(() => resolve(this.#endEvent())));
+  }
+
+  #endEvent(): void {
+    const last = running.incarnation;
+    if (last === undefined) return;
+    running.incarnation = undefined;
+    this.observer.afterEvent();
+    if (last.hasNativeStreams) this.#yields = true;
+    if (last.refs === 0 && last.isAlive) last.onIdle?.();
+  }
+
+  readonly #step = (): void => {
+    this.#endEvent();
+    if (this.#yields || this.#awaited !== undefined) return;
+    if (this.#outcome !== undefined) for (const incarnation of this.incarnations) incarnation.end();
+    const ended = this.ended.shift();
+    if (ended !== undefined) {
+      running.incarnation = ended;
+      ended.release();
+      return;
+    }
+    try {
+      while (this.#outcome === undefined && !this.#runNext());
+    } catch (error) {
+      this.fail(error);
+    }
+  };
+
+  /** Takes the next event from the queue, and returns whether it ran an incarnation's code. */
+  #runNext(): boolean {
+    const queue = this.#queue;
+    if (!queue.pop()) throw new Error('the simulation has no more events, but the run has not ended');
+    const { owner, work } = queue.payload as Event;
+    if (owner?.isAlive === false) return false;
+    this.now = queue.time;
+    if (owner === undefined) work();
+    else if (owner.backlog !== undefined) owner.backlog.push(work);
+    else if (owner.readyAt > this.now) this.at(owner.readyAt, owner, work);
+    else {
+      owner.clockReads = 0;
+      this.observer.progressed(owner);
+      running.incarnation = owner;
+      owner.call(work);
+      return true;
+    }
+    return false;
+  }
+}

@@ -1,4 +1,0 @@
-import { testTranscripts } from '../machines/testing/transcripts.ts';
-import { rewrite } from './testing/transcript.ts';
-
-testTranscripts(new URL('./transcripts/', import.meta.url), rewrite);

@@ -1,0 +1,31 @@
+/** The guarantees of MySQL with InnoDB. Replicas are never promoted, so no failover can lose a transaction. */
+
+import type { Guarantee } from '../../../node-contract/system.ts';
+import { withoutCrashes, withoutPowerFailure } from '../fault-sets.ts';
+import { promisesAt } from '../postgres/guarantees.ts';
+import { durable, withLostUpdates, without } from '../sql/guarantees.ts';
+
+type Options = Readonly<Record<string, string>>;
+
+const freshReadCheckers = ['list-append', 'rw-register', 'linearizable', 'causal', 'set-full', 'counter'];
+
+function durabilityWith({
+  innodb_flush_log_at_trx_commit: flush = '1',
+  sync_binlog: sync = '1',
+}: Options): Omit<Guarantee, 'property'> {
+  if (flush === '0') {
+    return { under: withoutCrashes, except: 'transactions are acknowledged before they are written' };
+  }
+  if (flush === '1' && sync === '1') return durable;
+  return { under: withoutPowerFailure, except: 'transactions are acknowledged before they are synced' };
+}
+
+export function promisesWith(options: Options): readonly Guarantee[] {
+  const kept = durabilityWith(options);
+  // A replica never converges if it has transactions that its source has lost.
+  const all = [...promisesAt(options, kept), { property: 'recovery', ...kept }];
+  const ofSource = options.isolation === 'repeatable-read' ? withLostUpdates(all) : all;
+  return options.reads === 'replica'
+    ? without(ofSource, freshReadCheckers, 'a replica serves reads from its local state')
+    : ofSource;
+}

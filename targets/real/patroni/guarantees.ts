@@ -1,0 +1,52 @@
+/** The guarantees of PostgreSQL under Patroni, which depend on the replication mode and on where reads go. */
+
+import type { LossyGuarantee } from '../../../harness/systems/guarantees.ts';
+import type { Guarantee } from '../../../node-contract/system.ts';
+import { promisesAt } from '../postgres/guarantees.ts';
+
+type Options = Readonly<Record<string, string>>;
+
+const transactionCheckers = ['list-append', 'rw-register'];
+/** Checkers that a stale read violates. */
+const freshReadCheckers = [...transactionCheckers, 'linearizable', 'causal', 'long-fork', 'set-full', 'counter'];
+
+const durable = { under: 'all', except: 'faults that lose or change what was synced to disk' } as const;
+const losing = {
+  under: [],
+  except: 'a failover loses acknowledged transactions that the new primary has not received',
+} as const;
+const behind = { under: 'never', except: 'replicas serve reads from their local state, which may be stale' } as const;
+/**
+ * The limitation that Patroni documents even for strict mode, and the stale reads of a replaced primary. Neither loses an
+ * acknowledged write.
+ *
+ * @see https://patroni.readthedocs.io/en/latest/replication_modes.html#synchronous-mode
+ */
+const unreplicated = {
+  under: [],
+  except:
+    'even in strict mode, a commit that is interrupted while it waits for the standby can be read and then lost in a failover; a paused primary also serves stale reads until Patroni stops it',
+} as const;
+
+function guaranteeOf(property: string, { synchronous_mode, synchronous_commit, reads }: Options): Guarantee {
+  const isFresh = freshReadCheckers.includes(property);
+  if (isFresh && reads === 'replica') return { property, ...behind };
+  const waitsForNobody = synchronous_commit === 'local' || synchronous_commit === 'off';
+  if (synchronous_mode === 'off' || waitsForNobody) return { property, ...losing };
+  return { property, ...(isFresh ? unreplicated : durable) };
+}
+
+export const promisesWith = (options: Options): readonly LossyGuarantee[] => [
+  ...promisesAt(options, durable).map((guarantee): LossyGuarantee => {
+    const replicated = guaranteeOf(guarantee.property, options);
+    const { under, still } = guarantee;
+    const stated = under === 'never' ? guarantee : replicated;
+    if (replicated.except !== unreplicated.except || !transactionCheckers.includes(guarantee.property)) {
+      return still === undefined ? stated : { ...stated, still: { ...still, under: replicated.under } };
+    }
+    // The isolation level still holds, without real-time order, unless a list shows that a visible append was lost.
+    const model = still?.model.replace('strong-', '') ?? 'serializable';
+    return { ...stated, still: { model, under: durable.under }, signsOfLoss: ['incompatible-order'] };
+  }),
+  { property: 'recovery', ...durable },
+];

@@ -1,0 +1,227 @@
+/**
+ * A look-aside cache in front of a store (Nishtala et al., Scaling Memcache at Facebook, 2013).
+ *
+ * The first node is the store, and each other node caches a share of the keys. A client can send a request to any node.
+ * A read tries the cache first and fills it from the store on a miss. A write goes to the store, which then invalidates
+ * the cache. Invalidations can be delayed, so reads can be stale, but by no more than the time to live (TTL).
+ */
+import { isClientId, type Json, type Message } from '../../../node-contract/message.ts';
+import type { Boot, Description, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
+import { Outbox } from '../../../node-contract/outbox.ts';
+import { errorReply, inReplyTo, type Request } from '../../shared/machines/machine.ts';
+import { type Origin, OutstandingRequests } from '../../shared/outstanding-requests.ts';
+import { digestOf } from '../../shared/replicated-log/state-digest.ts';
+import { CacheServer } from './cache-server.ts';
+import type { CacheConfig } from './config.ts';
+import type {
+  CacheBody,
+  Fill,
+  Found,
+  Get,
+  Hit,
+  Invalidate,
+  Invalidated,
+  Key,
+  Miss,
+  Query,
+  Renew,
+  Renewed,
+  Row,
+  Write,
+  Written,
+} from './messages.ts';
+import { Store, storeLog } from './store.ts';
+
+export interface CacheDescription extends Description {
+  readonly role: 'store' | 'cache';
+  /** The store's latest write. */
+  readonly written: Store['last'];
+  /** The cache server's latest lease, fill, and invalidation. */
+  readonly granted: CacheServer['granted'];
+  readonly filled: CacheServer['filled'];
+  readonly invalidated: CacheServer['invalidated'];
+}
+
+export class Cache implements CacheDescription {
+  readonly #id: string;
+  readonly #config: CacheConfig;
+  readonly #out = new Outbox<CacheBody>();
+  readonly #storeId: string;
+  readonly #serverIds: readonly string[];
+  readonly #store: Store;
+  readonly #server: CacheServer;
+  readonly #outstanding: OutstandingRequests;
+  #isTicking = false;
+
+  constructor({ id, nodeIds, config }: Boot<CacheConfig>) {
+    this.#id = id;
+    this.#config = config;
+    this.#storeId = nodeIds[0] as string;
+    this.#serverIds = nodeIds.length === 1 ? nodeIds : nodeIds.slice(1);
+    this.#store = new Store(config, this.#out, (key) => this.#serverOf(key));
+    this.#server = new CacheServer(config, this.#out, this.#storeId);
+    this.#outstanding = new OutstandingRequests(this.#out, {
+      isQuery: ({ type }) => type === 'read',
+      ask: (origin, request, age) => this.#ask(origin, request, age),
+      unavailableAfter: config.unavailableAfterRetries,
+      unavailableMessage: 'neither the cache nor the store replied',
+      forgottenAfter: config.forgottenAfterRetries,
+    });
+  }
+
+  // Observable state.
+
+  get role(): 'store' | 'cache' {
+    return this.primary ? 'store' : 'cache';
+  }
+  get primary(): boolean {
+    return this.#id === this.#storeId;
+  }
+  readonly term = 0;
+  get written(): Store['last'] {
+    return this.#store.last;
+  }
+  get granted(): CacheServer['granted'] {
+    return this.#server.granted;
+  }
+  get filled(): CacheServer['filled'] {
+    return this.#server.filled;
+  }
+  get invalidated(): CacheServer['invalidated'] {
+    return this.#server.invalidated;
+  }
+
+  step(event: Event<CacheBody>): readonly Effect<CacheBody>[] {
+    this.#server.nowMs = event.nowMs;
+    switch (event.type) {
+      case 'message':
+        this.#receive(event.message);
+        break;
+      case 'timer':
+        this.#tick();
+        break;
+      case 'start':
+        this.#start(event);
+        break;
+    }
+    if (!this.#isTicking && (this.#outstanding.size > 0 || this.#store.isWaiting)) {
+      this.#isTicking = true;
+      this.#out.setTimer('tick', this.#config.retryMs);
+    }
+    return this.#out.take();
+  }
+
+  #start({ incarnation, durable }: StartEvent): void {
+    this.#server.start(incarnation);
+    this.#store.restore(durable.logs.get(storeLog)?.entries ?? []);
+  }
+
+  #receive({ src, body }: Message<CacheBody>): void {
+    if (isClientId(src)) {
+      this.#onRequest(src, body as Request);
+      return;
+    }
+    switch (body.type) {
+      case 'get':
+        this.#server.onGet(src, body as Get);
+        break;
+      case 'hit':
+        this.#answerRead((body as Hit).origin, (body as Hit).row);
+        break;
+      case 'miss':
+        this.#onMiss(body as Miss);
+        break;
+      case 'query':
+        this.#store.onQuery(src, body as Query);
+        break;
+      case 'found':
+        this.#onFound(body as Found);
+        break;
+      case 'fill':
+        this.#server.onFill(body as Fill);
+        break;
+      case 'store':
+        this.#store.onWrite(src, body as Write);
+        break;
+      case 'stored':
+        this.#outstanding.answer((body as Written).origin, { type: 'write_ok' });
+        break;
+      case 'invalidate':
+        this.#server.onInvalidate(src, body as Invalidate);
+        break;
+      case 'invalidated':
+        this.#store.onInvalidated(body as Invalidated);
+        break;
+      case 'renew':
+        this.#store.onRenew(src, body as Renew);
+        break;
+      case 'renewed':
+        this.#server.onRenewed(body as Renewed);
+        break;
+    }
+  }
+
+  /** Returns the cache server that owns a key. */
+  #serverOf(key: Key): string {
+    const { length } = this.#serverIds;
+    return this.#serverIds[(digestOf(key) >>> 0) % length] as string;
+  }
+
+  // Client requests.
+
+  #onRequest(client: string, request: Request): void {
+    const { msg_id: id, type, key } = request;
+    if (typeof id !== 'number') return;
+    const isKey = typeof key === 'string' || typeof key === 'number';
+    if (type !== 'read' && type !== 'write') {
+      this.#out.send(client, inReplyTo(id, errorReply('notSupported', `expected read or write, got ${type}`)));
+    } else if (!isKey || (type === 'write' && request.value === undefined)) {
+      const needs = type === 'read' ? 'key' : 'key and value';
+      this.#out.send(
+        client,
+        inReplyTo(id, errorReply('malformedRequest', `${type} needs ${needs}; the key is a string or a number`)),
+      );
+    } else {
+      this.#outstanding.ask({ client, id }, request);
+    }
+  }
+
+  #ask(origin: Origin, request: Request, age: number): void {
+    const key = request.key as Key;
+    if (request.type === 'write') {
+      if (this.#config.bug === 'invalidates-first') {
+        this.#out.send(this.#serverOf(key), { type: 'invalidate', key, version: 0 });
+      }
+      this.#out.send(this.#storeId, { type: 'store', key, value: request.value as Json, origin });
+    } else if (age === 0) {
+      this.#out.send(this.#serverOf(key), { type: 'get', key, origin });
+    } else {
+      // The cache server may be down, so retries go straight to the store.
+      this.#out.mark('cache-passed-over');
+      this.#out.send(this.#storeId, { type: 'query', key, origin, lease: null });
+    }
+  }
+
+  #onMiss({ key, origin, lease }: Miss): void {
+    this.#out.send(this.#storeId, { type: 'query', key, origin, lease });
+  }
+
+  #onFound({ key, origin, lease, row }: Found): void {
+    const isNews = lease !== null || this.#config.bug === 'fills-without-lease';
+    if (isNews) this.#out.send(this.#serverOf(key), { type: 'fill', key, lease, row });
+    this.#answerRead(origin, row);
+  }
+
+  #answerRead(origin: Origin, { version, value }: Row): void {
+    this.#outstanding.answer(
+      origin,
+      version === 0 ? errorReply('keyDoesNotExist', 'the key was never written') : { type: 'read_ok', value },
+    );
+  }
+
+  #tick(): void {
+    this.#isTicking = false;
+    this.#store.resendInvalidations();
+    this.#outstanding.tick();
+  }
+}

@@ -1,0 +1,128 @@
+/** Safety properties of the replicas and the name node. */
+import type { Invariant, InvariantMonitor } from '../../../node-contract/system.ts';
+import type { ChunkStoreDescription } from './chunk-store.ts';
+import type { Extent } from './data-node.ts';
+import type { FileRecord } from './messages.ts';
+
+type Monitor = InvariantMonitor<ChunkStoreDescription>;
+
+const formatRecord = ({ client, id, value }: FileRecord): string =>
+  `${JSON.stringify(value)} (${client}, request ${id})`;
+
+const isSame = (one: FileRecord, other: FileRecord): boolean => one.client === other.client && one.id === other.id;
+
+/** Returns an observer that calls `check` once for each new extent in a node's description. */
+function extents(field: 'received' | 'acknowledged', check: (extent: Extent, node: number) => string | undefined) {
+  const seen: (Extent | undefined)[] = [];
+  return (changed: number, nodes: readonly (ChunkStoreDescription | undefined)[]): string | undefined => {
+    const extent = nodes[changed]?.[field];
+    if (extent === undefined || extent === seen[changed]) return undefined;
+    seen[changed] = extent;
+    return check(extent, changed);
+  };
+}
+
+function oneOrder(nodeIds: readonly string[]): Monitor {
+  /** Keyed by block. */
+  const known = new Map<number, FileRecord[]>();
+  const observe = extents('received', ({ block, offset, records }, node) => {
+    const others = known.get(block) ?? [];
+    known.set(block, others);
+    for (const [i, record] of records.entries()) {
+      const other = others[offset + i];
+      if (other === undefined) others[offset + i] = record;
+      else if (!isSame(other, record)) {
+        return `${nodeIds[node]} has ${formatRecord(record)} as record ${offset + i} of block ${block}, but another replica has ${formatRecord(other)}`;
+      }
+    }
+    return undefined;
+  });
+  return { observe };
+}
+
+function onePlace(): Monitor {
+  /** Each client's last acknowledged record, and its block. */
+  const places = new Map<string, { readonly record: FileRecord; readonly block: number }>();
+  const observe = extents('acknowledged', ({ block, records }) => {
+    for (const record of records) {
+      const last = places.get(record.client);
+      places.set(record.client, { record, block });
+      if (last === undefined || last.block === block || !isSame(last.record, record)) continue;
+      return `${formatRecord(record)} was acknowledged in both block ${last.block} and block ${block}`;
+    }
+    return undefined;
+  });
+  return { observe };
+}
+
+function nothingCutOff(): Monitor {
+  /** Each block's number of acknowledged records, and its length once it is closed. */
+  const acknowledged = new Map<number, number>();
+  const lengths = new Map<number, number>();
+  const checkBlock = (block: number): string | undefined => {
+    const length = lengths.get(block) ?? Number.POSITIVE_INFINITY;
+    const count = acknowledged.get(block) ?? 0;
+    if (count <= length) return undefined;
+    return `block ${block} was closed at length ${length}, but acknowledged up to length ${count}`;
+  };
+  const acknowledge = extents('acknowledged', ({ block, offset, records }) => {
+    acknowledged.set(block, Math.max(offset + records.length, acknowledged.get(block) ?? 0));
+    return checkBlock(block);
+  });
+  return {
+    observe(changed, nodes) {
+      const closed = nodes[changed]?.closed;
+      if (closed !== undefined) lengths.set(closed.block, closed.length);
+      return acknowledge(changed, nodes) ?? (closed === undefined ? undefined : checkBlock(closed.block));
+    },
+  };
+}
+
+function nothingForgotten(nodeIds: readonly string[]): Monitor {
+  let last = 0;
+  const receive = extents('received', ({ block }) => {
+    last = Math.max(last, block);
+    return undefined;
+  });
+  return {
+    observe(changed, nodes) {
+      receive(changed, nodes);
+      const count = nodes[changed]?.blockCount;
+      if (count === undefined || count >= last) return undefined;
+      return `${nodeIds[changed]} does not know block ${last}, although data nodes have received it`;
+    },
+  };
+}
+
+const gfs = 'Ghemawat et al. 2003 (The Google File System)';
+
+export const invariants: readonly Invariant<ChunkStoreDescription>[] = [
+  {
+    name: 'one-order',
+    violationTitle: 'Replicas of a block diverged',
+    summary: 'All replicas of a block are prefixes of one sequence of records.',
+    source: gfs,
+    monitor: oneOrder,
+  },
+  {
+    name: 'one-place',
+    violationTitle: 'Record duplicated',
+    summary: 'A record is acknowledged in at most one block.',
+    source: gfs,
+    monitor: onePlace,
+  },
+  {
+    name: 'nothing-cut-off',
+    violationTitle: 'Acknowledged records truncated',
+    summary: 'A closed block contains all of its acknowledged records.',
+    source: 'HDFS-265 (append, hflush, and read)',
+    monitor: nothingCutOff,
+  },
+  {
+    name: 'nothing-forgotten',
+    violationTitle: 'Name node lost a block',
+    summary: 'The name node knows every block that a data node has received, even after a restart.',
+    source: gfs,
+    monitor: nothingForgotten,
+  },
+];

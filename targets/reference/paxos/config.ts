@@ -1,0 +1,48 @@
+/** Multi-Paxos configuration. `correct` follows the papers, and each bug overrides part of it. */
+import type { DiskBugName } from '../../shared/disk-fault-handling.ts';
+import type { StateMachine } from '../../shared/machines/machine.ts';
+import type { ReplicatedLogConfig } from '../../shared/replicated-log/config.ts';
+
+/** The protocol rules that a node can be configured to break, one at a time. See bugs.ts. */
+export type BugName =
+  | DiskBugName
+  | 'forgets-promise'
+  | 'ignores-accepted-value'
+  | 'highest-by-arrival'
+  | 'accepts-below-promise'
+  | 'reused-ballot'
+  | 'minority-quorum'
+  | 'learns-from-one'
+  | 'gap-skipped';
+
+export interface PaxosConfig extends ReplicatedLogConfig {
+  /** Inclusive bounds on how long a node waits for a leader before it starts phase 1. */
+  readonly leaderTimeoutMinMs: number;
+  readonly leaderTimeoutMaxMs: number;
+  /** Inclusive bounds on how long a preempted proposer waits before it tries a higher ballot. */
+  readonly backoffMinMs: number;
+  readonly backoffMaxMs: number;
+  readonly maxPValuesPerMessage: number;
+  readonly bug: BugName | null;
+}
+
+/** Written as one literal without spreads, because every step reads it and objects of a single shape are faster. */
+export const correct = (machine: StateMachine): PaxosConfig => ({
+  machine,
+  leaderTimeoutMinMs: 150,
+  leaderTimeoutMaxMs: 300,
+  backoffMinMs: 10,
+  backoffMaxMs: 60,
+  heartbeatMs: 50,
+  maxPValuesPerMessage: 64,
+  snapshotThreshold: 200,
+  snapshotTail: 20,
+  sessionsMax: 1000,
+  retryMs: 250,
+  unavailableAfterRetries: 4,
+  forgottenAfterRetries: 40,
+  leaderStickiness: true,
+  checkQuorum: true,
+  reads: 'confirm',
+  bug: null,
+});

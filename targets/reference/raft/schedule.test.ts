@@ -1,0 +1,58 @@
+import { describe, expect, test } from 'vitest';
+import { seeds } from '../../../dev/testing/cases.ts';
+import { findsViolation, outcomesWith, sizes } from '../../shared/machines/testing/schedules.ts';
+import { Cluster } from './testing/cluster.ts';
+
+const small = { snapshotThreshold: 8, snapshotTail: 2, maxEntriesPerMessage: 3 };
+const configs = [
+  {},
+  small,
+  { ...small, sessionsMax: 2 },
+  { snapshotThreshold: 3, snapshotTail: 1, maxEntriesPerMessage: 2 },
+];
+
+describe('random schedules with delayed, lost, and duplicated messages and crashes', () => {
+  const outcomesOf = outcomesWith(
+    seeds(10),
+    (nodes, seed) => new Cluster({ nodes, service: 'txn', config: configs[seed % configs.length] ?? {} }),
+  );
+
+  test.each(sizes)('%i nodes preserve the invariants, reply correctly, and converge', (nodes) => {
+    for (const { seed, wrong } of outcomesOf(nodes)) expect([seed, wrong]).toEqual([seed, []]);
+  });
+
+  test('the schedules reach the expected coverage points', () => {
+    const outcomes = sizes.flatMap(outcomesOf);
+    expect([...new Set(outcomes.flatMap(({ marks }) => marks))].sort()).toEqual([
+      'backed-up',
+      'command-deduplicated',
+      'election-won',
+      'log-truncated',
+      'pre-vote-refused',
+      'read-index',
+      'request-retried',
+      'server-added',
+      'server-removed',
+      'snapshot-installed',
+      'snapshot-taken',
+      'split-vote',
+      'stepped-down-check-quorum',
+      'unavailable',
+    ]);
+    expect(outcomes.reduce((sum, { replies }) => sum + replies, 0)).toBeGreaterThan(20 * outcomes.length);
+  });
+});
+
+describe('random schedules detect each bug', () => {
+  test.each([
+    'stale-read',
+    'no-log-check',
+    'split-vote-double',
+    'no-truncate',
+    'truncate-without-conflict',
+    'read-index-before-noop',
+    'minority-quorum',
+  ])('%s', (bug) => {
+    expect(findsViolation(() => new Cluster({ service: 'txn', bug, config: small }), 400)).toBe(true);
+  });
+});

@@ -1,0 +1,226 @@
+/**
+ * Executes client requests. A node splits each request by group, and drives two-phase commit if there are several. All
+ * durable state is in the groups' logs. If the node crashes, its transactions are resolved when it restarts
+ * (restart-recovery.ts), or by the groups' leaders (abandoned-transactions.ts).
+ */
+import type { Json } from '../../../node-contract/message.ts';
+import type { Outbox } from '../../../node-contract/outbox.ts';
+import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
+import type { Step } from '../two-phase-commit/steps.ts';
+import type { ShardedConfig } from './config.ts';
+import type { ConfigurationState } from './configuration.ts';
+import type { GroupCommand, GroupReply, Share } from './messages.ts';
+import { shardOf } from './shard-group.ts';
+import { transactionName } from './transaction-name.ts';
+
+/** A group's reply, or an error from Raft, which means that the command had no effect. */
+export type Answer = GroupReply | { readonly type: 'error' };
+
+export interface Groups {
+  /** Submits a command to a group. `then` may never be called. */
+  ask(group: number, command: GroupCommand, then: (answer: Answer) => void): void;
+  /** Returns this node's view of the configuration. If it is stale, a group replies with `wrong-group`. */
+  configuration(): ConfigurationState;
+}
+
+interface ClientRequest {
+  readonly client: string;
+  readonly request: Request;
+  readonly steps: readonly Step[];
+  readonly results: Json[];
+  tries: number;
+}
+
+/** A transaction's steps in one group. */
+interface Part {
+  readonly group: number;
+  readonly steps: Step[];
+  /** The index of each step in the whole transaction. */
+  readonly places: number[];
+}
+
+export const retryTimer = 'retry';
+
+/** The coverage point for each reason to retry. */
+const marks: Readonly<Partial<Record<Answer['type'], string>>> = {
+  'wrong-group': 'shard-elsewhere',
+  decided: 'aborted-by-others',
+};
+
+export class Transactions {
+  readonly #id: string;
+  readonly #config: ShardedConfig;
+  readonly #out: Outbox;
+  readonly #groups: Groups;
+  life = 0;
+  #begun = 0;
+  /** Requests that are waiting to be retried, one per timer tick. */
+  readonly #waiting: ClientRequest[] = [];
+  /** The group that each transaction is waiting for, and the continuation for its reply. */
+  readonly #expected = new Map<string, { readonly group: number; readonly goOn: (answer: Answer) => void }>();
+  /** Commits that all participants have applied, and that the coordinator may therefore forget. */
+  readonly #concluded: { readonly tx: string; readonly coordinator: number }[] = [];
+
+  constructor(id: string, config: ShardedConfig, out: Outbox, groups: Groups) {
+    this.#id = id;
+    this.#config = config;
+    this.#out = out;
+    this.#groups = groups;
+  }
+
+  onRequest(client: string, request: Request): void {
+    const { offer } = this.#config;
+    const kind = offer.classify(request);
+    if (typeof kind === 'object') this.#out.send(client, inReplyTo(request.msg_id as number, kind));
+    else {
+      const steps = offer.steps(request, []);
+      this.#try({ client, request, steps, results: steps.map(() => null), tries: 0 });
+    }
+  }
+
+  #try(asked: ClientRequest): void {
+    const tx = transactionName({ node: this.#id, life: this.life }, ++this.#begun);
+    const parts = this.#partsOf(asked.steps);
+    const [first] = parts;
+    if (first === undefined) this.#succeed(asked);
+    else if (parts.length === 1 && asked.steps.every(([f]) => f === 'r')) this.#read(asked, tx, first);
+    else this.#executePart(asked, tx, parts, 0);
+  }
+
+  #read(asked: ClientRequest, tx: string, part: Part): void {
+    this.#groups.ask(part.group, { type: 'read', steps: part.steps }, (answer) => {
+      // Retry through the log, where the read can queue for the lock.
+      if (answer.type === 'locked') this.#executePart(asked, tx, [part], 0);
+      else this.#onExecuted(asked, part, answer, () => this.#succeed(asked));
+    });
+  }
+
+  /** Executes part `next`, after the earlier parts have prepared. The last part commits. */
+  #executePart(asked: ClientRequest, tx: string, parts: readonly Part[], next: number): void {
+    const part = parts[next]!;
+    const { steps } = part;
+    const groups = parts.map(({ group }) => group);
+    const coordinator = groups.at(-1)!;
+    const isLast = next === parts.length - 1;
+    const participants = groups.slice(0, -1);
+    const isCommit = isLast && (participants.length === 0 || this.#config.bug !== 'decision-not-in-log');
+    this.#execute(
+      part.group,
+      isCommit ? { type: 'commit', tx, participants, steps } : { type: 'prepare', tx, coordinator, steps },
+      (answer) => {
+        if (answer.type !== 'done') this.#abort(tx, groups.slice(0, next));
+        this.#onExecuted(asked, part, answer, () => {
+          if (!isLast) {
+            this.#executePart(asked, tx, parts, next + 1);
+            return;
+          }
+          this.#succeed(asked);
+          this.conclude(tx, coordinator, isCommit ? participants : groups);
+        });
+      },
+    );
+  }
+
+  #execute(group: number, share: Share, then: (answer: Answer) => void): void {
+    this.#expected.set(share.tx, { group, goOn: then });
+    this.#groups.ask(group, share, (answer) => {
+      if (answer.type === 'waits') this.#out.mark('waited-for-lock');
+      else this.onExecuted(group, share.tx, answer);
+    });
+  }
+
+  /** Handles a part's result. It can arrive twice: from the leader, and when this node applies the entry. */
+  onExecuted(group: number, tx: string, answer: Answer): void {
+    const expected = this.#expected.get(tx);
+    if (expected?.group !== group) return;
+    this.#expected.delete(tx);
+    expected.goOn(answer);
+  }
+
+  #onExecuted(asked: ClientRequest, { places }: Part, answer: Answer, then: () => void): void {
+    if (answer.type !== 'done') {
+      this.#fail(asked, answer);
+      return;
+    }
+    places.forEach((place, i) => {
+      asked.results[place] = answer.results[i]!;
+    });
+    then();
+  }
+
+  /** Splits the steps by group, in ascending group order. */
+  #partsOf(steps: readonly Step[]): readonly Part[] {
+    const { groups } = this.#groups.configuration();
+    const parts: Part[] = [];
+    steps.forEach((step, place) => {
+      const group = groups[shardOf(step[1], this.#config.shards)]!;
+      let part = parts.find((each) => each.group === group);
+      if (part === undefined) {
+        part = { group, steps: [], places: [] };
+        parts.push(part);
+      }
+      part.steps.push(step);
+      part.places.push(place);
+    });
+    return parts.length === 1 ? parts : parts.sort((a, b) => a.group - b.group);
+  }
+
+  /** Aborts the prepared parts. With presumed abort, the coordinator needs no record. */
+  #abort(tx: string, participants: readonly number[]): void {
+    for (const group of participants)
+      this.#groups.ask(group, { type: 'conclude', txs: [tx], decision: 'abort' }, () => {});
+  }
+
+  /** Sends a commit to the participants. Once all have applied it, the coordinator may forget it. */
+  conclude(tx: string, coordinator: number, participants: readonly number[]): void {
+    let left = participants.length;
+    for (const group of participants) {
+      this.#groups.ask(group, { type: 'conclude', txs: [tx], decision: 'commit' }, ({ type }) => {
+        if (type !== 'error' && --left === 0) this.#concluded.push({ tx, coordinator });
+      });
+    }
+  }
+
+  /** Lets each coordinator forget its completed commits, batched into one log entry. */
+  forgetConcluded(): void {
+    if (this.#concluded.length === 0) return;
+    const concluded = this.#concluded.splice(0);
+    for (const group of new Set(concluded.map(({ coordinator }) => coordinator))) {
+      const txs = concluded.filter(({ coordinator }) => coordinator === group).map(({ tx }) => tx);
+      this.#groups.ask(group, { type: 'forget', txs }, () => {});
+    }
+  }
+
+  #succeed(asked: ClientRequest): void {
+    this.#answer(asked, this.#config.offer.reply(asked.request, asked.results));
+  }
+
+  /** Retries or rejects a request whose attempt had no effect. */
+  #fail(asked: ClientRequest, answer: Answer): void {
+    if (answer.type === 'refused') {
+      this.#answer(asked, answer.reply);
+    } else if (answer.type === 'error') {
+      this.#answer(asked, errorReply('temporarilyUnavailable', 'a group did not answer'));
+    } else if (++asked.tries >= this.#config.triesMax) {
+      this.#answer(asked, errorReply('txnConflict', `${asked.tries} attempts; last error: ${answer.type}`));
+    } else {
+      this.#out.mark(marks[answer.type] as string);
+      this.#waiting.push(asked);
+      if (this.#waiting.length === 1) this.#setTimer();
+    }
+  }
+
+  #answer({ client, request }: ClientRequest, reply: Reply): void {
+    this.#out.send(client, inReplyTo(request.msg_id as number, reply));
+  }
+
+  #setTimer(): void {
+    this.#out.setTimer(retryTimer, this.#config.retryMinMs, this.#config.retryMaxMs);
+  }
+
+  timerFired(): void {
+    const next = this.#waiting.shift();
+    if (this.#waiting.length > 0) this.#setTimer();
+    if (next !== undefined) this.#try(next);
+  }
+}

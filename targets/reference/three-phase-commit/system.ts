@@ -1,0 +1,84 @@
+import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
+import { agreement } from '../two-phase-commit/invariants.ts';
+import { checkpointParameter } from '../two-phase-commit/record-log.ts';
+import { bugs } from './bugs.ts';
+import { correct, type ThreePhaseConfig } from './config.ts';
+import type { ThreePhaseBody } from './messages.ts';
+import { ThreePhaseCommit, type ThreePhaseDescription } from './three-phase-commit.ts';
+
+/** The faults that do not delay anything beyond the protocol's timeouts. */
+const toleratedFaults = [
+  'kill',
+  'lose-unfsynced',
+  'torn-write',
+  'eio',
+  'enospc',
+  'failed-fsync',
+  'bump',
+  'duplicate',
+  'reorder',
+];
+
+const except = 'delays that exceed its timeouts, and faults that lose or change what was synced to disk';
+
+export const threePhaseCommit = withDiskFaultHandling<
+  ThreePhaseCommit,
+  ThreePhaseConfig,
+  ThreePhaseBody,
+  ThreePhaseDescription
+>({
+  name: 'three-phase-commit',
+  summary: 'Three-phase commit: nonblocking under crashes, but unsafe under partitions by design.',
+  sources: [
+    'Dale Skeen: Nonblocking Commit Protocols (SIGMOD, 1981)',
+    'Philip Bernstein, Vassos Hadzilacos, Nathan Goodman: Concurrency Control and Recovery in Database Systems (1987), section 7.5',
+  ],
+  services: ['atomic-commit'],
+  defaultWorkload: 'atomic-commit',
+  configure(service) {
+    if (service !== 'atomic-commit') {
+      throw new RangeError(`three-phase-commit does not support the service ${service}; use atomic-commit`);
+    }
+    return correct;
+  },
+  create: (boot) => new ThreePhaseCommit(boot),
+  step: (node, event) => node.step(event),
+  describe: (node) => node,
+  bugs,
+  tuningParameters: [checkpointParameter],
+  invariants: agreement,
+  promises: [
+    { property: 'atomic-commitment', under: toleratedFaults, except },
+    { property: 'invariants', under: toleratedFaults, except },
+    { property: 'recovery', under: 'all', except },
+  ],
+  moments: [
+    {
+      name: 'prepared',
+      summary: 'A site has voted yes and does not yet know the decision.',
+      sign: { during: 'uncertain' },
+    },
+    {
+      name: 'commit',
+      summary: 'A coordinator has decided to commit but has not yet announced it.',
+      sign: { grows: 'commits' },
+    },
+    {
+      name: 'snapshot',
+      summary: 'A node has taken a checkpoint that is not yet durable.',
+      sign: { mark: 'checkpoint-taken' },
+    },
+  ],
+  marks: {
+    'voted-no': 'A site voted no.',
+    'vote-missing': 'A coordinator aborted because a vote timed out.',
+    'acknowledgement-missing': 'A coordinator committed without acknowledgements from sites that it presumed failed.',
+    'took-over': 'A site took over from an unresponsive coordinator.',
+    'terminated-by-commit': 'A new coordinator found a site in precommit and moved the others to precommit.',
+    'aborted-before-vote': 'A site was asked about an unknown transaction and aborted it.',
+    recovering: 'A restarted site found an undecided transaction in its log.',
+    'decided-after-total-failure': 'After a total failure, the sites decided together once all had recovered.',
+    forgotten: 'A site forgot old decisions after every other site confirmed that it did not need them.',
+    'checkpoint-taken': 'A node replaced its log with a checkpoint.',
+  },
+});

@@ -1,0 +1,535 @@
+/**
+ * Three-phase commit (Skeen, Nonblocking Commit Protocols, SIGMOD 1981). The termination protocol follows Bernstein,
+ * Hadzilacos, and Goodman, Concurrency Control and Recovery in Database Systems (1987), section 7.5.
+ *
+ * Between the vote and the commit, every operational site moves to `precommit`. No site therefore commits while another
+ * operational site could still abort, so the survivors of a crash can decide among themselves.
+ *
+ * The protocol assumes that a site which does not respond in time has failed. If a partition or a pause breaks that
+ * assumption, two groups of sites may decide differently.
+ *
+ * Every node is a site in every transaction, and the node that receives the request coordinates it. A message is sent
+ * only after all earlier syncs complete, so votes and acknowledgements never precede their log records.
+ */
+import { isClientId, type Message } from '../../../node-contract/message.ts';
+import type { Boot, Effect, Event, StartEvent } from '../../../node-contract/node.ts';
+import { Outbox } from '../../../node-contract/outbox.ts';
+import { errorReply, inReplyTo, type Reply, type Request } from '../../shared/machines/machine.ts';
+import type { Scalar } from '../../shared/machines/requests.ts';
+import { type CommitEvent, CommitTrace, type TracedNode } from '../two-phase-commit/commit-trace.ts';
+import type { Decision } from '../two-phase-commit/messages.ts';
+import { RecordLog } from '../two-phase-commit/record-log.ts';
+import { shardedServices } from '../two-phase-commit/sharded-services.ts';
+import type { ThreePhaseConfig } from './config.ts';
+import { Decisions } from './decisions.ts';
+import type {
+  Checkpoint,
+  DecisionRecord,
+  LogRecord,
+  StateRecord,
+  ThreePhaseBody,
+  ThreePhaseMessage,
+  Undecided,
+  VoteRequest,
+} from './messages.ts';
+
+/** A site's state in a transaction (see Skeen's diagram of the nonblocking protocol). */
+export type SiteState = 'initial' | Undecided | 'committed' | 'aborted';
+
+/** A node's observable state. `role` is the first listed role that applies to any of its transactions. */
+export interface ThreePhaseDescription extends TracedNode {
+  readonly role: 'recovering' | 'terminating' | 'site';
+  /** The number of undecided transactions that the node has voted yes on. */
+  readonly uncertain: number;
+  /** The number of commits that this incarnation has decided as coordinator. */
+  readonly commits: number;
+  /** Returns the node's state in a transaction, or `initial` if it has been forgotten. O(1). */
+  stateOf(tx: string): SiteState;
+  /**
+   * Whether the node has crashed since it voted and is still undecided, so that it is not an operational site. O(1).
+   */
+  isRecovering(tx: string): boolean;
+}
+
+/** A transaction that this node coordinates, either from the start or after a takeover. */
+interface Coordinated {
+  readonly tx: string;
+  /** Null after a takeover, because the client belongs to the failed coordinator. */
+  readonly client: { readonly id: string; readonly msgId: number } | null;
+  phase: 'voting' | 'polling' | 'precommitting';
+  /** The sites that have voted yes, reported their state, or acknowledged in the current phase. */
+  readonly answers: Map<string, Undecided>;
+  /** The sites that must acknowledge the precommit. */
+  expected: readonly string[];
+  /** Ticks since the phase began. */
+  waited: number;
+}
+
+/** An undecided transaction that this site has voted yes on. */
+interface Open {
+  readonly tx: string;
+  readonly name: Scalar | null;
+  state: Undecided;
+  readonly isRecovering: boolean;
+  /** The states reported by other recovering sites. */
+  readonly standings: Map<string, Undecided>;
+  /** Ticks until this site takes over or, if it is recovering, inquires again. */
+  ticksLeft: number;
+}
+
+/** The client requests are the same as for two-phase commit. */
+const { classify } = shardedServices.get('atomic-commit')!;
+
+export class ThreePhaseCommit implements ThreePhaseDescription {
+  readonly #id: string;
+  readonly #self: number;
+  readonly #nodeIds: readonly string[];
+  readonly #others: readonly string[];
+  readonly #config: ThreePhaseConfig;
+  readonly #out = new Outbox<ThreePhaseBody>();
+  readonly #log: RecordLog<LogRecord, Checkpoint>;
+  #incarnation = 0;
+  #transactions = 0;
+
+  readonly #coordinated = new Map<string, Coordinated>();
+  readonly #open = new Map<string, Open>();
+  readonly #decisions: Decisions;
+
+  // Observable state.
+  role: ThreePhaseDescription['role'] = 'site';
+  commits = 0;
+  readonly #trace = new CommitTrace();
+
+  #tickSet = false;
+
+  constructor({ id, nodeIds, config }: Boot<ThreePhaseConfig>) {
+    this.#id = id;
+    this.#self = nodeIds.indexOf(id);
+    this.#nodeIds = nodeIds;
+    this.#others = nodeIds.filter((other) => other !== id);
+    this.#config = config;
+    this.#log = new RecordLog(this.#out, config.checkpointRecords);
+    this.#decisions = new Decisions(this.#out, this.#others, config, this.#open);
+  }
+
+  // Observable state.
+
+  get trustsDisk(): boolean {
+    return this.#config.bug === 'trusts-disk';
+  }
+  get primary(): boolean {
+    return this.#coordinated.size > 0;
+  }
+  get term(): number {
+    return this.#incarnation;
+  }
+  get unfinished(): number {
+    return this.#coordinated.size + this.#open.size;
+  }
+  get uncertain(): number {
+    return this.#open.size;
+  }
+  get eventCount(): number {
+    return this.#trace.count;
+  }
+  eventAt(number: number): CommitEvent | undefined {
+    return this.#trace.at(number);
+  }
+  stateOf(tx: string): SiteState {
+    const decision = this.#decisions.get(tx)?.decision;
+    if (decision !== undefined) return decision === 'commit' ? 'committed' : 'aborted';
+    return this.#open.get(tx)?.state ?? 'initial';
+  }
+  isRecovering(tx: string): boolean {
+    return this.#open.get(tx)?.isRecovering ?? false;
+  }
+
+  step(event: Event<ThreePhaseBody>): readonly Effect<ThreePhaseBody>[] {
+    switch (event.type) {
+      case 'message':
+        this.#receive(event.message);
+        break;
+      case 'timer':
+        this.#onTick();
+        break;
+      case 'start':
+        this.#start(event);
+        break;
+    }
+    this.#checkpointIfDue();
+    if (!this.#tickSet && (this.#coordinated.size > 0 || this.#open.size > 0)) {
+      this.#tickSet = true;
+      this.#out.setTimer('tick', this.#config.tickMs);
+    }
+    return this.#out.take();
+  }
+
+  #receive({ src, body }: Message<ThreePhaseBody>): void {
+    if (isClientId(src)) {
+      this.#onClientRequest(src, body as Request);
+      return;
+    }
+    const message = body as ThreePhaseMessage;
+    switch (message.type) {
+      case 'vote-request':
+        this.#onVoteRequest(src, message);
+        break;
+      case 'vote':
+        this.#onVote(src, message.tx, message.vote);
+        break;
+      case 'precommit':
+        this.#onPrecommit(src, message.tx);
+        break;
+      case 'acknowledge':
+        this.#onAcknowledge(src, message.tx);
+        break;
+      case 'decide':
+        this.#onDecide(src, message.tx, message.decision);
+        break;
+      case 'poll':
+        this.#onPoll(src, message.tx);
+        break;
+      case 'state':
+        this.#onState(src, message.tx, message.state);
+        break;
+      case 'inquire':
+        this.#onInquire(src, message.tx);
+        break;
+      case 'decision-durable':
+        this.#trace.add(message.tx, 'followed', message.decision);
+        break;
+      case 'standing':
+        this.#onStanding(src, message.tx, message.state);
+        break;
+      case 'may-forget':
+        this.#decisions.onMayForget(src, message);
+        break;
+      case 'forgettable':
+        this.#decisions.onForgettable(src, message.batch);
+        break;
+    }
+  }
+
+  #sendAll(to: readonly string[], body: ThreePhaseMessage): void {
+    for (const id of to) this.#out.send(id, body);
+  }
+
+  #answer(client: string, msgId: number, reply: Reply): void {
+    this.#out.send(client, inReplyTo(msgId, reply));
+  }
+
+  // Coordinator: the vote, precommit, and decision phases.
+
+  #onClientRequest(client: string, body: Request): void {
+    const { msg_id: msgId, txn, against } = body as Request & { readonly msg_id: number };
+    const kind = classify(body);
+    if (typeof kind === 'object') this.#answer(client, msgId, kind);
+    else if (kind === 'query') this.#answer(client, msgId, this.#inspect(txn as Scalar));
+    else this.#begin({ id: client, msgId }, txn as Scalar, against as readonly string[]);
+  }
+
+  #begin(client: NonNullable<Coordinated['client']>, name: Scalar, against: readonly string[]): void {
+    const tx = `${this.#id}.${this.#incarnation}.${++this.#transactions}`;
+    this.#coordinated.set(tx, { tx, client, phase: 'voting', answers: new Map(), expected: this.#nodeIds, waited: 0 });
+    this.#sendAll(this.#nodeIds, { type: 'vote-request', tx, name, against });
+  }
+
+  #onVote(src: string, tx: string, vote: 'yes' | 'no'): void {
+    const led = this.#coordinated.get(tx);
+    if (led?.phase !== 'voting') return;
+    if (vote === 'no') {
+      this.#out.mark('voted-no');
+      this.#decide(led, 'abort', errorReply('abort', `${src} voted no`));
+      return;
+    }
+    led.answers.set(src, 'wait');
+    if (led.answers.size < this.#nodeIds.length) return;
+    if (this.#config.bug === 'no-precommit') this.#decide(led, 'commit', { type: 'transact_ok' });
+    else this.#precommitAll(led, this.#nodeIds);
+  }
+
+  #precommitAll(led: Coordinated, operational: readonly string[]): void {
+    led.phase = 'precommitting';
+    led.waited = 0;
+    led.answers.clear();
+    led.expected = operational;
+    this.#sendAll(operational, { type: 'precommit', tx: led.tx });
+  }
+
+  #onAcknowledge(src: string, tx: string): void {
+    const led = this.#coordinated.get(tx);
+    if (led?.phase !== 'precommitting') return;
+    led.answers.set(src, 'precommit');
+    if (led.expected.every((id) => led.answers.has(id))) this.#decide(led, 'commit', { type: 'transact_ok' });
+  }
+
+  /** Logs the decision first, so that it is durable before any other site learns of it. */
+  #decide(led: Coordinated, decision: Decision, reply: Reply): void {
+    const { tx, client } = led;
+    this.#coordinated.delete(tx);
+    if (decision === 'commit') {
+      this.commits++;
+      this.#trace.add(tx, 'decided', decision, this.#nodeIds);
+    }
+    this.#settle(tx, decision);
+    this.#sendAll(this.#others, { type: 'decide', tx, decision });
+    if (client !== null) this.#answer(client.id, client.msgId, reply);
+  }
+
+  // Participant.
+
+  #onVoteRequest(src: string, { tx, name, against }: VoteRequest): void {
+    if (this.#open.has(tx)) return;
+    if (this.#decisions.get(tx) !== undefined || this.#decisions.isForgotten(tx)) {
+      this.#out.send(src, { type: 'vote', tx, vote: 'no' });
+    } else if (against.includes(this.#id)) {
+      this.#out.mark('voted-no-on-request');
+      this.#trace.add(tx, 'voted-no');
+      this.#conclude({ tx, name, vote: 'no', decision: 'abort' });
+      this.#out.send(src, { type: 'vote', tx, vote: 'no' });
+    } else {
+      this.#adopt({ tx, name, state: 'wait' }, false, this.#config.silenceTicks);
+      if (this.#config.bug !== 'wait-not-durable') this.#log.force({ tx, name, state: 'wait' });
+      this.#trace.add(tx, 'voted-yes');
+      this.#out.send(src, { type: 'vote', tx, vote: 'yes' });
+    }
+  }
+
+  #adopt({ tx, name, state }: StateRecord, isRecovering: boolean, ticksLeft: number): void {
+    const open: Open = { tx, name, state, isRecovering, standings: new Map(), ticksLeft };
+    this.#open.set(tx, open);
+  }
+
+  #onPrecommit(src: string, tx: string): void {
+    const open = this.#open.get(tx);
+    // A site that has crashed since its vote stays out of the protocol until it learns the decision.
+    if (open === undefined || open.isRecovering) return;
+    open.ticksLeft = this.#config.silenceTicks;
+    this.#becomePrecommitted(open);
+    this.#out.send(src, { type: 'acknowledge', tx });
+  }
+
+  #becomePrecommitted(open: Open): void {
+    if (open.state === 'precommit') return;
+    open.state = 'precommit';
+    this.#log.force({ tx: open.tx, name: open.name, state: 'precommit' });
+  }
+
+  #onDecide(src: string, tx: string, decision: Decision): void {
+    const led = this.#coordinated.get(tx);
+    this.#coordinated.delete(tx);
+    if (this.#decisions.get(tx) === undefined && !this.#decisions.isForgotten(tx)) this.#settle(tx, decision);
+    if (led === undefined) return;
+    // Forward the decision, because other sites may be waiting for us as their coordinator.
+    this.#sendAll(
+      this.#others.filter((id) => id !== src),
+      { type: 'decide', tx, decision },
+    );
+    if (led.client === null) return;
+    // We get here only if this coordinator was wrongly presumed failed and another site took over.
+    const reply: Reply =
+      decision === 'commit' ? { type: 'transact_ok' } : errorReply('abort', 'another site has decided');
+    this.#answer(led.client.id, led.client.msgId, reply);
+  }
+
+  #settle(tx: string, decision: Decision): void {
+    const open = this.#open.get(tx);
+    if (open === undefined && this.#decisions.get(tx) !== undefined) return;
+    this.#conclude({ tx, name: open?.name ?? null, vote: open === undefined ? null : 'yes', decision });
+  }
+
+  #conclude(record: DecisionRecord): void {
+    const { tx, decision } = record;
+    this.#log.force(record);
+    // Report the decision to the invariants only once it is durable. Until then a crash may undo it, and no other site
+    // has seen it.
+    this.#out.send(this.#id, { type: 'decision-durable', tx, decision });
+    this.#open.delete(tx);
+    this.#decisions.add(record);
+    this.#decisions.forgetIfDue();
+    this.#updateRole();
+  }
+
+  #inspect(name: Scalar): Reply {
+    for (const open of this.#open.values()) {
+      if (open.name === name) return { type: 'inspect_ok', vote: 'yes', decision: null };
+    }
+    const { vote, decision } = this.#decisions.named(name) ?? { vote: null, decision: null };
+    return { type: 'inspect_ok', vote, decision };
+  }
+
+  // Termination protocol. A site that times out takes over, but yields to any operational site earlier in node order.
+
+  #takeOver(open: Open): void {
+    const { tx } = open;
+    this.#out.mark('took-over');
+    this.#out.log(`takes over ${tx} in ${open.state}`);
+    open.ticksLeft = this.#config.terminationTicks;
+    const answers = new Map([[this.#id, open.state]]);
+    this.#coordinated.set(tx, { tx, client: null, phase: 'polling', answers, expected: [], waited: 0 });
+    this.#sendAll(this.#others, { type: 'poll', tx });
+    this.#updateRole();
+    if (this.#others.length === 0) this.#terminate(this.#coordinated.get(tx)!);
+  }
+
+  #onPoll(src: string, tx: string): void {
+    const decided = this.#decisions.get(tx);
+    const open = this.#open.get(tx);
+    if (decided !== undefined) {
+      this.#out.send(src, { type: 'decide', tx, decision: decided.decision });
+    } else if (open === undefined) {
+      this.#abortUnvoted(src, tx);
+    } else if (!open.isRecovering) {
+      const isBefore = this.#nodeIds.indexOf(src) < this.#self;
+      const led = this.#coordinated.get(tx);
+      // If two sites have taken over, the later one in node order yields.
+      if (isBefore && led !== undefined && led.client === null) this.#coordinated.delete(tx);
+      open.ticksLeft = this.#config.terminationTicks;
+      if (!isBefore && led === undefined) this.#takeOver(open);
+      this.#out.send(src, { type: 'state', tx, state: open.state });
+      this.#updateRole();
+    }
+  }
+
+  /** Aborts a transaction that this site has not voted on. Without its vote, no site can ever commit. */
+  #abortUnvoted(src: string, tx: string): void {
+    if (this.#decisions.isForgotten(tx)) return;
+    this.#out.mark('aborted-before-vote');
+    this.#settle(tx, 'abort');
+    this.#out.send(src, { type: 'decide', tx, decision: 'abort' });
+  }
+
+  #onState(src: string, tx: string, state: Undecided): void {
+    const led = this.#coordinated.get(tx);
+    if (led?.phase !== 'polling') return;
+    led.answers.set(src, state);
+    if (led.answers.size === this.#nodeIds.length) this.#terminate(led);
+  }
+
+  /**
+   * Skeen's decision rule for the new coordinator. If any operational site is in precommit, move them all to precommit
+   * and then commit. If all are in wait, no site has committed, so abort.
+   *
+   * It is tempting to commit immediately when a site is in precommit. But if the new coordinator then fails partway,
+   * the remaining sites may all be in wait and would abort.
+   */
+  #terminate(led: Coordinated): void {
+    const { bug } = this.#config;
+    const states = [...led.answers.values()];
+    const commits = bug === 'commits-from-wait' || states.includes('precommit');
+    if (bug === 'precommit-aborts' || !commits) {
+      this.#decide(led, 'abort', errorReply('abort', 'the sites that are up have aborted'));
+    } else {
+      this.#out.mark('terminated-by-commit');
+      this.#precommitAll(led, [...led.answers.keys()]);
+    }
+  }
+
+  // Recovery. Any prefix of the previous incarnation's unsynced writes may have survived.
+
+  #start({ incarnation, durable }: StartEvent): void {
+    this.#incarnation = incarnation;
+    this.#log.restore(
+      durable,
+      (checkpoint) => {
+        this.#decisions.restore(incarnation, checkpoint?.decided ?? [], checkpoint?.forgotten ?? []);
+        for (const record of checkpoint?.undecided ?? []) this.#adopt(record, true, 0);
+      },
+      (record) => this.#replay(record),
+    );
+    this.#out.log(`starts with ${this.#open.size} undecided transactions`);
+    this.#updateRole();
+    for (const open of [...this.#open.values()]) {
+      this.#out.mark('recovering');
+      if (this.#config.bug === 'recovers-by-abort') this.#settle(open.tx, 'abort');
+      else this.#inquire(open);
+    }
+  }
+
+  #replay(record: LogRecord): void {
+    if ('decision' in record) {
+      this.#open.delete(record.tx);
+      this.#decisions.add(record);
+    } else {
+      this.#adopt(record, true, 0);
+    }
+  }
+
+  #inquire(open: Open): void {
+    open.ticksLeft = this.#config.inquireTicks;
+    this.#sendAll(this.#others, { type: 'inquire', tx: open.tx });
+    this.#decideTogether(open);
+  }
+
+  #onInquire(src: string, tx: string): void {
+    const decided = this.#decisions.get(tx);
+    const open = this.#open.get(tx);
+    if (decided !== undefined) this.#out.send(src, { type: 'decide', tx, decision: decided.decision });
+    else if (open === undefined) this.#abortUnvoted(src, tx);
+    else if (open.isRecovering) this.#out.send(src, { type: 'standing', tx, state: open.state });
+    // Otherwise this site is operational and will decide soon. The sender will inquire again.
+  }
+
+  #onStanding(src: string, tx: string, state: Undecided): void {
+    const open = this.#open.get(tx);
+    if (open === undefined || !open.isRecovering) return;
+    open.standings.set(src, state);
+    this.#decideTogether(open);
+  }
+
+  /**
+   * Recovers from a total failure. Any site may have decided before it crashed, so we must wait until every site is
+   * back and reports no decision. Their logged states can no longer change, so they all reach the same result.
+   */
+  #decideTogether(open: Open): void {
+    if (open.standings.size < this.#others.length) return;
+    this.#out.mark('decided-after-total-failure');
+    const states = [open.state, ...open.standings.values()];
+    this.#settle(open.tx, states.includes('precommit') ? 'commit' : 'abort');
+  }
+
+  #checkpointIfDue(): void {
+    const decisions = this.#decisions;
+    if (!this.#log.isCheckpointDue(decisions.size)) return;
+    const undecided = [...this.#open.values()].map(({ tx, name, state }) => ({ tx, name, state }));
+    this.#log.replace({ undecided, decided: decisions.all, forgotten: decisions.forgotten });
+  }
+
+  // Timeouts.
+
+  #onTick(): void {
+    this.#tickSet = false;
+    for (const led of this.#coordinated.values()) this.#tickCoordinator(led);
+    for (const open of this.#open.values()) {
+      open.ticksLeft--;
+      if (open.ticksLeft > 0) continue;
+      if (open.isRecovering) this.#inquire(open);
+      else if (!this.#coordinated.has(open.tx)) this.#takeOver(open);
+    }
+  }
+
+  /** Advances the coordinator's timeout. Sites that have not responded when it expires are presumed failed. */
+  #tickCoordinator(led: Coordinated): void {
+    led.waited++;
+    if (led.waited < this.#config.answerTicks) return;
+    switch (led.phase) {
+      case 'voting':
+        this.#out.mark('vote-missing');
+        this.#decide(led, 'abort', errorReply('temporarilyUnavailable', 'timed out collecting votes'));
+        break;
+      case 'polling':
+        this.#terminate(led);
+        break;
+      case 'precommitting':
+        this.#out.mark('acknowledgement-missing');
+        this.#decide(led, 'commit', { type: 'transact_ok' });
+        break;
+    }
+  }
+
+  #updateRole(): void {
+    const isTerminating = [...this.#coordinated.values()].some(({ client }) => client === null);
+    const isRecovering = [...this.#open.values()].some((open) => open.isRecovering);
+    this.role = isRecovering ? 'recovering' : isTerminating ? 'terminating' : 'site';
+  }
+}

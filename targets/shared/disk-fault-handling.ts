@@ -1,0 +1,54 @@
+/**
+ * Disk fault handling shared by the reference protocols.
+ *
+ * A failed sync crashes the node, which then recovers from disk. Retrying would be unsafe, because a later successful
+ * sync does not cover the writes of the failed one.
+ *
+ * Checksums reveal lost or corrupted synced data. If the protocol can do without the damaged node, a stand-in replaces
+ * it. Otherwise the node stays down.
+ */
+import type { Body } from '../../node-contract/message.ts';
+import type { Description, Effect, NodeMachine } from '../../node-contract/node.ts';
+import type { Bug, NodeSystem } from '../../node-contract/system.ts';
+import { standIn } from './stand-in.ts';
+
+/** The bug that disables both safeguards. Every protocol's configuration accepts it. */
+export type DiskBugName = 'trusts-disk';
+
+const trustsDisk = {
+  name: 'trusts-disk',
+  summary: 'A node ignores failed syncs and treats disk corruption as the end of its data.',
+  source: 'Rebello et al. 2020 (fsync failures); Alagappan et al. 2018 (protocol-aware recovery)',
+  nemesis: ['failed-fsync', 'kill'],
+  config: { bug: 'trusts-disk' },
+} as const satisfies Bug<{ readonly bug: DiskBugName }>;
+
+const retrySync: readonly Effect<never>[] = [{ type: 'sync' }];
+
+interface DiskAwareNode {
+  /** Whether the `trusts-disk` bug is enabled. */
+  readonly trustsDisk: boolean;
+}
+
+interface DiskAwareConfig {
+  readonly bug: string | null;
+}
+
+/** Adds disk fault handling and the `trusts-disk` bug to a system. */
+export function withDiskFaultHandling<
+  State extends DiskAwareNode,
+  Config extends DiskAwareConfig,
+  B extends Body,
+  D extends Description,
+>(system: NodeSystem<State, Config, B, D>): NodeSystem<State, Config, B, D> {
+  const careful: NodeSystem<State, Config, B, D> = {
+    ...system,
+    bugs: [...system.bugs, trustsDisk as Bug<unknown> as Bug<Config>],
+    syncFailed: (node) => (node.trustsDisk ? retrySync : undefined),
+    onDamagedDisk({ bug }) {
+      if (bug === 'trusts-disk') return careful as unknown as NodeMachine<unknown, Config, Body, Description>;
+      return system.toleratesDiskDamage ? standIn : undefined;
+    },
+  };
+  return careful;
+}
