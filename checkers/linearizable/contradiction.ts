@@ -1,5 +1,7 @@
 /** Reduces a non-linearizable history to the few calls that cause the violation. */
+
 import { valuesEqual } from '../../history/value.ts';
+import { minimize } from '../delta-debugging.ts';
 import { ALWAYS, type Problem } from '../models/automaton.ts';
 import { type Calls, selectCalls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
@@ -162,14 +164,14 @@ export function conflictWithin(questions: Queries, calls: Calls): number[] | und
 export function closedSubset(questions: Queries, calls: Calls): number[] | undefined {
   const all = [...calls.invocation.keys()];
   if (!isImpossible(questions, calls, all)) return undefined;
-  return shrink(all, (part) => isClosed(questions, calls, part) && isImpossible(questions, calls, part));
+  return minimize(all, (part) => isClosed(questions, calls, part) && isImpossible(questions, calls, part));
 }
 
 /**
  * Returns a 1-minimal subset of a non-linearizable history, in ascending order: removing any one call makes it
  * linearizable. Prefers a subset with a producer for every observed value; otherwise the result is often a single read.
  * Returns an empty list if the budget runs out. Small inputs are searched exhaustively, and larger ones by delta
- * debugging (Zeller and Hildebrandt 2002).
+ * debugging.
  */
 export function minimalSubset(questions: Queries, calls: Calls): number[] {
   if (calls.length <= exhaustiveMax) return minimalSubsetExhaustive(questions, calls);
@@ -177,7 +179,7 @@ export function minimalSubset(questions: Queries, calls: Calls): number[] {
   const closed = closedSubset(questions, calls);
   if (closed === undefined) return [];
   if (isMinimal(questions, calls, closed)) return closed;
-  const any = shrink(closed, (part) => isImpossible(questions, calls, part));
+  const any = minimize(closed, (part) => isImpossible(questions, calls, part));
   return isMinimal(questions, calls, any) ? any : [];
 }
 
@@ -204,22 +206,6 @@ function minimalSubsetExhaustive(questions: Queries, calls: Calls): number[] {
 
 const indexesIn = (mask: number, length: number): number[] =>
   Array.from({ length }, (_, place) => place).filter((place) => (mask & (1 << place)) !== 0);
-
-/** Removes ever smaller chunks while `holds` stays true, until no single call can be removed. */
-function shrink(all: readonly number[], holds: (part: readonly number[]) => boolean): number[] {
-  let kept = [...all];
-  for (let size = Math.ceil(kept.length / 2); size >= 1; ) {
-    const before = kept.length;
-    for (let from = 0; from < kept.length; ) {
-      const rest = [...kept.slice(0, from), ...kept.slice(from + size)];
-      if (holds(rest)) kept = rest;
-      else from += size;
-    }
-    if (size === 1 && kept.length === before) break;
-    size = Math.max(1, Math.min(size >>> 1, Math.ceil(kept.length / 2)));
-  }
-  return kept;
-}
 
 const isImpossible = (questions: Queries, calls: Calls, part: readonly number[]): boolean =>
   questions.runSubset(calls, part) === 'impossible';

@@ -1,4 +1,5 @@
 /** Shrinks a program that has no legal order to a small conflicting set of ops. */
+import { minimize } from '../delta-debugging.ts';
 import { NO_VALUE, type Part, type Program, partOf, standalonePartOf } from './program.ts';
 import { prove } from './refute.ts';
 
@@ -101,22 +102,8 @@ export function helpfulOps(program: Program, candidates: readonly number[]): num
   return [...useful].sort((a, b) => a - b);
 }
 
-/**
- * Delta debugging (Zeller and Hildebrandt 2002): removes smaller and smaller chunks as long as the rest still has no
- * legal order.
- */
-function shrink(all: readonly number[], isImpossibleStill: (held: readonly number[]) => boolean): number[] {
-  let questions = 0;
-  let kept = [...all];
-  for (let size = Math.ceil(kept.length / 2); size >= 1; ) {
-    const before = kept.length;
-    for (let from = 0; from < kept.length; ) {
-      const rest = [...kept.slice(0, from), ...kept.slice(from + size)];
-      if (rest.length > 0 && questions++ < subsetsMax && isImpossibleStill(rest)) kept = rest;
-      else from += size;
-    }
-    if (size === 1 && kept.length === before) break;
-    size = Math.max(1, Math.min(size >>> 1, Math.ceil(kept.length / 2)));
-  }
-  return kept;
+/** Minimizes `ops` by testing at most `subsetsMax` subsets. */
+function shrink(ops: readonly number[], isStillImpossible: (rest: readonly number[]) => boolean): number[] {
+  let tested = 0;
+  return minimize(ops, (rest) => tested++ < subsetsMax && isStillImpossible(rest));
 }

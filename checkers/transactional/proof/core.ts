@@ -1,4 +1,5 @@
 /** Shrinks a contradiction to a small set of transactions that has no legal order. */
+import { minimize } from '../../delta-debugging.ts';
 import { type Observed, type Part, partOf } from './observed.ts';
 import { FOLLOWS, type Link } from './precedence.ts';
 import { type Conclusion, type Contradiction, OrderSearch, type Requirements } from './search.ts';
@@ -22,16 +23,10 @@ export function coreOf(
   contradiction: Contradiction,
   conclusions: readonly Conclusion[],
 ): Part {
-  let some = [...involvedIn(contradiction, conclusions)].filter((t) => t < observed.length).sort((a, b) => a - b);
-  // Try removing halves, then quarters, and so on down to single transactions.
-  for (let size = some.length >> 1; size >= 1 && some.length <= shrunkMax; size >>= 1) {
-    for (let at = 0; at < some.length; ) {
-      const rest = [...some.slice(0, at), ...some.slice(at + size)];
-      if (rest.length > 0 && isExplained(partOf(observed, rest).observed, asked) === false) some = rest;
-      else at += size;
-    }
-  }
-  return partOf(observed, some);
+  const involved = [...involvedIn(contradiction, conclusions)].filter((t) => t < observed.length).sort((a, b) => a - b);
+  const hasNoOrder = (rest: readonly number[]): boolean =>
+    isExplained(partOf(observed, rest).observed, asked) === false;
+  return partOf(observed, involved.length > shrunkMax ? involved : minimize(involved, hasNoOrder));
 }
 
 /** Returns the transactions in a contradiction, including those that establish the version orders it relies on. */
