@@ -64,7 +64,6 @@ export type { HitRate } from './explore/shrink/shrink-by-repetition.ts';
 export { BadInput, type BadInputCode } from './harness/diagnostics/bad-input.ts';
 export type { Fault, FaultName } from './harness/fault.ts';
 export type { Load } from './harness/load.ts';
-export type { Nemesis, Workload } from './harness/resolved-test.ts';
 export type { Results } from './harness/results.ts';
 export type { RunOutcome } from './harness/run.ts';
 export { SpecError, type TestSpec } from './harness/spec.ts';
@@ -93,6 +92,7 @@ export type { StackDefinition, StackSettings } from './harness/systems/stack.ts'
 export type { Credentials, TlsFiles } from './harness/systems/tls.ts';
 export type { ClusterDefinition } from './harness/systems/validate-cluster.ts';
 export type { TargetDefinition } from './harness/systems/validate-target.ts';
+export type { Nemesis, Workload } from './harness/test-parts.ts';
 export type { Call } from './history/calls.ts';
 export type { Gap } from './history/gaps.ts';
 export { History } from './history/history.ts';

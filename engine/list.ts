@@ -3,13 +3,14 @@
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import type { FaultName } from '../harness/fault.ts';
-import type { Registry, Workload } from '../harness/resolved-test.ts';
+import type { Registry } from '../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf, type RuntimeName, runtimeNames } from '../harness/spec.ts';
 import { canBeInjected } from '../harness/systems/external-cluster.ts';
 import { guaranteesByOption } from '../harness/systems/guarantees.ts';
 import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { describeOptions } from '../harness/systems/target-options.ts';
 import { runtimesFor } from '../harness/systems/validate-target.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import { customJudgedWorkloads } from '../history-check/custom-workloads.ts';
 import type { JudgedWorkload } from '../history-check/judge.ts';
 import { consistencyModels } from '../history-check/object-workloads.ts';

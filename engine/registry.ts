@@ -3,12 +3,13 @@
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Announce } from '../harness/ports.ts';
-import type { Nemesis, Registry, Workload } from '../harness/resolved-test.ts';
+import type { Registry } from '../harness/resolved-test.ts';
 import { maskSecrets } from '../harness/secrets.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { AnySystem } from '../harness/systems/container-system.ts';
 import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { registered, withKind } from '../harness/systems/target-kind.ts';
+import type { Nemesis, Workload } from '../harness/test-parts.ts';
 import { nemeses } from '../nemesis/index.ts';
 import { services } from '../node-contract/services/index.ts';
 import { realSystems } from '../targets/real/index.ts';

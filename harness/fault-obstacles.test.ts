@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { mentioning } from '../dev/testing/error-with.ts';
 import { faultObstacles } from './fault-obstacles.ts';
-import type { Nemesis } from './resolved-test.ts';
 import { defaultSpec, type TestSpec } from './spec.ts';
+import type { Nemesis } from './test-parts.ts';
 
 const nemesis = (name: string, nodesMin?: number): Nemesis =>
   ({ name, ...(nodesMin === undefined ? {} : { nodesMin }) }) as Nemesis;

@@ -1,7 +1,7 @@
 /** Predicts, before a run starts, why requested faults may not be injected. */
 
-import type { Nemesis } from './resolved-test.ts';
 import { nodeIdsOf, type RuntimeName, type TestSpec } from './spec.ts';
+import type { Nemesis } from './test-parts.ts';
 
 /** The time to inject and verify one fault on an idle machine. */
 const faultMs: Readonly<Record<RuntimeName, number>> = {

@@ -17,9 +17,9 @@ import {
   untilOk,
 } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
-import type { WorkloadParts } from './resolved-test.ts';
 import type { TestSpec } from './spec.ts';
 import { programRecoveryMs } from './systems/program-system.ts';
+import type { WorkloadParts } from './test-parts.ts';
 
 interface ProgramRun {
   readonly spec: TestSpec;

@@ -6,10 +6,10 @@ import { once, repeat, sequence, sleep } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
 import { eachThread, nemesis } from './generators/threads.ts';
 import { recoveryChecker, withRecovery } from './recovery-phases.ts';
-import type { WorkloadParts } from './resolved-test.ts';
 import { defaultSpec } from './spec.ts';
 import { withKind } from './systems/target-kind.ts';
 import { completeTarget } from './systems/validate-target.ts';
+import type { WorkloadParts } from './test-parts.ts';
 import { type Simulation, simulate } from './testing/simulate.ts';
 
 const system = completeTarget({

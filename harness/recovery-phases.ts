@@ -21,11 +21,11 @@ import {
 } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
 import { rewrap } from './generators/ops.ts';
-import type { Probe, WorkloadParts } from './resolved-test.ts';
 import { untilConverged, untilRoundsAgree } from './settling.ts';
 import { nodeIdsOf, type TestSpec } from './spec.ts';
 import { recoveryMsOf } from './systems/container-system.ts';
 import type { RegisteredSystem, TestedSystem } from './systems/target-kind.ts';
+import type { Probe, WorkloadParts } from './test-parts.ts';
 
 const probeIntervalMs = 200;
 const unsettledPauseMs = 5000;

@@ -159,6 +159,8 @@ export function programDefaults({
   };
 }
 
+export const hasFaults = ({ nemesis, schedule }: TestSpec): boolean => nemesis.length > 0 || schedule !== undefined;
+
 /** Describes the fault sources of a test: `partition, kill`, `schedule faults.yaml`, both, or `no nemesis`. */
 export function describeNemeses({ nemesis, schedule }: Pick<TestSpec, 'nemesis' | 'schedule'>): string {
   const asked = [...nemesis, ...(schedule === undefined ? [] : [`schedule ${schedule.file}`])];

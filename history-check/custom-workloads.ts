@@ -1,8 +1,8 @@
 /** Adapts custom workloads and models for `ftest check --workload`. */
 import { checkSafely, worst } from '../checkers/checker.ts';
 import type { Model } from '../checkers/models/model.ts';
-import type { Workload } from '../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf } from '../harness/spec.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { JudgedWorkload } from './judge.ts';
 import { workloadOfModel } from './object-workloads.ts';
 

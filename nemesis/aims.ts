@@ -1,8 +1,8 @@
 /** Parses the options that aim faults at roles or their nodes, such as `--kill db` and `--partition app:db`. */
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
-import type { Setting } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';
 import { bareName, namedNodesOf } from '../harness/systems/roles.ts';
+import type { Setting } from '../harness/test-parts.ts';
 
 /** Two different nodes, whose links a fault affects. */
 export type Pair = readonly [string, string];

@@ -6,7 +6,7 @@
 import type { Fault, FaultName, Link } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
 import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/resolved-test.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { type Pair, pairsBetween, readLinkAims } from './aims.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { inject, schedule } from './fault-times.ts';

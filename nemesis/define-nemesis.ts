@@ -6,8 +6,8 @@ import { checkFieldTypes } from '../harness/diagnostics/field-types.ts';
 import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/fault.ts';
 import { inversesOf, undoAll } from '../harness/generators/undo-all.ts';
 import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { schedule } from './fault-times.ts';
 import { running } from './node-selectors.ts';
 

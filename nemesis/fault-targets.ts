@@ -4,9 +4,9 @@
  */
 import type { ClusterView } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
-import type { Setting } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';
 import { peerGroupsOf } from '../harness/systems/roles.ts';
+import type { Setting } from '../harness/test-parts.ts';
 import type { Moment } from '../node-contract/system.ts';
 import { readNodeAims, valuesOf } from './aims.ts';
 import { type Selector, selectAtRandom, selectNodes, selectors, sizeOf, withinGroup } from './node-selectors.ts';

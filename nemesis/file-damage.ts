@@ -6,7 +6,7 @@
  */
 import type { FileDamage } from '../harness/fault.ts';
 import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/resolved-test.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
 import { drawMagnitude } from './magnitude.ts';
 import { damageable, randomNonEmptySubset } from './node-selectors.ts';

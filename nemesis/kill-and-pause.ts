@@ -5,7 +5,7 @@
  */
 import type { ClusterView, NodeState } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/resolved-test.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { type Drawn, inject, schedule } from './fault-times.ts';
 import { selectors } from './node-selectors.ts';

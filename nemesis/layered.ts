@@ -6,7 +6,7 @@
 import type { Fault, FaultName } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
 import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/resolved-test.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { inject, schedule } from './fault-times.ts';
 

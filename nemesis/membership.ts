@@ -4,7 +4,7 @@
  * disk damage is based on the full cluster size.
  */
 import { nothing } from '../harness/generators/combinators.ts';
-import type { Nemesis } from '../harness/resolved-test.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
 import { damageable, majorityOf } from './node-selectors.ts';
 

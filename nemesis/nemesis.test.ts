@@ -15,8 +15,8 @@ import {
   timeLimit,
 } from '../harness/generators/combinators.ts';
 import type { NodeState } from '../harness/generators/generator.ts';
-import type { Setting } from '../harness/resolved-test.ts';
 import { defaultSpec, SpecError, type TestSpec } from '../harness/spec.ts';
+import type { Setting } from '../harness/test-parts.ts';
 import { simulate } from '../harness/testing/simulate.ts';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';

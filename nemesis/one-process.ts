@@ -2,8 +2,9 @@
  * Kills or pauses one process of a multi-process node, such as a database whose watcher keeps running. The inverse
  * applies to all nodes at once.
  */
-import type { Nemesis } from '../harness/resolved-test.ts';
+
 import { SpecError } from '../harness/spec.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
 import { running, selectAtRandom } from './node-selectors.ts';
 import { readChoices } from './options.ts';

@@ -2,8 +2,9 @@
  * Runs one of the target's own operations, such as a compaction, on some nodes. The operation repeats until the fault
  * ends, because a single call is over too soon for other faults and for clients to run into it.
  */
-import type { Nemesis } from '../harness/resolved-test.ts';
+
 import { SpecError } from '../harness/spec.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
 import { running, selectAtRandom } from './node-selectors.ts';
 import { readChoices } from './options.ts';

@@ -5,7 +5,7 @@
  */
 import type { Direction, Fault, FaultName, Link } from '../harness/fault.ts';
 import type { Random } from '../harness/random.ts';
-import type { Nemesis } from '../harness/resolved-test.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { layered } from './layered.ts';
 import { drawMagnitude } from './magnitude.ts';
 

@@ -25,8 +25,8 @@
 import { type Direction, type Fault, type Link, type PartitionShape, partitionShapes } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
 import type { Random } from '../harness/random.ts';
-import type { Nemesis, Setting } from '../harness/resolved-test.ts';
 import { type PeerGroup, peerGroupsOf } from '../harness/systems/roles.ts';
+import type { Nemesis, Setting } from '../harness/test-parts.ts';
 import type { Moment } from '../node-contract/system.ts';
 import { type LinkAim, type Pair, pairsBetween, readLinkAims, valuesOf } from './aims.ts';
 import { type Drawn, inject, schedule } from './fault-times.ts';

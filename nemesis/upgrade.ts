@@ -4,8 +4,8 @@
  * be reverted before half of the nodes have it, and a completed upgrade is followed by a downgrade.
  */
 import { nothing } from '../harness/generators/combinators.ts';
-import type { Nemesis } from '../harness/resolved-test.ts';
 import { SpecError } from '../harness/spec.ts';
+import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
 
 interface Progress {

@@ -1,5 +1,5 @@
 /** Loads the custom targets, workloads, and nemeses that `ftest playground` embeds in the page. */
-import type { Nemesis, Workload } from '../harness/resolved-test.ts';
+import type { Nemesis, Workload } from '../harness/test-parts.ts';
 import type { NodeSystem } from '../node-contract/system.ts';
 import * as library from './library.ts';
 

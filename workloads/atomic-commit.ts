@@ -6,7 +6,7 @@
 import { atomicCommitment } from '../checkers/properties/atomic-commitment.ts';
 import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { runMemory, stream } from './run-memory.ts';

@@ -5,7 +5,7 @@
 import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts';
 import { each, phases, sleep } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import { staleMsMax } from '../node-contract/services/cache.ts';
 import { finalReads } from './final-reads.ts';
 import { freshNumbers, stream } from './run-memory.ts';

@@ -5,7 +5,7 @@
 import { causalReverse } from '../checkers/properties/causal-reverse.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import { independentObjects } from './independent-objects.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 

@@ -5,7 +5,7 @@
 import { causal } from '../checkers/properties/causal/causal.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import { integerOption } from './integer-option.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 

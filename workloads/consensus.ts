@@ -6,7 +6,7 @@
 import { consensus } from '../checkers/properties/consensus.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { freshNumbers, runMemory, stream } from './run-memory.ts';
 

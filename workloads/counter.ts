@@ -6,7 +6,7 @@
 import { counter } from '../checkers/properties/counter.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import { independentObjects } from './independent-objects.ts';
 import { stream } from './run-memory.ts';
 

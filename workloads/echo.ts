@@ -2,7 +2,7 @@
 import { echo } from '../checkers/properties/echo.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Generator } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 
 const echoing = (text: string) => ({ f: 'echo', value: text });
 

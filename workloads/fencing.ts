@@ -6,7 +6,7 @@
 import { exclusionByLease, exclusionBySequencer } from '../checkers/properties/lock-exclusion.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 

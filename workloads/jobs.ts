@@ -5,7 +5,7 @@
 import { exactlyOnceResult } from '../checkers/properties/exactly-once-result.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { freshNumbers, runMemory, stream } from './run-memory.ts';

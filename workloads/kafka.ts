@@ -9,8 +9,8 @@ import { isOffset, nextOffset, type Offset } from '../checkers/properties/kafka/
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { map, watched } from '../harness/generators/ops.ts';
-import type { Workload, WorkloadParts } from '../harness/resolved-test.ts';
 import type { TestSpec } from '../harness/spec.ts';
+import type { Workload, WorkloadParts } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { entriesOf, isArray, type Value } from '../history/value.ts';
 import { integerOption } from './integer-option.ts';

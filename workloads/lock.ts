@@ -13,7 +13,7 @@ import { fencedMutex } from '../checkers/models/fenced-mutex.ts';
 import { lockOwnership } from '../checkers/properties/lock-ownership.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import { independentOps } from './independent-objects.ts';
 import { freshNumbers } from './run-memory.ts';

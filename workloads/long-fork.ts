@@ -7,7 +7,7 @@ import { longFork } from '../checkers/properties/long-fork.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';

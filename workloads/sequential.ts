@@ -7,7 +7,7 @@ import { sequential } from '../checkers/properties/sequential.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { map, watched } from '../harness/generators/ops.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { isArray, type Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';

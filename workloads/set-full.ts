@@ -8,7 +8,7 @@ import { set } from '../checkers/models/set.ts';
 import { setFull } from '../checkers/properties/set-full.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import { independentObjects } from './independent-objects.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 

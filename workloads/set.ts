@@ -4,7 +4,7 @@ import { capabilitiesOf } from '../harness/capabilities.ts';
 import { each, eachThread, nothing, once, reserve } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import { scannersOf } from '../harness/recovery-phases.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import { retried } from './final-reads.ts';
 import { freshNumbers } from './run-memory.ts';
 

@@ -5,7 +5,7 @@
 import { siblings } from '../checkers/properties/siblings.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { independentObjects } from './independent-objects.ts';

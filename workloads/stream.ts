@@ -7,7 +7,7 @@ import { processedOnce } from '../checkers/properties/kafka/processed-once.ts';
 import { each, eachThread, sequence, sleep } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { map, watched } from '../harness/generators/ops.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
 import { finalPolls, kafkaParts, messageTo, readersOf, withPositions } from './kafka.ts';

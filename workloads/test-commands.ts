@@ -18,7 +18,6 @@ import {
 } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft, TestCommand } from '../harness/generators/generator.ts';
 import { rewrap } from '../harness/generators/ops.ts';
-import type { Workload } from '../harness/resolved-test.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import {
   aloneTimeoutMs,
@@ -28,6 +27,7 @@ import {
   selectCommands,
 } from '../harness/systems/command-selection.ts';
 import { testCommands } from '../harness/systems/stack.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import { displayList } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
 import { customService } from '../node-contract/services/custom-service.ts';

@@ -8,7 +8,7 @@
 import { watch } from '../checkers/properties/watch/watch.ts';
 import { each, eachThread, limit, phases, sequence, untilOk } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Change, ChangeRequest, Polled, WatchRequest } from '../node-contract/services/watch.ts';
 import { freshNumbers, runMemory, stream } from './run-memory.ts';

@@ -5,7 +5,7 @@
 import { writeSkew } from '../checkers/properties/write-skew.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';
-import type { Workload } from '../harness/resolved-test.ts';
+import type { Workload } from '../harness/test-parts.ts';
 import type { Value } from '../history/value.ts';
 import { freshNumbers } from './run-memory.ts';
 

@@ -12,7 +12,7 @@ const topics: Readonly<Record<string, RegExp>> = {
   histories: /^history/,
   'state-machines': /^node-contract|run-node/,
   defining:
-    /^(harness\/(systems|fault|resolved-test|generators|random)|engine\/config|nemesis|workloads|runtime|targets)/,
+    /^(harness\/(systems|fault|resolved-test|test-parts|generators|random)|engine\/config|nemesis|workloads|runtime|targets)/,
   running: /^/,
 };
 

@@ -1,7 +1,7 @@
 /** Checks a stored run's history with the checkers of its workload. */
 import { type Checker, checkSafely, type Validity, type Verdict, worst } from '../../checkers/checker.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
-import { availabilityOf, thresholdsOf } from '../../harness/resolved-test.ts';
+import { availabilityOf, thresholdsOf } from '../../harness/run-checkers.ts';
 import { nodeIdsOf } from '../../harness/spec.ts';
 import type { History } from '../../history/history.ts';
 import { limitToProven } from '../../history-check/judge-history.ts';

@@ -1,11 +1,11 @@
 /** Defines and validates the contents of ftest.config.ts. */
 import type { Model } from '../../checkers/models/model.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
-import type { Nemesis, Workload } from '../../harness/resolved-test.ts';
 import { SpecError } from '../../harness/spec.ts';
 import type { AnySystem } from '../../harness/systems/container-system.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
+import type { Nemesis, Workload } from '../../harness/test-parts.ts';
 import { judgedWorkloads } from '../../history-check/workloads.ts';
 import { nemeses as knownNemeses } from '../../nemesis/index.ts';
 import { services } from '../../node-contract/services/index.ts';

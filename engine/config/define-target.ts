@@ -2,13 +2,13 @@
 
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { faultNames } from '../../harness/fault.ts';
-import type { Workload } from '../../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf, SpecError } from '../../harness/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultDefinitions } from '../../harness/systems/external-cluster.ts';
 import { completeStack, type StackDefinition } from '../../harness/systems/stack.ts';
 import { type ClusterDefinition, completeCluster } from '../../harness/systems/validate-cluster.ts';
 import { completeTarget, type TargetDefinition } from '../../harness/systems/validate-target.ts';
+import type { Workload } from '../../harness/test-parts.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
 import type { NodeSystem, Target } from '../../node-contract/system.ts';

@@ -6,11 +6,12 @@
 import { beginsFault, faultNames } from '../../harness/fault.ts';
 import type { Runtime } from '../../harness/ports.ts';
 import type { Random } from '../../harness/random.ts';
-import { type Nemesis, type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
+import { type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
 import { defaultNemesisIntervalMs, SpecError, type TestSpec } from '../../harness/spec.ts';
 import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import { holdsSyncs } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
+import type { Nemesis } from '../../harness/test-parts.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf, valueSizeName } from '../../node-contract/system.ts';
 import { drawTuning, serverNemeses, withDiskModel, withGivenOptions } from './settings.ts';
 

@@ -4,13 +4,14 @@
  */
 import { beginsFault } from '../../harness/fault.ts';
 import type { Random } from '../../harness/random.ts';
-import type { Nemesis, Registry, Setting, Workload } from '../../harness/resolved-test.ts';
+import type { Registry } from '../../harness/resolved-test.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../../harness/spec.ts';
 import { operationsOf } from '../../harness/systems/container-system.ts';
 import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { processesOf } from '../../harness/systems/validate-target.ts';
 import { versionOf } from '../../harness/systems/versions.ts';
+import type { Nemesis, Setting, Workload } from '../../harness/test-parts.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
 
 /** The settings that an exploration can choose from. */

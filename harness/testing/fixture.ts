@@ -5,9 +5,10 @@ import type { Service } from '../../node-contract/service.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { cycle, delay, nemesis, once, repeat, sequence } from '../generators/combinators.ts';
 import type { Completion, Execution, Runtime, Session } from '../ports.ts';
-import type { Nemesis, Registry, Workload } from '../resolved-test.ts';
+import type { Registry } from '../resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../spec.ts';
 import { registered } from '../systems/target-kind.ts';
+import type { Nemesis, Workload } from '../test-parts.ts';
 
 const system: NodeSystem = {
   name: 'toy',

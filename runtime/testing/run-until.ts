@@ -6,12 +6,13 @@
 import { countFaults } from '../../checkers/properties/faults.ts';
 import type { Generator } from '../../harness/generators/generator.ts';
 import type { Journal, Runtime } from '../../harness/ports.ts';
-import { type Nemesis, resolveTest } from '../../harness/resolved-test.ts';
+import { resolveTest } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import { runTest } from '../../harness/run.ts';
 import { defaultSpec, type RuntimeName, type TestSpec } from '../../harness/spec.ts';
 import type { AnySystem } from '../../harness/systems/container-system.ts';
 import { registered } from '../../harness/systems/target-kind.ts';
+import type { Nemesis } from '../../harness/test-parts.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { nemeses } from '../../nemesis/index.ts';

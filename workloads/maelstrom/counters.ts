@@ -1,7 +1,7 @@
 /** Maelstrom's g-counter and pn-counter: eventually consistent counters. */
 import { eventualCounter } from '../../checkers/properties/eventual-counter.ts';
 import { each } from '../../harness/generators/combinators.ts';
-import type { Workload } from '../../harness/resolved-test.ts';
+import type { Workload } from '../../harness/test-parts.ts';
 import { stream } from '../run-memory.ts';
 import { afterFinalReads, eventualParts } from './eventual.ts';
 

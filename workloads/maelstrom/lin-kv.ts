@@ -1,6 +1,6 @@
 /** Maelstrom's lin-kv: the `register` workload with numeric keys only and no final reads. */
 import { each } from '../../harness/generators/combinators.ts';
-import type { Workload } from '../../harness/resolved-test.ts';
+import type { Workload } from '../../harness/test-parts.ts';
 import { registerWorkload } from '../register.ts';
 
 export const linKvWorkload: Workload = {

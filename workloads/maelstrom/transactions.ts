@@ -6,8 +6,8 @@ import { listAppend } from '../../checkers/transactional/list-append.ts';
 import { rwRegister } from '../../checkers/transactional/rw-register.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { each } from '../../harness/generators/combinators.ts';
-import type { Workload } from '../../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import type { Workload } from '../../harness/test-parts.ts';
 import { transactionParts } from '../key-pool.ts';
 import { withMaelstromDefaults } from './defaults.ts';
 

@@ -1,8 +1,8 @@
 /** Runs workloads against scripted replies, for testing their generators without a cluster. */
 import { clients, limit, nothing, phase, phases, stagger, timeLimit } from '../../harness/generators/combinators.ts';
 import { watched } from '../../harness/generators/ops.ts';
-import type { WorkloadParts } from '../../harness/resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import type { WorkloadParts } from '../../harness/test-parts.ts';
 import { type Simulation, simulate } from '../../harness/testing/simulate.ts';
 import type { Op } from '../../history/op.ts';
 import { workloads } from '../index.ts';

@@ -1,0 +1,57 @@
+import {
+  anyInOrder,
+  clients,
+  inTurn,
+  nemesis,
+  phase,
+  phases,
+  sequence,
+  sleep,
+  stagger,
+  timeLimit,
+} from './generators/combinators.ts';
+import type { Generator } from './generators/generator.ts';
+import { programRun } from './program-run.ts';
+import { withRecovery } from './recovery-phases.ts';
+import { addedOps } from './schedule/scheduled-ops.ts';
+import { isAskStep } from './schedule/step-syntax.ts';
+import { hasFaults, type TestSpec } from './spec.ts';
+import type { TestedSystem } from './systems/target-kind.ts';
+import type { NemesisParts, WorkloadParts } from './test-parts.ts';
+
+export function wholeRun(
+  spec: TestSpec,
+  system: TestedSystem,
+  workload: WorkloadParts,
+  packages: readonly NemesisParts[],
+  heal: Generator,
+): Generator {
+  const load = clients(loadOf(spec, workload));
+  const faults = packages.map(({ generator }) => nemesis(generator));
+  if (workload.wholeRun !== undefined) return workload.wholeRun(faults, heal);
+  if (system.kind === 'program') return programRun({ spec, load, faults, heal, workload, hasFaults: hasFaults(spec) });
+  const underFaults = timeLimit(spec.timeLimitMs, anyInOrder(load, ...faults));
+  return withRecovery([phase('faults'), underFaults, heal], spec, system, workload);
+}
+
+function loadOf(spec: TestSpec, { generator }: WorkloadParts): Generator {
+  const inTime = spec.rate === 0 ? sleep(spec.timeLimitMs) : stagger(1000 / spec.rate, generator);
+  const generated = hasTurns(spec) ? inTurn(generator) : inTime;
+  const added = addedOps(spec);
+  return added === undefined ? generated : anyInOrder(added, generated);
+}
+
+/**
+ * Whether steps, instead of the rate, decide when clients send ops. That is so in any-order runs and their schedules.
+ */
+const hasTurns = ({ nemesis, schedule }: TestSpec): boolean =>
+  nemesis.includes('any-order') ||
+  (schedule?.steps?.some(isAskStep) === true && schedule.faults.some((text) => text.endsWith(' any-order')));
+
+/** The run of a schedule with explicit ops. It has no probes and no final reads. */
+export const scheduledRun = (ops: Generator, packages: readonly NemesisParts[], heal: Generator): Generator =>
+  phases(phase('faults'), anyInOrder(clients(ops), ...packages.map(({ generator }) => nemesis(generator))), heal);
+
+/** Undoes the faults of each nemesis, in order. */
+export const healing = (packages: readonly NemesisParts[]): Generator =>
+  nemesis(sequence(phase('heal'), ...packages.map(({ heal }) => heal)));

@@ -1,0 +1,233 @@
+import { type Target, toleratesDiskDamage } from '../node-contract/system.ts';
+import { capabilitiesOf, runtimesHosting } from './capabilities.ts';
+import { orList, unknownName } from './diagnostics/did-you-mean.ts';
+import { budgetOf, nemesisBudgets, type RuntimeName, SpecError, type TestSpec } from './spec.ts';
+import { checkHaproxy } from './systems/haproxy.ts';
+import { readBalance } from './systems/load-balancing.ts';
+import { checkStack, testCommands } from './systems/stack.ts';
+import type { OfKind, TestedSystem } from './systems/target-kind.ts';
+import { firstPlan, runtimesFor } from './systems/validate-target.ts';
+import type { Nemesis, Workload } from './test-parts.ts';
+
+/** The parts that a spec names. */
+interface Parts {
+  readonly system: TestedSystem;
+  readonly workload: Workload;
+  readonly nemeses: readonly Nemesis[];
+}
+
+/**
+ * Throws a `SpecError` unless the parts work with each other, with the runtime, and with the options.
+ *
+ * @param workloads all known workloads, from which an error suggests one.
+ */
+export function checkCombination(
+  spec: TestSpec,
+  { system, workload, nemeses }: Parts,
+  workloads: Iterable<Workload>,
+): void {
+  checkImage(spec);
+  checkTls(system, spec);
+  const alone = nemeses.find((each) => each.alone);
+  if (alone !== undefined && nemeses.length + (spec.schedule?.faults.length ?? 0) > 1) {
+    throw new SpecError(
+      `the nemesis ${alone.name} cannot be combined with other faults: remove the other nemeses and scheduled faults`,
+      { code: 'conflict' },
+    );
+  }
+  if (system.kind === 'server' && system.stack !== undefined) checkStack(system, spec);
+  checkBudget(system, spec, nemeses);
+  checkBalance(spec, workload, alone);
+  if (readBalance(spec) === 'haproxy') checkHaproxy(system, spec);
+  if (spec.options.client !== undefined) checkClientCommand(system, workload, spec.options.client);
+  else if (!system.services.includes(workload.service)) {
+    throw new SpecError(
+      `workload "${workload.name}" needs the ${workload.service} service, but ${system.name} offers ${system.services.join(', ')}: ${workloadsFor(system, workloads)}`,
+      { code: 'unsupported' },
+    );
+  }
+  const { hosts, deterministic } = capabilitiesOf(spec.runtime);
+  if (spec.simulator !== undefined) checkSimulatedProgram(spec);
+  if (system.kind === 'server' || system.kind === 'existing-cluster') checkRuntimeAndSize(system, spec);
+  else if (!hosts.includes(system.kind)) {
+    const choices = orList(runtimesHosting(system.kind));
+    throw new SpecError(`${system.name} cannot run in the ${spec.runtime} runtime: use --runtime ${choices}`, {
+      code: 'unsupported',
+    });
+  }
+  if (spec.schedule?.steps !== undefined && !deterministic) {
+    throw new SpecError('a schedule with steps requires the simulator: remove the steps, or use --runtime sim', {
+      code: 'unsupported',
+    });
+  }
+}
+
+function workloadsFor(system: Target, workloads: Iterable<Workload>): string {
+  const fitting = [...workloads].filter(({ service }) => system.services.includes(service));
+  return `choose ${fitting.map(({ name }) => name).join(' or ')}`;
+}
+
+function checkBalance(spec: TestSpec, { name, keepsToNode }: Workload, alone: Nemesis | undefined): void {
+  const policy = readBalance(spec);
+  if (policy === 'own') return;
+  if (keepsToNode) {
+    throw new SpecError(`clients of the ${name} workload must stay on one node: remove --balance ${policy}`, {
+      code: 'conflict',
+    });
+  }
+  if (alone !== undefined)
+    throw new SpecError(`the nemesis ${alone.name} chooses the node for each op: remove --balance ${policy}`, {
+      code: 'conflict',
+    });
+}
+
+/** Rejects nemeses that cause unrecoverable damage, unless the user lifted the budget. */
+function checkBudget(system: TestedSystem, spec: TestSpec, nemeses: readonly Nemesis[]): void {
+  const given = spec.options['nemesis-budget'];
+  const known = nemesisBudgets.find((budget) => budget === given);
+  if (given !== undefined && known === undefined) {
+    throw new SpecError(unknownName('nemesis budget', given, nemesisBudgets), { code: 'unknown-name' });
+  }
+  if (budgetOf(spec) === 'none') return;
+  const add = 'add --nemesis-budget none to inject it anyway';
+  for (const { name: nemesis, damage } of nemeses) {
+    if (damage === 'unnoticed')
+      throw new SpecError(`nodes cannot detect the damage from ${nemesis}: ${add}`, { code: 'unsupported' });
+    if (damage === 'noticed' && !(system.kind === 'state-machine' && toleratesDiskDamage(system))) {
+      throw new SpecError(`${system.name} does not tolerate the disk damage from ${nemesis}: ${add}`, {
+        code: 'unsupported',
+      });
+    }
+  }
+}
+
+/** Rejects image options outside Docker, because they would be ignored. */
+function checkImage({ runtime, options }: TestSpec): void {
+  const [option] = ['image', 'dockerfile'].filter((name) => options[name] !== undefined);
+  if (option === undefined || runtime === 'docker') return;
+  throw new SpecError(`--${option} has no effect in the ${runtime} runtime: remove it, or use --runtime docker`, {
+    code: 'conflict',
+  });
+}
+
+function checkTls(system: TestedSystem, { options: { tls } }: TestSpec): void {
+  if (tls === undefined) return;
+  if (tls !== 'true')
+    throw new SpecError(`the tls option must be "true" or absent, got ${JSON.stringify(tls)}`, {
+      code: 'invalid-value',
+    });
+  if (system.kind !== 'server') {
+    throw new SpecError(
+      `--tls applies only to third-party servers that ftest starts, not to ${system.name}: remove --tls`,
+      { code: 'unsupported' },
+    );
+  }
+  if (!system.tls) {
+    throw new SpecError(
+      `the target ${system.name} does not support TLS: remove --tls, or add tls: true and a TLS setup to its definition`,
+      { code: 'unsupported' },
+    );
+  }
+}
+
+const runtimePhrases: Readonly<Record<RuntimeName, string>> = {
+  sim: 'in the simulator',
+  process: 'as processes',
+  docker: 'in containers',
+  namespace: 'as processes',
+  external: 'as an existing cluster',
+};
+
+/** Throws if a third-party system does not support the runtime or the number of nodes. */
+function checkRuntimeAndSize(
+  system: OfKind<'server' | 'existing-cluster'>,
+  { runtime, nodes, options }: TestSpec,
+): void {
+  const { name } = system;
+  const runtimes = runtimesFor(system, options);
+  const sizes = system.kind === 'existing-cluster' ? [system.nodes.length] : system.sizes;
+  const hasImage = options.image !== undefined || options.dockerfile !== undefined;
+  if (!runtimes.includes(runtime) && !(runtime === 'docker' && hasImage)) {
+    const words = [...new Set(runtimes.map((each) => runtimePhrases[each]))];
+    if (runtime === 'sim') {
+      const { entrypoint = [], command = [] } = system.kind === 'server' && !system.stack ? firstPlan(system) : {};
+      const [program, first = ''] = [...entrypoint, ...command];
+      const given = program === undefined ? '' : `, but it starts with ${`${program} ${first}`.trim()}`;
+      throw new SpecError(
+        `${name} can run in the simulator only if the command of its plan is node FILE or npm run SCRIPT${given}: if it is a Node.js program, name its file in the command; otherwise use --runtime ${orList(runtimes)}`,
+        { code: 'unsupported' },
+      );
+    }
+    if (runtime === 'process' && runtimes.includes('namespace')) {
+      throw new SpecError(
+        `${name} cannot run in the process runtime, in which all nodes share one network: make its plan use the ports and folder of each placement, or add --runtime ${orList(runtimes)}`,
+        { code: 'unsupported' },
+      );
+    }
+    throw new SpecError(
+      `${name} runs only ${words.join(' or ')}, not in the ${runtime} runtime: add --runtime ${orList(runtimes)}`,
+      { code: 'unsupported' },
+    );
+  }
+  if (sizes !== undefined && !sizes.includes(nodes)) {
+    throw new SpecError(`${name} supports ${sizes.join(' or ')} nodes, not ${nodes}`, { code: 'unsupported' });
+  }
+}
+
+/** Rejects the options that need the node contract, or another program beside the simulated ones. */
+function checkSimulatedProgram(spec: TestSpec): void {
+  const [needsProcess] = [
+    ...(spec.options.client === undefined ? [] : ['--client']),
+    ...(readBalance(spec) === 'haproxy' ? ['--balance haproxy'] : []),
+  ];
+  if (needsProcess !== undefined) {
+    throw new SpecError(`${needsProcess} starts a process, which the simulator cannot run: use a real runtime`, {
+      code: 'unsupported',
+    });
+  }
+  if (spec.schedule?.steps !== undefined || spec.options.paranoid !== undefined) {
+    const what = spec.schedule?.steps === undefined ? '--paranoid' : 'a schedule with steps';
+    throw new SpecError(`${what} applies only to state machines, and ${spec.target} is a program`, {
+      code: 'unsupported',
+    });
+  }
+}
+
+/** A `--client` can implement any service, but it needs a server to connect to. */
+function checkClientCommand(system: TestedSystem, workload: Workload, command: string): void {
+  if (system.kind !== 'server' && system.kind !== 'existing-cluster') {
+    throw new SpecError(
+      `--client applies to servers, stacks, and existing clusters, but ftest sends messages directly to the nodes of ${system.name}: remove --client`,
+      { code: 'unsupported' },
+    );
+  }
+  if (command.trim() === '') throw new SpecError('--client needs a command', { code: 'missing-value' });
+  if (workload.service === testCommands) {
+    throw new SpecError(`the ${workload.name} workload has no clients: remove --client, or choose another --workload`, {
+      code: 'conflict',
+    });
+  }
+}
+
+export function checkNumbers(spec: TestSpec): void {
+  checkInteger('nodes', spec.nodes, 1, spec.program === undefined ? 99 : 1000);
+  checkInteger('concurrency', spec.concurrency, 1, 10_000);
+  checkInteger('seed', spec.seed, 0, 0xffffffff);
+  // Below this rate, the intervals exceed the range of `stagger`.
+  if (spec.rate !== 0 || spec.program === undefined) {
+    checkRange('rate', spec.rate, 0.0005, 1_000_000, 'ops per second');
+  }
+  checkRange('time limit', spec.timeLimitMs, 1, 86_400_000, 'ms');
+  checkRange('op timeout', spec.opTimeoutMs, 1, 3_600_000, 'ms');
+  checkRange('nemesis interval', spec.nemesisIntervalMs, 1, 3_600_000, 'ms');
+}
+
+function checkInteger(what: string, value: number, min: number, max: number): void {
+  if (Number.isInteger(value) && value >= min && value <= max) return;
+  throw new SpecError(`${what} must be a whole number from ${min} to ${max}, not ${value}`, { code: 'invalid-value' });
+}
+
+function checkRange(what: string, value: number, min: number, max: number, unit: string): void {
+  if (value >= min && value <= max) return;
+  throw new SpecError(`${what} must be from ${min} to ${max} ${unit}, not ${value}`, { code: 'invalid-value' });
+}
