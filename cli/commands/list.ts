@@ -3,8 +3,8 @@
 import { type ListKind, listKinds } from '../../engine/command-names.ts';
 import { list, type Row } from '../../engine/list.ts';
 import type { Options } from '../../engine/options/table.ts';
-import { oneOf } from '../../engine/options/value-types.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { oneOf } from '../../harness/options/value-types.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { indented, lineWidth, shortened, table, wrap } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';

@@ -9,12 +9,12 @@
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
 import { exitCodes } from '../../cli/exit.ts';
-import { duration, integer, names } from '../../engine/options/value-types.ts';
 import { createRegistry } from '../../engine/registry.ts';
 import { startRunPool } from '../../engine/runs/run-pool.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { beginsFault, type FaultName } from '../../harness/fault.ts';
+import { duration, integer, names } from '../../harness/options/value-types.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';

@@ -1,6 +1,7 @@
 /** The rows of the option table that only `ftest check` takes. */
+
+import * as types from '../../harness/options/value-types.ts';
 import type { OptionDefinition, OptionTable } from './definition.ts';
-import * as types from './value-types.ts';
 
 const row = <Value>(group: OptionDefinition['group'], flags: string, type: types.ValueType<Value>, help: string) =>
   ({ flags, type, group, help, commands: ['check'], goesTo: 'command' }) as const;

@@ -1,8 +1,8 @@
 /** The rows of the option table that control a command: seeds, limits of a search, and output. */
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import * as types from '../../harness/options/value-types.ts';
 import { seedMax } from '../../harness/spec.ts';
 import type { OptionTable } from './definition.ts';
-import * as types from './value-types.ts';
 
 /** The most runs that one command performs. */
 export const runsMax = 1e9;

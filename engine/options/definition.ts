@@ -1,7 +1,8 @@
 /** The shape of one row in the table of options. */
+
+import type { ValueType } from '../../harness/options/value-types.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
-import type { ValueType } from './value-types.ts';
 
 /** The commands that have options. `bin` is `test` with `--bin`. */
 export type CommandName =

@@ -3,6 +3,7 @@
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
+import * as types from '../../harness/options/value-types.ts';
 import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
 import {
   balancePolicies,
@@ -15,7 +16,6 @@ import {
 import { selectors } from '../../nemesis/node-selectors.ts';
 import { partitionNames, restarts } from '../../nemesis/options.ts';
 import type { OptionDefinition, OptionTable } from './definition.ts';
-import * as types from './value-types.ts';
 
 type Misuse = NonNullable<OptionDefinition['misuse']>;
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../../dev/testing/error-with.ts';
+import * as types from '../../harness/options/value-types.ts';
 import { requestedSeeds } from '../runs/seed-range.ts';
 import { optionsOf } from './table.ts';
-import * as types from './value-types.ts';
 
 const reader = (type, flag: string) => (text: string, previous?: unknown) => type.parse(text, flag, previous);
 const wholeNumber = (flag, what, min, max) => reader(types.integer(what, min, max), flag);
