@@ -3,6 +3,7 @@
  * workload has final reads, by a quiet settling period before them. Unlike in Maelstrom, at least one client must also
  * be served after the faults.
  */
+
 import {
   anyInOrder,
   clients,
@@ -17,6 +18,7 @@ import {
   untilOk,
 } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
+import { specOptions } from './options/spec-options.ts';
 import type { TestSpec } from './spec.ts';
 import { programRecoveryMs } from './systems/program-system.ts';
 import type { WorkloadParts } from './test-parts.ts';
@@ -35,7 +37,7 @@ const probeIntervalMs = 200;
 export function programRun({ spec, load, faults, heal, workload, hasFaults }: ProgramRun): Generator {
   const { probes, untilShown, finalReads } = workload;
   const served = sequence(...probes.map(({ generator }) => untilOk(delay(probeIntervalMs, generator))));
-  const settleMs = spec.options.settle === undefined ? programRecoveryMs : Number(spec.options.settle) * 1000;
+  const { settleMs = programRecoveryMs } = specOptions(spec);
   const settling = untilShown === undefined ? nemesis(sleep(settleMs)) : timeLimit(settleMs, clients(untilShown));
   // A longer run leaves more data to read.
   const finalReadsMs = programRecoveryMs + spec.timeLimitMs;

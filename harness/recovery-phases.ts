@@ -1,4 +1,5 @@
 /** The end of a run, after the heal: probes, a wait for convergence, and final reads. */
+
 import type { Checker } from '../checkers/checker.ts';
 import { recovery } from '../checkers/properties/recovery.ts';
 import { type PastLoad, type RecoveryLimits, recoveryLimits } from '../checkers/properties/recovery-limits.ts';
@@ -21,6 +22,7 @@ import {
 } from './generators/combinators.ts';
 import type { Generator } from './generators/generator.ts';
 import { rewrap } from './generators/ops.ts';
+import { specOptions } from './options/spec-options.ts';
 import { untilConverged, untilRoundsAgree } from './settling.ts';
 import { nodeIdsOf, type TestSpec } from './spec.ts';
 import { recoveryMsOf } from './systems/container-system.ts';
@@ -83,9 +85,8 @@ function recoveryPhases(
   { recoveryMs, scanRecoveryMs, probeTimeoutMs, scanTimeoutMs }: RecoveryLimits,
 ): readonly Generator[] {
   const pauseMs = pauseBetweenRoundsMs(spec, system);
-  const { 'settle-timeout': timeout } = spec.options;
   // Three rounds must fit, because the first often precedes the end of the system's work.
-  const settleWithinMs = timeout === undefined ? Math.max(scanRecoveryMs, 2 * (pauseMs ?? 0)) : Number(timeout) * 1000;
+  const settleWithinMs = specOptions(spec).settleTimeoutMs ?? Math.max(scanRecoveryMs, 2 * (pauseMs ?? 0));
   const withTimeout = (timeoutMs: number, generator: Generator): Generator =>
     timeoutMs === spec.opTimeoutMs ? generator : map((op) => ({ ...op, timeoutMs }), generator);
   // Probes that retry in lockstep keep conflicting, so only one succeeds in each round. Simulated histories must not change.
@@ -118,8 +119,7 @@ function recoveryPhases(
 /** Returns the pause between rounds of final reads, or undefined if the run needs only one round. */
 export function pauseBetweenRoundsMs(spec: TestSpec, system: TestedSystem): number | undefined {
   if (system.kind === 'program' || reportsConvergence(spec, system)) return undefined;
-  const { settle } = spec.options;
-  return settle === undefined ? recoveryMsOf(system) / 2 : Number(settle) * 1000;
+  return specOptions(spec).settleMs ?? recoveryMsOf(system) / 2;
 }
 
 /**

@@ -12,12 +12,14 @@ import { capabilitiesOf } from './capabilities.ts';
 import { shellWord } from './diagnostics/shell-word.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
+import { specOptions } from './options/spec-options.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from './ports.ts';
 import type { Test } from './resolved-test.ts';
-import { defaultNemesisIntervalMs, defaultSpec, programDefaults, type RuntimeName, type TestSpec } from './spec.ts';
+import { defaultNemesisIntervalMs, defaultSpec, type RuntimeName, type TestSpec } from './spec.ts';
 import { maskedSpec } from './spec-secrets.ts';
 import { untestedWarnings } from './systems/container-system.ts';
 import { expectedOutcome, guaranteesUnderDrift, reasonsNeverGuaranteed } from './systems/guarantees.ts';
+import { programDefaults } from './systems/program-system.ts';
 import { unnamedStack } from './systems/stack.ts';
 import { bugOf } from './systems/versions.ts';
 import { countClientOps, gapsOf, type Tested, testedBy } from './tested.ts';
@@ -186,7 +188,7 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     ...(errors.length > 0 && { [errorsChecker]: strictVerdict(warningsOfErrors(errors)) }),
     strict: strictVerdict([...caveats, ...gapsOf(tested)]),
   };
-  const checkers = spec.options.strict === 'true' ? { ...run.checkers, ...strict } : run.checkers;
+  const checkers = specOptions(spec).strict ? { ...run.checkers, ...strict } : run.checkers;
   const outcomeBy = (promises: readonly Guarantee[]) =>
     expectedOutcome(bug, guaranteesUnderDrift(promises, history), checkers, Object.keys(faults));
   // A mixed-version cluster has only the guarantees of its weakest version.
@@ -271,7 +273,7 @@ export function reproduceCommand(given: TestSpec): string {
   const spec = maskedSpec(given);
   const options = optionsOf(spec).flatMap(([name, value]) => [`--${name}`, ...(value === true ? [] : [String(value)])]);
   const { program } = spec;
-  const target = spec.target === unnamedStack && spec.options.compose !== undefined ? [] : [spec.target];
+  const target = spec.target === unnamedStack && specOptions(spec).compose !== undefined ? [] : [spec.target];
   if (program === undefined) return ['ftest', ...target, ...options].map(shellWord).join(' ');
   const args = program.args.length === 0 ? [] : ['--', ...program.args];
   return ['ftest', '--bin', program.bin, ...options, ...args].map(shellWord).join(' ');

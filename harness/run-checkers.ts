@@ -4,11 +4,12 @@ import type { Checker, Verdict } from '../checkers/checker.ts';
 import { availability } from '../checkers/properties/availability.ts';
 import { faultsHappened, type RequestedNemesis } from '../checkers/properties/faults.ts';
 import { recovery } from '../checkers/properties/recovery.ts';
-import { type LatencyLimit, thresholds } from '../checkers/properties/thresholds.ts';
+import { thresholds } from '../checkers/properties/thresholds.ts';
 import type { History } from '../history/history.ts';
 import { capabilitiesOf } from './capabilities.ts';
+import { specOptions } from './options/spec-options.ts';
 import { recoveryChecker } from './recovery-phases.ts';
-import { countedNodesOf, hasFaults, SpecError, type TestSpec } from './spec.ts';
+import { countedNodesOf, hasFaults, type TestSpec } from './spec.ts';
 import { programRecoveryMs } from './systems/program-system.ts';
 import { peerGroupsOf } from './systems/roles.ts';
 import type { TestedSystem } from './systems/target-kind.ts';
@@ -28,7 +29,7 @@ export function recoveryOf(spec: TestSpec, system: TestedSystem, probes: readonl
  * machine can delay replies. In real time, outages are only reported.
  */
 export function availabilityOf(spec: TestSpec, system: TestedSystem | undefined): Checker {
-  const { 'max-outage': outage, availability: share } = spec.options;
+  const { maxOutageMs, availability: share } = specOptions(spec);
   const quorum =
     spec.roles === undefined
       ? countedNodesOf(spec)
@@ -37,27 +38,16 @@ export function availabilityOf(spec: TestSpec, system: TestedSystem | undefined)
     ...(quorum === undefined ? {} : { nodeIds: quorum }),
     majority:
       system?.kind === 'state-machine' && capabilitiesOf(spec.runtime).virtualTime ? system.servesMajority : undefined,
-    ...(share === undefined ? {} : { atLeast: share === 'total' ? 1 : Number(share) }),
-    ...(outage === undefined ? {} : { outageMsMax: Number(outage) * 1000 }),
+    ...(share === undefined ? {} : { atLeast: share === 'total' ? 1 : share }),
+    ...(maxOutageMs === undefined ? {} : { outageMsMax: maxOutageMs }),
   });
 }
 
 /** Returns the checker for `--min-ok` and `--max-latency`, if either is set. */
-export function thresholdsOf({ options }: TestSpec): readonly Checker[] {
-  const { 'min-ok': ok, 'max-latency': limits } = options;
-  if (ok === undefined && limits === undefined) return [];
-  const latencies = (limits?.split(',') ?? []).map((limit): LatencyLimit => {
-    const [, name = '', ms] = /^(\w+(?:\.\d+)?)=(\d+)ms$/.exec(limit) ?? [];
-    return { percentile: name === 'max' ? 100 : Number(name.slice(1)), msMax: Number(ms) };
-  });
-  const invalid = latencies.find(({ percentile, msMax }) => !(percentile > 0 && percentile <= 100 && msMax > 0));
-  if (invalid !== undefined || (ok !== undefined && !(Number(ok) > 0 && Number(ok) <= 100))) {
-    throw new SpecError(
-      `min-ok must be a percentage and max-latency a list of limits such as p99=200ms, got ${ok ?? limits}`,
-      { code: 'invalid-value' },
-    );
-  }
-  return [thresholds({ latencies, ...(ok === undefined ? {} : { okPercentMin: Number(ok) }) })];
+export function thresholdsOf(spec: TestSpec): readonly Checker[] {
+  const { minOk, maxLatency } = specOptions(spec);
+  if (minOk === undefined && maxLatency === undefined) return [];
+  return [thresholds({ latencies: maxLatency ?? [], ...(minOk === undefined ? {} : { okPercentMin: minOk }) })];
 }
 
 export const requestedNemesis = (

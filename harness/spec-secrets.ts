@@ -1,13 +1,16 @@
 /** The secrets in a spec, which ftest neither stores nor prints. */
+import { flagOf } from './options/spec-options.ts';
 import { registerCommand, registerEnvironment, secretMask, withSecretsMasked } from './secrets.ts';
 import { SpecError, type TestSpec } from './spec.ts';
+
+const freeTextFlags = [flagOf('client'), flagOf('targetOption'), flagOf('upgradeTo')];
 
 /**
  * Returns the options that hold free text. Names and paths are never masked, so that a stored run can be repeated even
  * if a password is also the name of a service.
  */
 const freeTextOf = ({ options }: TestSpec): Readonly<Record<string, string>> =>
-  Object.fromEntries(Object.entries(options).filter(([name]) => /^(?:client|target-option|upgrade-to)$/.test(name)));
+  Object.fromEntries(Object.entries(options).filter(([name]) => freeTextFlags.includes(name)));
 
 export function registerSecretsOf(spec: TestSpec): void {
   registerEnvironment(freeTextOf(spec));

@@ -101,24 +101,6 @@ export interface TestSpec {
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** The policies for choosing the node of each op. With `own`, client i always uses node i mod n. */
-export const balancePolicies = ['own', 'one', 'round-robin', 'nearest', 'consistent-hashing', 'haproxy'] as const;
-export type BalancePolicy = (typeof balancePolicies)[number];
-
-/** The limits on damage to synced data: only as much as nodes can recover from, or no limit. */
-export const nemesisBudgets = ['recoverable', 'none'] as const;
-export type NemesisBudget = (typeof nemesisBudgets)[number];
-
-export const budgetOf = ({ options }: Pick<TestSpec, 'options'>): NemesisBudget =>
-  options['nemesis-budget'] === 'none' ? 'none' : 'recoverable';
-
-/** The rules for what a server's files keep in a power failure. runtime/real/fuse-disk/disk.ts describes them. */
-export const diskModels = ['ext4', 'xfs', 'posix'] as const;
-export type DiskModel = (typeof diskModels)[number];
-
-export const diskModelOf = ({ options }: Pick<TestSpec, 'options'>): DiskModel =>
-  diskModels.find((model) => model === options['disk-model']) ?? 'ext4';
-
 /** The default interval: 10 s, or a quarter of a short run, so that faults both begin and end in it. */
 export const defaultNemesisIntervalMs = (timeLimitMs: number): number => Math.min(10_000, timeLimitMs / 4);
 
@@ -138,24 +120,6 @@ export function defaultSpec(target: string, workload: string, seed: number, node
     seed,
     bug: null,
     options: {},
-  };
-}
-
-/** Returns Maelstrom's defaults, and those of `defaultSpec` for settings that Maelstrom lacks. */
-export function programDefaults({
-  target,
-  workload,
-  seed,
-  nodes,
-  options,
-}: Pick<TestSpec, 'target' | 'workload' | 'seed' | 'nodes' | 'options'>): TestSpec {
-  const latencyMs = Number(options.latency ?? 0);
-  return {
-    ...defaultSpec(target, workload, seed, nodes),
-    runtime: 'process',
-    concurrency: nodes,
-    rate: 5,
-    opTimeoutMs: workload === 'lin-kv' ? Math.max(1000, 10 * latencyMs) : 5000,
   };
 }
 

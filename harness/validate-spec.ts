@@ -1,9 +1,10 @@
 import { type Target, toleratesDiskDamage } from '../node-contract/system.ts';
 import { capabilitiesOf, runtimesHosting } from './capabilities.ts';
-import { orList, unknownName } from './diagnostics/did-you-mean.ts';
-import { budgetOf, nemesisBudgets, type RuntimeName, SpecError, type TestSpec } from './spec.ts';
+import { orList } from './diagnostics/did-you-mean.ts';
+import { balanceOf, budgetOf, firstFlagSet, specOptions } from './options/spec-options.ts';
+import { type RuntimeName, SpecError, type TestSpec } from './spec.ts';
+import { namedImage } from './systems/container-system.ts';
 import { checkHaproxy } from './systems/haproxy.ts';
-import { readBalance } from './systems/load-balancing.ts';
 import { checkStack, testCommands } from './systems/stack.ts';
 import type { OfKind, TestedSystem } from './systems/target-kind.ts';
 import { firstPlan, runtimesFor } from './systems/validate-target.ts';
@@ -38,8 +39,9 @@ export function checkCombination(
   if (system.kind === 'server' && system.stack !== undefined) checkStack(system, spec);
   checkBudget(system, spec, nemeses);
   checkBalance(spec, workload, alone);
-  if (readBalance(spec) === 'haproxy') checkHaproxy(system, spec);
-  if (spec.options.client !== undefined) checkClientCommand(system, workload, spec.options.client);
+  if (balanceOf(spec) === 'haproxy') checkHaproxy(system, spec);
+  const { client } = specOptions(spec);
+  if (client !== undefined) checkClientCommand(system, workload, client);
   else if (!system.services.includes(workload.service)) {
     throw new SpecError(
       `workload "${workload.name}" needs the ${workload.service} service, but ${system.name} offers ${system.services.join(', ')}: ${workloadsFor(system, workloads)}`,
@@ -68,7 +70,7 @@ function workloadsFor(system: Target, workloads: Iterable<Workload>): string {
 }
 
 function checkBalance(spec: TestSpec, { name, keepsToNode }: Workload, alone: Nemesis | undefined): void {
-  const policy = readBalance(spec);
+  const policy = balanceOf(spec);
   if (policy === 'own') return;
   if (keepsToNode) {
     throw new SpecError(`clients of the ${name} workload must stay on one node: remove --balance ${policy}`, {
@@ -83,11 +85,6 @@ function checkBalance(spec: TestSpec, { name, keepsToNode }: Workload, alone: Ne
 
 /** Rejects nemeses that cause unrecoverable damage, unless the user lifted the budget. */
 function checkBudget(system: TestedSystem, spec: TestSpec, nemeses: readonly Nemesis[]): void {
-  const given = spec.options['nemesis-budget'];
-  const known = nemesisBudgets.find((budget) => budget === given);
-  if (given !== undefined && known === undefined) {
-    throw new SpecError(unknownName('nemesis budget', given, nemesisBudgets), { code: 'unknown-name' });
-  }
   if (budgetOf(spec) === 'none') return;
   const add = 'add --nemesis-budget none to inject it anyway';
   for (const { name: nemesis, damage } of nemeses) {
@@ -102,20 +99,17 @@ function checkBudget(system: TestedSystem, spec: TestSpec, nemeses: readonly Nem
 }
 
 /** Rejects image options outside Docker, because they would be ignored. */
-function checkImage({ runtime, options }: TestSpec): void {
-  const [option] = ['image', 'dockerfile'].filter((name) => options[name] !== undefined);
+function checkImage(spec: TestSpec): void {
+  const { runtime } = spec;
+  const option = firstFlagSet(spec, 'image', 'dockerfile');
   if (option === undefined || runtime === 'docker') return;
   throw new SpecError(`--${option} has no effect in the ${runtime} runtime: remove it, or use --runtime docker`, {
     code: 'conflict',
   });
 }
 
-function checkTls(system: TestedSystem, { options: { tls } }: TestSpec): void {
-  if (tls === undefined) return;
-  if (tls !== 'true')
-    throw new SpecError(`the tls option must be "true" or absent, got ${JSON.stringify(tls)}`, {
-      code: 'invalid-value',
-    });
+function checkTls(system: TestedSystem, spec: TestSpec): void {
+  if (!specOptions(spec).tls) return;
   if (system.kind !== 'server') {
     throw new SpecError(
       `--tls applies only to third-party servers that ftest starts, not to ${system.name}: remove --tls`,
@@ -139,14 +133,12 @@ const runtimePhrases: Readonly<Record<RuntimeName, string>> = {
 };
 
 /** Throws if a third-party system does not support the runtime or the number of nodes. */
-function checkRuntimeAndSize(
-  system: OfKind<'server' | 'existing-cluster'>,
-  { runtime, nodes, options }: TestSpec,
-): void {
+function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec: TestSpec): void {
+  const { runtime, nodes, options } = spec;
   const { name } = system;
   const runtimes = runtimesFor(system, options);
   const sizes = system.kind === 'existing-cluster' ? [system.nodes.length] : system.sizes;
-  const hasImage = options.image !== undefined || options.dockerfile !== undefined;
+  const hasImage = namedImage(spec) !== undefined;
   if (!runtimes.includes(runtime) && !(runtime === 'docker' && hasImage)) {
     const words = [...new Set(runtimes.map((each) => runtimePhrases[each]))];
     if (runtime === 'sim') {
@@ -177,15 +169,15 @@ function checkRuntimeAndSize(
 /** Rejects the options that need the node contract, or another program beside the simulated ones. */
 function checkSimulatedProgram(spec: TestSpec): void {
   const [needsProcess] = [
-    ...(spec.options.client === undefined ? [] : ['--client']),
-    ...(readBalance(spec) === 'haproxy' ? ['--balance haproxy'] : []),
+    ...(specOptions(spec).client === undefined ? [] : ['--client']),
+    ...(balanceOf(spec) === 'haproxy' ? ['--balance haproxy'] : []),
   ];
   if (needsProcess !== undefined) {
     throw new SpecError(`${needsProcess} starts a process, which the simulator cannot run: use a real runtime`, {
       code: 'unsupported',
     });
   }
-  if (spec.schedule?.steps !== undefined || spec.options.paranoid !== undefined) {
+  if (spec.schedule?.steps !== undefined || specOptions(spec).paranoid) {
     const what = spec.schedule?.steps === undefined ? '--paranoid' : 'a schedule with steps';
     throw new SpecError(`${what} applies only to state machines, and ${spec.target} is a program`, {
       code: 'unsupported',

@@ -1,5 +1,7 @@
 /** Parses the options that aim faults at roles or their nodes, such as `--kill db` and `--partition app:db`. */
+
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
+import { flagOf, type ListOption, specOptions } from '../harness/options/spec-options.ts';
 import { SpecError } from '../harness/spec.ts';
 import { bareName, namedNodesOf } from '../harness/systems/roles.ts';
 import type { Setting } from '../harness/test-parts.ts';
@@ -24,14 +26,14 @@ export const pairsBetween = (some: readonly string[], others: readonly string[])
   );
 
 /** Returns the values of a comma-separated option, or none if it is not set. */
-export const valuesOf = ({ spec }: Setting, option: string | undefined): readonly string[] =>
-  (option === undefined ? undefined : spec.options[option])?.split(',').map((text) => text.trim()) ?? [];
+export const valuesOf = ({ spec }: Setting, option: ListOption | undefined): readonly string[] =>
+  (option && specOptions(spec)[option]) ?? [];
 
 /** Returns the nodes of a role, or one node. `words` are the option's other values, which the error may suggest. */
 function nodesNamed(
   text: string,
   { roles, spec }: Setting,
-  option: string,
+  option: ListOption,
   words: readonly string[],
 ): readonly string[] {
   const named = namedNodesOf(roles);
@@ -41,14 +43,14 @@ function nodesNamed(
   const known = [...(name === text ? words : []), ...named.keys()];
   throw new SpecError(
     known.length === 0
-      ? `--${option} cannot be aimed at "${name}", because ${spec.target} has no services or roles`
-      : unknownName(`--${option} value`, name, known),
+      ? `--${flagOf(option)} cannot be aimed at "${name}", because ${spec.target} has no services or roles`
+      : unknownName(`--${flagOf(option)} value`, name, known),
     { code: 'unknown-name' },
   );
 }
 
 /** Returns the nodes of each value that is not one of `words`. Throws a `SpecError` for an unknown name. */
-export const readNodeAims = (setting: Setting, option: string, words: readonly string[]): (readonly string[])[] =>
+export const readNodeAims = (setting: Setting, option: ListOption, words: readonly string[]): (readonly string[])[] =>
   valuesOf(setting, option)
     .filter((text) => !words.includes(text))
     .map((text) => nodesNamed(text, setting, option, words));
@@ -57,7 +59,7 @@ export const readNodeAims = (setting: Setting, option: string, words: readonly s
  * Returns the links of each value that is not one of `words`. `app:db` names the links between two roles, and `db` those
  * between a role and all other nodes. Throws a `SpecError` for an unknown name, or if a value names no link.
  */
-export function readLinkAims(setting: Setting, option: string, words: readonly string[] = []): readonly LinkAim[] {
+export function readLinkAims(setting: Setting, option: ListOption, words: readonly string[] = []): readonly LinkAim[] {
   const texts = valuesOf(setting, option).filter((text) => !words.includes(text));
   return texts.map((text) => {
     const [first = '', second] = text.split(/:(.*)/);
@@ -68,7 +70,7 @@ export function readLinkAims(setting: Setting, option: string, words: readonly s
         : nodesNamed(second, setting, option, []);
     const pairs = pairsBetween(some, others);
     if (pairs.length > 0) return { aim: text.split(':').map(bareName).join(':'), pairs };
-    throw new SpecError(`--${option} ${text} selects no links: name two services, such as app:db`, {
+    throw new SpecError(`--${flagOf(option)} ${text} selects no links: name two services, such as app:db`, {
       code: 'conflict',
     });
   });

@@ -3,8 +3,10 @@
  * recover. One fault of each nemesis is active at a time. It affects the links that `--between` names, or otherwise all
  * links of some random nodes, whichever end opened the connection.
  */
+
 import type { Fault, FaultName, Link } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
+import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { type Pair, pairsBetween, readLinkAims } from './aims.ts';
@@ -41,8 +43,8 @@ const connectionNemesis = ({ name, summary, begins, draw }: Kind): Nemesis => ({
     const { spec, nodeIds } = setting;
     const aims = readLinkAims(setting, 'between');
     const anyNodes = readFaultTargets(setting, undefined);
-    const timeoutS = spec.options['caller-timeout'];
-    const timeoutsMs = timeoutS === undefined ? commonTimeoutsMs : [Number(timeoutS) * 1000];
+    const { callerTimeoutMs } = specOptions(spec);
+    const timeoutsMs = callerTimeoutMs === undefined ? commonTimeoutsMs : [callerTimeoutMs];
     const generator = schedule<boolean>({
       spec,
       name,

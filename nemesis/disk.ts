@@ -11,8 +11,8 @@
 import type { Fault, FaultName } from '../harness/fault.ts';
 import { sequence } from '../harness/generators/combinators.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
+import { budgetOf } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
-import { budgetOf } from '../harness/spec.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
 import { processNemesis } from './kill-and-pause.ts';

@@ -2,7 +2,9 @@
  * Parses the targets of `--kill`, `--pause`, and `--clock`. Each is a selector, which says which nodes to hit, the
  * name of a role or one of its nodes, or a trigger, which hits a node at the instant that it reaches a certain state.
  */
+
 import type { ClusterView } from '../harness/generators/generator.ts';
+import type { ListOption } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import { SpecError } from '../harness/spec.ts';
 import { peerGroupsOf } from '../harness/systems/roles.ts';
@@ -29,7 +31,7 @@ type Aim = Selector | readonly string[];
  *
  * @param spares whether the nodes that the cluster spares are hit only if they are named
  */
-export function readFaultTargets(setting: Setting, option: string | undefined, spares = false): FaultTargets {
+export function readFaultTargets(setting: Setting, option: ListOption | undefined, spares = false): FaultTargets {
   const { nodeIds, roles, moments = [] } = setting;
   const groups = roles === undefined ? [nodeIds] : peerGroupsOf(roles).map(({ nodes }) => nodes);
   const names = valuesOf(setting, option);

@@ -20,6 +20,14 @@ interface Kind {
   readonly summary: string;
 }
 
+/** The option that selects the nodes of each fault. */
+const aimOptions = {
+  kill: 'kill',
+  'lose-unfsynced': 'loseUnfsynced',
+  'torn-write': undefined,
+  pause: 'pause',
+} as const;
+
 interface Down {
   /** The affected nodes. During a restart storm, they stay listed while they are up. */
   readonly nodes: readonly string[];
@@ -54,7 +62,7 @@ export function processNemesis({ begin, end, hits, summary }: Kind): Nemesis {
     ...(begin === 'kill' || begin === 'pause' ? { usual: true } : {}),
     create(setting) {
       const { spec, nodeIds } = setting;
-      const aims = readFaultTargets(setting, begin, true);
+      const aims = readFaultTargets(setting, aimOptions[begin], true);
       const chosenRestarts = (begin === 'kill' ? readChoices(spec, 'restart', restarts) : undefined) ?? ['together'];
 
       const hit = (down: Down, nodes: readonly string[], random: Random): Drawn<Down> => {

@@ -5,6 +5,7 @@
 
 import type { Fault, FaultName } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
+import type { ListOption } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { readFaultTargets } from './fault-targets.ts';
@@ -18,7 +19,7 @@ interface Layered extends Pick<Nemesis, 'name' | 'summary' | 'usual' | 'nodesMin
   /** The maximum number of faults before the inverse. */
   readonly faultsMax: number;
   /** The option that selects nodes or triggers. Without it, any node may be hit. */
-  readonly option?: string;
+  readonly option?: ListOption;
   draw(random: Random, nodes: readonly string[], nodeIds: readonly string[]): Fault;
 }
 

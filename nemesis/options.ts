@@ -1,6 +1,8 @@
 /** The options that configure nemeses. */
+
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { partitionShapes } from '../harness/fault.ts';
+import { flagOf, type ListOption, specOptions } from '../harness/options/spec-options.ts';
 import { SpecError, type TestSpec } from '../harness/spec.ts';
 
 /** The values of `--partition`, apart from triggers. */
@@ -15,17 +17,17 @@ export const restarts = ['together', 'one-by-one', 'storm'] as const;
 export type Restart = (typeof restarts)[number];
 
 /**
- * Parses a comma-separated option. Returns undefined if it is not set, and throws a `SpecError` for an unknown name.
+ * Returns the names that an option lists. Returns undefined if it is not set, and throws a `SpecError` for an unknown name.
  */
 export function readChoices<Name extends string>(
   spec: TestSpec,
-  option: string,
+  option: ListOption,
   names: readonly Name[],
 ): readonly Name[] | undefined {
-  return spec.options[option]?.split(',').map((text) => {
-    const name = names.find((known) => known === text.trim());
+  return specOptions(spec)[option]?.map((text) => {
+    const name = names.find((known) => known === text);
     if (name === undefined)
-      throw new SpecError(unknownName(`--${option} value`, text.trim(), names), { code: 'unknown-name' });
+      throw new SpecError(unknownName(`--${flagOf(option)} value`, text, names), { code: 'unknown-name' });
     return name;
   });
 }

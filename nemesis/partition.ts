@@ -24,6 +24,7 @@
 
 import { type Direction, type Fault, type Link, type PartitionShape, partitionShapes } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
+import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import { type PeerGroup, peerGroupsOf } from '../harness/systems/roles.ts';
 import type { Nemesis, Setting } from '../harness/test-parts.ts';
@@ -31,7 +32,7 @@ import type { Moment } from '../node-contract/system.ts';
 import { type LinkAim, type Pair, pairsBetween, readLinkAims, valuesOf } from './aims.ts';
 import { type Drawn, inject, schedule } from './fault-times.ts';
 import { type Candidates, majorityOf, minorityThirdOf, randomNonEmptySubset, withinGroup } from './node-selectors.ts';
-import { type PartitionName, partitionNames, readChoices } from './options.ts';
+import { type PartitionName, partitionNames } from './options.ts';
 
 type Partition = Extract<Fault, { readonly f: 'partition' }>;
 
@@ -178,8 +179,6 @@ function withOthers(fault: Partition, random: Random, role: readonly string[], n
   return { ...fault, cut: links.filter(({ from, to }) => isCut(placeOf.get(from), placeOf.get(to))) };
 }
 
-const directionNames = ['to', 'from', 'both', 'random'] as const;
-
 /** Returns the partition that isolates one node. */
 const isolation = (node: string, direction: Direction, nodeIds: readonly string[]): Partition => ({
   f: 'partition',
@@ -238,10 +237,8 @@ interface Choices {
 /** Parses `--partition` and `--direction`. With `--direction random`, each partition gets a random direction. */
 function readPartitionOptions(setting: Setting): Choices {
   const { spec, moments = [] } = setting;
-  const chosen = readChoices(spec, 'direction', directionNames) ?? ['both'];
-  const directions = chosen.flatMap((name): readonly Direction[] =>
-    name === 'random' ? ['to', 'from', 'both'] : [name],
-  );
+  const { direction = 'both' } = specOptions(spec);
+  const directions: readonly Direction[] = direction === 'random' ? ['to', 'from', 'both'] : [direction];
   const names = valuesOf(setting, 'partition');
   const aims = readLinkAims(setting, 'partition', [...partitionNames, ...moments.map(({ name }) => name)]);
   const awaited = moments.filter(({ name }) => names.includes(name));

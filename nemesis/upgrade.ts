@@ -3,7 +3,9 @@
  * understand each other's messages and files. The upgrade is completed before the final reads. With `rollback`, it may
  * be reverted before half of the nodes have it, and a completed upgrade is followed by a downgrade.
  */
+
 import { nothing } from '../harness/generators/combinators.ts';
+import { specOptions } from '../harness/options/spec-options.ts';
 import { SpecError } from '../harness/spec.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
@@ -29,7 +31,7 @@ export const upgradeNemesis: Nemesis = {
       );
     }
     const [before, after] = versions;
-    const mayGoBack = spec.options.rollback === 'true';
+    const mayGoBack = specOptions(spec).rollback === true;
     const generator = schedule<Progress>({
       spec,
       name: 'upgrade',

@@ -23,7 +23,7 @@ export const causalWorkload: Workload = {
   service: 'register',
   judgesAnyOps: true,
   create({ spec }) {
-    const keyCount = integerOption(spec.options, 'key-count', 5, 1, 1000);
+    const keyCount = integerOption(spec, 'keyCount', 5, 1, 1000);
     return {
       generator: each((context) => {
         const random = context.stream(stream);

@@ -222,9 +222,9 @@ export const readersOf = ({ concurrency, nodes }: TestSpec): number => Math.min(
 /** A log that only the probes use. */
 const probeKey = 'recovery';
 
-const sizeOf = ({ options }: TestSpec): Size => ({
-  logsInUse: integerOption(options, 'key-count', logsInUse, 1, 1000),
-  messagesPerLog: integerOption(options, 'max-writes-per-key', messagesPerLog, 1, 1_000_000),
+const sizeOf = (spec: TestSpec): Size => ({
+  logsInUse: integerOption(spec, 'keyCount', logsInUse, 1, 1000),
+  messagesPerLog: integerOption(spec, 'maxWritesPerKey', messagesPerLog, 1, 1_000_000),
 });
 
 export function kafkaParts(spec: TestSpec): WorkloadParts {

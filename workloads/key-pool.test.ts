@@ -117,7 +117,7 @@ describe('transactions', () => {
 
 describe('option validation', () => {
   test.each([
-    [{ 'key-dist': 'unifrom' }, errorWith('unknown-name', 'unifrom', 'uniform')],
+    [{ 'key-dist': 'unifrom' }, errorWith('invalid-value', 'unifrom', 'uniform')],
     [{ 'key-count': '0' }, errorWith('invalid-value', 'key-count', 1000)],
     [{ 'key-count': 'ten' }, errorWith('invalid-value', 'key-count', 'ten')],
     [{ 'key-count': '40' }, errorWith('invalid-value', '40 keys', 2)],

@@ -4,9 +4,9 @@
  * of writes, which keeps each key's history short.
  */
 
-import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
+import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import { SpecError, type TestSpec } from '../harness/spec.ts';
 import type { WorkloadParts } from '../harness/test-parts.ts';
@@ -22,8 +22,6 @@ interface KeyPoolOptions {
   readonly maxTxnLength: number;
   readonly maxWritesPerKey: number;
 }
-
-const keyDistributions = ['exponential', 'uniform', 'zipf'];
 
 /** The factor that turns Zipf weights into integers. */
 const zipfScale = 1_000_000;
@@ -41,16 +39,13 @@ const finalKeysMax = 64;
  * - `min-txn-length` and `max-txn-length`: default 1 and 4.
  * - `max-writes-per-key`: default 32.
  */
-function keyPoolOptions({ options }: TestSpec): KeyPoolOptions {
-  const distribution = options['key-dist'] ?? 'exponential';
-  if (!keyDistributions.includes(distribution)) {
-    throw new SpecError(unknownName('key distribution', distribution, keyDistributions), { code: 'unknown-name' });
-  }
-  const count = integerOption(options, 'key-count', distribution === 'uniform' ? 3 : 10, 1, 1000);
-  const base = integerOption(options, 'key-dist-base', 2, 2, 1000);
-  const minTxnLength = integerOption(options, 'min-txn-length', 1, 1, 1000);
-  const maxTxnLength = integerOption(options, 'max-txn-length', Math.max(4, minTxnLength), minTxnLength, 1000);
-  const maxWritesPerKey = integerOption(options, 'max-writes-per-key', 32, 1, 1_000_000);
+function keyPoolOptions(spec: TestSpec): KeyPoolOptions {
+  const { keyDist: distribution = 'exponential' } = specOptions(spec);
+  const count = integerOption(spec, 'keyCount', distribution === 'uniform' ? 3 : 10, 1, 1000);
+  const base = integerOption(spec, 'keyDistBase', 2, 2, 1000);
+  const minTxnLength = integerOption(spec, 'minTxnLength', 1, 1, 1000);
+  const maxTxnLength = integerOption(spec, 'maxTxnLength', Math.max(4, minTxnLength), minTxnLength, 1000);
+  const maxWritesPerKey = integerOption(spec, 'maxWritesPerKey', 32, 1, 1_000_000);
   return {
     cumulativeWeights: cumulativeWeightsOf(distribution, count, base),
     minTxnLength,

@@ -154,7 +154,7 @@ describe('small values', () => {
   });
 
   test('reject a misspelled mode', () => {
-    expect(() => createParts({ options: { values: 'smal' } })).toThrow(errorWith('unknown-name', '"smal"', 'small'));
+    expect(() => createParts({ options: { values: 'smal' } })).toThrow(errorWith('invalid-value', '"smal"', 'small'));
     expect(() => createParts({ options: { values: 'distinct' } })).not.toThrow();
   });
 });

@@ -9,9 +9,9 @@
 
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../checkers/models/register.ts';
-import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';
+import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import { SpecError, type TestSpec } from '../harness/spec.ts';
 import type { Probe, Workload } from '../harness/test-parts.ts';
@@ -99,25 +99,17 @@ const smallOps = (readPercent: number | undefined): Generator =>
     return { f: 'cas', value: [random.below(smallValues), random.below(smallValues)] };
   });
 
-const valuesChoices = ['distinct', 'small'];
-
 function opsOf(spec: TestSpec): Generator {
-  const { values = 'distinct' } = spec.options;
-  if (!valuesChoices.includes(values))
-    throw new SpecError(unknownName('--values mode', values, valuesChoices), { code: 'unknown-name' });
-  const readPercent = spec.options.reads === undefined ? undefined : Number(spec.options.reads);
-  if (readPercent !== undefined && !(readPercent >= 0 && readPercent < 100)) {
-    throw new SpecError(`reads must be a percentage from 0 to 99, not ${spec.options.reads}`, {
-      code: 'invalid-value',
-    });
-  }
+  const { values, reads: readPercent } = specOptions(spec);
+  if (readPercent === 100)
+    throw new SpecError('reads must be a percentage from 0 to 99, not 100', { code: 'invalid-value' });
   return values === 'small' ? smallOps(readPercent) : distinctOps(readPercent, 0, []);
 }
 
 /** Whether `--key-count 1` restricts the run to one register, for stores that have no more. */
-function hasOneKey({ options }: TestSpec): boolean {
-  const { 'key-count': count } = options;
-  if (count === undefined || count === '1') return count === '1';
+function hasOneKey(spec: TestSpec): boolean {
+  const { keyCount: count } = specOptions(spec);
+  if (count === undefined || count === 1) return count === 1;
   throw new SpecError(
     `the register workload supports only --key-count 1, got ${count}: omit it to use a sequence of keys`,
     { code: 'invalid-value' },

@@ -8,7 +8,7 @@ import { unrecorded } from '../../harness/memory-journal.ts';
 import type { Journal } from '../../harness/ports.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
-import { programDefaults } from '../../harness/spec.ts';
+import { programDefaults } from '../../harness/systems/program-system.ts';
 import { markdownTable } from '../docs/markdown.ts';
 
 /** A ring node. After every 10,000 messages it logs their median latency in microseconds. */

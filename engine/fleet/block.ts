@@ -2,9 +2,11 @@
  * The messages on the queue: blocks of a few seconds of work, and their results. A block contains names, numbers, and
  * schedules, but never code, or the path of a config file or an installation.
  */
+
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Job, JobReport } from '../../explore/search/job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { flagOf, specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -44,39 +46,38 @@ export type Answers<Task extends TaskName> = readonly WorkerReply<Tasks[Task]['a
 export function blockOf<Task extends TaskName>(task: Task, questions: readonly Tasks[Task]['question'][]): Block<Task> {
   const specs = questions.map((question): TestSpec => ('spec' in question ? question.spec : question));
   const isOwn = specs.some(({ config }) => config !== undefined);
-  const hasProgramDir = specs.some(({ options }) => options['program-dir'] !== undefined);
+  const hasProgramDir = specs.some((spec) => specOptions(spec).programDir !== undefined);
   return { ftest: version, build, task, isOwn, hasProgramDir, questions: questions.map(withoutPath) };
 }
 
 function withoutPath<Question extends TestSpec | Job>(question: Question): Question {
   if ('spec' in question) return { ...question, spec: withoutPath(question.spec) };
   const { config, ...spec } = question as TestSpec;
-  const { 'program-dir': programDir, ...options } = spec.options;
-  return { ...spec, options } as Question;
+  return withOptions(spec, { programDir: undefined }) as Question;
 }
 
 /** Returns the spec of a block's question with the worker's paths in place of the coordinator's. */
 export const withPaths = (spec: TestSpec, block: Block, { config, programDir }: WorkerPaths): TestSpec => ({
-  ...spec,
+  ...(block.hasProgramDir && programDir !== undefined ? withOptions(spec, { programDir }) : spec),
   ...(block.isOwn && config !== undefined && { config }),
-  ...(block.hasProgramDir && programDir !== undefined && { options: { ...spec.options, 'program-dir': programDir } }),
 });
 
 /** Whether a spec names an installation, either to start with or to upgrade to. */
 const namesInstallation = ({ options, schedule }: TestSpec): boolean =>
-  options?.['program-dir'] !== undefined || JSON.stringify([options, schedule]).includes('program-dir=');
+  (options && specOptions({ options }).programDir) !== undefined ||
+  JSON.stringify([options, schedule]).includes('program-dir=');
 
 /** The options of a run in real time that name no path, image, or command. */
 const harmless: ReadonlySet<string> = new Set([
   ...optionsOf()
-    .filter(({ group, name }) => ['Workload', 'Faults', 'Verdict'].includes(group) && name !== 'upgrade-to')
+    .filter(({ group, name }) => ['Workload', 'Faults', 'Verdict'].includes(group) && name !== flagOf('upgradeTo'))
     .map(({ name }) => name),
-  ...['target-option', 'tls', 'balance'],
+  ...(['targetOption', 'tls', 'balance'] as const).map(flagOf),
 ]);
 
 /** Returns why a run in real time cannot go through the queue, or undefined if it can. */
 export function unqueueable({ options, schedule }: TestSpec): string | undefined {
-  const [name] = Object.keys(options).filter((each) => !harmless.has(each) && each !== 'program-dir');
+  const [name] = Object.keys(options).filter((each) => !harmless.has(each) && each !== flagOf('programDir'));
   const what = name !== undefined ? `--${name}` : schedule !== undefined ? 'a schedule' : undefined;
   return (
     what &&

@@ -3,16 +3,10 @@
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
+import { balancePolicies, type OptionField, specOptionTypes } from '../../harness/options/spec-options.ts';
 import * as types from '../../harness/options/value-types.ts';
 import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
-import {
-  balancePolicies,
-  defaultSpec,
-  diskModels,
-  nemesisBudgets,
-  runtimeNames,
-  type TestSpec,
-} from '../../harness/spec.ts';
+import { defaultSpec, runtimeNames, type TestSpec } from '../../harness/spec.ts';
 import { selectors } from '../../nemesis/node-selectors.ts';
 import { partitionNames, restarts } from '../../nemesis/options.ts';
 import type { OptionDefinition, OptionTable } from './definition.ts';
@@ -43,28 +37,19 @@ const programNodesMax = 1000;
 
 const everyTest = ['test', 'bin', 'explore', 'scorecard'] as const;
 
-/** Shared by the options of transactional workloads, which check the exact ranges themselves. */
+/** The type and destination of an option that is stored in `TestSpec.options`. */
+const stored = <Field extends OptionField>(field: Field) =>
+  ({ type: specOptionTypes[field], goesTo: 'spec.options' }) as const;
+
 const transactionOption = {
-  type: types.integer('a count', 0, 1e9),
   group: 'Workload',
   commands: everyTest,
-  goesTo: 'spec.options',
   misuse: needsWorkload('transactions', transactional),
 } as const;
 
-const stackOption = {
-  type: types.names,
-  group: 'Target',
-  commands: ['test', 'explore'],
-  goesTo: 'spec.options',
-} as const;
+const stackOption = { group: 'Target', commands: ['test', 'explore'] } as const;
 
-const aim = {
-  type: types.names,
-  group: 'Faults',
-  commands: ['test', 'bin', 'explore'],
-  goesTo: 'spec.options',
-} as const;
+const aim = { group: 'Faults', commands: ['test', 'bin', 'explore'] } as const;
 
 export const defaultProgramWorkload = 'lin-kv';
 
@@ -104,6 +89,7 @@ export const testOptions = {
     goesTo: 'spec',
   },
   compose: {
+    ...stored('compose'),
     ...stackOption,
     flags: '--compose <files>',
     help: 'test this Docker Compose stack instead of a target: files separated by commas, or a folder',
@@ -112,21 +98,23 @@ export const testOptions = {
     variants: { init: { help: 'the Compose files of the stack, separated by commas (default: those in this folder)' } },
   },
   service: {
+    ...stored('service'),
     ...stackOption,
     flags: '--service <names>',
     help: 'the services of the stack that clients call, each as name or name:port',
     commands: ['test', 'explore', 'init'],
   },
-  profile: { ...stackOption, flags: '--profile <names>', help: 'the Compose profiles to enable' },
+  profile: { ...stored('profile'), ...stackOption, flags: '--profile <names>', help: 'the Compose profiles to enable' },
   variables: {
+    ...stored('variables'),
     ...stackOption,
     flags: '--variables <names>',
     help: 'the variables that the Compose files must get from the shell or .env (default: those that are set)',
   },
   allowNetwork: {
+    ...stored('allowNetwork'),
     ...stackOption,
     flags: '--allow-network',
-    type: types.flag,
     help: "let the stack's containers connect to outside addresses",
   },
   workload: {
@@ -163,15 +151,15 @@ export const testOptions = {
     goesTo: 'spec',
   },
   values: {
+    ...stored('values'),
     flags: '--values <which>',
-    type: types.oneOf(['small', 'distinct']),
     group: 'Workload',
     help: 'the values that the register workload writes: distinct (each once) or small (five values)',
     commands: ['test', 'bin', 'explore'],
-    goesTo: 'spec.options',
     isExplored: true,
   },
   keyCount: {
+    ...stored('keyCount'),
     ...transactionOption,
     flags: '--key-count <n>',
     isExplored: true,
@@ -179,38 +167,41 @@ export const testOptions = {
     misuse: needsWorkload('transactions', transactional, ['register', 'kafka', 'causal']),
   },
   reads: {
+    ...stored('reads'),
     flags: '--reads <percent>',
-    type: types.numberBetween('a percentage', 0, 100),
     group: 'Workload',
     help: 'the percentage of register ops that are reads (default: 50)',
     commands: ['test', 'explore'],
-    goesTo: 'spec.options',
     isExplored: true,
     misuse: needsWorkload('registers', ['register']),
   },
   keyDist: {
+    ...stored('keyDist'),
     ...transactionOption,
     flags: '--key-dist <name>',
-    type: types.oneOf(['exponential', 'uniform', 'zipf']),
     help: 'the distribution of keys in transactions: exponential, uniform, or zipf',
   },
   keyDistBase: {
+    ...stored('keyDistBase'),
     ...transactionOption,
     flags: '--key-dist-base <n>',
     help: 'the base of the exponential key distribution (default: 2)',
   },
   minTxnLength: {
+    ...stored('minTxnLength'),
     ...transactionOption,
     flags: '--min-txn-length <n>',
     help: 'the minimum number of micro-ops in a transaction (default: 1)',
   },
   maxTxnLength: {
+    ...stored('maxTxnLength'),
     ...transactionOption,
     flags: '--max-txn-length <n>',
     isExplored: true,
     help: 'the maximum number of micro-ops in a transaction (default: 4)',
   },
   maxWritesPerKey: {
+    ...stored('maxWritesPerKey'),
     ...transactionOption,
     flags: '--max-writes-per-key <n>',
     isExplored: true,
@@ -279,68 +270,56 @@ export const testOptions = {
     goesTo: 'spec',
   },
   topology: {
+    ...stored('topology'),
     flags: '--topology <name>',
-    type: types.text,
     group: 'Workload',
     help: 'the topology that the broadcast workload suggests: grid, line, total, tree2, tree3, or tree4 (default: grid)',
     ...programOption,
-    goesTo: 'spec.options',
   },
   consistencyModels: {
+    ...stored('consistencyModels'),
     flags: '--consistency-models <names>',
-    type: {
-      ...types.joined,
-      // Maelstrom's users write an EDN vector of keywords.
-      parse: (given, label, previous?: string) =>
-        types.joined.parse(given.replaceAll(/[\s:[\]]/g, ''), label, previous),
-    },
     group: 'Workload',
     help: 'the consistency models that transactions must satisfy, separated by commas (default: strict-serializable)',
     ...programOption,
-    goesTo: 'spec.options',
   },
   targetOption: {
+    ...stored('targetOption'),
     flags: '--target-option <pairs>',
-    type: types.joined,
     group: 'Target',
     help: `options and tuning parameters of the target, as name=value pairs separated by commas; see ${asTyped('ftest list targets TARGET')}`,
     commands: ['test', 'explore', 'scorecard'],
-    goesTo: 'spec.options',
   },
   programDir: {
+    ...stored('programDir'),
     flags: '--program-dir <dir>',
-    type: types.text,
     group: 'Target',
     help: "test the release that is installed in this folder: an installation's root, its bin folder, or a folder of jars",
     commands: ['test', 'explore', 'scorecard', 'worker'],
     variants: { worker: { help: 'the installation to use for tests that were started with --program-dir' } },
-    goesTo: 'spec.options',
   },
   image: {
+    ...stored('image'),
     flags: '--image <name>',
-    type: types.text,
     group: 'Target',
     help: 'the container image for the nodes; reference targets need node on its PATH',
     commands: ['test', 'explore'],
-    goesTo: 'spec.options',
     misuse: needsDocker,
   },
   dockerfile: {
+    ...stored('dockerfile'),
     flags: '--dockerfile <file>',
-    type: types.text,
     group: 'Target',
     help: 'build the image from this Dockerfile, with its folder as the build context',
     commands: ['test', 'explore'],
-    goesTo: 'spec.options',
     misuse: needsDocker,
   },
   tls: {
+    ...stored('tls'),
     flags: '--tls',
-    type: types.flag,
     group: 'Target',
     help: 'connect to the servers over TLS, with certificates generated for the run',
     commands: ['test', 'explore', 'scorecard'],
-    goesTo: 'spec.options',
   },
   keep: {
     flags: '--keep',
@@ -352,20 +331,19 @@ export const testOptions = {
     misuse: (spec) => needsDocker(spec) && 'needs --runtime docker, because other runtimes have no containers to keep',
   },
   paranoid: {
+    ...stored('paranoid'),
     flags: '--paranoid',
-    type: types.flag,
     group: 'Target',
     help: 'deep-freeze every message and record, to detect nodes that mutate them (sim only)',
     commands: ['test', 'explore'],
-    goesTo: 'spec.options',
     misuse: ({ runtime }) =>
       capabilitiesOf(runtime).inProcess
         ? undefined
         : 'needs --runtime sim, because nodes share no objects in other runtimes',
   },
   client: {
+    ...stored('client'),
     flags: '--client <command>',
-    type: types.text,
     group: 'Clients',
     help: "run this shell command as each client instead of the target's own; it reads ops from stdin and writes outcomes to stdout",
     commonHelp: 'a client in any language, as a shell command',
@@ -374,7 +352,6 @@ export const testOptions = {
       shrink: { help: 'the client command, if the run had one; the stored command is never run' },
       replay: { help: 'the client command, if the test has one; the stored command is never run' },
     },
-    goesTo: 'spec.options',
   },
   concurrency: {
     flags: '--concurrency <n>',
@@ -406,12 +383,11 @@ export const testOptions = {
     isExplored: true,
   },
   balance: {
+    ...stored('balance'),
     flags: '--balance <policy>',
-    type: types.oneOf(balancePolicies),
     group: 'Clients',
     help: `the load-balancing policy by which clients choose a node: ${balancePolicies.join(', ')} (default: own)`,
     commands: ['test', 'explore'],
-    goesTo: 'spec.options',
   },
   timeLimitMs: {
     flags: '--time-limit <s>',
@@ -441,28 +417,25 @@ export const testOptions = {
     isExplored: true,
   },
   latencyMs: {
+    ...stored('latencyMs'),
     flags: '--latency <ms>',
-    type: { ...types.numberBetween('milliseconds', 0, 60_000), name: 'milliseconds' },
     group: 'Network',
     help: 'mean latency between nodes, in milliseconds (default: 0)',
     ...programOption,
-    goesTo: 'spec.options',
   },
   latencyDist: {
+    ...stored('latencyDist'),
     flags: '--latency-dist <name>',
-    type: types.oneOf(['constant', 'uniform', 'exponential']),
     group: 'Network',
     help: 'the latency distribution: constant, uniform, or exponential (default: constant)',
     ...programOption,
-    goesTo: 'spec.options',
   },
   pLoss: {
+    ...stored('pLoss'),
     flags: '-p, --p-loss <share>',
-    type: types.numberBetween('a probability', 0, 1),
     group: 'Network',
     help: 'the probability that a message between nodes is lost, from 0 to 1',
     ...programOption,
-    goesTo: 'spec.options',
   },
   nemesis: {
     flags: '--nemesis <names>',
@@ -490,27 +463,26 @@ export const testOptions = {
     isExplored: true,
   },
   nemesisBudget: {
+    ...stored('nemesisBudget'),
     flags: '--nemesis-budget <which>',
-    type: types.oneOf(nemesisBudgets),
     group: 'Faults',
     help: 'the limit on disk damage: recoverable (detectable, on a minority of nodes) or none (no limit) (default: recoverable)',
     commands: ['test'],
-    goesTo: 'spec.options',
   },
   diskModel: {
+    ...stored('diskModel'),
     flags: '--disk-model <name>',
-    type: types.oneOf(diskModels),
     group: 'Faults',
     help: "what a server's files keep in a power failure: ext4, xfs, or posix (only what POSIX guarantees) (default: ext4)",
     commands: ['test', 'explore'],
     variants: {
       explore: { help: "what a server's files keep in a power failure: ext4, xfs, or posix (default: ext4 and xfs)" },
     },
-    goesTo: 'spec.options',
     misuse: (_, system) =>
       system?.kind === 'server' ? undefined : 'applies only to the files of servers that ftest starts',
   },
   partition: {
+    ...stored('partition'),
     ...aim,
     flags: '--partition <shapes>',
     help: `the partition shapes to choose from: ${partitionNames.join(', ')}; services or roles, such as app:db or db; or triggers (default: all shapes except swizzle)`,
@@ -518,14 +490,15 @@ export const testOptions = {
     misuse: needsNemesis('partitions', 'partition'),
   },
   direction: {
+    ...stored('direction'),
     ...aim,
     flags: '--direction <which>',
-    type: types.oneOf(['to', 'from', 'both', 'random']),
     help: 'which messages a partition blocks: both, or asymmetrically those to or from the isolated nodes, or random (default: both)',
     isExplored: true,
     misuse: needsNemesis('partitions', 'partition'),
   },
   between: {
+    ...stored('between'),
     ...aim,
     flags: '--between <services>',
     help: 'the calls that lost-response, reset, and latency affect, such as app:db, or db for all of its calls (default: any)',
@@ -533,15 +506,15 @@ export const testOptions = {
     misuse: needsNemesis('calls between services', 'lost-response', 'reset', 'latency'),
   },
   callerTimeoutMs: {
+    ...stored('callerTimeoutMs'),
     flags: '--caller-timeout <s>',
-    type: types.duration(60),
     group: 'Faults',
     help: 'how long your services wait for each other; latency and lost-response just exceed it (default: try 0.5, 1, 2, and 5)',
     commands: ['test', 'explore'],
-    goesTo: 'spec.options',
     misuse: needsNemesis('late responses', 'latency', 'lost-response'),
   },
   kill: {
+    ...stored('kill'),
     ...aim,
     flags: '--kill <nodes>',
     help: `which nodes to kill: ${selectors.join(', ')}; a service or role, such as db or service=db; or a trigger, such as election, or for servers log:REGEX, status:ROLE, or fsync:N (default: any selector)`,
@@ -549,6 +522,7 @@ export const testOptions = {
     misuse: needsNemesis('kills', 'kill'),
   },
   loseUnfsynced: {
+    ...stored('loseUnfsynced'),
     ...aim,
     flags: '--lose-unfsynced <nodes>',
     help: 'which nodes lose power, with the same values as --kill',
@@ -556,6 +530,7 @@ export const testOptions = {
     misuse: needsNemesis('power failures', 'lose-unfsynced'),
   },
   restart: {
+    ...stored('restart'),
     ...aim,
     flags: '--restart <how>',
     help: `how killed nodes restart: ${restarts.join(', ')} (default: ${restarts[0]})`,
@@ -563,6 +538,7 @@ export const testOptions = {
     misuse: needsNemesis('kills', 'kill'),
   },
   pause: {
+    ...stored('pause'),
     ...aim,
     flags: '--pause <nodes>',
     help: 'which nodes to pause; takes the same values as --kill',
@@ -570,6 +546,7 @@ export const testOptions = {
     misuse: needsNemesis('pauses', 'pause'),
   },
   process: {
+    ...stored('process'),
     ...aim,
     flags: '--process <names>',
     help: 'which processes kill-process and pause-process affect (default: any)',
@@ -577,6 +554,7 @@ export const testOptions = {
     misuse: needsNemesis('processes of a node', 'kill-process', 'pause-process'),
   },
   operation: {
+    ...stored('operation'),
     ...aim,
     flags: '--operation <names>',
     help: "which of the target's own operations the nemesis operation runs, such as compact (default: each in turn)",
@@ -584,6 +562,7 @@ export const testOptions = {
     misuse: needsNemesis('operations', 'operation'),
   },
   clock: {
+    ...stored('clock'),
     ...aim,
     flags: '--clock <nodes>',
     help: "which nodes' clocks to change; takes the same values as --kill",
@@ -591,17 +570,17 @@ export const testOptions = {
     misuse: needsNemesis('clocks', 'clock', 'strobe'),
   },
   upgradeTo: {
+    ...stored('upgradeTo'),
     ...aim,
     flags: '--upgrade-to <pairs>',
-    type: types.joined,
     help: 'the version that the upgrade nemesis installs: bug=NAME, bug=none, image=NAME, program-dir=DIR, bin=FILE, or target options',
     commands: ['test', 'bin'],
     misuse: needsNemesis('upgrades', 'upgrade'),
   },
   rollback: {
+    ...stored('rollback'),
     ...aim,
     flags: '--rollback',
-    type: types.flag,
     help: 'also roll upgrades back',
     commands: ['test', 'bin'],
     misuse: needsNemesis('upgrades', 'upgrade'),
@@ -615,62 +594,56 @@ export const testOptions = {
     goesTo: 'command',
   },
   maxOutageMs: {
+    ...stored('maxOutageMs'),
     flags: '--max-outage <s>',
-    type: types.duration(86_400),
     group: 'Verdict',
     help: 'fail the run if no op succeeds for longer than this',
     commands: ['test', 'explore', 'bin'],
-    goesTo: 'spec.options',
   },
   minOk: {
+    ...stored('minOk'),
     flags: '--min-ok <percent>',
-    type: types.percent,
     group: 'Verdict',
     help: 'fail the run if less than this percentage of ops succeeds under load',
     commands: ['test'],
-    goesTo: 'spec.options',
   },
   maxLatency: {
+    ...stored('maxLatency'),
     flags: '--max-latency <limits>',
-    type: types.latencyLimits,
     group: 'Verdict',
     help: 'fail the run if latency exceeds these limits, such as p99=200ms or p50=10ms,max=2s',
     commands: ['test'],
-    goesTo: 'spec.options',
   },
   availability: {
+    ...stored('availability'),
     flags: '--availability <share>',
-    type: types.availability,
     group: 'Verdict',
     help: 'the fraction of ops that must succeed, from 0 to 1, or total',
     ...programOption,
-    goesTo: 'spec.options',
   },
   settleMs: {
+    ...stored('settleMs'),
     flags: '--settle <s>',
-    type: types.duration(3600),
     group: 'Verdict',
     help: "the pause between rounds of final reads, so that nodes can converge (default: half of the target's recoveryMs, usually 15)",
     commands: ['test', 'bin', 'explore'],
     variants: { bin: { help: 'the idle time before the final reads, so that nodes can converge (default: 10)' } },
-    goesTo: 'spec.options',
     misuse: (spec, system) =>
       spec.program !== undefined || system === undefined || pauseBetweenRoundsMs(spec, system) !== undefined
         ? undefined
         : `has no effect, because ftest can tell when ${system.name} has converged: remove it`,
   },
   settleTimeoutMs: {
+    ...stored('settleTimeoutMs'),
     flags: '--settle-timeout <s>',
-    type: types.duration(86_400),
     group: 'Verdict',
     help: "the time that nodes get to converge or to finish their backlog after recovery (default: the target's recoveryMs, usually 30, or twice --settle)",
     commands: ['test', 'explore'],
-    goesTo: 'spec.options',
     misuse: ({ program }) => (program === undefined ? undefined : 'does not apply to a program: use --settle'),
   },
   strict: {
+    ...stored('strict'),
     flags: '--strict',
-    type: types.flag,
     group: 'Verdict',
     help: 'report unknown instead of valid if coverage is incomplete, or if clients threw errors without a fault',
     commands: ['test', 'bin', 'explore', 'merge', 'check'],
@@ -679,30 +652,26 @@ export const testOptions = {
       merge: { help: 'report unknown instead of valid if the combined coverage is incomplete' },
       check: { group: 'Model', help: 'report unknown instead of valid unless an order that proves validity was found' },
     },
-    goesTo: 'spec.options',
   },
   logStderr: {
+    ...stored('logStderr'),
     flags: '--log-stderr',
-    type: types.flag,
     group: 'Output',
     help: "print the nodes' stderr",
     commands: ['bin'],
-    goesTo: 'spec.options',
   },
   logNetSend: {
+    ...stored('logNetSend'),
     flags: '--log-net-send',
-    type: types.flag,
     group: 'Output',
     help: 'print each message when it is sent',
     commands: ['bin'],
-    goesTo: 'spec.options',
   },
   logNetRecv: {
+    ...stored('logNetRecv'),
     flags: '--log-net-recv',
-    type: types.flag,
     group: 'Output',
     help: 'print each message when it is received',
     commands: ['bin'],
-    goesTo: 'spec.options',
   },
-} as const satisfies OptionTable;
+} as const satisfies OptionTable & Record<OptionField, OptionDefinition>;

@@ -1,6 +1,8 @@
 /** `runMany`: one test with many seeds. The first run that fails is stored with a report; runs that pass are not. */
+
 import { availableParallelism } from 'node:os';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
+import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { type Results, reproduceCommand } from '../../harness/results.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import type { Body } from '../../node-contract/message.ts';
@@ -50,8 +52,8 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
   emitWarnings(test, session);
 
   // No single run has to cover everything, so `strict` applies to the sum.
-  const { strict, ...others } = subject.spec.options;
-  const spec = { ...subject.spec, options: others };
+  const { strict } = specOptions(subject.spec);
+  const spec = withOptions(subject.spec, { strict: false });
   const sum = new RunsSum();
   const each: Results[] = [];
   const onOutcome = (results: Results): void => {

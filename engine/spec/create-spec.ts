@@ -1,26 +1,27 @@
 /** Builds the TestSpec of a test from its options. Every front end uses this. */
+
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { specOptionTypes, withOptions } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import {
   defaultNemesisIntervalMs,
   defaultSpec,
   type ProgramSpec,
-  programDefaults,
   type RuntimeName,
   SpecError,
   type TestSpec,
 } from '../../harness/spec.ts';
 import { nodesOf } from '../../harness/systems/container-system.ts';
-import { programSystem } from '../../harness/systems/program-system.ts';
+import { programDefaults, programSystem } from '../../harness/systems/program-system.ts';
 import { withNodeNames } from '../../harness/systems/roles.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import { commandNames } from '../command-names.ts';
-import { type Options, optionsOf } from '../options/table.ts';
+import type { Options } from '../options/table.ts';
 import { defaultProgramWorkload } from '../options/test-options.ts';
 import { fullTargetName } from '../registry.ts';
 import { checkPrograms, defaultRuntimeOf, programNodesOf } from './program-spec.ts';
@@ -94,9 +95,8 @@ function baseForProgram({ target, seed }: SpecSource, program: ProgramSpec, opti
 
 /** The options that `TestSpec.options` holds, as text under the names of their flags. */
 export function textOptionsOf(options: Readonly<Record<string, unknown>>): Record<string, string> {
-  const isSet = (value: unknown): boolean => value !== undefined && value !== false && String(value) !== '';
-  const set = optionsOf().filter(({ field, goesTo }) => goesTo === 'spec.options' && isSet(options[field]));
-  return Object.fromEntries(set.map(({ name, field, type }) => [name, type.format(options[field])!]));
+  const fields = Object.keys(specOptionTypes).map((field) => [field, options[field]]);
+  return withOptions({ options: {} }, Object.fromEntries(fields)).options;
 }
 
 /** Expands `none` to no nemesis, and `all` to each default nemesis whose faults the runtime can inject. */

@@ -1,6 +1,7 @@
 /** Targets, workloads, and nemeses, which a program may pass by name or by value. */
 
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
+import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import type { AnySystem, ContainerSystem } from '../../harness/systems/container-system.ts';
@@ -108,9 +109,9 @@ export async function openRun(
 
 /** A stored run or a schedule may come from someone else, so its client command runs only if the caller gives it again. */
 export function withGivenClient(spec: TestSpec, client: string | undefined): TestSpec {
-  const stored = spec.options.client;
+  const stored = specOptions(spec).client;
   if (stored === undefined) return spec;
-  if (client !== undefined) return { ...spec, options: { ...spec.options, client } };
+  if (client !== undefined) return withOptions(spec, { client });
   throw new SpecError(
     `the test has a client command, which runs only if you give it: add --client ${shellWord(stored)}`,
     {

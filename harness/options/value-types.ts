@@ -1,4 +1,5 @@
 /** The types of option values. Each one parses the text of a flag and validates the value of a library field. */
+import type { LatencyLimit } from '../../checkers/properties/thresholds.ts';
 import { nearMatches, orList } from '../../harness/diagnostics/did-you-mean.ts';
 import { SpecError } from '../../harness/spec.ts';
 
@@ -12,6 +13,19 @@ export interface ValueType<Value> {
   parse(text: string, label: string, previous?: Value): Value;
   /** The text that parses to this value, or undefined if the value has the wrong JavaScript type. */
   format(value: unknown): string | undefined;
+}
+
+/** A type whose values are text in the library, but have a structure. */
+export interface StructuredType<Structure> extends ValueType<string> {
+  structureOf(value: string): Structure;
+}
+
+export type Decoded<Type> =
+  Type extends StructuredType<infer Structure> ? Structure : Type extends ValueType<infer Value> ? Value : never;
+
+/** Parses text into the form that the harness uses. */
+export function decode<Value>(type: ValueType<Value> | StructuredType<unknown>, text: string, label: string): unknown {
+  return 'structureOf' in type ? type.structureOf(type.parse(text, label)) : type.parse(text, label);
 }
 
 function refuse(label: string, expected: string, text: string): never {
@@ -31,6 +45,13 @@ export const text: ValueType<string> = { name: 'string', parse: (given) => given
 export const joined: ValueType<string> = {
   ...text,
   parse: (given, _, previous) => (previous === undefined ? given : `${previous},${given}`),
+};
+
+/** A comma-separated list, or an EDN vector of keywords as Maelstrom's users write it. */
+export const keywords: StructuredType<readonly string[]> = {
+  ...text,
+  parse: (given, label, previous) => joined.parse(given.replaceAll(/[\s:[\]]/g, ''), label, previous),
+  structureOf: (value) => value.split(','),
 };
 
 /** A flag without a value. Schedule files spell it `true`. */
@@ -92,19 +113,26 @@ export const percent: ValueType<number> = {
   format: formatNumber,
 };
 
+function parseLatencyLimits(given: string, label: string): readonly LatencyLimit[] {
+  return given.split(',').map((each) => {
+    const [, percentile = '100', time] = /^(?:p(\d{1,2}(?:\.\d+)?)|max)=(.+)$/.exec(each) ?? [];
+    if (time === undefined || Number(percentile) === 0) {
+      return refuse(label, 'limits such as p99=200ms or max=2s, separated by commas', given);
+    }
+    return { percentile: Number(percentile), msMax: duration(3600).parse(time, label) };
+  });
+}
+
 /** Limits such as `p99=200ms,max=2s`, normalized to milliseconds: `p99=200ms,max=2000ms`. */
-export const latencyLimits: ValueType<string> = {
+export const latencyLimits: StructuredType<readonly LatencyLimit[]> = {
   ...text,
   parse(given, label, previous) {
-    const limits = given.split(',').map((each) => {
-      const [, quantile = '', time = ''] = /^(p\d{1,2}(?:\.\d+)?|max)=(.+)$/.exec(each) ?? [];
-      if (quantile === '' || quantile === 'p0') {
-        return refuse(label, 'limits such as p99=200ms or max=2s, separated by commas', given);
-      }
-      return `${quantile}=${duration(3600).parse(time, label)}ms`;
-    });
+    const limits = parseLatencyLimits(given, label).map(
+      ({ percentile, msMax }) => `${percentile === 100 ? 'max' : `p${percentile}`}=${msMax}ms`,
+    );
     return joined.parse(limits.join(','), label, previous);
   },
+  structureOf: (value) => parseLatencyLimits(value, ''),
 };
 
 /** A number of clients, or a number per node such as `2n`. */

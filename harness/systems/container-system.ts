@@ -2,9 +2,11 @@
  * The definition of a third-party server: how to start each node, in a container or as a local process, and how to talk
  * to it. The simulator can run such a target too if its command is `node FILE`.
  */
+
 import type { ReplicaDigest } from '../../checkers/properties/convergence.ts';
 import type { Outcome, ServiceName, ServiceOp } from '../../node-contract/service.ts';
 import type { Guarantee, NodeSystem, Target, TargetOption, TuningParameter } from '../../node-contract/system.ts';
+import { specOptions } from '../options/spec-options.ts';
 import type { TestSpec } from '../spec.ts';
 import type { ExternalCluster } from './external-cluster.ts';
 import type { Reach } from './reach.ts';
@@ -57,15 +59,15 @@ export const installed = (server: string, from: string, flag = '--version'): Ins
 });
 
 /** Returns the image that `--image` or `--dockerfile` selects in place of the plan's. */
-export function namedImage({ options }: Pick<TestSpec, 'options'>): ImageSource | undefined {
-  const { image, dockerfile } = options;
+export function namedImage(spec: Pick<TestSpec, 'options'>): ImageSource | undefined {
+  const { image, dockerfile } = specOptions(spec);
   if (image !== undefined) return { image };
   return dockerfile === undefined ? undefined : { dockerfile };
 }
 
 /** Returns the folder that `--program-dir` selects, as a field of a placement. */
-export function programDirOf({ options }: Pick<TestSpec, 'options'>): Pick<Placement, 'programDir'> {
-  const programDir = options['program-dir'];
+export function programDirOf(spec: Pick<TestSpec, 'options'>): Pick<Placement, 'programDir'> {
+  const { programDir } = specOptions(spec);
   return programDir === undefined ? {} : { programDir };
 }
 

@@ -3,8 +3,9 @@ import type { Verdict } from '../../checkers/checker.ts';
 import type { History } from '../../history/history.ts';
 import { type Guarantee, type NodeSystem, toleratesDiskDamage } from '../../node-contract/system.ts';
 import { durabilityFaults, type Fault, faultNames } from '../fault.ts';
+import { budgetOf } from '../options/spec-options.ts';
 import { scheduledFaults } from '../schedule/scheduled-faults.ts';
-import { budgetOf, type TestSpec } from '../spec.ts';
+import type { TestSpec } from '../spec.ts';
 
 /** A guarantee of a system that may lose an unacknowledged transaction after others have read it. */
 export interface LossyGuarantee extends Guarantee {

@@ -83,7 +83,7 @@ test('the policy applies during the load, and each client uses its fixed node af
 });
 
 test('rejects an unknown policy, and a workload or nemesis that cannot be balanced', async () => {
-  await expect(runWith('round-robbin')).rejects.toThrow(errorWith('unknown-name', 'round-robbin', 'round-robin'));
+  await expect(runWith('round-robbin')).rejects.toThrow(errorWith('invalid-value', 'round-robbin', 'round-robin'));
   const commit = { ...defaultSpec('two-phase-commit', 'atomic-commit', 1), options: { balance: 'one' } };
   expect(() => resolveTest(commit, createRegistry())).toThrow(errorWith('conflict', 'atomic-commit', '--balance one'));
   await expect(runWith('one', { nemesis: ['any-order'], timeLimitMs: 300 })).rejects.toThrow(

@@ -3,12 +3,14 @@
  * serve is skipped for a while, unless no other is left. Decisions depend only on the history, so they are
  * deterministic.
  */
+
 import { isOutage } from '../../checkers/properties/majority-served.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
-import { unknownName } from '../diagnostics/did-you-mean.ts';
+import type { BalancePolicy } from '../options/spec-options.ts';
+import { balanceOf } from '../options/spec-options.ts';
 import { randomStream } from '../random.ts';
-import { type BalancePolicy, balancePolicies, SpecError, type TestSpec } from '../spec.ts';
+import type { TestSpec } from '../spec.ts';
 import { haproxyId } from './haproxy.ts';
 
 /** How long a node is skipped after it fails to serve an op. */
@@ -113,17 +115,8 @@ function keyOf({ key, value }: RoutedOp): Value {
   return Array.isArray(first) ? ((first as readonly Value[])[1] ?? null) : null;
 }
 
-/** Returns the `--balance` policy. Throws a `SpecError` if it is unknown. */
-export function readBalance({ options }: Pick<TestSpec, 'options'>): BalancePolicy {
-  const { balance = 'own' } = options;
-  const policy = balancePolicies.find((each) => each === balance);
-  if (policy === undefined)
-    throw new SpecError(unknownName('balance policy', balance, balancePolicies), { code: 'unknown-name' });
-  return policy;
-}
-
 /** Creates the balancer for a run. Returns undefined if each client stays on its node. */
 export function balancerOf(spec: TestSpec, nodeIds: readonly string[]): Balancer | undefined {
-  const policy = readBalance(spec);
+  const policy = balanceOf(spec);
   return policy === 'own' ? undefined : new Balancer(policy, nodeIds);
 }

@@ -2,9 +2,11 @@
  * `--program-dir`: runs a plan with the installation in one folder instead of this machine's. The folder is the root of
  * an installation or its bin folder. The server must be in it, whereas tools such as a shell may come from the machine.
  */
+
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { basename, delimiter, dirname, isAbsolute, join, resolve } from 'node:path';
 import { orList } from '../diagnostics/did-you-mean.ts';
+import { firstFlagSet } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import { type ContainerPlan, type ImageSource, type Placement, programDirOf } from './container-system.ts';
 import type { TestedSystem } from './target-kind.ts';
@@ -129,7 +131,7 @@ export function checkProgramDir(system: TestedSystem, spec: TestSpec): void {
       code: 'unsupported',
     });
   }
-  const other = ['image', 'dockerfile'].find((name) => spec.options[name] !== undefined);
+  const other = firstFlagSet(spec, 'image', 'dockerfile');
   if (other !== undefined) throw new SpecError(`--program-dir and --${other} cannot be combined`, { code: 'conflict' });
   for (const [, plan] of plansOf(system, spec, { programDir })) withProgramDir(plan, programDir);
 }

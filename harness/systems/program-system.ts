@@ -2,9 +2,12 @@
  * A Maelstrom program as a target. ftest knows only how to start it, so it is assumed to offer every service and
  * declares no guarantees.
  */
+
 import type { ServiceName } from '../../node-contract/service.ts';
 import type { Target } from '../../node-contract/system.ts';
+import { specOptions } from '../options/spec-options.ts';
 import type { ProgramSpec, TestSpec } from '../spec.ts';
+import { defaultSpec } from '../spec.ts';
 
 export interface ProgramSystem extends Target {
   readonly kind: 'program';
@@ -30,3 +33,16 @@ export const programSystem = (
   promises: [],
   program,
 });
+
+/** Returns Maelstrom's defaults, and those of `defaultSpec` for settings that Maelstrom lacks. */
+export function programDefaults(spec: Pick<TestSpec, 'target' | 'workload' | 'seed' | 'nodes' | 'options'>): TestSpec {
+  const { target, workload, seed, nodes } = spec;
+  const { latencyMs = 0 } = specOptions(spec);
+  return {
+    ...defaultSpec(target, workload, seed, nodes),
+    runtime: 'process',
+    concurrency: nodes,
+    rate: 5,
+    opTimeoutMs: workload === 'lin-kv' ? Math.max(1000, 10 * latencyMs) : 5000,
+  };
+}

@@ -1,5 +1,6 @@
 /** Names and groups the nodes of clusters that have several roles, such as databases and their watchers. */
 
+import { specOptions } from '../options/spec-options.ts';
 import type { RoleNodes, TestSpec } from '../spec.ts';
 import type { Roles } from './container-system.ts';
 import type { TestedSystem } from './target-kind.ts';
@@ -15,7 +16,9 @@ export function rolesOf(
   if (system.kind !== 'server' || system.roles === undefined) return [];
   const { roles } = system;
   const known: Roles =
-    typeof roles === 'function' ? (roles(readTargetOptions(system, options['target-option'])) ?? {}) : roles;
+    typeof roles === 'function'
+      ? (roles(readTargetOptions(system, specOptions({ options }).targetOption)) ?? {})
+      : roles;
   return Object.entries(known).map(([role, { nodes: count, names, clients = true, quorum }], index) => {
     const nodes = names ?? Array.from({ length: index === 0 ? firstCount : count }, (_, i) => `${role}${i + 1}`);
     return { role, nodes, hasClients: clients, hasQuorum: quorum ?? nodes.length >= 3 };

@@ -2,7 +2,9 @@
  * The triggers of servers, which ftest can observe without any help from the target. A trigger is written in place of a
  * node selector, and its text is its name: `log:became leader`, `status:leader`, or `fsync:3`.
  */
+
 import type { Moment } from '../../node-contract/system.ts';
+import { specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { TestedSystem } from './target-kind.ts';
 
@@ -15,7 +17,7 @@ export type ServerTrigger =
   | { readonly on: 'fsync'; readonly nth: number };
 
 /** The options that accept triggers. */
-const aimOptions = ['kill', 'pause', 'lose-unfsynced', 'partition', 'clock'];
+const aimOptions = ['kill', 'pause', 'loseUnfsynced', 'partition', 'clock'] as const;
 
 const serverTriggerPrefix = /^(log|status|fsync):/;
 
@@ -36,8 +38,7 @@ export function readServerTrigger(name: string): ServerTrigger {
 /** Returns the triggers that the options name. `--partition log:db` names two roles if there is a role `log`. */
 export const triggersInOptions = ({ options, roles = [] }: TestSpec): readonly string[] =>
   aimOptions.flatMap((option) =>
-    (options[option]?.split(',') ?? [])
-      .map((text) => text.trim())
+    (specOptions({ options })[option] ?? [])
       .filter((text) => serverTriggerPrefix.test(text))
       .filter((text) => option !== 'partition' || !roles.some(({ role }) => text.startsWith(`${role}:`))),
   );

@@ -1,6 +1,8 @@
 /** The definition of a Compose stack as a target. runtime/compose resolves and runs it. */
+
 import { displayList } from '../../history/display.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
+import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
 import { checkClients, checkFields, checkName, shown, thirdPartyFields } from './validate-target.ts';
@@ -86,10 +88,13 @@ export function completeStack(definition: StackDefinition): ContainerSystem {
 
 /** Returns the settings that a test's options give or override. */
 export function stackSettingsIn(options: TestSpec['options']): Partial<StackSettings> {
-  const lists = ['compose', 'service', 'profile'].flatMap((name) =>
-    options[name] === undefined ? [] : [[name, options[name].split(',')]],
-  );
-  return { ...Object.fromEntries(lists), ...(options['allow-network'] === 'true' && { allowNetwork: true }) };
+  const { compose, service, profile, allowNetwork } = specOptions({ options });
+  return {
+    ...(compose && { compose }),
+    ...(service && { service }),
+    ...(profile && { profile }),
+    ...(allowNetwork && { allowNetwork }),
+  };
 }
 
 /** The variables that a stack's Compose files use, by name. The value is undefined if the variable is not defined. */
@@ -105,27 +110,25 @@ export function recordedVariables(system: object | undefined): { readonly variab
 }
 
 /** Describes the variables that the test records and that the Compose files still use, but that are not defined now. */
-export function describeMissingVariables(system: object | undefined, { options }: TestSpec): string | undefined {
+export function describeMissingVariables(system: object | undefined, spec: TestSpec): string | undefined {
   const variables = variablesOf(system);
   const missing =
-    options.variables?.split(',').filter((name) => name in variables && variables[name] === undefined) ?? [];
+    specOptions(spec).variables?.filter((name) => name in variables && variables[name] === undefined) ?? [];
   if (missing.length === 0) return undefined;
   return `the test was recorded with a value for ${displayList(missing)}, but there is none now: set it again, or set an empty value, as in ${missing[0]}=, to run without it`;
 }
 
 /** Throws a `SpecError` if a test's options do not fit its resolved stack. */
-export function checkStack(
-  { name, clients, stack, roles = {} }: ContainerSystem,
-  { workload, options }: TestSpec,
-): void {
-  const [option] = ['image', 'dockerfile', 'upgrade-to'].filter((each) => options[each] !== undefined);
-  if (option !== undefined || options.balance === 'haproxy') {
+export function checkStack({ name, clients, stack, roles = {} }: ContainerSystem, spec: TestSpec): void {
+  const { workload } = spec;
+  const option = firstFlagSet(spec, 'image', 'dockerfile', 'upgradeTo');
+  if (option !== undefined || balanceOf(spec) === 'haproxy') {
     throw new SpecError(`--${option ?? 'balance haproxy'} does not apply to a stack: change the Compose file instead`, {
       code: 'conflict',
     });
   }
   if (workload === testCommands) return;
-  if (options.client === undefined && Object.keys(clients).length === 0) {
+  if (specOptions(spec).client === undefined && Object.keys(clients).length === 0) {
     throw new SpecError(`the ${workload} workload needs a client for ${name}: add --client COMMAND`, {
       code: 'missing-value',
     });

@@ -1,4 +1,5 @@
 /** The certificates that `--tls` generates for a run. Everything is PEM-encoded, and keys are in PKCS #8. */
+import { specOptions } from '../options/spec-options.ts';
 import type { TestSpec } from '../spec.ts';
 
 /** A client's TLS credentials as PEM text, with the field names of `tls.connect`. */
@@ -26,7 +27,7 @@ export interface TlsFiles {
   readonly keyAndCertFile: string;
 }
 
-export const usesTls = ({ options }: Pick<TestSpec, 'options'>): boolean => options.tls === 'true';
+export const usesTls = (spec: Pick<TestSpec, 'options'>): boolean => specOptions(spec).tls === true;
 
 /** Places the files outside the data folder, so that file faults do not damage them. */
 export const tlsFilesBeside = (folder: string): TlsFiles => ({

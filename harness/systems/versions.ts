@@ -6,9 +6,9 @@
 import type { Service, ServiceName } from '../../node-contract/service.ts';
 import { configured, type Guarantee, type Target } from '../../node-contract/system.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
+import { balanceOf, specOptions, withOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import { guaranteesFor } from './guarantees.ts';
-import { readBalance } from './load-balancing.ts';
 import type { TestedSystem } from './target-kind.ts';
 import { defaultValue, readTargetOptions } from './target-options.ts';
 import { checkUpgrade } from './validate-target.ts';
@@ -32,12 +32,12 @@ interface Versioned extends Version {
 /** Throws a `SpecError` if the spec names an unknown bug or option. */
 export function versionOf(system: TestedSystem, spec: TestSpec, service: ServiceName): Version {
   checkBug(system, spec.bug);
-  const targetOptions = system.kind === 'program' ? {} : readTargetOptions(system, spec.options['target-option']);
+  const targetOptions = system.kind === 'program' ? {} : readTargetOptions(system, specOptions(spec).targetOption);
   if (system.kind === 'state-machine') {
     const config = configured(system, { service, bug: spec.bug, options: targetOptions });
     return { spec, config, targetOptions, promises: guaranteesFor(system, targetOptions, spec) };
   }
-  const isBalanced = readBalance(spec) !== 'own';
+  const isBalanced = balanceOf(spec) !== 'own';
   const promised =
     system.kind === 'program' ? undefined : system.promisesWith?.(targetOptions, service, isBalanced, spec.nodes);
   return { spec, config: undefined, targetOptions, promises: promised ?? system.promises };
@@ -78,7 +78,7 @@ export function withVersion<Of extends Versioned>(test: Of, to: string): Of {
 }
 
 function withChoice(spec: TestSpec, name: string, value: string): TestSpec {
-  const { program, options } = spec;
+  const { program } = spec;
   if (program !== undefined) {
     if (name === 'bin') return { ...spec, program: { ...program, bin: value } };
     throw new SpecError(
@@ -90,15 +90,13 @@ function withChoice(spec: TestSpec, name: string, value: string): TestSpec {
   if (name === 'image') {
     if (spec.runtime !== 'docker')
       throw new SpecError(`an upgrade to image=${value} needs containers: use --runtime docker`, { code: 'conflict' });
-    if (value === initial) return spec;
-    const { dockerfile: _, ...others } = options;
-    return { ...spec, options: { ...others, image: value } };
+    return value === initial ? spec : withOptions(spec, { dockerfile: undefined, image: value });
   }
-  if (name === 'program-dir') return value === initial ? spec : { ...spec, options: { ...options, [name]: value } };
-  const kept = (options['target-option'] ?? '')
+  if (name === 'program-dir') return value === initial ? spec : withOptions(spec, { programDir: value });
+  const kept = (specOptions(spec).targetOption ?? '')
     .split(',')
     .filter((each) => each !== '' && !each.startsWith(`${name}=`));
-  return { ...spec, options: { ...options, 'target-option': [...kept, `${name}=${value}`].join(',') } };
+  return withOptions(spec, { targetOption: [...kept, `${name}=${value}`].join(',') });
 }
 
 /** Returns the version that undoes an upgrade to `to`: the same settings with their original values. */
@@ -106,9 +104,9 @@ export function versionBefore(system: TestedSystem, spec: TestSpec, to: string):
   const before = (name: string): string | undefined => {
     if (system.kind === 'program') return system.program.bin;
     if (name === 'bug') return spec.bug ?? noBug;
-    if (name === 'image') return spec.options.image ?? initial;
-    if (name === 'program-dir') return spec.options[name] ?? initial;
-    return readTargetOptions(system, spec.options['target-option'])[name] ?? defaultValue(system, name);
+    if (name === 'image') return specOptions(spec).image ?? initial;
+    if (name === 'program-dir') return specOptions(spec).programDir ?? initial;
+    return readTargetOptions(system, specOptions(spec).targetOption)[name] ?? defaultValue(system, name);
   };
   return choicesIn(to)
     .map(([name]) => `${name}=${before(name)}`)
@@ -119,7 +117,7 @@ export function versionBefore(system: TestedSystem, spec: TestSpec, to: string):
 export function versionsOf(test: Versioned): readonly [before: string, after: string] | undefined {
   const { spec, system } = test;
   // By default, an upgrade fixes the enabled bug.
-  const after = spec.options['upgrade-to'] ?? (spec.bug === null ? undefined : `bug=${noBug}`);
+  const after = specOptions(spec).upgradeTo ?? (spec.bug === null ? undefined : `bug=${noBug}`);
   if (after === undefined) return undefined;
   withVersion(test, after);
   return [versionBefore(system, spec, after), after];
@@ -127,7 +125,9 @@ export function versionsOf(test: Versioned): readonly [before: string, after: st
 
 /** Returns the enabled bug, even if only an upgrade enables it on some nodes. Returns null if there is none. */
 export function bugOf({ bug, options, schedule }: TestSpec): string | null {
-  const words = [options['upgrade-to'] ?? '', ...(schedule?.faults ?? [])].flatMap((text) => text.split(/[\s,]+/));
+  const words = [specOptions({ options }).upgradeTo ?? '', ...(schedule?.faults ?? [])].flatMap((text) =>
+    text.split(/[\s,]+/),
+  );
   const upgradedTo = words.find((word) => word.startsWith('bug=') && word !== `bug=${noBug}`);
   return bug ?? upgradedTo?.slice('bug='.length) ?? null;
 }

@@ -1,10 +1,12 @@
 /**
  * Maelstrom's g-set and broadcast. Both require every element to reach every node, and differ only in their messages.
  */
+
 import type { Checker } from '../../checkers/checker.ts';
 import { finalReads } from '../../checkers/properties/final-reads.ts';
 import { setFull } from '../../checkers/properties/set-full.ts';
 import type { Generator } from '../../harness/generators/generator.ts';
+import { specOptions } from '../../harness/options/spec-options.ts';
 import { SpecError } from '../../harness/spec.ts';
 import type { Workload, WorkloadParts } from '../../harness/test-parts.ts';
 import type { Body } from '../../node-contract/message.ts';
@@ -47,7 +49,7 @@ export const broadcastWorkload: Workload = {
   summary: 'Sends each message to one node. Checks that every node eventually has every message.',
   service: 'broadcast',
   create({ spec, nodeIds }) {
-    const { topology = 'grid' } = spec.options;
+    const { topology = 'grid' } = specOptions(spec);
     const name = topologyNames.find((each) => each === topology);
     if (name === undefined)
       throw new SpecError(`topology must be one of ${topologyNames.join(', ')}, not ${topology}`, {

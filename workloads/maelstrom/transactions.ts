@@ -1,4 +1,5 @@
 /** Maelstrom's txn-list-append and txn-rw-register, checked against the models in `--consistency-models`. */
+
 import type { Checker } from '../../checkers/checker.ts';
 import { interleavedWrites } from '../../checkers/properties/interleaved-writes.ts';
 import { modelNames } from '../../checkers/transactional/consistency-models.ts';
@@ -6,13 +7,14 @@ import { listAppend } from '../../checkers/transactional/list-append.ts';
 import { rwRegister } from '../../checkers/transactional/rw-register.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { each } from '../../harness/generators/combinators.ts';
+import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import type { Workload } from '../../harness/test-parts.ts';
 import { transactionParts } from '../key-pool.ts';
 import { withMaelstromDefaults } from './defaults.ts';
 
-function modelsOf({ options }: TestSpec): readonly string[] {
-  const names = (options['consistency-models'] ?? 'strict-serializable').split(',');
+function modelsOf(spec: TestSpec): readonly string[] {
+  const names = specOptions(spec).consistencyModels ?? ['strict-serializable'];
   for (const name of names) {
     if (!modelNames.includes(name))
       throw new SpecError(unknownName('consistency model', name, modelNames), { code: 'unknown-name' });
@@ -24,9 +26,9 @@ function modelsOf({ options }: TestSpec): readonly string[] {
 const exponentialKeysMax = 32;
 
 function withUsableKeys(spec: TestSpec): TestSpec {
-  const { 'key-count': count, 'key-dist': distribution = 'exponential' } = spec.options;
-  if (distribution !== 'exponential' || !(Number(count) > exponentialKeysMax)) return spec;
-  return { ...spec, options: { ...spec.options, 'key-count': String(exponentialKeysMax) } };
+  const { keyCount = 0, keyDist = 'exponential' } = specOptions(spec);
+  if (keyDist !== 'exponential' || keyCount <= exponentialKeysMax) return spec;
+  return withOptions(spec, { keyCount: exponentialKeysMax });
 }
 
 const transactionWorkload = (

@@ -15,7 +15,7 @@
  *
  * Owners, modes, and times are never lost. Everything else that no sync covers is.
  */
-import type { DiskModel } from '../../../harness/spec.ts';
+import type { DiskModel } from '../../../harness/options/spec-options.ts';
 import { FileContent } from './file-content.ts';
 
 /** The errors that the file system returns, named as in errno(3). */

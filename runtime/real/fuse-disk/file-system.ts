@@ -10,7 +10,7 @@
  */
 
 import { constants } from 'node:os';
-import type { DiskModel } from '../../../harness/spec.ts';
+import type { DiskModel } from '../../../harness/options/spec-options.ts';
 import { type Attributes, File, FileError, Folder, type Node, Special } from './disk.ts';
 import { FaultyDisk } from './faulty-disk.ts';
 import { opcodes, Reply, Request, writeBytesMax } from './fuse-messages.ts';

@@ -7,7 +7,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, openSync, read, rmdirSync, writeSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import type { DiskModel } from '../../../harness/spec.ts';
+import type { DiskModel } from '../../../harness/options/spec-options.ts';
 import type { Labels } from '../os/labels.ts';
 import type { DiskFault } from './faulty-disk.ts';
 import { FileSystem } from './file-system.ts';

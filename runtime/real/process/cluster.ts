@@ -9,14 +9,15 @@
  *
  * The Node.js simulator runs this same cluster on a simulated platform (runtime/sim/node/maelstrom/platform.ts).
  */
+
 import { assertionsToStderr, isAssertionLine } from '../../../harness/assertions.ts';
 import type { Fault } from '../../../harness/fault.ts';
 import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
 import { allClients, MessageLog } from '../../../harness/message-log.ts';
+import { type SpecOptions, specOptions } from '../../../harness/options/spec-options.ts';
 import type { Completion, Execution } from '../../../harness/ports.ts';
 import { type Random, randomStream } from '../../../harness/random.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
-import type { TestSpec } from '../../../harness/spec.ts';
 import type { Op } from '../../../history/op.ts';
 import type { Value } from '../../../history/value.ts';
 import { stringifyExact } from '../../../node-contract/exact-json.ts';
@@ -77,12 +78,12 @@ interface LiveLogs {
   readonly stderr?: ((node: string, line: string) => void) | undefined;
 }
 
-function logOf(options: TestSpec['options'], announce: ClusterOptions['announce']): LiveLogs {
+function logOf({ logNetSend, logNetRecv, logStderr }: SpecOptions, announce: ClusterOptions['announce']): LiveLogs {
   if (announce === undefined) return {};
   return {
-    ...(options['log-net-send'] ? { sent: (line) => announce(`send ${line}`) } : {}),
-    ...(options['log-net-recv'] ? { received: (line) => announce(`recv ${line}`) } : {}),
-    ...(options['log-stderr'] ? { stderr: (node, line) => announce(`${node}: ${line}`) } : {}),
+    ...(logNetSend ? { sent: (line) => announce(`send ${line}`) } : {}),
+    ...(logNetRecv ? { received: (line) => announce(`recv ${line}`) } : {}),
+    ...(logStderr ? { stderr: (node, line) => announce(`${node}: ${line}`) } : {}),
   };
 }
 
@@ -135,7 +136,7 @@ export class Cluster implements ClusterView, ClusterCallbacks {
     this.#violations = ofProgram ? new ProtocolViolations((id) => this.#nodes.get(id)?.lastLines ?? []) : undefined;
     this.#workload = test.spec.workload;
     this.#clients = new Clients(test.service, (answer) => this.#violations?.answered(answer));
-    this.#log = logOf(test.spec.options, announce);
+    this.#log = logOf(specOptions(test.spec), announce);
     this.#nodes = new Map(
       test.nodeIds.map((id) => {
         const greeting = test.greeting?.(id);

@@ -1,6 +1,8 @@
 /** The command and the network model for a user's Maelstrom program. */
+
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Random } from '../../../harness/random.ts';
 import type { ProgramSpec, TestSpec } from '../../../harness/spec.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
@@ -24,16 +26,16 @@ export interface ProgramNetwork {
 }
 
 /** @see https://github.com/jepsen-io/maelstrom/blob/main/src/maelstrom/net.clj `latency-dist` */
-export function programNetwork({ options }: TestSpec, random: Random): ProgramNetwork {
-  const meanNs = Number(options.latency ?? 0) * nsPerMs;
-  const loss = Number(options['p-loss'] ?? 0);
+export function programNetwork(spec: TestSpec, random: Random): ProgramNetwork {
+  const { latencyMs = 0, latencyDist = 'constant', pLoss: loss = 0 } = specOptions(spec);
+  const meanNs = latencyMs * nsPerMs;
   const chance = (): number => random.uint32() / 2 ** 32;
-  const factors: Readonly<Record<string, () => number>> = {
+  const factors = {
     constant: () => 1,
     uniform: () => 2 * chance(),
     exponential: () => -Math.log(1 - chance()),
   };
-  const factor = factors[options['latency-dist'] ?? 'constant'] ?? (() => 1);
+  const factor = factors[latencyDist];
   return {
     latencyNs: () => (meanNs === 0 ? 0 : Math.round(meanNs * factor())),
     loses: () => loss > 0 && chance() < loss,

@@ -2,7 +2,9 @@
  * Writes and parses the command line of a program that hosts a state machine. A node's config need not be JSON, so the
  * harness passes its inputs and the program derives it again.
  */
+
 import { parseArgs } from 'node:util';
+import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Command } from '../os/node-process.ts';
 
@@ -24,7 +26,7 @@ export const nodeArguments = ({ system, service, spec }: Test, directory: string
   target: system.name,
   service: service.name,
   bug: spec.bug,
-  options: spec.options['target-option'],
+  options: specOptions(spec).targetOption,
   directory,
   port,
 });

@@ -1,5 +1,5 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
-import type { DiskModel } from '../../../../harness/spec.ts';
+import type { DiskModel } from '../../../../harness/options/spec-options.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { LineSplitter } from '../../../host/wire.ts';
 import type { Pod, PodMaker, PodSpec } from '../../../real/pods/pod.ts';

@@ -1,9 +1,9 @@
 /** Runs a server target in the simulation. The harness drives it exactly as it drives a real cluster. */
 
 import { RuntimeFailed } from '../../../../harness/diagnostics/failures.ts';
+import { diskModelOf } from '../../../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../../../harness/ports.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
-import { diskModelOf } from '../../../../harness/spec.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
 import { Cluster } from '../../../real/pods/cluster.ts';
 import { Observer } from '../../../real/real-time/observer.ts';
