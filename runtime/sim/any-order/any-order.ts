@@ -3,38 +3,25 @@
  * event that the node contract allows (see random-steps.ts) or the next step of a schedule. Before and after, the
  * cluster runs in order: messages arrive in sequence, syncs complete immediately, and timers fire when they are due. If
  * the system trusts its clocks, timers always fire when they are due.
- *
- * A client's link to its node is reliable. A request to a node that is down fails. A request in flight when its node
- * dies is `fail` for a read and `info` otherwise.
  */
 
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
-import { brokenInvariant } from '../../../harness/broken-invariant.ts';
 import { isDefinitionFailure, NodeThrew, withLocation } from '../../../harness/diagnostics/failures.ts';
 import type { Fault } from '../../../harness/fault.ts';
 import type { ClientTurn, ClusterView } from '../../../harness/generators/generator.ts';
-import { allClients, MessageLog } from '../../../harness/message-log.ts';
-import type {
-  BrokenInvariant,
-  Completion,
-  Decider,
-  Decision,
-  Execution,
-  NodeChange,
-  Quiescence,
-  Runtime,
-  Session,
-} from '../../../harness/ports.ts';
+import { allClients } from '../../../harness/message-log.ts';
+import type { Completion, Decider, Decision, Execution, Quiescence, Runtime, Session } from '../../../harness/ports.ts';
 import { type Random, randomStream } from '../../../harness/random.ts';
 import { nodeSystemOf } from '../../../harness/resolved-test.ts';
 import { readTimedStep } from '../../../harness/schedule/step-syntax.ts';
 import { clientNodesOf } from '../../../harness/systems/roles.ts';
 import type { Trace } from '../../../harness/trace.ts';
-import { plural } from '../../../history/display.ts';
 import type { Op } from '../../../history/op.ts';
-import type { Value } from '../../../history/value.ts';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { Description } from '../../../node-contract/node.ts';
+import { ClientRequests, connectionRefused } from '../client-requests.ts';
+import { Observations, sortedCounts } from '../observations.ts';
+import { awaitQuiescence } from '../quiescence.ts';
 import { type Clients, RandomSteps } from './random-steps.ts';
 import { RecordedSteps } from './recorded-steps.ts';
 import { ScheduledSteps } from './scheduled-steps.ts';
@@ -47,9 +34,6 @@ const idleNs = 10_000_000;
 
 /** The latency of a message while the cluster runs in order. */
 const messageNs = 100_000;
-
-/** The time limit for quiescence after the clients finish. */
-const quiescenceTimeoutNs = 10_000_000_000;
 
 /** How often to check for quiescence. */
 const pollIntervalNs = 50_000_000;
@@ -77,11 +61,6 @@ export const withAnyOrder = (runtime: Runtime): Runtime => ({
 /** Runs the first `ms` of a test synchronously on a new cluster, abandoning anything still in flight. */
 export const executeUntil = (ms: number, session: Session): Execution => new AnyOrderRun(session).runUntil(ms * 1e6);
 
-interface Request {
-  readonly op: Op;
-  readonly msgId: number;
-}
-
 class AnyOrderRun {
   readonly #session: Session;
   readonly #cluster: SteppedCluster<unknown, unknown, Body, Description>;
@@ -90,8 +69,7 @@ class AnyOrderRun {
   readonly #timerRandom: Random;
   /** Undefined unless the journal records steps. */
   readonly #recorded: RecordedSteps | undefined;
-  /** Undefined unless a message diagram was requested. */
-  readonly #messageLog: MessageLog | undefined;
+  readonly #observations: Observations;
   /** Filled only if a schedule gives the steps. */
   readonly #sentAt = new Map<Message, number>();
   /** Whether timers keep to their deadlines during `any-order` too. */
@@ -104,26 +82,19 @@ class AnyOrderRun {
   #nextStepAt = 0;
   /** The time of the operator's next check. Infinity until `any-order` has ended. */
   #operatorAt = Number.POSITIVE_INFINITY;
-  /** The requests in flight, by client. */
-  readonly #requests = new Map<string, Request>();
+  readonly #requests: ClientRequests;
   /** The nodes that steps have selected for the next client requests. */
   readonly #turnsGiven: string[] = [];
   #turn: ClientTurn | undefined;
   #turnsTaken = 0;
   /** The number of idle clients of each node, by node index. */
   readonly #idleClients: number[];
-  #repliesHeard = 0;
-  #nextMsgId = 1;
+  #repliesDelivered = 0;
   #completions: Completion[] = [];
   /** The deadlines of each node's timers, by node index. */
   readonly #deadlines: readonly Map<string, number>[];
-  readonly #nodeChanges: NodeChange[] = [];
   /** An entry is undefined while its node is down. */
   readonly #descriptions: (Description | undefined)[] = [];
-  readonly #lastRole: string[] = [];
-  readonly #lastTerm: number[] = [];
-  readonly #lastPrimary: boolean[] = [];
-  readonly #brokenInvariants: BrokenInvariant[] = [];
 
   constructor(session: Session) {
     this.#session = session;
@@ -133,12 +104,10 @@ class AnyOrderRun {
     this.#timerRandom = randomStream(spec.seed, 'deadlines');
     const recorded = session.journal.steps === undefined ? undefined : new RecordedSteps();
     this.#recorded = recorded;
-    const { messagesFromMs, trace } = session.journal;
-    const log =
-      messagesFromMs === undefined
-        ? undefined
-        : new MessageLog([allClients, ...nodeIds], () => Math.floor(this.#now / 1000), messagesFromMs * 1000);
-    this.#messageLog = log;
+    this.#requests = new ClientRequests(session);
+    this.#observations = new Observations(session, () => this.#now);
+    const log = this.#observations.messageLog;
+    const { trace } = session.journal;
     this.#deadlines = nodeIds.map(() => new Map());
     const isScheduled = spec.schedule?.steps !== undefined;
     const asked = clientNodesOf(session.test);
@@ -174,12 +143,11 @@ class AnyOrderRun {
       onTimer: (index, timer) => {
         if (this.#isTimed || this.#steps === undefined) this.#setDeadline(index, timer);
       },
-      onStep: (index, description) => this.#noteStep(index, description),
-      onBroken: (name, node, reason) => {
-        const broken = brokenInvariant(nodeSystemOf(session.test), { name, time: this.#now, node, reason });
-        this.#brokenInvariants.push(broken);
-        session.journal.invariantBroken?.(broken);
+      onStep: (index, description) => {
+        this.#descriptions[index] = description;
+        this.#observations.noteRole(index, description);
       },
+      onBroken: (name, node, reason) => this.#observations.noteBrokenInvariant(name, node, reason),
     });
   }
 
@@ -191,10 +159,9 @@ class AnyOrderRun {
     }
     const duration = this.#now;
     const rest = this.#session.signal?.aborted ? {} : { rest: this.#awaitQuiescence() };
-    const marks = Object.fromEntries([...this.#cluster.marks].sort(([a], [b]) => (a < b ? -1 : 1)));
-    const messages = this.#messageLog === undefined ? {} : { messages: this.#messageLog };
-    const seen = { marks, nodeChanges: this.#nodeChanges, brokenInvariants: this.#brokenInvariants };
-    return { duration, ...messages, ...seen, ...rest };
+    const { nodeChanges, brokenInvariants, messageLog } = this.#observations;
+    const marks = sortedCounts(this.#cluster.marks);
+    return { duration, ...(messageLog && { messages: messageLog }), marks, nodeChanges, brokenInvariants, ...rest };
   }
 
   /** Runs until simulated time `ns` and then stops immediately. */
@@ -203,7 +170,8 @@ class AnyOrderRun {
     while (!this.#runBatch(decider, ns));
     const marks: Record<string, number> = {};
     for (const [name, count] of this.#cluster.marks) marks[name] = count;
-    return { duration: this.#now, marks, nodeChanges: this.#nodeChanges, brokenInvariants: this.#brokenInvariants };
+    const { nodeChanges, brokenInvariants } = this.#observations;
+    return { duration: this.#now, marks, nodeChanges, brokenInvariants };
   }
 
   /** Runs a batch of steps. Returns true if the run is done or has reached `until`. */
@@ -218,47 +186,37 @@ class AnyOrderRun {
     return decision.done || this.#now >= until;
   }
 
-  /** Checks for quiescence by running the nodes without clients until they converge and have no unfinished work. */
   #awaitQuiescence(): Quiescence {
-    const begunNs = this.#now;
-    for (let busy = this.#busy(); busy !== undefined; busy = this.#busy()) {
-      const afterNs = this.#now - begunNs;
-      if (afterNs >= quiescenceTimeoutNs)
-        return { reason: `${busy}, ${afterNs / 1e9} s after the last reply to a client` };
-      for (const until = this.#now + pollIntervalNs; this.#now < until; ) this.#stepInOrder(until);
-    }
-    const afterMs = (this.#now - begunNs) / 1e6;
-    for (const node of this.#cluster.nodes) node.timers.clear();
+    return awaitQuiescence({
+      nodes: () =>
+        this.#cluster.nodeIds.map((id, i) => ({ id, condition: 'running', description: this.#descriptions[i] })),
+      advance: () => {
+        const begunNs = this.#now;
+        while (this.#now < begunNs + pollIntervalNs) this.#stepInOrder(begunNs + pollIntervalNs);
+        return this.#now - begunNs;
+      },
+      drain: () => this.#drain(),
+    });
+  }
+
+  #drain(): boolean {
     const cluster = this.#cluster;
-    for (let words = 0, messages = 0; words < messageChainMax && messages < lastMessagesMax; words++) {
+    for (const node of cluster.nodes) node.timers.clear();
+    for (let links = 0, messages = 0; links < messageChainMax && messages < lastMessagesMax; links++) {
       while (cluster.syncAny());
       // Messages that are in flight together cannot have caused each other, so they count as one link in the chain.
       const together = cluster.network.length;
-      if (together === 0) return { afterMs };
+      if (together === 0) return true;
       for (let i = 0; i < together && messages < lastMessagesMax; i++, messages++) {
         this.#blameNode(() => cluster.deliver(0));
       }
     }
-    return {
-      reason: "the nodes reply to each other's messages indefinitely, although they have no work left",
-    };
-  }
-
-  /** Describes a node that lags or has unfinished work, or returns undefined if there is none. */
-  #busy(): string | undefined {
-    const goal = Math.max(0, ...this.#descriptions.map((description) => description?.progress ?? 0));
-    for (const [index, description] of this.#descriptions.entries()) {
-      const id = this.#session.test.nodeIds[index];
-      const { progress = goal, unfinished = 0 } = description ?? {};
-      if (progress < goal) return `${id} has applied ${progress} of ${goal} entries`;
-      if (unfinished > 0) return `${id} has ${plural(unfinished, 'unfinished task')}`;
-    }
-    return undefined;
+    return false;
   }
 
   #view(): ClusterView {
     const cluster = this.#cluster;
-    const termOf = (id: string): number => this.#lastTerm[cluster.nodeIds.indexOf(id)] ?? 0;
+    const termOf = (id: string): number => this.#observations.termOf(cluster.nodeIds.indexOf(id));
     return {
       nodeIds: cluster.nodeIds,
       stateOf: (id) => (cluster.node(id).state === undefined ? 'down' : 'running'),
@@ -302,20 +260,20 @@ class AnyOrderRun {
     const isTimerNext = timer !== undefined && timer.at <= next;
     const at = isTimerNext ? timer.at : next;
     if (at > until) {
-      this.#pass(until - this.#now);
+      this.#advanceTime(until - this.#now);
       return;
     }
-    this.#pass(Math.max(0, at - this.#now));
+    this.#advanceTime(Math.max(0, at - this.#now));
     if (isTimerNext) this.#blameNode(() => this.#cluster.fire(timer.node.id, timer.name));
     else {
       this.#nextStepAt = next + stepNs;
       this.#blameNode(() => steps.step());
     }
-    this.#listen();
+    this.#deliverReplies();
   }
 
   /** Postpones the next random step until the next timer is due, or by `idleNs` if none is set. */
-  #wait(): void {
+  #postponeStep(): void {
     const dueAt = this.#nextTimer()?.at ?? this.#now + idleNs;
     this.#nextStepAt = Math.max(this.#nextStepAt, Math.ceil(dueAt / stepNs) * stepNs);
   }
@@ -328,15 +286,15 @@ class AnyOrderRun {
       this.#blameNode(() => this.#cluster.fire(timer.node.id, timer.name));
     } else if (!this.#cluster.syncAny()) {
       if (this.#cluster.network.length > 0) {
-        this.#pass(messageNs);
+        this.#advanceTime(messageNs);
         this.#blameNode(() => this.#cluster.deliver(0));
       } else {
         const next = Math.min(until, timer?.at ?? Number.POSITIVE_INFINITY, this.#operatorAt);
         if (next === Number.POSITIVE_INFINITY) throw new Error('the simulation is stuck: no events are pending');
-        this.#pass(next - this.#now);
+        this.#advanceTime(next - this.#now);
       }
     }
-    this.#listen();
+    this.#deliverReplies();
   }
 
   /** Adds removed nodes back to the cluster, one at a time. */
@@ -350,7 +308,7 @@ class AnyOrderRun {
     }
   }
 
-  #pass(ns: number): void {
+  #advanceTime(ns: number): void {
     const before = Math.floor(this.#now / 1e6);
     this.#now += ns;
     const passedMs = Math.floor(this.#now / 1e6) - before;
@@ -403,34 +361,11 @@ class AnyOrderRun {
     trace.ended(this.#now, act.message, Number.POSITIVE_INFINITY, outcome);
   }
 
-  #noteStep(index: number, description: Description): void {
-    this.#descriptions[index] = description;
-    const { role, term, primary } = description;
-    if (this.#lastRole[index] === role && this.#lastTerm[index] === term && this.#lastPrimary[index] === primary)
-      return;
-    this.#lastRole[index] = role;
-    this.#lastTerm[index] = term;
-    this.#lastPrimary[index] = primary;
-    const node = this.#session.test.nodeIds[index] as string;
-    this.#noteChange({ time: this.#now, node, role, term, primary });
-  }
-
-  #noteChange(change: NodeChange): void {
-    this.#nodeChanges.push(change);
-    this.#session.journal.nodeChanged?.(change);
-  }
-
   #noteDeath(node: string): void {
     const index = this.#session.test.nodeIds.indexOf(node);
-    this.#lastRole[index] = 'down';
     this.#descriptions[index] = undefined;
-    const term = this.#lastTerm[index] ?? 0;
-    this.#noteChange({ time: this.#now, node, role: 'down', term, primary: false });
-    for (const [client, { op }] of this.#requests) {
-      if (op.node !== node) continue;
-      this.#requests.delete(client);
-      this.#complete(op, this.#session.test.service.isRead(op.f) ? 'fail' : 'info', 'connection-reset');
-    }
+    this.#observations.noteStop(index, 'down');
+    this.#completions.push(...this.#requests.reset(node));
   }
 
   // Clients and faults.
@@ -443,44 +378,26 @@ class AnyOrderRun {
     }
     const node = op.node as string;
     if (this.#cluster.node(node).state === undefined) {
-      this.#complete(op, 'fail', 'connection-refused');
+      this.#completions.push(connectionRefused(op));
       return;
     }
-    const client = `c${op.process + 1}`;
-    const msgId = this.#nextMsgId++;
-    this.#requests.set(client, { op, msgId });
-    const body = this.#session.test.service.request(op, msgId);
-    const log = this.#messageLog;
-    log?.arrived(log.sent(allClients, node, body.type, op));
-    this.#blameNode(() => this.#cluster.receive({ src: client, dest: node, body }));
-    this.#listen();
+    const { message } = this.#requests.open(op, op.process);
+    const log = this.#observations.messageLog;
+    log?.arrived(log.sent(allClients, node, message.body.type, op));
+    this.#blameNode(() => this.#cluster.receive(message));
+    this.#deliverReplies();
   }
 
-  #complete(op: Op, type: 'fail' | 'info', error: string): void {
-    this.#completions.push({ process: op.process, invocation: op.index, type, value: op.value, error });
-  }
-
-  #listen(): void {
+  #deliverReplies(): void {
     const { replies } = this.#cluster;
-    for (; this.#repliesHeard < replies.length; this.#repliesHeard++) {
-      const { src, dest, body } = replies[this.#repliesHeard] as Message;
-      const request = this.#requests.get(dest);
-      const isAwaited = body.in_reply_to === request?.msgId;
-      const log = this.#messageLog;
-      log?.arrived(log.sent(src, allClients, body.type, isAwaited ? request?.op : undefined));
-      if (request === undefined || !isAwaited) continue;
-      this.#requests.delete(dest);
-      const { op } = request;
-      this.#session.journal.trace?.answered?.(this.#now, op.index, body);
-      const { type, value = op.value, error } = this.#session.test.service.outcome(op, body);
+    for (; this.#repliesDelivered < replies.length; this.#repliesDelivered++) {
+      const { src, dest, body } = replies[this.#repliesDelivered] as Message;
+      const log = this.#observations.messageLog;
+      log?.arrived(log.sent(src, allClients, body.type, this.#requests.opAnsweredBy(dest, body)));
+      const completion = this.#requests.complete(dest, body, this.#now);
+      if (completion === undefined) continue;
       if (this.#steps instanceof RandomSteps) this.#steps.answered(src);
-      this.#completions.push({
-        process: op.process,
-        invocation: op.index,
-        type,
-        value: value as Value,
-        error: error as Value | undefined,
-      });
+      this.#completions.push(completion);
     }
   }
 
@@ -497,7 +414,7 @@ class AnyOrderRun {
         random: this.#stepRandom,
         clients,
         requestsPer1000: spec.rate,
-        wait: this.#isTimed ? () => this.#wait() : undefined,
+        wait: this.#isTimed ? () => this.#postponeStep() : undefined,
       });
     }
     const steps = texts.map((text) => readTimedStep(text, nodeIds)).sort((a, b) => a.at - b.at);
