@@ -1,6 +1,17 @@
 /** Generates fault schedules. */
+
 import fc from 'fast-check';
-import { type Fault, type FaultName, inverses, type Link } from '../harness/fault.ts';
+import {
+  type DisruptionName,
+  type Fault,
+  type FieldSyntax,
+  faultDescriptors,
+  faultsWhere,
+  faultWording,
+  inverses,
+  type Link,
+} from '../harness/fault.ts';
+import { inverseOn } from '../harness/generators/undo-all.ts';
 import { randomStream } from '../harness/random.ts';
 import { partition, shapesFor } from '../nemesis/partition.ts';
 import { boundedArray } from './lists.ts';
@@ -16,59 +27,15 @@ export interface ScheduledFault {
 
 /** The name of a fault that a generated schedule can start. Its inverse is scheduled automatically. */
 export type BeginningFault = Exclude<
-  FaultName,
-  | 'heal'
-  | 'release'
-  | 'restore-packets'
-  | 'start'
-  | 'resume'
-  | 'restore-speed'
-  | 'lose-response'
-  | 'reset-connection'
-  | 'kill-process'
-  | 'start-process'
-  | 'pause-process'
-  | 'resume-process'
-  | 'reset-clock'
-  | 'restore-disks'
-  | 'any-order'
-  | 'in-order'
-  | 'add'
-  | 'operate'
-  | 'end-operations'
-  // A schedule cannot know which versions are available to upgrade to.
-  | 'upgrade'
-  | 'finish-upgrade'
+  DisruptionName,
+  'lose-response' | 'reset-connection' | 'kill-process' | 'pause-process' | 'operate' | 'any-order' | 'upgrade'
 >;
 
 /** All faults that `faultSchedules` can start. */
-export const beginningFaults = [
-  'partition',
-  'delay',
-  'loss',
-  'duplicate',
-  'reorder',
-  'corrupt',
-  'rate',
-  'hold',
-  'kill',
-  'pause',
-  'slow',
-  'bump',
-  'drift',
-  'strobe',
-  'lose-unfsynced',
-  'torn-write',
-  'misdirect',
-  'eio',
-  'enospc',
-  'failed-fsync',
-  'ignored-fsync',
-  'slow-disk',
-  'truncate',
-  'bitflip',
-  'remove',
-] as const satisfies readonly BeginningFault[];
+export const beginningFaults: readonly BeginningFault[] = faultsWhere(({ serversOnly }) => !serversOnly).filter(
+  // A schedule cannot know which versions are available to upgrade to.
+  (f): f is BeginningFault => f !== 'any-order' && f !== 'upgrade',
+);
 
 /** Options for `faultSchedules`. */
 export interface FaultScheduleOptions {
@@ -119,71 +86,49 @@ export function faultSchedules(options: FaultScheduleOptions = {}): fc.Arbitrary
 /** A power of two from 1 to `2 ** log2Max`, with a uniformly distributed exponent. */
 const powerOfTwo = (log2Max: number): fc.Arbitrary<number> => fc.nat({ max: log2Max }).map((log2) => 2 ** log2);
 
+/** The values of numeric fields. Any other is a power of two up to 1,024. */
+const amounts: Readonly<Record<string, fc.Arbitrary<number>>> = {
+  percent: fc.integer({ min: 1, max: 100 }),
+  seed: fc.nat({ max: 0xffffffff }),
+  timeMs: powerOfTwo(12),
+  jitterMs: fc.nat({ max: 1000 }),
+  bitsPerSecond: powerOfTwo(30),
+  deltaMs: powerOfTwo(18),
+  durationMs: powerOfTwo(15),
+  dropBytes: powerOfTwo(16),
+  probability: powerOfTwo(20).map((parts) => 1 / parts),
+};
+
 function faultsOfKind(f: BeginningFault, nodes: readonly string[]): fc.Arbitrary<Fault> {
-  const some = fc.subarray([...nodes], { minLength: 1 });
-  const percent = fc.integer({ min: 1, max: 100 });
-  const seed = fc.nat({ max: 0xffffffff });
-  const signed = fc.tuple(powerOfTwo(18), fc.boolean()).map(([size, isBehind]) => (isBehind ? -size : size));
-  const perNode = (amount: fc.Arbitrary<number>): fc.Arbitrary<Record<string, number>> =>
-    some.chain((chosen) =>
-      fc.tuple(...chosen.map((node) => amount.map((by) => [node, by] as const))).map(Object.fromEntries),
+  if (f === 'partition') return partitions(nodes);
+  const fields = faultWording[f].syntax.map((part) => [part.field, valuesOf(part, nodes)] as const);
+  // A record uses up a random number, which would change the schedules of existing seeds.
+  if (fields.length === 1) return fields[0]![1].map((value) => ({ f, [fields[0]![0]]: value }) as Fault);
+  return fc.record(Object.fromEntries(fields)).map((values) => ({ f, ...values }) as Fault);
+}
+
+const partitions = (nodes: readonly string[]): fc.Arbitrary<Fault> =>
+  fc
+    .tuple(
+      fc.constantFrom(...shapesFor(nodes.length).filter((shape) => shape !== 'primaries')),
+      fc.constantFrom('both' as const, 'to' as const, 'from' as const),
+      fc.nat({ max: 0xffff }),
+    )
+    .map(([shape, direction, seed]) =>
+      partition(shape, direction, randomStream(seed, 'partition'), { nodeIds: nodes, primaries: () => [] }),
     );
-  const links: fc.Arbitrary<readonly Link[]> = fc.subarray(linksBetween(nodes), { minLength: 1 });
-  switch (f) {
-    case 'partition':
-      return fc
-        .tuple(
-          fc.constantFrom(...shapesFor(nodes.length).filter((shape) => shape !== 'primaries')),
-          fc.constantFrom('both' as const, 'to' as const, 'from' as const),
-          fc.nat({ max: 0xffff }),
-        )
-        .map(([shape, direction, seed]) =>
-          partition(shape, direction, randomStream(seed, 'partition'), { nodeIds: nodes, primaries: () => [] }),
-        );
-    case 'delay':
-      return fc
-        .record({ links, timeMs: powerOfTwo(12), jitterMs: fc.nat({ max: 1000 }) })
-        .map((how) => ({ f, ...how }));
-    case 'loss':
-    case 'duplicate':
-    case 'reorder':
-    case 'corrupt':
-      return fc.record({ links, percent }).map((how) => ({ f, ...how }));
-    case 'rate':
-      return fc.record({ links, bitsPerSecond: powerOfTwo(30) }).map((how) => ({ f, ...how }));
-    case 'hold':
-      return links.map((on) => ({ f, links: on }));
-    case 'kill':
-    case 'pause':
-    case 'lose-unfsynced':
-    case 'torn-write':
-    case 'misdirect':
-    case 'enospc':
-    case 'failed-fsync':
-    case 'ignored-fsync':
-      return some.map((chosen) => ({ f, nodes: chosen }));
-    case 'bump':
-      return perNode(signed).map((deltaMs) => ({ f, deltaMs }));
-    case 'drift':
-      return perNode(fc.integer({ min: -50_000, max: 50_000 })).map((partsPerMillion) => ({ f, partsPerMillion }));
-    case 'strobe':
-      return fc
-        .record({ nodes: some, deltaMs: powerOfTwo(18), periodMs: powerOfTwo(10), durationMs: powerOfTwo(15) })
-        .map((how) => ({ f, ...how }));
-    case 'truncate':
-      return fc.record({ nodes: some, dropBytes: powerOfTwo(16), seed }).map((how) => ({ f, ...how }));
-    case 'bitflip':
-      return fc
-        .record({ nodes: some, probability: powerOfTwo(20).map((parts) => 1 / parts), seed })
-        .map((how) => ({ f, ...how }));
-    case 'slow':
-    case 'eio':
-      return fc.record({ nodes: some, percent }).map((how) => ({ f, ...how }));
-    case 'slow-disk':
-      return fc.record({ nodes: some, factor: powerOfTwo(10) }).map((how) => ({ f, ...how }));
-    case 'remove':
-      return fc.constantFrom(...nodes).map((node) => ({ f, node }));
-  }
+
+function valuesOf(part: FieldSyntax, nodes: readonly string[]): fc.Arbitrary<unknown> {
+  const some = fc.subarray([...nodes], { minLength: 1 });
+  if (part.is === 'nodes') return some;
+  if (part.is === 'node') return fc.constantFrom(...nodes);
+  if (part.is === 'links') return fc.subarray(linksBetween(nodes), { minLength: 1 });
+  if (part.is !== 'amounts') return amounts[part.field] ?? powerOfTwo(10);
+  const signed = fc.tuple(powerOfTwo(18), fc.boolean()).map(([size, isBehind]) => (isBehind ? -size : size));
+  const amount = part.unit === 'ppm' ? fc.integer({ min: -50_000, max: 50_000 }) : signed;
+  return some.chain((chosen) =>
+    fc.tuple(...chosen.map((node) => amount.map((by) => [node, by] as const))).map(Object.fromEntries),
+  );
 }
 
 const linksBetween = (nodes: readonly string[]): Link[] =>
@@ -191,24 +136,8 @@ const linksBetween = (nodes: readonly string[]): Link[] =>
 
 /** Returns the fault's inverse, which may undo other active faults too. */
 function inverseOf(fault: Fault): Fault {
-  switch (fault.f) {
-    case 'kill':
-    case 'lose-unfsynced':
-    case 'torn-write':
-    case 'truncate':
-    case 'bitflip':
-      return { f: 'start', nodes: fault.nodes };
-    case 'pause':
-      return { f: 'resume', nodes: fault.nodes };
-    case 'remove':
-      return { f: 'add', node: fault.node };
-    case 'hold':
-      return { f: 'release' };
-    default: {
-      const [f] = Object.entries(inverses).find(([, undone]) => undone.includes(fault.f))!;
-      return { f } as Fault;
-    }
-  }
+  if (fault.f === 'remove') return { f: 'add', node: fault.node };
+  return inverseOn(faultDescriptors.get(fault.f)!.inverse, 'nodes' in fault ? fault.nodes : []);
 }
 
 /** Whether injecting `inverse` ends the active `fault`. */

@@ -14,7 +14,7 @@
  * In a paced run, pace.ts decides when faults begin and how long they last.
  */
 
-import type { Fault, FaultName } from '../harness/fault.ts';
+import { type Fault, faultDescriptors } from '../harness/fault.ts';
 import { once } from '../harness/generators/combinators.ts';
 import type { ClusterView, Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { injection } from '../harness/generators/undo-all.ts';
@@ -185,18 +185,7 @@ class Scheduled<State> implements Generator {
   }
 }
 
-/** The faults after which a node no longer counts as running. */
-const stopping: ReadonlySet<FaultName> = new Set<FaultName>([
-  'kill',
-  'pause',
-  'lose-unfsynced',
-  'torn-write',
-  'eio',
-  'enospc',
-  'failed-fsync',
-]);
-
 /** Whether a majority is still running after the fault. */
 function leavesMajority(fault: Fault, view: ClusterView): boolean {
-  return hasMajority(view, 'nodes' in fault && stopping.has(fault.f) ? fault.nodes : []);
+  return hasMajority(view, 'nodes' in fault && faultDescriptors.get(fault.f)?.stops ? fault.nodes : []);
 }

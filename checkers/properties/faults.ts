@@ -1,6 +1,7 @@
 import type { History } from '../../history/history.ts';
 import { formatValue, isPlainMap, type Value } from '../../history/value.ts';
 import type { Verdict } from '../checker.ts';
+import { inverseConditions } from './fault-conditions.ts';
 
 /** A requested nemesis and the `f` values of its ops. */
 export interface RequestedNemesis {
@@ -15,25 +16,8 @@ export interface FaultsVerdict extends Verdict {
   readonly faults: Readonly<Record<string, number>>;
 }
 
-/** The `f` values that end a fault. Any other `f` starts one. */
-const ends: ReadonlySet<string> = new Set([
-  'heal',
-  'release',
-  'restore-packets',
-  'start',
-  'resume',
-  'start-process',
-  'resume-process',
-  'restore-speed',
-  'reset-clock',
-  'restore-disks',
-  'add',
-  'finish-upgrade',
-  'end-operations',
-  'in-order',
-  // Only waits.
-  'settle',
-]);
+/** The `f` values that start no fault: the inverses, and `settle`, which only waits. */
+const ends: ReadonlySet<string> = new Set([...Object.keys(inverseConditions), 'settle']);
 
 /**
  * Counts the injected faults by `f`. A nemesis op has an invocation line and a completion line. It counts on

@@ -5,8 +5,17 @@
  * Because a nemesis op takes effect at an unknown point, a fault counts from its invocation and a repair from its
  * completion. Clock faults do not affect connectivity.
  */
+
 import type { History } from '../../history/history.ts';
 import { fieldOf, type Value } from '../../history/value.ts';
+import {
+  type Condition,
+  clusterConditions,
+  faultConditions,
+  impairments,
+  inverseConditions,
+  linkConditions,
+} from './fault-conditions.ts';
 
 /** A connected component of the cluster. */
 export interface Group {
@@ -39,7 +48,7 @@ export function connectivityOf(history: History, nodeIds: readonly string[]): re
     const isDone = asked !== undefined && history.f(asked) === f;
     const value = history.value(isDone ? asked! : line);
     asked = isDone ? undefined : line;
-    const changes = isDone ? history.error(line) === undefined && cluster.end(f) : cluster.begin(f);
+    const changes = isDone ? history.error(line) === undefined && changesOnCompletion(f) : changesOnInvocation(f);
     if (!changes) continue;
     cluster.change(f, value);
     stretches.push({ from: line, groups: cluster.groups() });
@@ -54,154 +63,55 @@ export const isMajority = (group: Group | undefined, nodes: number): group is Gr
 export const majorityIn = ({ groups }: ConnectivityInterval): Group | undefined =>
   groups.find((group) => isMajority(group, groups.length));
 
-/** Nemesis ops that end a fault. */
-const endings: ReadonlySet<string> = new Set([
-  'heal',
-  'release',
-  'restore-packets',
-  'start',
-  'resume',
-  'start-process',
-  'resume-process',
-  'restore-speed',
-  'restore-disks',
-  'add',
-  'end-operations',
-  'in-order',
-]);
-/** Ops that restart nodes between their invocation and completion. */
-const restarting: ReadonlySet<string> = new Set(['upgrade', 'finish-upgrade']);
-const harmless: ReadonlySet<string> = new Set(['bump', 'drift', 'strobe', 'reset-clock', 'settle']);
+const caused: ReadonlyMap<string, Condition> = new Map(Object.entries(faultConditions));
+const ended: ReadonlyMap<string, readonly Condition[]> = new Map(Object.entries(inverseConditions));
+
+const concerns = (f: string, condition: Condition): boolean =>
+  caused.get(f) === condition || ended.get(f)?.includes(condition) === true;
+
+/** An upgrade restarts nodes between its invocation and its completion, so both lines are changes. */
+const changesOnInvocation = (f: string): boolean =>
+  concerns(f, 'restarting') || !(ended.has(f) || concerns(f, 'skewed') || f === 'settle');
+const changesOnCompletion = (f: string): boolean =>
+  concerns(f, 'restarting') || (ended.has(f) && !concerns(f, 'skewed'));
 
 class Cluster {
   readonly #indexOf: ReadonlyMap<string, number>;
   readonly #size: number;
-  readonly #down = new Set<number>();
-  readonly #paused = new Set<number>();
-  /** Whether a node was removed, after which the history does not show the exact membership. */
-  #hasRemoved = false;
-  /** Blocked links, each encoded as from × size + to. */
-  readonly #cut = new Set<number>();
-  readonly #held = new Set<number>();
-  readonly #disturbed = new Set<number>();
-  /** Nodes with temporary disk faults, and nodes with permanent data damage. */
-  readonly #faultyDisks = new Set<number>();
-  readonly #damaged = new Set<number>();
-  #isOrdered = true;
-  #isRestarting = false;
-  readonly #slow = new Set<number>();
-  /** Nodes that run without one of their processes. */
-  readonly #lacking = new Set<number>();
-  /** Whether one of the system's own operations is running, which may block any node. */
-  #isOperating = false;
+  /** The nodes or links in each condition. A link is encoded as from × size + to. */
+  readonly #affected = new Map<Condition, Set<number>>();
 
   constructor(nodeIds: readonly string[]) {
     this.#size = nodeIds.length;
     this.#indexOf = new Map(nodeIds.map((id, index) => [id, index]));
   }
 
-  begin(f: string): boolean {
-    return !endings.has(f) && !harmless.has(f);
-  }
-
-  end(f: string): boolean {
-    return endings.has(f) || restarting.has(f);
-  }
-
   change(f: string, value: Value): void {
     const nodes = this.#nodes(value);
-    switch (f) {
-      case 'partition':
-        this.#cut.clear();
-        add(this.#cut, this.#links(value, 'cut'));
-        break;
-      case 'heal':
-        this.#cut.clear();
-        break;
-      case 'hold':
-        add(this.#held, this.#links(value, 'links'));
-        break;
-      case 'release':
-        this.#held.clear();
-        break;
-      case 'restore-packets':
-        this.#held.clear();
-        this.#disturbed.clear();
-        break;
-      case 'kill':
-      case 'lose-unfsynced':
-      case 'torn-write':
-        add(this.#down, nodes);
-        break;
-      case 'start':
-        // Starting a paused node that is still alive has no effect.
-        for (const node of nodes) if (this.#down.delete(node)) this.#paused.delete(node);
-        break;
-      case 'pause':
-        add(this.#paused, nodes);
-        break;
-      case 'resume':
-        for (const node of nodes) this.#paused.delete(node);
-        break;
-      case 'kill-process':
-      case 'pause-process':
-        add(this.#lacking, nodes);
-        break;
-      case 'start-process':
-      case 'resume-process':
-        this.#lacking.clear();
-        break;
-      case 'remove':
-        this.#hasRemoved = true;
-        break;
-      case 'add':
-        // An `add` that names no node restores all of them.
-        if (fieldOf(value, 'node') === undefined) this.#hasRemoved = false;
-        break;
-      case 'upgrade':
-      case 'finish-upgrade':
-        this.#isRestarting = !this.#isRestarting;
-        break;
-      case 'operate':
-      case 'end-operations':
-        this.#isOperating = f === 'operate';
-        break;
-      case 'slow':
-        add(this.#slow, nodes);
-        break;
-      case 'restore-speed':
-        this.#slow.clear();
-        break;
-      case 'restore-disks':
-        this.#faultyDisks.clear();
-        break;
-      case 'any-order':
-        this.#isOrdered = false;
-        break;
-      case 'in-order':
-        this.#isOrdered = true;
-        break;
-      case 'truncate':
-      case 'bitflip':
-      case 'misdirect':
-      case 'ignored-fsync':
-        add(this.#damaged, nodes);
-        break;
-      case 'delay':
-      case 'loss':
-      case 'duplicate':
-      case 'reorder':
-      case 'corrupt':
-      case 'rate':
-      case 'lose-response':
-      case 'reset-connection':
-        add(this.#disturbed, this.#links(value, 'links'));
-        break;
-      default:
-        // Disk faults and unknown faults may do anything to the nodes they name, or to all nodes if they name none.
-        if (nodes.length > 0) add(this.#faultyDisks, nodes);
-        else add(this.#damaged, [...this.#indexOf.values()]);
+    if (concerns(f, 'restarting')) {
+      if (!this.#affected.delete('restarting')) this.#add('restarting', this.#indexOf.values());
+    } else if (f === 'start') {
+      // Starting a paused node that is still alive has no effect.
+      for (const node of nodes)
+        if (this.#affected.get('down')?.delete(node)) this.#affected.get('paused')?.delete(node);
+    } else if (f === 'resume') {
+      for (const node of nodes) this.#affected.get('paused')?.delete(node);
+    } else if (!ended.has(f)) {
+      this.#begin(caused.get(f), value, nodes);
+    } else if (f !== 'add' || fieldOf(value, 'node') === undefined) {
+      // Only an `add` that names no node restores all of them.
+      for (const condition of ended.get(f) ?? []) this.#affected.delete(condition);
     }
+  }
+
+  #begin(condition: Condition | undefined, value: Value, nodes: readonly number[]): void {
+    if (condition === undefined) {
+      // An unknown fault may do anything to the nodes that it names, or to all nodes if it names none.
+      if (nodes.length > 0) this.#add('faulty-disk', nodes);
+      else this.#add('damaged', this.#indexOf.values());
+    } else if (condition === 'cut') this.#affected.set('cut', new Set(this.#links(value, 'cut')));
+    else if (linkConditions.some((each) => each === condition)) this.#add(condition, this.#links(value, 'links'));
+    else this.#add(condition, clusterConditions.some((each) => each === condition) ? this.#indexOf.values() : nodes);
   }
 
   groups(): readonly (Group | undefined)[] {
@@ -218,13 +128,7 @@ class Cluster {
         members,
         isWhole: pairs.every(([one, other]) => this.#areConnected(one, other)),
         isSound:
-          this.#isOrdered &&
-          !this.#hasRemoved &&
-          !this.#isRestarting &&
-          !this.#isOperating &&
-          members.every(
-            (node) => ![this.#faultyDisks, this.#damaged, this.#slow, this.#lacking].some((some) => some.has(node)),
-          ) &&
+          members.every((node) => ![...impairments, ...clusterConditions].some((each) => this.#is(each, node))) &&
           pairs.every(([one, other]) => !this.#isDisturbed(one, other) && !this.#isDisturbed(other, one)),
       };
       for (const member of members) groups[member] = group;
@@ -232,18 +136,26 @@ class Cluster {
     return groups;
   }
 
+  #add(condition: Condition, more: Iterable<number>): void {
+    this.#affected.set(condition, new Set([...(this.#affected.get(condition) ?? []), ...more]));
+  }
+
+  #is(condition: Condition, nodeOrLink: number): boolean {
+    return this.#affected.get(condition)?.has(nodeOrLink) === true;
+  }
+
   #isRunning(node: number): boolean {
-    return !this.#down.has(node) && !this.#paused.has(node);
+    return !this.#is('down', node) && !this.#is('paused', node);
   }
 
   #areConnected(one: number, other: number): boolean {
-    const isCut = this.#cut.has(one * this.#size + other) || this.#cut.has(other * this.#size + one);
+    const isCut = this.#is('cut', one * this.#size + other) || this.#is('cut', other * this.#size + one);
     return !isCut && this.#isRunning(one) && this.#isRunning(other);
   }
 
   #isDisturbed(from: number, to: number): boolean {
     const link = from * this.#size + to;
-    return this.#disturbed.has(link) || this.#held.has(link);
+    return this.#is('disturbed', link) || this.#is('held', link);
   }
 
   #nodes(value: Value): readonly number[] {
@@ -256,10 +168,6 @@ class Cluster {
       return from === undefined || to === undefined ? [] : [from * this.#size + to];
     });
   }
-}
-
-function add(set: Set<number>, more: readonly number[]): void {
-  for (const each of more) set.add(each);
 }
 
 function listIn(value: Value, field: string): readonly Value[] {

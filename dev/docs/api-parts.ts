@@ -10,9 +10,9 @@ const topics: Readonly<Record<string, RegExp>> = {
   arbitraries: /^arbitraries/,
   checking: /^(checkers|history-check|engine\/check)/,
   histories: /^history/,
-  'state-machines': /^node-contract|run-node/,
+  'state-machines': /^node-contract(?!\/fault)|run-node/,
   defining:
-    /^(harness\/(systems|fault|resolved-test|test-parts|generators|random)|engine\/config|nemesis|workloads|runtime|targets)/,
+    /^(node-contract|harness\/(systems|fault|resolved-test|test-parts|generators|random)|engine\/config|nemesis|workloads|runtime|targets)/,
   running: /^/,
 };
 

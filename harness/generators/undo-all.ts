@@ -1,6 +1,5 @@
 /** Generators that undo faults on all nodes. */
-import type { Value } from '../../history/value.ts';
-import { type Fault, type FaultName, inverses } from '../fault.ts';
+import { type Fault, type FaultName, faultWording, inverses } from '../fault.ts';
 import { once, sequence } from './combinators.ts';
 import type { Generator, OpDraft } from './generator.ts';
 
@@ -8,13 +7,17 @@ import type { Generator, OpDraft } from './generator.ts';
 export const inversesOf = (begun: readonly FaultName[]): readonly FaultName[] =>
   (Object.keys(inverses) as FaultName[]).filter((inverse) => inverses[inverse]?.some((f) => begun.includes(f)));
 
+/** Returns an inverse that applies to these nodes, or to all nodes if it cannot name any. */
+export const inverseOn = (f: FaultName, nodes: readonly string[]): Fault =>
+  (faultWording[f].syntax.some(({ is }) => is === 'nodes') ? { f, nodes } : { f }) as Fault;
+
 /** Injects each of these inverses once, on all nodes. */
 export const undoAll = (undone: readonly FaultName[], nodes: readonly string[]): Generator =>
-  sequence(...undone.map((f) => once(injection((f === 'start' || f === 'resume' ? { f, nodes } : { f }) as Fault))));
+  sequence(...undone.map((f) => once(injection(inverseOn(f, nodes)))));
 
 /** Returns the nemesis op that injects a fault. */
 export const injection = (fault: Fault): OpDraft => ({
   process: 'nemesis',
   f: fault.f,
-  value: fault as unknown as Value,
+  value: fault,
 });

@@ -1,6 +1,6 @@
 /**
  * Parses and formats the faults of a schedule, such as `at 10 s isolate the leader` and `at 12.5 s kill n3`. Both
- * directions use the table `grammar`, so every fault round-trips.
+ * directions use the syntax in the fault's descriptor, so every fault round-trips.
  *
  * You can write `leader`, `primaries`, or `all` in place of a node name. It is resolved when the fault fires. The name
  * of a role stands for all of its nodes, and `service=leader` names a role even if a selector has the same name.
@@ -10,7 +10,7 @@
 
 import { nsPerS } from '../../history/time-units.ts';
 import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
-import type { Fault, FaultName, Link } from '../fault.ts';
+import { type Fault, type FaultName, type FieldSyntax, faultWording, type Link, type Unit } from '../fault.ts';
 import type { ClusterView } from '../generators/generator.ts';
 import { bareName, explicitRole, namedNodesOf, type RoleNodes } from '../systems/roles.ts';
 
@@ -41,85 +41,16 @@ export const nodeSelectors = ['leader', 'primaries', 'all', 'triggered'] as cons
 /** The latest time in a schedule, in seconds. It equals the largest time limit. */
 const secondsMax = 86_400;
 
-// The syntax of one field of a fault.
-
-type Part =
-  | {
-      readonly is: 'nodes' | 'links' | 'cut' | 'node' | 'node?' | 'name' | 'version' | 'version?';
-      readonly field: string;
-    }
-  /** A number followed by `unit`, and preceded by the keyword `word` if there is one. */
-  | { readonly is: 'amount'; readonly field: string; readonly unit: Unit; readonly word?: string; readonly usual?: 0 }
-  /** A number for each node: `n1 +300 ms n2 -5 s`. */
-  | { readonly is: 'amounts'; readonly field: string; readonly unit: Unit };
-
-type Unit = 'ms' | '%' | 'bit/s' | 'ppm' | 'bytes' | 'times' | '';
-
 /** Returns the accepted units with their scale factors. */
 const unitsOf = (unit: Unit): Readonly<Record<string, number>> =>
   unit === 'ms' ? { ms: 1, s: 1000, min: 60_000 } : { [unit]: 1 };
 
-const nodes = { is: 'nodes', field: 'nodes' } as const;
-/** The process name, as in `kill-process redis n1`. */
-const process = { is: 'name', field: 'process' } as const;
-const links = { is: 'links', field: 'links' } as const;
-const percent = { is: 'amount', field: 'percent', unit: '%' } as const;
-const seed = { is: 'amount', field: 'seed', unit: '', word: 'seed' } as const;
-const amount = (field: string, unit: Unit, word?: string): Part =>
-  word === undefined ? { is: 'amount', field, unit } : { is: 'amount', field, unit, word };
-
-/** The fields that follow each fault's name. `partition` is written as `cut` or `isolate` instead. */
-const grammar: Readonly<Record<FaultName, readonly Part[]>> = {
-  partition: [{ is: 'cut', field: 'cut' }],
-  heal: [],
-  delay: [links, amount('timeMs', 'ms', 'by'), { ...amount('jitterMs', 'ms', 'jitter'), usual: 0 } as Part],
-  loss: [links, percent],
-  duplicate: [links, percent],
-  reorder: [links, percent],
-  corrupt: [links, percent],
-  rate: [links, amount('bitsPerSecond', 'bit/s')],
-  hold: [links],
-  'lose-response': [links, percent, { ...amount('silenceMs', 'ms', 'silence'), usual: 0 } as Part],
-  'reset-connection': [links, percent],
-  release: [],
-  'restore-packets': [],
-  kill: [nodes],
-  start: [nodes],
-  pause: [nodes],
-  resume: [nodes],
-  'kill-process': [process, nodes],
-  'start-process': [],
-  'pause-process': [process, nodes],
-  'resume-process': [],
-  slow: [nodes, percent],
-  'restore-speed': [],
-  bump: [{ is: 'amounts', field: 'deltaMs', unit: 'ms' }],
-  drift: [{ is: 'amounts', field: 'partsPerMillion', unit: 'ppm' }],
-  strobe: [nodes, amount('deltaMs', 'ms', 'by'), amount('periodMs', 'ms', 'every'), amount('durationMs', 'ms', 'for')],
-  'reset-clock': [],
-  'lose-unfsynced': [nodes],
-  'torn-write': [nodes],
-  misdirect: [nodes],
-  eio: [nodes, percent],
-  enospc: [nodes],
-  'failed-fsync': [nodes],
-  'ignored-fsync': [nodes],
-  'slow-disk': [nodes, amount('factor', 'times')],
-  'restore-disks': [],
-  'any-order': [],
-  'in-order': [],
-  truncate: [nodes, amount('dropBytes', 'bytes'), seed],
-  bitflip: [nodes, amount('probability', '', 'probability'), seed],
-  add: [{ is: 'node?', field: 'node' }],
-  remove: [{ is: 'node', field: 'node' }],
-  upgrade: [nodes, { is: 'version', field: 'to' }],
-  'finish-upgrade': [{ is: 'version?', field: 'to' }],
-  operate: [{ is: 'name', field: 'operation' }, nodes, { ...amount('everyMs', 'ms', 'every'), usual: 0 } as Part],
-  'end-operations': [],
-};
-
-/** The words that can begin a fault. */
-const verbs: readonly string[] = ['isolate', 'cut', ...Object.keys(grammar).filter((name) => name !== 'partition')];
+/** The words that can begin a fault. `partition` is written as `cut` or `isolate`. */
+const verbs: readonly string[] = [
+  'isolate',
+  'cut',
+  ...Object.keys(faultWording).filter((name) => name !== 'partition'),
+];
 
 // Parsing.
 
@@ -232,13 +163,13 @@ function readFault(words: Words, names: Names): Fault {
   if (verb.text === 'cut') return partitionOf(readCut(words, names), names.nodeIds);
   if (!verbs.includes(verb.text)) throw new ScheduleSyntaxError(verb.offset, unknownName('fault', verb.text, verbs));
   const f = verb.text as FaultName;
-  const fields = grammar[f]
+  const fields = faultWording[f].syntax
     .map((part) => [part.field, readPart(part, words, names)] as const)
     .filter(([, value]) => value !== undefined);
   return { f, ...Object.fromEntries(fields) } as Fault;
 }
 
-function readPart(part: Part, words: Words, names: Names): unknown {
+function readPart(part: FieldSyntax, words: Words, names: Names): unknown {
   switch (part.is) {
     case 'nodes':
       return readNodes(words, names);
@@ -253,14 +184,13 @@ function readPart(part: Part, words: Words, names: Names): unknown {
     case 'node?':
       return words.peek() === undefined ? undefined : readNode(words.take('a node'), names);
     case 'links':
-    case 'cut':
       return readLinks(words, names);
     case 'amounts':
       return readAmounts(words, part.unit, names);
     case 'amount': {
-      const { word, unit, usual } = part;
+      const { word, unit, fallback } = part;
       if (word !== undefined && !words.skip(word)) {
-        if (usual !== undefined) return usual;
+        if (fallback !== undefined) return fallback;
         const { text, offset } = words.take(`"${word}" and a number`);
         throw new ScheduleSyntaxError(offset, `expected "${word}" and a number, got "${text}"`);
       }
@@ -452,11 +382,14 @@ export const secondsOf = (ns: number): string => (ns / nsPerS).toFixed(9).replac
 
 export function writeFault(fault: Fault, nodeIds: readonly string[]): string {
   if (fault.f === 'partition') return writePartition(fault.cut, nodeIds);
-  const fields = fault as unknown as Readonly<Record<string, unknown>>;
-  return [fault.f, ...grammar[fault.f].flatMap((part) => writePart(part, fields[part.field], nodeIds))].join(' ');
+  const fields: Readonly<Record<string, unknown>> = fault;
+  return [
+    fault.f,
+    ...faultWording[fault.f].syntax.flatMap((part) => writePart(part, fields[part.field], nodeIds)),
+  ].join(' ');
 }
 
-function writePart(part: Part, value: unknown, nodeIds: readonly string[]): readonly string[] {
+function writePart(part: FieldSyntax, value: unknown, nodeIds: readonly string[]): readonly string[] {
   switch (part.is) {
     case 'nodes':
       return value as readonly string[];
@@ -469,14 +402,13 @@ function writePart(part: Part, value: unknown, nodeIds: readonly string[]): read
     case 'node?':
       return value === undefined ? [] : [value as string];
     case 'links':
-    case 'cut':
       return writeLinks(value as readonly Link[], nodeIds);
     case 'amounts':
       return Object.entries(value as Record<string, number>).map(
         ([node, by]) => `${node} ${by < 0 ? '' : '+'}${decimal(by)} ${part.unit}`,
       );
     case 'amount': {
-      if (value === part.usual) return [];
+      if (value === part.fallback) return [];
       return [part.word ?? '', decimal(value as number), part.unit].filter((word) => word !== '');
     }
   }
@@ -484,8 +416,8 @@ function writePart(part: Part, value: unknown, nodeIds: readonly string[]): read
 
 /** Formats a number without an exponent, with enough digits to round-trip. */
 function decimal(value: number): string {
-  const usual = String(value);
-  if (!usual.includes('e')) return usual;
+  const shortest = String(value);
+  if (!shortest.includes('e')) return shortest;
   for (let digits = 0; digits <= 100; digits++) {
     const text = value.toFixed(digits);
     if (Number(text) === value) return text;
@@ -532,7 +464,7 @@ type View = Pick<ClusterView, 'nodeIds' | 'primaries' | 'atMoment'>;
 export function resolveSelectors(fault: Fault, view: View): Fault | undefined {
   const fields = Object.entries(fault).map(([field, value]) => [field, resolveValue(value, view)] as const);
   const isMissed = fields.some(([, value]) => typeof value === 'object' && Object.keys(value).length === 0);
-  return isMissed ? undefined : (Object.fromEntries(fields) as unknown as Fault);
+  return isMissed ? undefined : { ...fault, ...Object.fromEntries(fields) };
 }
 
 function resolveValue(value: Fault[keyof Fault] | object, view: View): string | number | object {

@@ -9,7 +9,7 @@
 import { displayTime } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Guarantee } from '../../node-contract/system.ts';
-import { durabilityFaults } from '../fault.ts';
+import { durabilityFaults, faultsWhere } from '../fault.ts';
 import type { BrokenInvariant, TermPoll } from '../ports.ts';
 import { isKnownLimitation } from './guarantees.ts';
 
@@ -21,8 +21,8 @@ const rules = {
 
 export const termInvariants: readonly string[] = Object.keys(rules);
 
-const diskErrors = ['eio', 'enospc', 'failed-fsync'];
-const powerFailures = ['lose-unfsynced', 'torn-write'];
+const diskErrors = faultsWhere(({ family, loses }) => family === 'disk' && loses === 'unsynced');
+const powerFailures = faultsWhere(({ family, loses }) => family === 'crash' && loses === 'unsynced');
 
 /** A fault after which a node may have forgotten its term and its vote. */
 interface Loss {

@@ -6,6 +6,7 @@ import type { AvailabilityVerdict } from '../../checkers/properties/availability
 import type { Outage } from '../../checkers/properties/outages.ts';
 import type { SetFullVerdict } from '../../checkers/properties/set-full.ts';
 import type { Evidence, TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
+import { faultDescriptors } from '../../harness/fault.ts';
 import type { Results } from '../../harness/results.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { displayCount, displayList, displayMs, displayText, displayValue, plural } from '../../history/display.ts';
@@ -170,18 +171,9 @@ export function describeCounts({ invoke, ok, fail, info, refused = 0 }: Results[
   return `${displayCount(invoke)}: ${parts.join(', ')}`;
 }
 
-const faultNouns: Readonly<Record<string, string>> = {
-  'lose-unfsynced': 'power failure',
-  'torn-write': 'torn write',
-  'lose-response': 'lost-response fault',
-  'reset-connection': 'reset fault',
-  operate: 'operation fault',
-  'any-order': 'any-order period',
-};
-
 /** Returns a phrase such as `6 partitions` for each kind of fault that was injected. */
 export const faultCounts = (faults: Results['faults']): readonly string[] =>
-  Object.entries(faults).flatMap(([f, count]) => (count > 0 ? plural(count, faultNouns[f] ?? f) : []));
+  Object.entries(faults).flatMap(([f, count]) => (count > 0 ? plural(count, faultDescriptors.get(f)?.noun ?? f) : []));
 
 /** Formats fault counts, as in `6 partitions and 2 kills` or `no faults`. */
 export function describeFaults(faults: Results['faults']): string {

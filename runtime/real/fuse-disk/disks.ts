@@ -6,7 +6,7 @@
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type { FaultName } from '../../../harness/fault.ts';
+import { type FaultName, faultsWhere } from '../../../harness/fault.ts';
 import { type DiskModel, diskModelOf } from '../../../harness/options/spec-options.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import { SpecError } from '../../../harness/spec.ts';
@@ -45,14 +45,9 @@ export interface NodeDisk {
 
 /** The faults that need the FUSE disk when they are injected into a third-party system. */
 export const diskFaults: ReadonlySet<FaultName> = new Set<FaultName>([
-  'lose-unfsynced',
-  'torn-write',
-  'eio',
-  'enospc',
-  'failed-fsync',
-  'slow-disk',
-  'misdirect',
-  'ignored-fsync',
+  ...faultsWhere(
+    ({ inverse, family, loses }) => inverse === 'restore-disks' || (family === 'crash' && loses === 'unsynced'),
+  ),
   'restore-disks',
 ]);
 

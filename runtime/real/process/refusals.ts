@@ -1,14 +1,17 @@
 /** The faults that the process runtime cannot inject. */
-import type { Fault } from '../../../harness/fault.ts';
+
+import { faultsWhere } from '../../../harness/fault.ts';
 import { connectionRefusals } from '../../connection-faults.ts';
 import { singleProcessRefusals } from '../../one-process.ts';
+import { type Refusals, refusing } from '../../refusals.ts';
 import { operationRefusals } from '../../undeclared-faults.ts';
+import { diskFaults } from '../fuse-disk/disks.ts';
 
 const realDiskReason = 'a real disk does not ignore syncs; use the simulator';
 const realTimeReason = 'processes run in real time and cannot be stepped in any order; use the simulator';
 
 /** The faults that cannot be injected into processes, each with the reason. */
-export const refusals: Readonly<Partial<Record<Fault['f'], string>>> = {
+export const refusals: Refusals = {
   'ignored-fsync': realDiskReason,
   'any-order': realTimeReason,
   'in-order': realTimeReason,
@@ -23,15 +26,13 @@ const programDiskReason =
   "a program writes directly to this machine's disk; disk faults need a state machine, or --runtime sim for JavaScript and Go";
 
 /** The additional faults that cannot be injected into a user's program. */
-export const programRefusals: typeof refusals = {
-  bump: programClockReason,
-  drift: programClockReason,
-  strobe: programClockReason,
-  eio: programDiskReason,
-  enospc: programDiskReason,
-  'failed-fsync': programDiskReason,
-  'slow-disk': programDiskReason,
-  misdirect: programDiskReason,
-  'torn-write': programDiskReason,
-  'lose-unfsynced': programDiskReason,
+export const programRefusals: Refusals = {
+  ...refusing(
+    faultsWhere(({ family }) => family === 'clock'),
+    programClockReason,
+  ),
+  ...refusing(
+    [...diskFaults].filter((f) => f !== 'restore-disks' && !(f in refusals)),
+    programDiskReason,
+  ),
 };

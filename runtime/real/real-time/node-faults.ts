@@ -3,8 +3,9 @@ import { setTimeout as wait } from 'node:timers/promises';
 import {
   type DamagedFile,
   type Fault,
+  type FaultName,
   type FileDamage,
-  isFileDamage,
+  faultsWhere,
   type StrobeFault,
 } from '../../../harness/fault.ts';
 import { damageRecord } from '../../file-damage.ts';
@@ -17,13 +18,17 @@ export const triggerRefusal = 'real nodes keep running while a fault is being in
 /** How long to wait for a node's next write to be torn. After that the node is killed. */
 const tearingMs = 200;
 
+/** The faults that make a node's reads or writes fail. Ignored syncs fail nothing. */
+const crashing: ReadonlySet<FaultName> = new Set<FaultName>([
+  ...faultsWhere(({ family, loses }) => family === 'disk' && loses !== undefined).filter((f) => f !== 'ignored-fsync'),
+  'torn-write',
+]);
+
 /**
  * Returns the nodes that are allowed to crash after this fault, because it damages their files or fails their disks.
  */
 export const nodesAllowedToCrash = (fault: Fault): readonly string[] =>
-  isFileDamage(fault) || ['torn-write', 'eio', 'enospc', 'failed-fsync', 'misdirect'].includes(fault.f)
-    ? (fault as FileDamage).nodes
-    : [];
+  'nodes' in fault && crashing.has(fault.f) ? fault.nodes : [];
 
 /** The fault operations of a node. Those that return a boolean return false if they had no effect. */
 interface FaultyNode {

@@ -1,0 +1,436 @@
+/**
+ * The faults that a node must expect, as data. Each kind has a member of `Fault` and a descriptor. Schedule files,
+ * guarantees, reports, and the manual derive their lists from the descriptors.
+ */
+
+/** The one-way link that carries messages from `from` to `to`. The opposite direction is a separate link. */
+export type Link = {
+  /** The sending node. */
+  readonly from: string;
+  /** The receiving node. */
+  readonly to: string;
+};
+
+/** The traffic that a network fault affects: messages to the chosen nodes, from them, or both. */
+export type Direction = 'to' | 'from' | 'both';
+
+export const partitionShapes = [
+  'one',
+  'halves',
+  'majority',
+  'minority-third',
+  'majorities-ring',
+  'bridge',
+  'primaries',
+] as const;
+export type PartitionShape = (typeof partitionShapes)[number];
+
+/**
+ * A fault to inject, or the inverse that undoes one. The field `f` gives its kind.
+ *
+ * A fault names its nodes explicitly, so a nemesis must resolve selectors such as `primaries` first. Every fault has an
+ * inverse, except damage to files, which is permanent. Network faults affect only links between nodes, never those of
+ * clients. `aim` is a label for reports: the roles that the user named, such as `app:db`.
+ */
+export type Fault =
+  /** Drops all messages on the links in `cut`. */
+  | {
+      readonly f: 'partition';
+      /**
+       * A label for reports. `swizzle` isolates and reconnects nodes one by one, and `links` is any other set of links.
+       */
+      readonly shape: PartitionShape | 'swizzle' | 'links';
+      /** Reports show it instead of the shape. */
+      readonly aim?: string;
+      /** Whether messages to the isolated nodes are blocked, from them, or both. */
+      readonly direction: Direction;
+      /** The blocked links. */
+      readonly cut: readonly Link[];
+    }
+  /** Undoes every partition. */
+  | { readonly f: 'heal' }
+  /** Delays messages by `timeMs`, with a random variation of up to `jitterMs`. */
+  | {
+      readonly f: 'delay';
+      readonly links: readonly Link[];
+      readonly timeMs: number;
+      readonly jitterMs: number;
+      readonly aim?: string;
+    }
+  /** Drops `percent` (0 to 100) of the messages. */
+  | { readonly f: 'loss'; readonly links: readonly Link[]; readonly percent: number }
+  /** Delivers `percent` of the messages twice. */
+  | { readonly f: 'duplicate'; readonly links: readonly Link[]; readonly percent: number }
+  /** Holds back `percent` of the messages, so that later ones overtake them. */
+  | { readonly f: 'reorder'; readonly links: readonly Link[]; readonly percent: number }
+  /** Corrupts `percent` of the messages. Their checksums fail, so the receiver drops them. */
+  | { readonly f: 'corrupt'; readonly links: readonly Link[]; readonly percent: number }
+  /** Limits the bandwidth of the links. */
+  | { readonly f: 'rate'; readonly links: readonly Link[]; readonly bitsPerSecond: number }
+  /** Holds all messages, without losing any, until `release`. */
+  | { readonly f: 'hold'; readonly links: readonly Link[] }
+  /** Undoes `hold` and delivers the held messages. */
+  | { readonly f: 'release' }
+  /**
+   * Loses `percent` of the responses on the TCP connections that each link's `from` has opened to its `to`. The request
+   * arrives, but the caller receives nothing more. The connection is reset after `silenceMs`, or when the fault is undone.
+   */
+  | {
+      readonly f: 'lose-response';
+      readonly links: readonly Link[];
+      readonly percent: number;
+      readonly silenceMs: number;
+      readonly aim?: string;
+    }
+  /**
+   * Resets the TCP connections that each link's `from` has opened to its `to`. Afterwards, `percent` of the requests reset
+   * their connection instead of arriving.
+   */
+  | {
+      readonly f: 'reset-connection';
+      readonly links: readonly Link[];
+      readonly percent: number;
+      readonly aim?: string;
+    }
+  /**
+   * Undoes `delay`, `loss`, `duplicate`, `reorder`, `corrupt`, `rate`, `hold`, `lose-response`, and `reset-connection`.
+   * If it undoes one of the last two, its completion has `hits`, the number of connections that each affected.
+   */
+  | { readonly f: 'restore-packets'; readonly hits?: Readonly<Record<string, number>> }
+  /** Crashes nodes, as SIGKILL does. */
+  | { readonly f: 'kill'; readonly nodes: readonly string[] }
+  /** Restarts nodes that are down. */
+  | { readonly f: 'start'; readonly nodes: readonly string[] }
+  /** Freezes nodes, as SIGSTOP does. */
+  | { readonly f: 'pause'; readonly nodes: readonly string[] }
+  /** Undoes `pause`. */
+  | { readonly f: 'resume'; readonly nodes: readonly string[] }
+  /**
+   * Kills one process of a multi-process node, by its name in the node's plan. The other processes keep running.
+   * Restarting the whole node restarts all of its processes.
+   */
+  | { readonly f: 'kill-process'; readonly nodes: readonly string[]; readonly process: string }
+  /** Undoes `kill-process` on all nodes. */
+  | { readonly f: 'start-process' }
+  /** Freezes one process of a multi-process node. Resuming the whole node resumes all of its processes. */
+  | { readonly f: 'pause-process'; readonly nodes: readonly string[]; readonly process: string }
+  /** Undoes `pause-process` on all nodes. */
+  | { readonly f: 'resume-process' }
+  /** Slows nodes to `percent` of their normal speed. */
+  | { readonly f: 'slow'; readonly nodes: readonly string[]; readonly percent: number }
+  /** Undoes `slow` on all nodes. */
+  | { readonly f: 'restore-speed' }
+  /** Makes each listed node's wall clock jump by the given number of milliseconds. */
+  | { readonly f: 'bump'; readonly deltaMs: Readonly<Record<string, number>> }
+  /** Makes each listed node's wall and monotonic clocks run fast or slow by the given rate. */
+  | { readonly f: 'drift'; readonly partsPerMillion: Readonly<Record<string, number>> }
+  /** Makes wall clocks jump back and forth by `deltaMs` every `periodMs`, for `durationMs`. */
+  | {
+      readonly f: 'strobe';
+      readonly nodes: readonly string[];
+      readonly deltaMs: number;
+      readonly periodMs: number;
+      readonly durationMs: number;
+    }
+  /** Undoes `bump`, `drift`, and `strobe`. */
+  | { readonly f: 'reset-clock' }
+  /** Cuts the power, which loses all unsynced writes. A `kill`, in contrast, may keep some. `start` undoes it. */
+  | { readonly f: 'lose-unfsynced'; readonly nodes: readonly string[] }
+  /** Cuts the power during a write, so that only part of the write survives. `start` undoes it. */
+  | { readonly f: 'torn-write'; readonly nodes: readonly string[] }
+  /** Fails `percent` of all syncs with an I/O error. */
+  | { readonly f: 'eio'; readonly nodes: readonly string[]; readonly percent: number }
+  /** Fills the disk, so that every sync fails. */
+  | { readonly f: 'enospc'; readonly nodes: readonly string[] }
+  /** Fails the next sync. Later syncs succeed, but the writes of the failed one are never made durable. */
+  | { readonly f: 'failed-fsync'; readonly nodes: readonly string[] }
+  /** Makes syncs `factor` times slower. */
+  | { readonly f: 'slow-disk'; readonly nodes: readonly string[]; readonly factor: number }
+  /** Sends the next synced write to the wrong place on disk. */
+  | { readonly f: 'misdirect'; readonly nodes: readonly string[] }
+  /** Makes syncs report success without doing anything. A crash then loses all later writes and leaves no trace. */
+  | { readonly f: 'ignored-fsync'; readonly nodes: readonly string[] }
+  /** Undoes all disk faults, and restarts the nodes that stopped because of them. */
+  | { readonly f: 'restore-disks' }
+  /**
+   * Removes the last `dropBytes` bytes from one file of each node that is down. Running nodes are skipped. `seed` (0 to
+   * 2^32-1) selects the file. The completion lists the damage as a `FileDamageDone`.
+   */
+  | { readonly f: 'truncate'; readonly nodes: readonly string[]; readonly dropBytes: number; readonly seed: number }
+  /** Flips each bit of one file with `probability`, and at least one bit. Otherwise like `truncate`. */
+  | { readonly f: 'bitflip'; readonly nodes: readonly string[]; readonly probability: number; readonly seed: number }
+  /**
+   * Switches the simulator to any-order mode. The next step may be anything that the node contract allows: any message,
+   * timer, sync, or crash.
+   */
+  | { readonly f: 'any-order' }
+  /** Undoes `any-order`. */
+  | { readonly f: 'in-order' }
+  /** Asks the cluster to remove a member. The change is asynchronous, and other faults may delay it. */
+  | { readonly f: 'remove'; readonly node: string }
+  /** Adds a removed node back. Without `node`, adds all removed nodes. */
+  | { readonly f: 'add'; readonly node?: string }
+  /**
+   * Restarts nodes one by one with the version `to`, such as `version=3.6` or `bug=stale-read`. A node that is down stays
+   * down, and later restarts with the version that the others run by then.
+   */
+  | { readonly f: 'upgrade'; readonly nodes: readonly string[]; readonly to: string }
+  /** Moves all nodes to the version `to`, which defaults to the version of the last upgrade. */
+  | { readonly f: 'finish-upgrade'; readonly to?: string }
+  /**
+   * Starts one of the target's own operations on the nodes that are up, and does not wait for it. Unless `everyMs` is 0,
+   * each call is repeated after a pause of that length.
+   */
+  | { readonly f: 'operate'; readonly operation: string; readonly nodes: readonly string[]; readonly everyMs: number }
+  /** Undoes every `operate`, and abandons the calls in flight. Its completion has `calls`. */
+  | { readonly f: 'end-operations'; readonly calls?: readonly OperationCalls[] };
+
+/** The outcomes of the calls that one `operate` fault made on one node. */
+export type OperationCalls = {
+  readonly operation: string;
+  readonly node: string;
+  /** The number of calls that succeeded. */
+  readonly ok: number;
+  /** The number of calls that were rejected or never answered. */
+  readonly failed: number;
+  /** The number of calls during which the node went down. */
+  readonly interrupted: number;
+  /** The error of the last call that did not succeed. */
+  readonly error?: string;
+};
+
+/** The kind of a fault or of an inverse, such as `kill` or `start`. */
+export type FaultName = Fault['f'];
+
+export type FaultOf<Name extends FaultName> = Extract<Fault, { readonly f: Name }>;
+
+export type Unit = 'ms' | '%' | 'bit/s' | 'ppm' | 'bytes' | 'times' | '';
+
+/** The syntax of one field of a fault in a schedule. */
+export type FieldSyntax<Field = string> = { readonly field: Field } & (
+  | { readonly is: 'nodes' | 'links' | 'node' | 'node?' | 'name' | 'version' | 'version?' }
+  /** A number followed by `unit`, and preceded by the keyword `word` if there is one. */
+  | { readonly is: 'amount'; readonly unit: Unit; readonly word?: string | undefined; readonly fallback?: 0 }
+  /** A number for each node: `n1 +300 ms n2 -5 s`. */
+  | { readonly is: 'amounts'; readonly unit: Unit }
+);
+
+/** The kind of trouble that a fault causes. Reports color faults by family, and list the untested families. */
+export type FaultFamily =
+  | 'partition'
+  | 'packet'
+  | 'crash'
+  | 'pause'
+  | 'slowdown'
+  | 'clock'
+  | 'disk'
+  | 'order'
+  | 'administration';
+
+interface Wording<Field> {
+  /** The fields that follow the name in a schedule. */
+  readonly syntax: readonly FieldSyntax<Field>[];
+  /** A phrase for the manual that starts with a verb. */
+  readonly effect: string;
+}
+
+export interface FaultDescriptor<Field = string> extends Wording<Field> {
+  readonly inverse: InverseName;
+  readonly family: FaultFamily;
+  /** Other families that a run with this fault has also tested. */
+  readonly alsoTests?: readonly FaultFamily[];
+  /**
+   * The most durable state that a node can lose. Damage to synced data is `synced` if checksums reveal it, and otherwise
+   * `synced-silently`. Default: none.
+   */
+  readonly loses?: 'memory' | 'unsynced' | 'synced' | 'synced-silently';
+  /** Whether the affected nodes stop running, at once or at their next sync. */
+  readonly stops?: true;
+  /** Whether it needs something that state machines lack: connections, processes, or operations. */
+  readonly serversOnly?: true;
+  /** The noun that reports count, as in `2 power failures`. Default: the fault's name. */
+  readonly noun?: string;
+}
+
+const nodes = { is: 'nodes', field: 'nodes' } as const;
+const links = { is: 'links', field: 'links' } as const;
+const processName = { is: 'name', field: 'process' } as const;
+const amount = <Field extends string>(field: Field, unit: Unit, word?: string) =>
+  ({ is: 'amount', field, unit, word }) as const;
+/** A duration that is 0 if it is omitted. */
+const optionalMs = <Field extends string>(field: Field, word: string) =>
+  ({ ...amount(field, 'ms', word), fallback: 0 }) as const;
+const percent = amount('percent', '%');
+const seed = amount('seed', '', 'seed');
+
+/** The inverses, in the order in which a run heals its faults. */
+const inverseTable = {
+  heal: { syntax: [], effect: 'ends the partition' },
+  release: { syntax: [], effect: 'delivers the held messages' },
+  'restore-packets': { syntax: [], effect: 'ends all packet faults' },
+  start: { syntax: [nodes], effect: 'restarts nodes that are down' },
+  resume: { syntax: [nodes], effect: 'resumes paused nodes' },
+  'start-process': { syntax: [], effect: 'restarts all killed processes' },
+  'resume-process': { syntax: [], effect: 'resumes all paused processes' },
+  'restore-speed': { syntax: [], effect: 'restores the speed of all nodes' },
+  'reset-clock': { syntax: [], effect: 'ends all clock faults' },
+  'in-order': { syntax: [], effect: 'returns to the timed simulator' },
+  add: { syntax: [{ is: 'node?', field: 'node' }], effect: 'adds a removed node back, or all of them' },
+  'finish-upgrade': { syntax: [{ is: 'version?', field: 'to' }], effect: 'upgrades the remaining nodes' },
+  'end-operations': { syntax: [], effect: 'stops all operations, without waiting for the calls in flight' },
+  'restore-disks': { syntax: [], effect: 'ends all disk faults, and restarts the nodes that they stopped' },
+} as const satisfies { readonly [Name in FaultName]?: Wording<keyof FaultOf<Name>> };
+
+export type InverseName = keyof typeof inverseTable;
+
+/** The kind of a fault that is not an inverse. */
+export type DisruptionName = Exclude<FaultName, InverseName>;
+
+const packet = { family: 'packet', inverse: 'restore-packets' } as const;
+const connection = { ...packet, serversOnly: true } as const;
+const clock = { family: 'clock', inverse: 'reset-clock' } as const;
+const crash = { family: 'crash', inverse: 'start', syntax: [nodes], stops: true } as const;
+const powerFailure = { ...crash, alsoTests: ['disk'], loses: 'unsynced' } as const;
+const oneProcess = { syntax: [processName, nodes], serversOnly: true } as const;
+const disk = { family: 'disk', inverse: 'restore-disks', syntax: [nodes] } as const;
+const diskError = { ...disk, loses: 'unsynced', stops: true } as const;
+/** Damage to files is permanent. Its inverse is `start`, because the node resumes with the damaged files then. */
+const fileDamage = { family: 'disk', inverse: 'start', alsoTests: ['crash'] } as const;
+
+const faultTable: { readonly [Name in DisruptionName]: FaultDescriptor<keyof FaultOf<Name>> } = {
+  partition: {
+    family: 'partition',
+    inverse: 'heal',
+    syntax: [{ is: 'links', field: 'cut' }],
+    effect: 'blocks single links; `n2>n3` is one-way',
+  },
+  delay: {
+    ...packet,
+    syntax: [links, amount('timeMs', 'ms', 'by'), optionalMs('jitterMs', 'jitter')],
+    effect: 'delays messages; `n1` alone means all its links',
+  },
+  loss: { ...packet, syntax: [links, percent], effect: 'drops this share of messages' },
+  duplicate: { ...packet, syntax: [links, percent], effect: 'delivers this share of messages twice' },
+  reorder: { ...packet, syntax: [links, percent], effect: 'delivers this share of messages late' },
+  corrupt: { ...packet, syntax: [links, percent], effect: 'corrupts this share of messages' },
+  rate: { ...packet, syntax: [links, amount('bitsPerSecond', 'bit/s')], effect: 'limits bandwidth' },
+  hold: { ...packet, inverse: 'release', alsoTests: ['partition'], syntax: [links], effect: 'holds messages back' },
+  'lose-response': {
+    ...connection,
+    syntax: [links, percent, optionalMs('silenceMs', 'silence')],
+    noun: 'lost-response fault',
+    effect: 'loses responses to the caller, and resets after the silence; `app>db` names the caller first',
+  },
+  'reset-connection': {
+    ...connection,
+    syntax: [links, percent],
+    noun: 'reset fault',
+    effect: 'resets open connections, then this share of requests',
+  },
+  kill: { ...crash, loses: 'memory', effect: 'crashes nodes' },
+  pause: { family: 'pause', inverse: 'resume', syntax: [nodes], stops: true, effect: 'freezes nodes' },
+  'kill-process': {
+    ...oneProcess,
+    family: 'crash',
+    inverse: 'start-process',
+    loses: 'memory',
+    effect: 'kills a process',
+  },
+  'pause-process': { ...oneProcess, family: 'pause', inverse: 'resume-process', effect: 'freezes a process' },
+  slow: { family: 'slowdown', inverse: 'restore-speed', syntax: [nodes, percent], effect: 'slows nodes to this speed' },
+  bump: { ...clock, syntax: [{ is: 'amounts', field: 'deltaMs', unit: 'ms' }], effect: 'moves wall clocks' },
+  drift: { ...clock, syntax: [{ is: 'amounts', field: 'partsPerMillion', unit: 'ppm' }], effect: 'sets clock rates' },
+  strobe: {
+    ...clock,
+    syntax: [
+      nodes,
+      amount('deltaMs', 'ms', 'by'),
+      amount('periodMs', 'ms', 'every'),
+      amount('durationMs', 'ms', 'for'),
+    ],
+    effect: 'flips wall clocks back and forth',
+  },
+  'lose-unfsynced': { ...powerFailure, noun: 'power failure', effect: 'cuts the power' },
+  'torn-write': { ...powerFailure, noun: 'torn write', effect: 'cuts the power during a write' },
+  misdirect: { ...disk, loses: 'synced', effect: 'sends the next synced write to the wrong place' },
+  eio: { ...diskError, syntax: [nodes, percent], effect: 'fails this share of syncs' },
+  enospc: { ...diskError, effect: 'fills disks' },
+  'failed-fsync': { ...diskError, effect: 'fails the next sync' },
+  'ignored-fsync': { ...disk, loses: 'synced-silently', effect: 'ignores syncs' },
+  'slow-disk': { ...disk, syntax: [nodes, amount('factor', 'times')], effect: 'slows syncs' },
+  truncate: {
+    ...fileDamage,
+    loses: 'synced-silently',
+    syntax: [nodes, amount('dropBytes', 'bytes'), seed],
+    effect: 'truncates a file of a stopped node',
+  },
+  bitflip: {
+    ...fileDamage,
+    loses: 'synced',
+    syntax: [nodes, amount('probability', '', 'probability'), seed],
+    effect: 'flips bits in a file of a stopped node',
+  },
+  'any-order': {
+    family: 'order',
+    inverse: 'in-order',
+    alsoTests: ['partition', 'packet', 'pause', 'clock'],
+    loses: 'unsynced',
+    syntax: [],
+    noun: 'any-order period',
+    effect: 'switches to the any-order simulator',
+  },
+  remove: {
+    family: 'administration',
+    inverse: 'add',
+    syntax: [{ is: 'node', field: 'node' }],
+    effect: 'removes a member from the cluster',
+  },
+  upgrade: {
+    family: 'administration',
+    inverse: 'finish-upgrade',
+    loses: 'memory',
+    syntax: [nodes, { is: 'version', field: 'to' }],
+    effect: 'restarts nodes in another version',
+  },
+  operate: {
+    family: 'administration',
+    inverse: 'end-operations',
+    serversOnly: true,
+    syntax: [{ is: 'name', field: 'operation' }, nodes, optionalMs('everyMs', 'every')],
+    noun: 'operation fault',
+    effect: "starts one of the target's own operations",
+  },
+};
+
+/** The descriptors by name. Histories from other tools have faults without one. */
+export const faultDescriptors: ReadonlyMap<string, FaultDescriptor> = new Map(Object.entries(faultTable));
+
+/** The syntax and effect of every fault and inverse. */
+export const faultWording: Readonly<Record<FaultName, Wording<string>>> = { ...faultTable, ...inverseTable };
+
+/** Returns the faults whose descriptors match, without inverses. */
+export const faultsWhere = (matches: (fault: FaultDescriptor) => boolean | undefined): readonly DisruptionName[] =>
+  (Object.keys(faultTable) as DisruptionName[]).filter((name) => matches(faultTable[name]));
+
+/** All kinds of fault except the inverses. These are the names that a guarantee can list. */
+export const faultNames: readonly string[] = faultsWhere(() => true);
+
+export const damagesSyncedData = ({ loses }: FaultDescriptor): boolean =>
+  loses === 'synced' || loses === 'synced-silently';
+
+/** Whether a fault preserves a node's memory and its place in the cluster. */
+export const preservesMemory = ({ loses, family }: FaultDescriptor): boolean =>
+  loses === undefined && family !== 'administration';
+
+/** The faults that lose or change synced data. A guarantee with `under: 'all'` does not cover them. */
+export const durabilityFaults: ReadonlySet<string> = new Set(faultsWhere(damagesSyncedData));
+
+/** Maps each inverse to the faults that it ends. `restore-packets` also ends those that have a narrower inverse. */
+export const inverses: Readonly<Partial<Record<FaultName, readonly FaultName[]>>> = Object.fromEntries(
+  Object.keys(inverseTable).map((name) => [
+    name,
+    faultsWhere(({ inverse, family }) => inverse === name || (name === 'restore-packets' && family === 'packet')),
+  ]),
+);
+
+export const beginsFault = (f: string): boolean => !(f in inverses);
