@@ -19,9 +19,8 @@ export interface FaultOp extends Op {
   readonly value: Fault;
 }
 
-/** Whether an op of ftest's own run has a fault as its value. Of the nemesis's ops, only `phase` and `settle` do not. */
-export const isFaultOp = <Given extends Pick<Op, 'process' | 'f' | 'value'>>(op: Given): op is Given & FaultOp =>
-  op.process === 'nemesis' && op.f !== 'phase' && op.f !== 'settle';
+/** Whether an op of ftest's own run has a fault as its value. Only two nemesis ops do not: `phase` and `settle`. */
+export const isFaultOp = (op: Op): op is FaultOp => op.process === 'nemesis' && op.f !== 'phase' && op.f !== 'settle';
 
 /** Returns the invocations and completions of a run's faults, in order. */
 export const faultOpsOf = (history: History): readonly FaultOp[] =>

@@ -2,7 +2,7 @@
  * Turns the faults of a real-time run into a schedule. A replay elects other leaders than the original run, so a fault that
  * hit only the leader, or the node at a trigger, is written with a selector.
  */
-import { type Fault, inverses } from '../../harness/fault.ts';
+import { type Fault, faultsWhere, inverses, isFaultOp } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import { defaultNemesisIntervalMs, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
@@ -32,9 +32,10 @@ function faultsOf(spec: TestSpec, history: History, changes: readonly NodeChange
   let previous = 0;
   // Each fault has two lines: its invocation and its completion.
   for (let i = 0; i + 1 < lines.length && history.f(lines[i]!) !== 'phase'; i += 2) {
-    const time = history.time(lines[i]!);
+    const op = history.op(lines[i]!);
+    if (!isFaultOp(op)) continue;
+    const { time, value: fault } = op;
     if (time >= spec.timeLimitMs * nsPerMs) break;
-    const fault = history.value(lines[i]!) as unknown as Fault;
     const [trigger] = (history.value(lines[i + 1]!) as { readonly moments?: readonly string[] } | null)?.moments ?? [];
     const node = soleNodeOf(fault, nodeIds);
     const isLeader = nodeIds.length > 1 && node === leaderAt(time, changes);
@@ -60,7 +61,7 @@ function faultsOf(spec: TestSpec, history: History, changes: readonly NodeChange
 }
 
 /** The faults that a single entry aims at a node. Disk damage and upgrades take several, which must agree on the node. */
-const aimed: ReadonlySet<string> = new Set(['kill', 'pause', 'lose-unfsynced', 'torn-write']);
+const aimed: ReadonlySet<string> = new Set(faultsWhere(({ stops, family }) => stops && family !== 'disk'));
 
 /** Returns the only node that a fault stops or isolates, if there is one. */
 function soleNodeOf(fault: Fault, nodeIds: readonly string[]): string | undefined {

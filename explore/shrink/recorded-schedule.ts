@@ -1,5 +1,5 @@
 /** Records a run as a schedule: the injected faults and the invoked ops, each with its time. */
-import type { Fault } from '../../harness/fault.ts';
+import { isFaultOp } from '../../harness/fault.ts';
 import type { Journal } from '../../harness/ports.ts';
 import { isTriggerName, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import { timedOpOf, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
@@ -42,12 +42,12 @@ export class ScheduleRecorder implements Journal {
     // Each fault has two lines in the history: its invocation and its completion.
     this.#isFaultOpen = !this.#isFaultOpen;
     if (op.f === 'phase' && op.value === 'heal') this.#underLoad ??= this.#faults.length;
-    if (op.f === 'phase' || op.f === 'settle') return;
+    if (!isFaultOp(op)) return;
     if (this.#isFaultOpen) {
       // Lines of one instant are nanoseconds apart. Round down, so that no message is delivered before any-order mode
       // begins.
       const at = op.f === 'any-order' ? Math.floor(op.time / nsPerMs) * nsPerMs : op.time;
-      this.#faults.push({ at, fault: op.value as unknown as Fault });
+      this.#faults.push({ at, fault: op.value });
       return;
     }
     const [trigger] = (op.value as { readonly moments?: readonly string[] } | null)?.moments ?? [];

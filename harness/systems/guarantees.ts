@@ -2,7 +2,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import type { History } from '../../history/history.ts';
 import { type Guarantee, type NodeSystem, toleratesDiskDamage } from '../../node-contract/system.ts';
-import { durabilityFaults, type Fault, faultNames } from '../fault.ts';
+import { durabilityFaults, faultOpsOf, faultsWhere } from '../fault.ts';
 import { budgetOf } from '../options/spec-options.ts';
 import { scheduledFaults } from '../schedule/scheduled-faults.ts';
 import type { TestSpec } from '../spec.ts';
@@ -14,7 +14,7 @@ export interface LossyGuarantee extends Guarantee {
 }
 
 /** All faults except the damage that nodes cannot detect. */
-const detectableFaults = faultNames.filter((name) => !['truncate', 'ignored-fsync'].includes(name));
+const detectableFaults = faultsWhere(({ loses }) => loses !== 'synced-silently');
 
 /**
  * Whether a violation of `property` is a known limitation: the target has guarantees for the property, but none of them
@@ -57,10 +57,9 @@ function damagesOnlyMinority(spec: TestSpec): boolean {
 export function guaranteesUnderDrift(promises: readonly Guarantee[], history: History): readonly Guarantee[] {
   if (promises.every(({ driftPpmMax }) => driftPpmMax === undefined)) return promises;
   let [slowest, fastest] = [0, 0];
-  for (const line of history.nemesisLines()) {
-    if (history.f(line) !== 'drift') continue;
-    const { partsPerMillion } = history.value(line) as unknown as Extract<Fault, { readonly f: 'drift' }>;
-    const rates = Object.values(partsPerMillion);
+  for (const { value: fault } of faultOpsOf(history)) {
+    if (fault.f !== 'drift') continue;
+    const rates = Object.values(fault.partsPerMillion);
     [slowest, fastest] = [Math.min(slowest, ...rates), Math.max(fastest, ...rates)];
   }
   return promises.map((promise) => {

@@ -48,7 +48,7 @@ type Draft = Omit<Op, 'index'>;
 function nemesisOps(durationMs: number, random: Random): Draft[] {
   const op = (timeMs: number, f: string, value: Value): Draft[] =>
     [0, 3].map((laterMs) => ({ time: (timeMs + laterMs) * ms, process: 'nemesis', type: 'info', f, value }));
-  const fault = (timeMs: number, value: Fault): Draft[] => op(timeMs, value.f, value as unknown as Value);
+  const fault = (timeMs: number, value: Fault): Draft[] => op(timeMs, value.f, value);
   const drafts: Draft[] = [...op(0, 'phase', 'faults').slice(0, 1)];
   const faultsEndMs = durationMs * 0.9;
   for (let at = durationMs / 12, i = 0; at + durationMs / 12 < faultsEndMs; at += durationMs / 6, i++) {

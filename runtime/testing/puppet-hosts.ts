@@ -1,4 +1,5 @@
 /** Adapters for the runtimes that cannot run the contract suite's scripts directly. */
+
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
@@ -6,7 +7,8 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import type { Fault, FaultName } from '../../harness/fault.ts';
+import type { FaultName } from '../../harness/fault.ts';
+import { isFaultOp } from '../../harness/fault.ts';
 import type { Decider, Invocation, Runtime, Session } from '../../harness/ports.ts';
 import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/container-system.ts';
 import type { ClusterFaults } from '../../harness/systems/external-cluster.ts';
@@ -124,8 +126,9 @@ export function inSteps(runtime: Runtime): Runtime {
     execute({ test, begin, ...session }) {
       const schedule: { steps?: readonly string[] } = {};
       const translate = (op: Invocation): Invocation => {
-        const fault = op.value as unknown as Fault;
-        if (op.process !== 'nemesis' || (fault.f !== 'kill' && fault.f !== 'start')) return op;
+        if (!isFaultOp(op)) return op;
+        const fault = op.value;
+        if (fault.f !== 'kill' && fault.f !== 'start') return op;
         if (fault.f === 'start') return { ...op, value: { f: 'in-order' } };
         schedule.steps = fault.nodes.map((node) => `at 0 s crash ${node} keeping 1`);
         return { ...op, value: { f: 'any-order' } };

@@ -47,7 +47,7 @@ export function* wait(ms: number): Script {
 
 export function* inject(fault: Fault): Script<Fault> {
   const completion = yield* ended(yield { type: 'begin', node: undefined, f: fault.f, value: fault });
-  return completion.value as unknown as Fault;
+  return completion.value as Fault;
 }
 
 export function* perform(node: string, perform: Perform): Script<Completion> {

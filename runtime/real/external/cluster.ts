@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Fault } from '../../../harness/fault.ts';
+import { isFaultOp } from '../../../harness/fault.ts';
 import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
 import type { Completion } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
@@ -12,7 +13,6 @@ import { clientsFindNodes } from '../../../harness/systems/container-system.ts';
 import { type ExternalCluster, prefixOf } from '../../../harness/systems/external-cluster.ts';
 import { type Reach, reachAmong } from '../../../harness/systems/reach.ts';
 import type { Op } from '../../../history/op.ts';
-import type { Value } from '../../../history/value.ts';
 import { settleAll } from '../../interruption.ts';
 import { describeError, withTimeout } from '../../with-timeout.ts';
 import type { Observer } from '../real-time/observer.ts';
@@ -150,9 +150,9 @@ export class ClusterInUse implements ClusterView {
     if (process === 'nemesis' && op.f === 'settle') {
       return settle(op, this.#settled, () => signal?.aborted === true || this.#over);
     }
-    if (process === 'nemesis') {
+    if (isFaultOp(op)) {
       this.#command?.faultBegins();
-      const carriedOut = this.#inject(value as unknown as Fault);
+      const carriedOut = this.#inject(op.value);
       this.#faultInFlight = carriedOut.catch(() => {});
       return carriedOut;
     }
@@ -175,7 +175,7 @@ export class ClusterInUse implements ClusterView {
   }
 
   async #inject(fault: Fault): Promise<Completion> {
-    const done = (value: Fault) => ({ process: 'nemesis', type: 'info', value: value as unknown as Value }) as const;
+    const done = (value: Fault) => ({ process: 'nemesis', type: 'info', value }) as const;
     try {
       return done(await this.#faults.apply(fault));
     } catch (error) {

@@ -9,6 +9,7 @@
  * node's processes. Files are damaged only while their node is down. From then on the node may crash or fail to start
  * without failing the run. Every network or process fault is verified before it is reported as done.
  */
+
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type {
   ConnectionFault,
@@ -18,11 +19,11 @@ import type {
   OperateFault,
   OperationCalls,
 } from '../../../harness/fault.ts';
+import { isFaultOp } from '../../../harness/fault.ts';
 import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
 import type { Completion, Execution, NodeExit, Server } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Op } from '../../../history/op.ts';
-import type { Value } from '../../../history/value.ts';
 import { settleAll } from '../../interruption.ts';
 import type { MembershipFault } from '../../operator.ts';
 import { Versions } from '../../rollout.ts';
@@ -198,11 +199,11 @@ export class Cluster implements ClusterView, ClusterCallbacks {
       const isOver = (): boolean => signal?.aborted === true || this.#stopped;
       return Promise.race([settle(op, this.#hosting.settled, isOver), this.failure]);
     }
-    if (process === 'nemesis') {
+    if (isFaultOp(op)) {
       this.#hosting.faultBegins?.();
-      const triggers = this.triggers.of(value as unknown as Fault);
-      const done = await Promise.race([this.#inject(value as unknown as Fault), this.failure]);
-      return { process, type: 'info', value: { ...done, ...triggers } as unknown as Value };
+      const triggers = this.triggers.of(op.value);
+      const done = await Promise.race([this.#inject(op.value), this.failure]);
+      return { process, type: 'info', value: { ...done, ...triggers } };
     }
     const { balancer } = this.#hosting;
     const node = balancer !== undefined && op.node === balancer.id ? balancer : nodeIn(this.#nodes, op.node as string);

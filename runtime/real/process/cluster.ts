@@ -12,6 +12,7 @@
 
 import { assertionsToStderr, isAssertionLine } from '../../../harness/assertions.ts';
 import type { Fault } from '../../../harness/fault.ts';
+import { isFaultOp } from '../../../harness/fault.ts';
 import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
 import { allClients, MessageLog } from '../../../harness/message-log.ts';
 import { type SpecOptions, specOptions } from '../../../harness/options/spec-options.ts';
@@ -19,7 +20,6 @@ import type { Completion, Execution } from '../../../harness/ports.ts';
 import { type Random, randomStream } from '../../../harness/random.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Op } from '../../../history/op.ts';
-import type { Value } from '../../../history/value.ts';
 import { stringifyExact } from '../../../node-contract/exact-json.ts';
 import { type Body, isClientId, type Message } from '../../../node-contract/message.ts';
 import { serviceVariable } from '../../host/stdio.ts';
@@ -222,9 +222,9 @@ export class Cluster implements ClusterView, ClusterCallbacks {
   async invoke(op: Op): Promise<Completion> {
     this.check();
     const { process, value } = op;
-    if (process === 'nemesis') {
-      const done = await this.#inject(value as unknown as Fault);
-      return { process, type: 'info', value: done as unknown as Value };
+    if (isFaultOp(op)) {
+      const done = await this.#inject(op.value);
+      return { process, type: 'info', value: done };
     }
     const node = nodeIn(this.#nodes, op.node as string);
     if (!node.up) return { process, type: 'fail', value, error: 'connection-refused' };

@@ -8,6 +8,7 @@
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { isDefinitionFailure, NodeThrew, withLocation } from '../../../harness/diagnostics/failures.ts';
 import type { Fault } from '../../../harness/fault.ts';
+import { isFaultOp } from '../../../harness/fault.ts';
 import type { ClientTurn, ClusterView } from '../../../harness/generators/generator.ts';
 import { allClients } from '../../../harness/message-log.ts';
 import type { Completion, Decider, Decision, Execution, Quiescence, Runtime, Session } from '../../../harness/ports.ts';
@@ -372,7 +373,7 @@ class AnyOrderRun {
 
   #invoke(op: Op): void {
     if (op.process === 'nemesis') {
-      this.#inject(op.value as unknown as Fault);
+      if (isFaultOp(op)) this.#inject(op.value);
       this.#completions.push({ process: 'nemesis', type: 'info', value: op.value });
       return;
     }

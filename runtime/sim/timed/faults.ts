@@ -10,7 +10,6 @@ import { type Random, randomStream } from '../../../harness/random.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import { nodeSystemOf } from '../../../harness/resolved-test.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
-import type { Value } from '../../../history/value.ts';
 import type { Message } from '../../../node-contract/message.ts';
 import { connectionRefusals } from '../../connection-faults.ts';
 import { singleProcessRefusals } from '../../one-process.ts';
@@ -64,7 +63,7 @@ export class FaultInjector {
     const done = this.#apply(fault);
     const [held] = atTriggers;
     const value = held !== undefined && affects(done, held.node) ? { ...done, moments: held.moments } : done;
-    return { process: 'nemesis', type: 'info', value: value as unknown as Value };
+    return { process: 'nemesis', type: 'info', value };
   }
 
   #apply(fault: Fault): Fault {
@@ -149,7 +148,7 @@ export class FaultInjector {
     this.#cluster.queue.push(at, eventKinds.completion, 0, {
       process: 'nemesis',
       type: 'info',
-      value: value as unknown as Value,
+      value,
     });
   }
 

@@ -2,10 +2,11 @@
  * The deterministic simulator's event loop. All of a test's nodes, links, disks, clocks, and clients run on one thread in
  * virtual time. One seed determines everything, through a separate named random stream for each component.
  */
+
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
 import { observeStep } from '../../../harness/broken-invariant.ts';
 import { NodeThrew } from '../../../harness/diagnostics/failures.ts';
-import type { Fault } from '../../../harness/fault.ts';
+import { isFaultOp } from '../../../harness/fault.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
 import type { Completion, Decider, Decision, Execution, Quiescence, Runtime, Session } from '../../../harness/ports.ts';
 import { randomStream } from '../../../harness/random.ts';
@@ -216,10 +217,10 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
 
   #invoke(op: Op): void {
     if (op.process !== 'nemesis') this.#clients.sendRequest(op, op.process);
-    else if (op.f === 'settle') {
+    else if (!isFaultOp(op)) {
       this.#pollSettle({ op, untilNs: this.now + (op.value as unknown as Settle).withinMs * nsPerMs });
     } else {
-      const fault = op.value as unknown as Fault;
+      const fault = op.value;
       if (isUpgrade(fault)) this.#faults.upgrade(fault);
       else this.#completions.push(this.#faults.inject(fault, this.#atTriggers));
       this.#goal = highestProgress(this.nodes);
