@@ -1,10 +1,7 @@
 /** `npm run bench -- NAME`: runs one benchmark, by default `commands`. */
 import { benchCommands } from './commands.ts';
-import { benchDisks } from './disks.ts';
 import { benchExploring } from './exploring.ts';
-import { benchHarness } from './harness.ts';
 import { benchLinearizability } from './linearizability.ts';
-import { benchMessages } from './messages.ts';
 import { benchPrograms } from './programs.ts';
 import { benchScaling } from './scaling.ts';
 import { benchSimulator } from './sim.ts';
@@ -15,10 +12,7 @@ const benches: Readonly<Record<string, (args: readonly string[]) => Promise<void
   sim: benchSimulator,
   programs: benchPrograms,
   exploring: benchExploring,
-  harness: benchHarness,
   linearizability: benchLinearizability,
-  messages: benchMessages,
-  disks: benchDisks,
 };
 
 const name = process.argv[2] ?? 'commands';
