@@ -1,7 +1,7 @@
 /** Records when each message of a run was sent and delivered, for the message diagram. */
 import type { Op } from '../history/op.ts';
 
-/** The messages of a run in columnar form, with one row per message in the order of sending. */
+/** The messages of a run in columnar form, with one row per message in the order of sending. @internal */
 export interface RecordedMessages {
   /** The names of senders and receivers: `clients`, which represents all clients, followed by nodes and services. */
   readonly places: readonly string[];

@@ -38,13 +38,13 @@ export interface Workload {
   readonly summary: string;
   /** The service that a target must offer to run this workload. */
   readonly service: ServiceName;
-  /** The definition of the service, if it is a custom service that belongs to this workload. */
+  /** The definition of the service, if it is a custom service that belongs to this workload. @internal */
   readonly ownService?: Service;
   /** Set if the checkers accept any sequence of ops, even without final reads. Schedules with `ops` require this. */
   readonly judgesAnyOps?: true;
   /** Set if each client must stay on its node, which rules out `--balance`. */
   readonly keepsToNode?: true;
-  /** Instantiates the workload for one test. Throws a `SpecError` if an option is invalid. */
+  /** Instantiates the workload for one test. Throws a `SpecError` if an option is invalid. @internal */
   create(setting: Setting): WorkloadParts;
 }
 
@@ -108,7 +108,7 @@ export interface Nemesis {
   readonly damage?: 'noticed' | 'unnoticed';
   /** The smallest cluster in which it can inject a fault. Default: 1. */
   readonly nodesMin?: number;
-  /** Instantiates the nemesis for one test. Throws a `SpecError` if an option is invalid. */
+  /** Instantiates the nemesis for one test. Throws a `SpecError` if an option is invalid. @internal */
   create(setting: Setting): NemesisParts;
 }
 

@@ -73,23 +73,23 @@ const noNames: ReadonlyMap<number, string> = new Map();
 export class History {
   /** The number of lines. */
   readonly length: number;
-  /** Each line's time in nanoseconds since the run began, or NaN if it has no timestamp. */
+  /** Each line's time in nanoseconds since the run began, or NaN if it has no timestamp. @internal */
   readonly times: Float64Array;
-  /** Each line's process: 0 or higher for clients, -1 for the nemesis, and lower for other processes. */
+  /** Each line's process: 0 or higher for clients, -1 for the nemesis, and lower for other processes. @internal */
   readonly processes: Int32Array;
-  /** Each line's type: 0 for `invoke`, 1 for `ok`, 2 for `fail`, and 3 for `info`. */
+  /** Each line's type: 0 for `invoke`, 1 for `ok`, 2 for `fail`, and 3 for `info`. @internal */
   readonly types: Uint8Array;
-  /** Each line's index into `fNames`. */
+  /** Each line's index into `fNames`. @internal */
   readonly fIds: Int32Array;
-  /** Each line's index into `keys`, or -1 if it has no key. */
+  /** Each line's index into `keys`, or -1 if it has no key. @internal */
   readonly keyIds: Int32Array;
-  /** The distinct operation names. */
+  /** The distinct operation names. @internal */
   readonly fNames: readonly string[];
   /** The distinct keys, in order of first appearance. */
   readonly keys: readonly Value[];
   /** The file line of an op that was dropped because the file was truncated. See `tolerateTruncatedTail`. */
   readonly cutAtLine: number | undefined;
-  /** The names of non-numeric processes. Entry i names process -1 - i, so the first is the nemesis. */
+  /** The names of non-numeric processes. Entry i names process -1 - i, so the first is the nemesis. @internal */
   readonly processNames: readonly string[];
   /** The original names of clients that the file did not number, by assigned process number. */
   readonly clientNames: ReadonlyMap<number, string>;
@@ -104,11 +104,17 @@ export class History {
   readonly epoch: bigint;
   /** The parts of the input that were not understood and that could change the verdict. */
   readonly gaps: readonly Gap[];
-  /** Whether the format omits fields such as `final?` that the ops may have had, as Jepsen's history.txt does. */
+  /**
+   * Whether the format omits fields such as `final?` that the ops may have had, as Jepsen's history.txt does.
+   * @internal
+   */
   readonly lacksExtras: boolean;
-  /** Whether the format writes the initial value as 0, and the reader replaced it with nil. */
+  /** Whether the format writes the initial value as 0, and the reader replaced it with nil. @internal */
   readonly nilWasZero: boolean;
-  /** The transactions in columns, if the reader stored them that way. They need no normalization or validation. */
+  /**
+   * The transactions in columns, if the reader stored them that way. They need no normalization or validation.
+   * @internal
+   */
   readonly packed: PackedTransactions | undefined;
   readonly #columns: Columns;
   #pairs: Int32Array | undefined;
@@ -117,6 +123,7 @@ export class History {
   #clientInvocations: Int32Array | undefined;
   #nemesisLines: Int32Array | undefined;
 
+  /** @internal */
   constructor(columns: Columns) {
     this.#columns = columns;
     this.length = columns.length;
@@ -141,18 +148,18 @@ export class History {
     this.#isPaired = columns.packed !== undefined;
   }
 
-  /** Quickly tests whether two lines have the same value. May return false for equal compound values. */
+  /** Quickly tests whether two lines have the same value. May return false for equal compound values. @internal */
   hasSameValue(i: number, j: number): boolean {
     const { valueCodes } = this.#columns;
     return valueCodes[i] === valueCodes[j];
   }
 
-  /** Whether the line's value is null. */
+  /** Whether the line's value is null. @internal */
   isNil(i: number): boolean {
     return this.#columns.valueCodes[i] === nullValueCode;
   }
 
-  /** Whether any value is an object other than a keyword, such as a list or map. */
+  /** Whether any value is an object other than a keyword, such as a list or map. @internal */
   get hasCompounds(): boolean {
     if (this.#columns.valueOfId !== undefined) return this.length > 0;
     this.#hasCompounds ??= this.#columns.values.some(
@@ -161,12 +168,12 @@ export class History {
     return this.#hasCompounds;
   }
 
-  /** Whether any line has unrecognized fields. */
+  /** Whether any line has unrecognized fields. @internal */
   get hasExtras(): boolean {
     return this.#columns.extras.length > 0;
   }
 
-  /** Returns a copy with the values and errors of the given lines replaced. */
+  /** Returns a copy with the values and errors of the given lines replaced. @internal */
   withValues(changed: ReadonlyMap<number, Value>, errors: ReadonlyMap<number, Value> = new Map()): History {
     const columns = this.#columns;
     const [valueCodes, values] = [columns.valueCodes.slice(), [...columns.values]];
@@ -179,7 +186,7 @@ export class History {
     return this.revised({ valueCodes, values, errorIds, errors: errorTable });
   }
 
-  /** Returns a copy with `fields` added to the extra fields of the given lines. */
+  /** Returns a copy with `fields` added to the extra fields of the given lines. @internal */
   withExtra(lines: Iterable<number>, fields: Extra): History {
     const extraIds = this.#columns.extraIds?.slice() ?? new Int32Array(this.length);
     const extras = [...this.#columns.extras];
@@ -187,12 +194,12 @@ export class History {
     return this.revised({ extraIds, extras });
   }
 
-  /** Returns a history with `gaps` added. */
+  /** Returns a history with `gaps` added. @internal */
   withGaps(gaps: readonly Gap[]): History {
     return gaps.length === 0 ? this : this.revised({ gaps: [...this.gaps, ...gaps] });
   }
 
-  /** Builds a history from the lines of `builder` and this history's metadata. */
+  /** Builds a history from the lines of `builder` and this history's metadata. @internal */
   rebuilt(builder: HistoryBuilder): History {
     const { clientNames, realTime, notes, epoch, gaps, lacksExtras, nilWasZero } = this;
     return builder
@@ -200,7 +207,7 @@ export class History {
       .revised({ clientNames, realTime, notes, epoch, gaps, lacksExtras, nilWasZero });
   }
 
-  /** Returns a copy with each `f` renamed according to `names`. */
+  /** Returns a copy with each `f` renamed according to `names`. @internal */
   renamed(names: ReadonlyMap<string, string>): History {
     const { fNames, fIds } = this.#columns;
     const renamed = fNames.map((name) => names.get(name) ?? name);
@@ -209,7 +216,7 @@ export class History {
     return this.revised({ fNames: distinct, fIds: fIds.map((id) => ids[id]!) });
   }
 
-  /** Returns a copy with some columns replaced. */
+  /** Returns a copy with some columns replaced. @internal */
   revised(changes: Partial<Columns>): History {
     const changesOps = Object.values(changes).some((column) => ArrayBuffer.isView(column));
     const unpacked = changesOps && this.packed !== undefined ? { packed: undefined, pairs: undefined } : {};
@@ -321,13 +328,14 @@ export class History {
   /**
    * Maps each client invocation to its completion and vice versa. Unpaired and non-client lines are -1. A completion
    * pairs with its process's latest open invocation. Computed on first use, in linear time.
+   * @internal
    */
   get pairs(): Int32Array {
     if (this.#pairs === undefined) ({ pairs: this.#pairs, isWhole: this.#isPaired } = pairUp(this));
     return this.#pairs;
   }
 
-  /** Whether every completion has an invocation and no client has two ops open at once. */
+  /** Whether every completion has an invocation and no client has two ops open at once. @internal */
   get isPaired(): boolean {
     return this.pairs.length === this.length && this.#isPaired;
   }
@@ -357,7 +365,10 @@ export class History {
     return this.#nemesisLines;
   }
 
-  /** Returns a copy whose line i is this history's line `order[i]`, preserving all pairs. Takes linear time. */
+  /**
+   * Returns a copy whose line i is this history's line `order[i]`, preserving all pairs. Takes linear time.
+   * @internal
+   */
   reordered(order: Uint32Array): History {
     const columns = this.#columns;
     const { length } = this;

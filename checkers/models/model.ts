@@ -26,40 +26,49 @@ export interface Model {
   /**
    * The options that the model was created with. A worker thread recreates the model from these and its name. Absent
    * for custom models.
+   * @internal
    */
   readonly options?: ModelOptions;
-  /** Whether the initial value is inferred from the calls, in which case a subset of them may imply a different one. */
+  /**
+   * Whether the initial value is inferred from the calls, in which case a subset of them may imply a different one.
+   * @internal
+   */
   readonly infersInitial?: boolean;
-  /** Whether a call's client may be inferred from other calls of the same process. */
+  /** Whether a call's client may be inferred from other calls of the same process. @internal */
   readonly infersOwners?: boolean;
   /**
    * Whether the object holds a single value that each write replaces. If so, `words.expects` and `words.leaves` must
    * fully describe every call.
+   * @internal
    */
   readonly isRegister?: boolean;
   /** The names of the supported ops. */
   readonly fs: readonly string[];
-  /** The wording of calls in explanations. */
+  /** The wording of calls in explanations. @internal */
   readonly words: Words;
   /**
    * Compiles the calls into an automaton that is valid only for those calls.
    *
    * @throws ModelMismatch if the model does not support a call
+   * @internal
    */
   compile(calls: Calls, rules?: Rules): Problem;
   /**
    * Returns the same model with another initial value, or with the default one if `initial` is undefined. Absent if the
    * model does not support per-key initial values.
+   * @internal
    */
   beginningWith?(initial: Value | undefined): Model;
   /**
    * Splits the object into parts that can be checked independently (P-compositionality; Horn and Kroening 2015). Each
    * part lists its call numbers in ascending order. Returns undefined if the object cannot be split.
+   * @internal
    */
   parts?(calls: Calls): readonly (readonly number[])[] | undefined;
   /**
    * Decides linearizability in polynomial time. Returns undefined if the algorithm does not apply to these calls, or if
    * a call is unsupported.
+   * @internal
    */
   decide?(calls: Calls): Decision | undefined;
 }

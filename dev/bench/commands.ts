@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- commands [WORD…]`: compares whole ftest commands with their peers, in CPU time and peak memory.
- * Words select the rows whose job or peer contains one of them. docs/performance.md lists the environment variables.
+ * Words select the rows whose job or peer contains one of them. docs/contributing/benchmarks.md lists the environment variables.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

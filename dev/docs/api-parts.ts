@@ -1,7 +1,5 @@
-/** The generated API reference, and the fields of `--json`. */
-import { optionsOf } from '../../engine/options/table.ts';
 import { type Declaration, type Member, readExports } from './declarations.ts';
-import { anchorOf, code } from './markdown.ts';
+import { anchorOf, code, wrapped } from './markdown.ts';
 
 /** The pages in docs/reference/api/, each with the source files that it covers. The first match applies. */
 const topics: Readonly<Record<string, RegExp>> = {
@@ -53,31 +51,51 @@ export function apiPart(name: string): string | undefined {
   if (topic === 'index') {
     const entries = [...new Set(exported.map(({ entry }) => entry!))].sort();
     const links = (entry: string): string[] => exported.filter((each) => each.entry === entry).map(link);
-    return entries.map((entry) => `## ${entry}\n\n${links(entry).join(',\n')}`).join('\n\n');
+    return entries.map((entry) => `## ${entry}\n\n${wrapped(links(entry).join(', '))}`).join('\n\n');
   }
   const listed = (topic === 'json-output' ? [...printed] : all).filter((each) => pageOf(each) === topic);
-  return listed
-    .map((each) => section(each, each.references.filter((other) => all.includes(other)).map(link)))
-    .join('\n\n');
+  return listed.map((each) => section(each, all, link)).join('\n\n');
 }
 
 const isChecker = ({ file }: Declaration): boolean => file.startsWith('checkers/');
 
-function section({ name, entry, doc, source, members }: Declaration, links: readonly string[]): string {
+/** Describes a declaration. Fields that another entry or the table of options describes are only named. */
+function section(declaration: Declaration, all: readonly Declaration[], link: (other: Declaration) => string): string {
+  const { name, entry, doc, source, members, references } = declaration;
+  const placeOf = (member: Member): string | undefined => {
+    if (member.isOption) return 'The [options](../cli.md#options)';
+    const describers = all.filter((each) =>
+      each.members.some(({ text, owner }) => text === member.text && owner === member.owner),
+    );
+    const describer =
+      describers.find((each) => each.name === member.owner) ??
+      describers.findLast(({ name }) => name.endsWith('System')) ??
+      describers[0];
+    return member.owner === undefined || describer === declaration ? undefined : `As in ${link(describer!)}`;
+  };
+  const places = members.map(placeOf);
+  const elsewhere = [...new Set(places)]
+    .filter((place) => place !== undefined)
+    .map((place) => {
+      const names = members.filter((_, i) => places[i] === place).map((member) => code(member.name));
+      return wrapped(`- ${place}: ${names.join(', ')}.`).replaceAll('\n', '\n  ');
+    });
+  const described = members.filter((_, i) => places[i] === undefined);
+  const words = new Set([source, ...described.map(({ text }) => text)].join(' ').match(/\w+/g));
+  const links = references.filter((other) => all.includes(other) && words.has(other.name)).map(link);
   return [
     `## ${name}`,
     ...(source === '' ? [] : [`\`\`\`typescript\n${source}\n\`\`\``]),
     [doc, entry === undefined && !doc.includes('\n    ') ? '(Not exported by name.)' : ''].join(' ').trim(),
-    members.map(memberItem).join('\n'),
+    [...described.map(memberItem), ...elsewhere].join('\n'),
     links.length === 0 ? '' : `See ${links.join(', ')}.`,
   ]
     .filter((text) => text !== '')
     .join('\n\n');
 }
 
-/** Fields that derive from the table of options have no doc comment, so they show their flag. */
-function memberItem({ name, text, doc, isOption }: Member): string {
-  const flag = isOption ? optionsOf().find(({ field }) => field === name)?.name : undefined;
-  const description = doc.replace(/\s*\n\s*/g, ' ') || (flag === undefined ? '' : `See \`--${flag}\`.`);
+/** A list in the doc comment becomes a nested list. */
+function memberItem({ text, doc }: Member): string {
+  const description = doc.replace(/\s*\n\s*(- )?/g, (_, item) => (item ? '\n  - ' : ' '));
   return `- ${code(text)}${description === '' ? '' : ` — ${description}`}`;
 }

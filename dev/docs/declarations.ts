@@ -21,6 +21,8 @@ export interface Member {
   readonly doc: string;
   /** Whether it derives from the table of options. */
   readonly isOption: boolean;
+  /** The name of the interface or class that declares it, if it has one. */
+  readonly owner: string | undefined;
 }
 
 export interface Declaration {
@@ -49,7 +51,10 @@ const untruncated = 1;
 
 let cached: readonly Declaration[] | undefined;
 
-/** Returns every export of the package. The types that they mention are reachable through `references`. */
+/**
+ * Returns every export of the package. The types that they mention are reachable through `references`. Types and members
+ * that are marked as internal are left out. They stay in the declaration files, so that programs that use them compile.
+ */
 export function readExports(): readonly Declaration[] {
   if (cached !== undefined) return cached;
   const api = new API({ cwd: root });
@@ -72,6 +77,8 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
   const entryOf = new Map(exported);
   const known = new Map<TsSymbol, Declaration>();
   const isOurs = ({ declarations: [first] }: TsSymbol): boolean => !first?.path.includes('/node_modules/');
+  const isInternal = (symbol: TsSymbol): boolean =>
+    symbol.getJsDocTags(checker).some(({ name }) => name === 'internal');
   const typeText = (type: Type): string => checker.typeToString(type, undefined, untruncated);
   const nodesOf = (symbol: TsSymbol): Node[] => symbol.declarations.map((handle) => handle.resolve()!);
 
@@ -84,19 +91,26 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
   function typesIn(node: Node, found: Set<TsSymbol>): void {
     const { body, initializer } = node as { body?: Node; initializer?: Node };
     const symbol = isIdentifier(node) && /^[A-Z]/.test(node.text) ? checker.getSymbolAtLocation(node) : undefined;
-    if (symbol && resolved(symbol).flags & typeFlags && isOurs(resolved(symbol))) found.add(resolved(symbol));
+    if (symbol && resolved(symbol).flags & typeFlags && isOurs(resolved(symbol)) && !isInternal(resolved(symbol)))
+      found.add(resolved(symbol));
     node.forEachChild((child) => void (child !== body && child !== initializer && typesIn(child, found)));
   }
 
   function memberOf(symbol: TsSymbol): Member {
     const optional = symbol.flags & SymbolFlags.Optional ? '?' : '';
     const isOption = symbol.declarations[0]?.path.includes('/engine/options/') ?? false;
-    const [node] = nodesOf(symbol) as { type?: Node; parameters?: unknown }[];
+    const [node] = nodesOf(symbol) as { type?: Node; parameters?: unknown; parent?: { name?: { text: string } } }[];
     const declared = node?.parameters === undefined ? node?.type?.getText() : undefined;
     const isShort = declared !== undefined && !/\n|\['/.test(declared);
     const type = isShort ? declared : typeText(checker.getTypeOfSymbol(symbol)!);
     const text = `${symbol.name}${optional}: ${optional ? type.replace(/ \| undefined$/, '') : type}`;
-    return { name: symbol.name, text: text.replaceAll('readonly ', ''), doc: docOf(symbol), isOption };
+    return {
+      name: symbol.name,
+      text: text.replaceAll('readonly ', ''),
+      doc: docOf(symbol),
+      isOption,
+      owner: node?.parent?.name?.text,
+    };
   }
 
   function declarationOf(symbol: TsSymbol): Declaration {
@@ -107,7 +121,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
     const hasMembers =
       type !== undefined && (type.isObjectType() || type.isIntersectionType()) && !checker.isArrayLikeType(type);
     const members = (hasMembers ? checker.getPropertiesOfType(type) : []).filter(
-      (member) => isOurs(member) && !/^(#|__)/.test(member.name),
+      (member) => isOurs(member) && !isInternal(member) && !/^(#|__)/.test(member.name),
     );
     const declaration: Declaration = {
       name: symbol.name,
@@ -132,14 +146,21 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
   }
 
   function constructorText(symbol: TsSymbol): string {
-    if (!(symbol.flags & SymbolFlags.Class)) return '';
+    const isBuiltByFtest = (node: Node): boolean => /@internal \*\/\s*constructor/.test(node.getText());
+    if (!(symbol.flags & SymbolFlags.Class) || nodesOf(symbol).some(isBuiltByFtest)) return '';
     return signaturesOf(symbol, SignatureKind.Construct).join('\n');
   }
 
   function valueText(symbol: TsSymbol): string {
     const signatures = signaturesOf(symbol, SignatureKind.Call);
-    const type = typeText(checker.getTypeOfSymbol(symbol)!).replace(/^(.{200}).+/, '$1…');
-    return signatures.length > 0 ? signatures.join('\n') : `const ${symbol.name}: ${type}`;
+    if (signatures.length > 0) return signatures.join('\n');
+    const type = checker.getTypeOfSymbol(symbol)!;
+    const text = typeText(type).replaceAll('readonly ', '');
+    if (text.length <= 200 || !text.startsWith('{')) return `const ${symbol.name}: ${text}`;
+    // A table is shown as its keys and the type of its values.
+    const rows = checker.getPropertiesOfType(type);
+    const [value, ...others] = new Set(rows.map((row) => typeText(checker.getTypeOfSymbol(row)!)));
+    return `const ${symbol.name}: Record<${rows.map(({ name }) => `'${name}'`).join(' | ')}, ${others.length === 0 ? value : 'object'}>`;
   }
 
   function signaturesOf(symbol: TsSymbol, kind: SignatureKind): readonly string[] {
@@ -147,7 +168,9 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
       const parameters = signature.getParameters().map((parameter) => {
         const { questionToken, initializer } = nodesOf(parameter)[0] as { questionToken?: Node; initializer?: Node };
         const type = typeText(checker.getTypeOfSymbol(parameter)!).replace(/ \| undefined$/, '');
-        return `${parameter.name}${(questionToken ?? initializer) ? '?' : ''}: ${type}`;
+        // A destructured parameter has no name.
+        const name = parameter.name.replace(/^__\d+$/, 'options');
+        return `${name}${(questionToken ?? initializer) ? '?' : ''}: ${type}`;
       });
       const call = `${symbol.name}(${parameters.join(', ')})`;
       if (kind === SignatureKind.Construct) return `new ${call}`;

@@ -56,11 +56,30 @@ test('every option, partition shape, and target has an entry', () => {
   const [options, faults] = ['cli', 'faults'].map((name) => readPage(`docs/reference/${name}.md`));
   expect(optionsOf().filter(({ name }) => !new RegExp(`--${name}[ \`]`).test(options))).toEqual([]);
   expect(partitionNames.filter((name) => !faults.includes(`| \`${name}\``))).toEqual([]);
-  expect([...builtInTargets.keys()].filter((name) => !pages().includes(`docs/targets/${name}.md`))).toEqual([]);
+  const hasEntry = (name) =>
+    pages().includes(`docs/targets/${name}.md`) || anchorsOf('docs/targets/untested.md').includes(name);
+  expect([...builtInTargets.keys()].filter((name) => !hasEntry(name))).toEqual([]);
 });
 
 test('the manual names only npm scripts that exist', () => {
   const { scripts } = JSON.parse(readPage('package.json'));
   const named = pages().flatMap((page) => [...readPage(page).matchAll(/npm run ([a-z:-]+)/g)].map(([, name]) => name));
   expect(named.filter((name) => !(name in scripts))).toEqual([]);
+});
+
+test('the API reference leaves out internals, and names every parameter', () => {
+  const reference = pages()
+    .filter((page) => page.startsWith('docs/reference/api/'))
+    .map(readPage)
+    .join('\n');
+  expect(reference).toContain('`completionOf: ');
+  expect(reference).not.toMatch(/nilWasZero|pushCodes|HistoryBuilder|@internal|__\d/);
+});
+
+test('each option is described once', () => {
+  const flags = [...readPage('docs/reference/cli.md').matchAll(/^\| `(?:-\w, )?(--[\w-]+)[^|]*\| +(`\w+`)?/gm)].map(
+    ([, flag, field]) => flag + field,
+  );
+  expect(flags.length).toBeGreaterThan(100);
+  expect(flags).toEqual([...new Set(flags)]);
 });

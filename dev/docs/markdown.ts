@@ -26,3 +26,6 @@ export function markdownTable(rows: readonly (readonly string[])[], numbers: rea
   const rule = widths.map((width, i) => (numbers.includes(i) ? `${'-'.repeat(width - 1)}:` : '-'.repeat(width)));
   return [padded(head), line(rule), ...body.map(padded)].join('\n');
 }
+
+/** Breaks a paragraph into lines of at most 120 columns, at its commas. */
+export const wrapped = (text: string): string => text.replace(/(?=.{121})(.{1,119},) /g, '$1\n');

@@ -1,8 +1,6 @@
 /** The generated parts of the reference: commands, nemeses, workloads, services, models, and error codes. */
-import { commandTable } from '../../cli/parsing/command-table.ts';
+
 import { list } from '../../engine/list.ts';
-import { type CommandName, optionGroups } from '../../engine/options/definition.ts';
-import { helpOf, optionsOf } from '../../engine/options/table.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
@@ -12,6 +10,7 @@ import { transactionModelsByName } from '../../history-check/transaction-workloa
 import { judgedWorkloads } from '../../history-check/workloads.ts';
 import { errorCodes } from '../../node-contract/message.ts';
 import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
+import { commandsPart, optionsPart } from './command-parts.ts';
 import { code, markdownTable } from './markdown.ts';
 
 const nemeses = (await list('nemeses')).get('nemeses')!;
@@ -19,7 +18,8 @@ const nemeses = (await list('nemeses')).get('nemeses')!;
 const codes = (names: readonly string[]): string => names.map(code).join(', ');
 
 const parts: Readonly<Record<string, (registry: Registry) => string>> = {
-  commands: () => (Object.keys(commandTable) as CommandName[]).map(commandSection).join('\n\n'),
+  commands: commandsPart,
+  options: optionsPart,
   nemeses: () =>
     markdownTable([
       ['`--nemesis`', 'effect', 'runtimes'],
@@ -67,27 +67,6 @@ const parts: Readonly<Record<string, (registry: Registry) => string>> = {
 
 /** Returns the part of this name, or undefined if it is not a part of the reference. */
 export const referencePart = (name: string, registry: Registry): string | undefined => parts[name]?.(registry);
-
-function commandSection(command: CommandName): string {
-  const { description, usage, arguments: parameters = [] } = commandTable[command];
-  const options = optionsOf(command).toSorted((a, b) => optionGroups.indexOf(a.group) - optionGroups.indexOf(b.group));
-  const rows = options.flatMap((option) => {
-    // Help texts name ftest as it was started, which must not affect the page.
-    const help = helpOf(option, command)
-      ?.replace(/see .*? list /, 'see ftest list ')
-      .replace(/to .*? worker /, 'to ftest worker ');
-    const field = option.goesTo === 'terminal' ? '' : `${code(option.field)}: ${option.type.name}`;
-    return help === undefined ? [] : [[code(option.flags), field, help.replaceAll('<', '&lt;')]];
-  });
-  const ignored = options.filter(({ help }) => help === undefined).map(({ name }) => `--${name}`);
-  return [
-    `## ftest ${command === 'bin' ? '--bin' : command}`,
-    code(`ftest ${usage ?? [command, ...parameters.map(([notation]) => notation), '[options]'].join(' ')}`),
-    description,
-    markdownTable([['option', 'library field', 'meaning'], ...rows]),
-    ...(ignored.length === 0 ? [] : [`These options of Jepsen are accepted and ignored: ${codes(ignored)}.`]),
-  ].join('\n\n');
-}
 
 function workloadsTable(workloads: readonly Workload[]): string {
   const rows = workloads.map(({ name, summary, service, create }) => {

@@ -19,11 +19,12 @@ import type { Measured } from '../bench/measured.ts';
 import { medianText } from '../bench/median-runs.ts';
 import { code, markdownTable } from './markdown.ts';
 
+const isUntested = (system: RegisteredSystem): boolean => system.kind !== 'state-machine' && system.untested === true;
+
 /** Returns the generated part called `name`. Throws if the name is unknown. */
 export function targetPart(name: string, registry: Registry, measured: Measured): string {
   const { findings, campaigns, safe } = measured;
   const systems = [...registry.targets.values()];
-  const isUntested = (system: RegisteredSystem): boolean => system.kind !== 'state-machine' && system.untested === true;
   if (name === 'overview') return overview(systems.filter((system) => !isUntested(system)));
   if (name === 'untested') return overview(systems.filter(isUntested));
   if (name === 'campaigns') return campaignsTable(campaigns);
@@ -35,7 +36,7 @@ export function targetPart(name: string, registry: Registry, measured: Measured)
 
 function overview(systems: readonly RegisteredSystem[]): string {
   const rows = systems.map((system) => [
-    `[${system.name}](${system.name}.md)`,
+    `[${system.name}](${isUntested(system) ? `untested.md#${system.name}` : `${system.name}.md`})`,
     system.summary,
     system.services.map(code).join(', '),
     runtimesFor(system).join(', '),

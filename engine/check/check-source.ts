@@ -34,7 +34,7 @@ export interface JudgedHistory {
   readonly checked: CheckedHistory;
   /** The history that the indexes in the evidence refer to. */
   readonly history: History;
-  /** Absent if nothing was checked, or if the run's own checkers were used. */
+  /** Absent if nothing was checked, or if the run's own checkers were used. @internal */
   readonly judge?: Judge;
 }
 

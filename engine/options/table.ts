@@ -27,7 +27,7 @@ export type GivenOptions<Command extends CommandName> = {
   readonly [Field in FieldOf<Command>]?: ValueOf<Table[Field], Command> | undefined;
 };
 
-/** The options of a command as the library takes them: in camelCase, with durations in milliseconds. */
+/** The options of a command as the library takes them: in camelCase, with durations in milliseconds. @internal */
 export type LibraryOptions<Command extends CommandName> = Omit<GivenOptions<Command>, TerminalField>;
 
 /** The options of a command once the defaults are filled in. */

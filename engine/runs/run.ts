@@ -22,7 +22,7 @@ import { checkStore, checkWritable } from './writable.ts';
 
 const manyRunsFields = ['runs', 'forMs', 'shard', 'queue', 'keepGoing'] as const;
 
-/** The options that only `runMany` takes. */
+/** The options that only `runMany` takes. @internal */
 export type ManyRunsField = (typeof manyRunsFields)[number];
 
 /**

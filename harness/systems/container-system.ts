@@ -426,7 +426,7 @@ export interface ContainerSystem extends ThirdPartySystem {
   plan(placement: Placement): ContainerPlan;
 }
 
-/** The definition of any kind of target, before it is registered. */
+/** The definition of any kind of target, before it is registered. @internal */
 export type AnySystem = NodeSystem | ContainerSystem | ExternalCluster;
 
 const thirdPartyRecoveryMs = 30_000;
