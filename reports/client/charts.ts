@@ -25,11 +25,11 @@ function shadeFaults(run: Run, palette: () => Palette, labelled: boolean): uPlot
         // Drawing the axes changes the alignment.
         ctx.textAlign = 'left';
         let free = Number.NEGATIVE_INFINITY;
-        for (const { f, label, startMs, endMs } of run.head.faults) {
+        for (const { color, label, startMs, endMs } of run.head.faults) {
           const left = plot.valToPos(startMs, 'x', true);
           const width = Math.max(devicePixelRatio, plot.valToPos(endMs, 'x', true) - left);
           ctx.globalAlpha = 0.45;
-          ctx.fillStyle = colours.fault(f);
+          ctx.fillStyle = colours.fault(color);
           ctx.fillRect(left, bbox.top, width, bbox.height);
           ctx.globalAlpha = 1;
           const textLeft = Math.max(left, bbox.left) + 4 * devicePixelRatio;

@@ -6,7 +6,7 @@ import { secondsText } from './run.ts';
 const between = (startMs: number, endMs: number): string =>
   `${secondsText(startMs, 100)} to ${secondsText(endMs, 100)}`;
 
-function faultInterval({ f, label, detail, startMs, endMs, healed }: PageFault): Interval {
+function faultInterval({ color, label, detail, startMs, endMs, healed }: PageFault): Interval {
   return {
     startMs,
     endMs,
@@ -17,7 +17,7 @@ function faultInterval({ f, label, detail, startMs, endMs, healed }: PageFault):
       ...(detail === '' ? [] : [detail]),
       healed ? between(startMs, endMs) : `from ${secondsText(startMs, 100)}, never healed`,
     ].join('\n'),
-    fill: (palette) => palette.fault(f),
+    fill: (palette) => palette.fault(color),
     ink: (palette) => palette.text,
     hatched: false,
   };

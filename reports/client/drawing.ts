@@ -142,8 +142,8 @@ class DrawingView {
     return svg(
       'svg',
       { class: 'figure', width: right, height: bottom + axisHeight, 'aria-hidden': 'true' },
-      ...faults.flatMap(({ f, label, from, to }) => [
-        svg('rect', { class: `band fault-${f}`, x: from, y: 0, width: Math.max(2, to - from), height: bottom }),
+      ...faults.flatMap(({ color, label, from, to }) => [
+        svg('rect', { class: `band fault-${color}`, x: from, y: 0, width: Math.max(2, to - from), height: bottom }),
         ...this.#labelOf(label, from, to),
       ]),
       ...times.flatMap(({ x, text }) => [

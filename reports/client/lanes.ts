@@ -213,10 +213,10 @@ export class Lanes {
 
   #shadeFaults({ context, palette, rightPx, x }: Pen, height: number): void {
     context.globalAlpha = 0.22;
-    for (const { f, startMs, endMs } of this.#behind.faults) {
+    for (const { color, startMs, endMs } of this.#behind.faults) {
       const left = Math.max(gutterPx, x(startMs));
       const right = Math.min(rightPx, x(endMs));
-      context.fillStyle = palette.fault(f);
+      context.fillStyle = palette.fault(color);
       if (right > left) context.fillRect(left, 0, right - left, height);
     }
     context.globalAlpha = 1;

@@ -1,25 +1,5 @@
 /** Canvas colors are read from the style sheet, so that the light and dark themes are defined in one place. */
-const families: Readonly<Record<string, string>> = {
-  partition: 'partition',
-  kill: 'kill',
-  'lose-unfsynced': 'kill',
-  'torn-write': 'kill',
-  pause: 'pause',
-  slow: 'pause',
-  operate: 'pause',
-  bump: 'clock',
-  drift: 'clock',
-  strobe: 'clock',
-  delay: 'packet',
-  loss: 'packet',
-  duplicate: 'packet',
-  reorder: 'packet',
-  corrupt: 'packet',
-  rate: 'packet',
-  hold: 'packet',
-  'lose-response': 'packet',
-  'reset-connection': 'packet',
-};
+import type { FaultColor } from '../html/fault-color.ts';
 
 export interface Palette {
   readonly text: string;
@@ -36,7 +16,7 @@ export interface Palette {
   readonly candidate: string;
   readonly stopped: string;
   readonly onStrong: string;
-  fault(f: string): string;
+  fault(color: FaultColor): string;
 }
 
 export function readPalette(): Palette {
@@ -59,7 +39,7 @@ export function readPalette(): Palette {
     candidate: colour('candidate'),
     stopped: colour('stopped'),
     onStrong: colour('on-strong'),
-    fault: (f) => faults.get(families[f] ?? 'disk') ?? '',
+    fault: (color) => faults.get(color) ?? '',
   };
 }
 

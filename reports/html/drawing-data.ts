@@ -1,4 +1,5 @@
 /** The data from which client/drawing.ts draws ops as bars and their orders as paths. The client imports only types. */
+import type { FaultColor } from './fault-color.ts';
 
 export interface Drawing {
   /** The ID of the container element. */
@@ -9,7 +10,7 @@ export interface Drawing {
   readonly ops: readonly DrawnOp[];
   readonly times: readonly { readonly x: number; readonly text: string }[];
   readonly faults: readonly {
-    readonly f: string;
+    readonly color: FaultColor;
     readonly label: string;
     readonly from: number;
     readonly to: number;

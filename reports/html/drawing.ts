@@ -1,4 +1,5 @@
 /** Selects the ops to draw and lays them out. The output's size is bounded for any history. */
+
 import type { KeyFailure, Linearization } from '../../checkers/linearizable/evidence.ts';
 import { displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -7,6 +8,7 @@ import type { FaultWindow } from '../explain/fault-windows.ts';
 import { describeOutcome, describeSpan, describeWhen, type Lines, readSpans, type Span } from '../explain/spans.ts';
 import { type Bars, placeBars } from './bars.ts';
 import type { Drawing, DrawnOp, DrawnOrder } from './drawing-data.ts';
+import { faultColor } from './fault-color.ts';
 
 /** The maximum number of ops in one drawing. */
 export const drawnMax = 1_000;
@@ -173,7 +175,7 @@ function draw(lines: Lines, subject: Subject, all: readonly Span[], faults: read
       faults: faults
         .filter((fault) => fault.from <= last && fault.to >= first)
         .map(({ f, label, ...fault }) => ({
-          f: f.replace(/^start-/, ''),
+          color: faultColor(f),
           label,
           from: fault.from < first ? 0 : round(placed.xOf(fault.from)),
           to: round(placed.xOf(fault.to)),

@@ -3,11 +3,13 @@
  * runs from left to right and is not to scale. The picture is a table with a column between each two events, so the
  * browser fits the bars to their text at any width, without a script.
  */
+
 import type { NodeChange } from '../../harness/ports.ts';
 import { displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
 import { describeOutcome, describeWhen, firstWhere, type Lines, type Span } from '../explain/spans.ts';
 import type { Annotated } from './evidence-notes.ts';
+import { faultColor } from './fault-color.ts';
 import { groupBy } from './group-by.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 
@@ -122,7 +124,7 @@ function faultLanes({ faults }: Backdrop, from: number, to: number): Lane[] {
       : `${group.length} × ${f}`;
     const times = `${displayTime(startNs)} ${isOne ? 'to' : 'and'} ${healed ? displayTime(endNs) : 'the end'}`;
     const when = Number.isFinite(startNs) ? markup` <small>${isOne ? 'from' : 'between'} ${times}</small>` : null;
-    const look = `fault fault-${f}${isOne ? '' : ' several'}`;
+    const look = `fault fault-${faultColor(f)}${isOne ? '' : ' several'}`;
     const content = markup`${displayText(name)}${when}`;
     return { name: i === 0 ? 'faults' : '', bars: [{ from: start, to: healed ? end + 0.01 : never, look, content }] };
   });

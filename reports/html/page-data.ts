@@ -2,10 +2,13 @@
  * The binary format of the data embedded in a report: a JSON header followed by op columns. client/decode.ts imports
  * only the types from this file, so the header carries everything needed to read the rest.
  */
+
 import type { RecordedMessages } from '../../harness/message-log.ts';
+import type { FaultColor } from './fault-color.ts';
 
 export interface PageFault {
   readonly f: string;
+  readonly color: FaultColor;
   readonly label: string;
   readonly detail: string;
   readonly startMs: number;

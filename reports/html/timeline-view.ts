@@ -1,4 +1,5 @@
 /** The timeline view, and the data from which the script draws it. */
+
 import type { RecordedMessages } from '../../harness/message-log.ts';
 import { displayCount, displayMs, displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -6,6 +7,7 @@ import type { FaultWindow, Phase } from '../explain/fault-windows.ts';
 import { firstWhere, readSpans, type Span } from '../explain/spans.ts';
 import type { Measurements } from '../explain/throughput.ts';
 import type { Backdrop } from './evidence-picture.ts';
+import { faultColor } from './fault-color.ts';
 import { type Markup, markup } from './markup.ts';
 import { packOps } from './packed-ops.ts';
 import { section, table } from './page.ts';
@@ -63,7 +65,7 @@ export function encodeTimeline(timeline: Timeline, spans: readonly Span[]): Uint
     throughput: measured.throughput,
     faults: faults.map((fault) => {
       const { f, label, detail, healed } = fault;
-      return { f, label, detail, healed, ...between(fault) };
+      return { f, color: faultColor(f), label, detail, healed, ...between(fault) };
     }),
     phases: phases.map((phase) => ({ name: phase.name, ...between(phase) })),
     nodeChanges: nodeChanges.map(({ time, node, role, term, primary }) => ({
@@ -134,7 +136,7 @@ function faultList(faults: readonly FaultWindow[]): Markup {
   const shown = faults.slice(0, faultsListedMax);
   const hasDetail = shown.some(({ detail }) => detail !== '');
   const rows = shown.map(({ f, label, detail, startNs, endNs, healed }) => [
-    markup`<span class="swatch fault-${f}"></span>${label}`,
+    markup`<span class="swatch fault-${faultColor(f)}"></span>${label}`,
     timelineLink(displayTime(startNs), startNs, endNs),
     // Round to microseconds, so that an immediate restart shows a duration of 0.
     ...[healed ? displayTime(endNs) : 'never healed', displayMs(Math.round((endNs - startNs) / 1e3) / 1e3)].map(
