@@ -4,8 +4,8 @@ import { isFinal } from '../checkers/properties/final-round.ts';
 import { BadInput, type BadInputCode } from '../harness/diagnostics/bad-input.ts';
 import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
+import { fsOf, isBankHistory, returnsMaps } from '../history/invoked-fs.ts';
 import { isArray, nameOf, type Value, ValueSet, valueKey } from '../history/value.ts';
-import { fsOf, isBankHistory, returnsMaps } from './ops.ts';
 import { judgedWorkloads, workloadsOf } from './workloads.ts';
 
 /**

@@ -12,11 +12,11 @@ import { JsonReader } from '../history/formats/json.ts';
 import { type Gap, Gaps } from '../history/gaps.ts';
 import { type Extra, type History, HistoryBuilder, invokeCode } from '../history/history.ts';
 import { isIndependent, splitIndependent } from '../history/independent.ts';
+import { fsOf } from '../history/invoked-fs.ts';
 import { KeyFields, namesObject } from '../history/keys.ts';
 import { MalformedHistory } from '../history/malformed.ts';
 import { MisplacedValues } from '../history/misplaced-values.ts';
 import type { Op, Process } from '../history/op.ts';
-import { fsOf } from './ops.ts';
 import { normalized } from './prepare.ts';
 
 const register = { fs: ['read', 'write', 'cas'] };

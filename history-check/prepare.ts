@@ -7,12 +7,12 @@ import { unreadInitial } from '../history/gaps.ts';
 import { type History, validatePairing } from '../history/history.ts';
 import { isIndependent, splitIndependent } from '../history/independent.ts';
 import { withInvocations } from '../history/invocations.ts';
+import { fsOf } from '../history/invoked-fs.ts';
 import { withMicroOps } from '../history/micro-ops.ts';
 import { MisplacedValues } from '../history/misplaced-values.ts';
 import type { Value } from '../history/value.ts';
 import { eventualWorkloads, withFinalReadsInferred } from './final-reads.ts';
 import { withKnownOps } from './op-names.ts';
-import { fsOf } from './ops.ts';
 import { refusePredicateReads } from './predicate-reads.ts';
 import { judgedWorkloads, workloadsOf } from './workloads.ts';
 

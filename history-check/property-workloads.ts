@@ -9,9 +9,9 @@ import { finalReads } from '../checkers/properties/final-reads.ts';
 import { classicCheckers } from '../checkers/properties/index.ts';
 import { lockOwnership } from '../checkers/properties/lock-ownership.ts';
 import { checkSetFull } from '../checkers/properties/set-full.ts';
+import { fsOf } from '../history/invoked-fs.ts';
 import { staleMsMax } from '../node-contract/services/cache.ts';
 import type { JudgedWorkload } from './judge.ts';
-import { fsOf } from './ops.ts';
 import type { PropertyOptions } from './options.ts';
 
 /**
