@@ -1,10 +1,10 @@
 /** Infers a history's workload from its ops. */
-
 import { isFinal } from '../checkers/properties/final-round.ts';
+import { properties } from '../checkers/properties/index.ts';
 import { BadInput, type BadInputCode } from '../harness/diagnostics/bad-input.ts';
 import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
-import { fsOf, isBankHistory, returnsMaps } from '../history/invoked-fs.ts';
+import { fsOf, isWithin } from '../history/invoked-fs.ts';
 import { isArray, nameOf, type Value, ValueSet, valueKey } from '../history/value.ts';
 import { judgedWorkloads, workloadsOf } from './workloads.ts';
 
@@ -24,8 +24,6 @@ export function findWorkload(history: History, models: readonly string[], file: 
   throw new BadInput(`${file}: ${message}`, { code });
 }
 
-const isWithin = (some: readonly string[], all: readonly string[]): boolean => some.every((each) => all.includes(each));
-
 function evidentWorkload(history: History, fs: readonly string[], judged: readonly string[]): string | undefined {
   const holds = (...names: readonly string[]): boolean => names.some((name) => fs.includes(name));
   if (isWithin(fs, ['init', 'txn']) && holds('txn') && hasRowOps(history, holds('init'))) return 'closed-predicate';
@@ -39,12 +37,9 @@ function evidentWorkload(history: History, fs: readonly string[], judged: readon
   if (isWithin(fs, ['push', 'pop'])) return 'stack';
   if (isWithin(fs, ['get', 'put', 'append']) && holds('put', 'append')) return 'kv';
   if (isWithin(fs, ['add', 'remove', 'contains', 'read']) && holds('remove', 'contains')) return 'set';
-  if (isWithin(fs, ['inc', 'read']) && returnsMaps(history)) return 'monotonic';
+  const property = properties.find(({ recognizes }) => recognizes?.(fs, history));
+  if (property !== undefined) return property.name;
   if (isWithin(fs, ['add', 'read', ...steps]) && holds(...steps)) return 'counter';
-  if ((isWithin(fs, ['transfer', 'read']) && holds('transfer')) || isBankHistory(history)) return 'bank';
-  if (holds('watch', 'final-watch') && isWithin(fs, judgedWorkloads.get('watch')!.fs)) return 'watch';
-  if (isWithin(fs, ['generate'])) return 'unique-ids';
-  if (isWithin(fs, ['enqueue', 'dequeue', 'drain'])) return 'total-queue';
   if (!isWithin(fs, ['add', 'read']) || !holds('add')) return undefined;
   const kind = setOrCounter(history);
   if (kind === undefined || !hasFinalReads(history)) return kind;

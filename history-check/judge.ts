@@ -1,8 +1,9 @@
 /** The interfaces through which `ftest check` pairs a workload with a consistency model and a checker. */
 import type { Verdict } from '../checkers/checker.ts';
 import type { ModelOptions } from '../checkers/models/model.ts';
+import type { PropertyOptions } from '../checkers/properties/property.ts';
 import type { History } from '../history/history.ts';
-import type { PropertyOptions, Spelling } from './options.ts';
+import type { Spelling } from './options.ts';
 
 /** Search limits and progress callbacks for one check. */
 export interface SearchLimits {

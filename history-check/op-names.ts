@@ -1,7 +1,8 @@
 /** Maps the op names that databases and clients use to those of ftest's workloads. */
+import { isBankHistory } from '../checkers/properties/bank.ts';
 import type { Gap } from '../history/gaps.ts';
 import { type History, okCode } from '../history/history.ts';
-import { fsOf, isBankHistory } from '../history/invoked-fs.ts';
+import { fsOf } from '../history/invoked-fs.ts';
 import { isArray } from '../history/value.ts';
 
 /** For each type of object, the canonical op names and their synonyms. */

@@ -1,15 +1,6 @@
 /** Options that describe a history, and the workloads to which each applies. */
-import type { BankOptions } from '../checkers/properties/bank.ts';
-import type { LockOwnershipOptions } from '../checkers/properties/lock-ownership.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { displayList } from '../history/display.ts';
-import type { Value } from '../history/value.ts';
-
-/** Options for the workloads that define their own properties. */
-export interface PropertyOptions extends BankOptions, LockOwnershipOptions {
-  /** The initial value. */
-  readonly initial?: Value;
-}
 
 interface Option {
   readonly flag: string;

@@ -1,17 +1,16 @@
 /** The registry of workloads and consistency models for `ftest check`. */
-
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import type { History } from '../history/history.ts';
 import type { Judge, JudgedWorkload, SuppliedFacts } from './judge.ts';
 import { consistencyModels, objectWorkloads } from './object-workloads.ts';
 import { checkOptions } from './options.ts';
-import { classicWorkloads } from './property-workloads.ts';
+import { propertyWorkloads } from './property-workloads.ts';
 import { transactionModels, transactionWorkloads } from './transaction-workloads.ts';
 
 /** The built-in workloads that `--workload` accepts. */
 export const judgedWorkloads: ReadonlyMap<string, JudgedWorkload> = new Map(
-  [...objectWorkloads, ...transactionWorkloads, ...classicWorkloads].map((workload) => [workload.name, workload]),
+  [...objectWorkloads, ...transactionWorkloads, ...propertyWorkloads].map((workload) => [workload.name, workload]),
 );
 
 /**

@@ -1,6 +1,5 @@
-/** Queries about the ops in a history. */
-import { type History, okCode } from '../history/history.ts';
-import { entriesOf, fieldOf } from '../history/value.ts';
+/** The names of the ops in a history. */
+import type { History } from './history.ts';
 
 /** Returns the distinct names of the ops that clients invoked, sorted. */
 export function fsOf(history: History): readonly string[] {
@@ -13,23 +12,6 @@ export function fsOf(history: History): readonly string[] {
   return history.fNames.filter((_, id) => isUsed[id] === 1).sort();
 }
 
-/** Whether every op except reads has `from` and `to` fields, which identifies a bank regardless of op names. */
-export function isBankHistory(history: History): boolean {
-  let moves = 0;
-  for (const line of history.clientInvocations()) {
-    if (history.f(line) === 'read') continue;
-    const value = history.value(line);
-    if (fieldOf(value, 'from') === undefined || fieldOf(value, 'to') === undefined) return false;
-    moves++;
-  }
-  return moves > 0;
-}
-
-/** Whether some op returned a map. */
-export const returnsMaps = (history: History): boolean =>
-  history.clientInvocations().some((line) => {
-    const completion = history.completionOf(line);
-    return (
-      completion >= 0 && history.types[completion] === okCode && entriesOf(history.value(completion)) !== undefined
-    );
-  });
+/** Whether every name in `fs` is one of `known`. */
+export const isWithin = (fs: readonly string[], known: readonly string[]): boolean =>
+  fs.every((f) => known.includes(f));

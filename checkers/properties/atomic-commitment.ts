@@ -27,6 +27,7 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { type Finding, Findings, type TraceEvent } from './findings.ts';
+import type { FindingKind } from './headlines.ts';
 import {
   checkAllKeys,
   conclusion,
@@ -35,6 +36,7 @@ import {
   type Undecided,
   unknownCall,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 
 export interface AtomicCommitmentOptions {
@@ -87,6 +89,26 @@ export const atomicCommitment = (options: AtomicCommitmentOptions = {}): Checker
   check: (history) => checkAtomicCommitment(history, options),
 });
 
+/** The workload inspects a transaction's outcome long after it was decided, so every cause may be old. */
+const headlines = {
+  'half-commit': { name: 'Transaction partially committed', at: 'none', isOld: true },
+  'false-outcome': { name: 'Wrong transaction outcome reported to a client', at: 'none', isOld: true },
+  reversed: { name: 'Transaction decision reversed', at: 'none', isOld: true },
+  'lost-commit': { name: 'Committed transaction forgotten', at: 'none', isOld: true },
+  'vote-changed': { name: 'Transaction vote changed', at: 'none', isOld: true },
+  'commit-despite-no': { name: 'Transaction committed despite a no vote', at: 'none', isOld: true },
+  blocked: { name: 'Transaction never decided', at: 'none', isOld: true },
+} as const;
+
+export const atomicCommitProperty: Property = {
+  name: 'atomic-commit',
+  summary: 'Each transaction commits on all of its nodes or on none.',
+  fs: ['transact', 'inspect'],
+  checker: () => atomicCommitment(),
+  checkedFor: 'atomic commitment',
+  headlines,
+};
+
 type Decision = 'commit' | 'abort';
 
 /** The observations of one node in one transaction, as line indexes. */
@@ -125,7 +147,7 @@ function check(history: History, options: AtomicCommitmentOptions): AtomicCommit
   const { mustDecide = false, settlingMs = 0 } = options;
   const transactions = transactionsOf(history);
   const isSettled = settledAfter(history, settlingMs);
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const counts = { committed: 0, aborted: 0, open: 0, blocked: 0 };
   const stillBlocked: { transaction: Json; node: string }[] = [];
   const stretches: number[] = [];
@@ -185,11 +207,11 @@ function checkDecisions(
   history: History,
   transaction: Transaction,
   nodes: readonly NodeState[],
-  findings: Findings,
+  findings: Findings<typeof headlines>,
 ): void {
   const { clientCommit, clientAbort } = transaction;
   const name = nameOfTransaction(transaction);
-  const tell = (kind: string, one: number, what: string, other: number, but: string): void =>
+  const tell = (kind: FindingKind<typeof headlines>, one: number, what: string, other: number, but: string): void =>
     findings.add(kind, () => contradiction(history, transaction, one, `${what} ${name}`, other, but));
 
   for (const { node, commit, abort } of nodes) {
@@ -231,7 +253,7 @@ function checkDurability(
   history: History,
   transaction: Transaction,
   nodes: readonly NodeState[],
-  findings: Findings,
+  findings: Findings<typeof headlines>,
 ): void {
   const { clientCommit } = transaction;
   const name = nameOfTransaction(transaction);
@@ -241,7 +263,14 @@ function checkDurability(
   const seen = isTold ? clientCommit : committer?.commit;
   const firstAfter = (lines: readonly number[], line: number | undefined): number | undefined =>
     line === undefined ? undefined : lines.find((answer) => history.invocationOf(answer) > line);
-  const tell = (kind: string, one: number, what: string, other: number, but: string, then: string): void =>
+  const tell = (
+    kind: FindingKind<typeof headlines>,
+    one: number,
+    what: string,
+    other: number,
+    but: string,
+    then: string,
+  ): void =>
     findings.add(kind, () =>
       contradiction(history, transaction, one, what, other, but, { line: other, sentence: then }),
     );

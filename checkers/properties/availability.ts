@@ -11,9 +11,10 @@ import { failCode, type History, okCode } from '../../history/history.ts';
 import { msAsSeconds } from '../../history/time-units.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import type { Finding } from './findings.ts';
-import { checkMajority, loadUnderFaults, type MajorityGuarantee } from './majority-served.ts';
+import { checkMajority, loadUnderFaults, type MajorityGuarantee, majorityHeadlines } from './majority-served.ts';
 import { conclusion } from './object-checker.ts';
 import { longestOf, type Outage, outagesOf } from './outages.ts';
+import type { Property } from './property.ts';
 
 export interface AvailabilityOptions {
   /** The minimum success rate, from 0 to 1. No minimum by default. */
@@ -122,6 +123,16 @@ export const availability = (options: AvailabilityOptions = {}): Checker => ({
   name: 'availability',
   check: (history) => checkAvailability(history, options),
 });
+
+export const availabilityProperty: Property = {
+  name: 'availability',
+  summary:
+    'Reports the fraction of ops that succeeded, overall and between nemesis ops. Accepts any ops and is never invalid.',
+  fs: [],
+  checker: () => availability(),
+  checkedFor: 'availability',
+  headlines: majorityHeadlines,
+};
 
 class Tally {
   #ok = 0;

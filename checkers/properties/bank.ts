@@ -4,6 +4,7 @@
  * Snapshot isolation is sufficient for this.
  */
 import type { History } from '../../history/history.ts';
+import { isWithin } from '../../history/invoked-fs.ts';
 import {
   entriesOf,
   exactInteger,
@@ -29,6 +30,7 @@ import {
   objectChecker,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface BankOptions {
   /** The expected accounts. By default any account is accepted. `"0"` equals 0, because JSON keys are strings. */
@@ -79,6 +81,37 @@ export const checkBank = (history: History, options: BankOptions = {}): ObjectsV
 
 export const bank = (options: BankOptions = {}): Checker => objectChecker('bank', (object) => check(object, options));
 
+const headlines = {
+  'unexpected-key': { name: 'Unexpected key' },
+  'nil-balance': { name: 'Nil balance' },
+  'wrong-total': { name: 'Account balances do not add up', isOld: true },
+  'negative-value': { name: 'Overdrawn account' },
+} as const;
+
+export const bankProperty: Property = {
+  name: 'bank',
+  summary: 'Transfers between accounts: every read shows the same total balance.',
+  fs: ['transfer', 'read'],
+  recognizes: (fs, history) => (fs.includes('transfer') && isWithin(fs, bankProperty.fs)) || isBankHistory(history),
+  checker: bank,
+  timeless: true,
+  checkedFor: 'a constant total',
+  headlines,
+  ifValid: ['total balance preserved', 'errorCount'],
+};
+
+/** Whether every op except reads has `from` and `to` fields, which identifies a bank regardless of op names. */
+export function isBankHistory(history: History): boolean {
+  let moves = 0;
+  for (const line of history.clientInvocations()) {
+    if (history.f(line) === 'read') continue;
+    const value = history.value(line);
+    if (fieldOf(value, 'from') === undefined || fieldOf(value, 'to') === undefined) return false;
+    moves++;
+  }
+  return moves > 0;
+}
+
 interface Balances {
   readonly call: number;
   readonly entries: readonly (readonly [Value, Value])[];
@@ -101,7 +134,7 @@ function check({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
 
   const tolerance = toleranceOf(reads);
 
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const errors = new Map<BankErrorKind, Tally>();
   let firstError: BankError | undefined;
   for (const { call, entries, total: shown } of reads) {

@@ -22,6 +22,7 @@ import {
   objectChecker,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface CausalReverseVerdict extends ObjectVerdict {
   readonly readCount: number;
@@ -47,6 +48,17 @@ export const checkCausalReverse = (history: History): ObjectsVerdict<CausalRever
   checkObjects(history, check);
 
 export const causalReverse: Checker = objectChecker('causal-reverse', check);
+
+const headlines = { 'causal-reverse': { name: 'Later write seen without the earlier one' } } as const;
+
+export const causalReverseProperty: Property = {
+  name: 'causal-reverse',
+  summary: 'A read that sees a write also sees every write acknowledged before that write began.',
+  fs: ['write', 'read'],
+  checker: () => causalReverse,
+  checkedFor: 'writes seen without earlier ones',
+  headlines,
+};
 
 const errorsMax = 10;
 const missingMax = 100;
@@ -84,7 +96,7 @@ function check(object: ObjectCalls): CausalReverseVerdict {
     write.rank = acknowledged.push(write) - 1;
   }
 
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const errors: MissingWrites[] = [];
   let errorCount = 0;
   for (const call of reads) {

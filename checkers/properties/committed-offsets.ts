@@ -21,6 +21,8 @@ export interface CommittedOffsetsVerdict extends Verdict {
   readonly findings: readonly Finding[];
 }
 
+export const offsetHeadlines = { uncommitted: { name: 'Offset was never committed', at: 'none' } } as const;
+
 /** Checks the `kafka` ops, `commit` (offsets by key), and `committed` (lists them). Takes O(n log n) time. */
 export const committedOffsets: Checker = { name: 'committed-offsets', check };
 
@@ -29,7 +31,7 @@ function check(history: History): CommittedOffsetsVerdict {
   const { logs } = logsOf(logOps, committedOps(logOps));
   /** For each key, the offsets of all known messages and how many of them clients have tried to commit so far. */
   const progress = new Map(logs.map(({ offsets }, key) => [logOps.messages.keys[key]!, { offsets, committed: 0 }]));
-  const findings = new Findings();
+  const findings = new Findings<typeof offsetHeadlines>();
   let askedCount = 0;
   for (let line = 0; line < history.length; line++) {
     const f = history.isClient(line) ? history.f(line) : undefined;

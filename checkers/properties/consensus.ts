@@ -27,6 +27,7 @@ import {
   unexpectedInput,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface ConsensusVerdict extends ObjectVerdict {
   /** The number of proposals that did not fail. */
@@ -50,6 +51,22 @@ export const checkConsensus = (history: ObjectCalls['history']): ObjectsVerdict<
 
 export const consensus: Checker = objectChecker('consensus', check);
 
+const headlines = {
+  disagreement: { name: 'Conflicting decisions', at: 'all', isOld: true },
+  changed: { name: 'Decision changed', at: 'all', isOld: true },
+  'not-proposed': { name: 'Decided value was never proposed' },
+  forgotten: { name: 'Decision forgotten' },
+} as const;
+
+export const consensusProperty: Property = {
+  name: 'consensus',
+  summary: 'For each key, one of the proposed values is decided and the decision never changes.',
+  fs: ['propose', 'learn', 'read'],
+  checker: () => consensus,
+  checkedFor: 'consensus',
+  headlines,
+};
+
 const decidedMax = 10;
 
 /** A decided value and the earliest-completing call that returned it. */
@@ -63,7 +80,7 @@ function check({ history, key, calls, failed }: ObjectCalls): ConsensusVerdict {
   const ofNil = calls.f.findIndex((f, call) => f === 'propose' && calls.input[call] === null);
   if (ofNil >= 0) unexpectedInput(calls, ofNil, 'a value that is not nil');
   const { completion, invocation, process } = calls;
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const decidedIn = Array.from({ length: calls.length }, (_, call) => decisionOf(calls, call));
   const decisions = decisionsOf(calls, decidedIn);
   const [decision] = decisions;

@@ -43,6 +43,8 @@ interface Read {
   readonly text: string;
 }
 
+export const convergenceHeadlines = { diverged: { name: 'Replicas diverged', at: 'none' } } as const;
+
 /** Compares the final reads of sets, registers, and transactions. Other histories are valid. */
 export const convergence: Checker = { name: 'convergence', check: checkConvergence };
 
@@ -51,7 +53,7 @@ export function checkConvergence(history: History): ConvergenceVerdict {
   const accesses = settled === undefined || begin === undefined ? undefined : accessesOf(history, begin);
   if (accesses === undefined) return { valid: true, comparedReads: 0, findings: [] };
   const hasSettled = history.error(settled!) === undefined;
-  const findings = new Findings();
+  const findings = new Findings<typeof convergenceHeadlines>();
   let [comparedReads, sides]: [number, ConvergenceVerdict['sides']] = [0, undefined];
   for (const reads of groupsOf(accesses.reads, ({ key }) => valueKey(key))) {
     if (nodesOf(reads).length < 2) continue;

@@ -23,6 +23,7 @@ import {
   unexpectedInput,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface CounterOptions {
   /** The initial value, an integer. Defaults to 0. */
@@ -57,6 +58,18 @@ export const checkCounter = (history: History, options: CounterOptions = {}): Ob
 export const counter = (options: CounterOptions = {}): Checker =>
   objectChecker('counter', (object) => check(object, options));
 
+const headlines = { 'out-of-bounds': { name: 'Wrong count', isOld: true } } as const;
+
+export const counterBoundsProperty: Property = {
+  name: 'counter-bounds',
+  summary: 'Every counter read is between the smallest and largest sum possible at that time.',
+  fs: ['add', 'read'],
+  checker: counter,
+  checkedFor: 'reads out of bounds',
+  headlines,
+  ifValid: ['counts within bounds', 'errorCount'],
+};
+
 /** The sign that each update applies to its amount. */
 const signs: Readonly<Record<string, bigint>> = { add: 1n, inc: 1n, increment: 1n, dec: -1n, decrement: -1n };
 const errorsMax = 10;
@@ -69,7 +82,7 @@ function check({ history, calls }: ObjectCalls, { initial = 0 }: CounterOptions)
   const certain = { up: begin, down: begin };
   const possible = { up: 0n, down: 0n };
   const boundsAtBegin = new Map<number, { readonly lower: bigint; readonly upper: bigint }>();
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const errors: BoundedRead[] = [];
   let furthest: { readonly by: bigint; readonly read: BoundedRead } | undefined;
   let readCount = 0;

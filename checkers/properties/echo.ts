@@ -33,11 +33,13 @@ export interface EchoOptions {
   readonly linkFaultsExcuse: boolean;
 }
 
+export const echoHeadlines = { 'unanswered-echo': { name: 'Echo request not answered' } } as const;
+
 export const echo = (options: EchoOptions): Checker => ({ name: 'echo', check: (history) => check(history, options) });
 
 function check(history: History, options: EchoOptions): EchoVerdict {
   const firstFaultOn = firstFaults(history, options);
-  const findings = new Findings();
+  const findings = new Findings<typeof echoHeadlines>();
   const mismatches: Mismatch[] = [];
   let ops = 0;
   let wrong = 0;

@@ -18,6 +18,7 @@ import {
   type Undecided,
   unknownCall,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface EventualCounterVerdict extends ObjectVerdict {
   /** The number of successful final reads. See `finalRound`. */
@@ -40,6 +41,23 @@ export const eventualCounter: Checker = {
     checkFinalRound(history, (round) => checkAllKeys(history, () => checkRound(history, round))),
 };
 
+const headlines = { 'wrong-sum': { name: 'Wrong count', isOld: true } } as const;
+
+export const gCounterProperty: Property = {
+  name: 'g-counter',
+  summary: "Maelstrom's grow-only counter: every node eventually reads the correct sum.",
+  fs: ['add', 'read'],
+  checker: () => eventualCounter,
+  checkedFor: 'the sum in final reads',
+  headlines,
+};
+
+export const pnCounterProperty: Property = {
+  ...gCounterProperty,
+  name: 'pn-counter',
+  summary: "Maelstrom's increment/decrement counter: every node eventually reads the correct sum.",
+};
+
 function checkRound(history: History, round: readonly number[]): EventualCounterVerdict {
   const counters = new Map<number, Counter>();
   const counterOf = (line: number): Counter => {
@@ -55,7 +73,7 @@ function checkRound(history: History, round: readonly number[]): EventualCounter
     counter.adds.push(line);
     counter.lastAddEnd = Math.max(counter.lastAddEnd, line, history.completionOf(line));
   }
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const reads = round.filter((line) => isOk(history, line));
   let sum = 0n;
   let unknown = describeSilentReaders(history, round);

@@ -30,6 +30,7 @@ import {
   unexpectedResult,
 } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
+import type { Property } from './property.ts';
 import { functionNames, runSequentially } from './sequential-jobs.ts';
 
 export interface ExactlyOnceResultVerdict extends ObjectVerdict {
@@ -70,6 +71,25 @@ export function checkExactlyOnceResult(history: History): ObjectsVerdict<Exactly
 
 export const exactlyOnceResult: Checker = { name: 'exactly-once-result', check: checkExactlyOnceResult };
 
+const headlines = {
+  'wrong-result': { name: 'Result differs from a sequential run' },
+  'accepted-twice': { name: 'Job accepted twice', at: 'all' },
+  changed: { name: 'Job result changed' },
+  undone: { name: 'Finished job running again' },
+  forgotten: { name: 'Job forgotten', at: 'missing' },
+  'not-submitted': { name: 'Job that was never submitted' },
+  unfinished: { name: 'Job never finished' },
+} as const;
+
+export const jobsProperty: Property = {
+  name: 'jobs',
+  summary: 'Each distributed job has the same result as on a single machine, and it never changes.',
+  fs: ['submit', 'result'],
+  checker: () => exactlyOnceResult,
+  checkedFor: 'exactly-once results',
+  headlines,
+};
+
 interface Read {
   readonly call: number;
   readonly state: JobState;
@@ -82,7 +102,7 @@ const kinds = ['wrong-result', 'accepted-twice', 'changed', 'undone', 'forgotten
 
 function checkJob({ history, key, calls }: ObjectCalls): ExactlyOnceResultVerdict {
   expectCalls(calls, 'exactly-once-result', ['submit', 'result']);
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const tell = new Explainer(history, key, calls);
   const reads = readsIn(calls);
   const there = checkOrder(calls, reads, findings, tell);
@@ -130,7 +150,7 @@ const inAnyOrder = (pairs: readonly Value[]): string =>
 function checkOrder(
   calls: Calls,
   reads: ReadonlyMap<number, Read>,
-  findings: Findings,
+  findings: Findings<typeof headlines>,
   tell: Explainer,
 ): number | undefined {
   /** The first calls that showed that the job exists and that it has ended. */
@@ -168,7 +188,7 @@ function checkOrigin(
   calls: Calls,
   reads: ReadonlyMap<number, Read>,
   ended: readonly Read[],
-  findings: Findings,
+  findings: Findings<typeof headlines>,
   tell: Explainer,
 ): void {
   const firstSeen = [...reads.values()]

@@ -20,6 +20,8 @@ export interface FinalReadsVerdict extends ObjectVerdict {
   readonly missing: readonly Json[];
 }
 
+export const finalReadHeadlines = { missing: { name: 'Element did not reach every node', at: 'none' } } as const;
+
 /** Checks `read` ops, which return all elements. Any other op inserts its value. */
 export const finalReads: Checker = {
   name: 'final-reads',
@@ -65,7 +67,7 @@ function checkRound({ history, calls }: ObjectCalls, round: readonly number[]): 
   }
   const addOf = (number: number): readonly number[] =>
     number < acknowledgedCount ? [history.invocationOf(knownFrom[number]!), knownFrom[number]!] : [];
-  const findings = new Findings();
+  const findings = new Findings<typeof finalReadHeadlines>();
   const missing = new Set<number>();
   for (const { began, ended, elements } of reads) {
     const shown = new Set(elements.map((element) => numbers.of(element)));

@@ -1,5 +1,6 @@
 /** Findings: the violations that a checker reports, each with an explanation and the history lines that prove it. */
 import type { Json } from '../../history/value.ts';
+import type { FindingKind } from './headlines.ts';
 
 export interface Finding {
   /** A checker-specific name, such as `lost` or `wrong-total`. */
@@ -38,13 +39,13 @@ export interface TraceEvent {
 /** The maximum number of findings reported per kind. */
 const reportedMax = 10;
 
-/** Counts all findings and keeps the first few of each kind. */
-export class Findings {
+/** Counts all findings and keeps the first few of each kind. A kind compiles only if it is common or in `Headlines`. */
+export class Findings<Headlines = unknown> {
   readonly reported: Finding[] = [];
   readonly #counts = new Map<string, number>();
 
   /** Records a finding. `tell` is called only for the first `reportedMax` of a kind. Negative lines are dropped. */
-  add(kind: string, tell: () => Omit<Finding, 'kind'>): void {
+  add(kind: FindingKind<Headlines>, tell: () => Omit<Finding, 'kind'>): void {
     const count = this.count(kind) + 1;
     this.#counts.set(kind, count);
     if (count > reportedMax) return;
@@ -54,7 +55,7 @@ export class Findings {
   }
 
   /** Returns the reported findings, with `variant` set on those of the given kind. */
-  withVariant(kind: string, variant: string): readonly Finding[] {
+  withVariant(kind: FindingKind<Headlines>, variant: FindingKind<Headlines>): readonly Finding[] {
     return this.reported.map((finding) => (finding.kind === kind ? { ...finding, variant } : finding));
   }
 

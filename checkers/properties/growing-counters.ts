@@ -23,6 +23,8 @@ export interface GrowingCountersVerdict extends ObjectVerdict {
   readonly opCount: number;
 }
 
+export const counterHeadlines = { 'no-order': { name: 'Readers disagree on write order', at: 'all' } } as const;
+
 /**
  * Checks `inc` and `read` ops, which return a map from keys to integers, or to nil for a counter that does not exist
  * yet. Takes O(n log n) time.
@@ -52,7 +54,7 @@ function check({ history, calls }: ObjectCalls): GrowingCountersVerdict {
     }
     ops.push(call);
   }
-  const findings = new Findings();
+  const findings = new Findings<typeof counterHeadlines>();
   const cycle = cycleIn(ops.length, [...sights.values()]);
   if (cycle !== undefined) {
     const seen = cycle.map((op) => ops[op]!);

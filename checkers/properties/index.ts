@@ -1,60 +1,60 @@
-/** The property checkers by name, with default options. */
-import type { Checker } from '../checker.ts';
-import { atomicCommitment } from './atomic-commitment.ts';
-import { availability } from './availability.ts';
-import { bank } from './bank.ts';
-import { causal } from './causal/causal.ts';
-import { causalReverse } from './causal-reverse.ts';
-import { consensus } from './consensus.ts';
-import { counter } from './counter.ts';
-import { eventualCounter } from './eventual-counter.ts';
-import { exactlyOnceResult } from './exactly-once-result.ts';
-import { growingCounters } from './growing-counters.ts';
-import { kafka } from './kafka/kafka.ts';
-import { processedOnce } from './kafka/processed-once.ts';
-import { exclusionByLease, exclusionBySequencer } from './lock-exclusion.ts';
-import { lockOwnership } from './lock-ownership.ts';
-import { longFork } from './long-fork.ts';
-import { monotonic } from './monotonic.ts';
-import { perf } from './perf.ts';
-import { prefix } from './prefix.ts';
-import { sequential } from './sequential.ts';
-import { set } from './set.ts';
-import { setFull } from './set-full.ts';
-import { siblings } from './siblings.ts';
-import { totalQueue } from './total-queue.ts';
-import { uniqueIds } from './unique-ids.ts';
-import { watch } from './watch/watch.ts';
-import { writeSkew } from './write-skew.ts';
+/** The built-in properties, in the order in which they are listed. */
+import { atomicCommitProperty } from './atomic-commitment.ts';
+import { availabilityProperty } from './availability.ts';
+import { bankProperty } from './bank.ts';
+import { causalProperty } from './causal/causal.ts';
+import { causalReverseProperty } from './causal-reverse.ts';
+import { consensusProperty } from './consensus.ts';
+import { counterBoundsProperty } from './counter.ts';
+import { gCounterProperty, pnCounterProperty } from './eventual-counter.ts';
+import { jobsProperty } from './exactly-once-result.ts';
+import { kafkaProperty } from './kafka/kafka.ts';
+import { processedOnceProperty } from './kafka/processed-once.ts';
+import { exclusionByLeaseProperty, exclusionBySequencerProperty } from './lock-exclusion.ts';
+import { lockOwnershipProperty } from './lock-ownership.ts';
+import { longForkProperty } from './long-fork.ts';
+import { monotonicProperty } from './monotonic.ts';
+import { perfProperty } from './perf.ts';
+import { fileProperty } from './prefix.ts';
+import type { Property } from './property.ts';
+import { broadcastProperty, gSetProperty } from './replicated-set.ts';
+import { sequentialInsertsProperty } from './sequential.ts';
+import { finalSetProperty } from './set.ts';
+import { setFullProperty } from './set-full.ts';
+import { siblingsProperty } from './siblings.ts';
+import { totalQueueProperty } from './total-queue.ts';
+import { uniqueIdsProperty } from './unique-ids.ts';
+import { watchProperty } from './watch/watch.ts';
+import { writeSkewProperty } from './write-skew.ts';
 
-export const classicCheckers: ReadonlyMap<string, Checker> = new Map(
-  [
-    set,
-    setFull(),
-    totalQueue(),
-    uniqueIds,
-    counter(),
-    eventualCounter,
-    growingCounters,
-    bank(),
-    longFork,
-    monotonic(),
-    sequential,
-    causal(),
-    causalReverse,
-    writeSkew,
-    kafka(),
-    processedOnce,
-    lockOwnership(),
-    exclusionBySequencer,
-    exclusionByLease,
-    atomicCommitment(),
-    consensus,
-    exactlyOnceResult,
-    siblings,
-    watch,
-    prefix,
-    availability(),
-    perf(),
-  ].map((checker) => [checker.name, checker]),
-);
+export const properties: readonly Property[] = [
+  finalSetProperty,
+  setFullProperty,
+  gSetProperty,
+  broadcastProperty,
+  gCounterProperty,
+  pnCounterProperty,
+  totalQueueProperty,
+  uniqueIdsProperty,
+  counterBoundsProperty,
+  bankProperty,
+  longForkProperty,
+  monotonicProperty,
+  sequentialInsertsProperty,
+  causalProperty,
+  causalReverseProperty,
+  writeSkewProperty,
+  kafkaProperty,
+  lockOwnershipProperty,
+  exclusionBySequencerProperty,
+  exclusionByLeaseProperty,
+  atomicCommitProperty,
+  consensusProperty,
+  jobsProperty,
+  siblingsProperty,
+  watchProperty,
+  fileProperty,
+  processedOnceProperty,
+  availabilityProperty,
+  perfProperty,
+];

@@ -15,6 +15,8 @@ export interface InterleavedWritesVerdict extends Verdict {
   readonly findings: readonly Finding[];
 }
 
+export const interleavingHeadlines = { G0: { name: 'Dirty write', at: 'all' } } as const;
+
 /** Checks transactions of `r` and `w` micro-ops. Each value must be written to a key at most once. */
 export const interleavedWrites: Checker = { name: 'interleaved-writes', check };
 
@@ -35,7 +37,7 @@ function check(history: History): InterleavedWritesVerdict {
     const txn = history.completionOf(invocation);
     if (txn >= 0 && history.types[txn] === okCode) collect(history.value(txn), txn, writes);
   }
-  const findings = new Findings();
+  const findings = new Findings<typeof interleavingHeadlines>();
   for (const write of writes.values()) {
     const others: Write[] = [];
     let earlier = writes.get(write.over ?? '');

@@ -29,6 +29,7 @@ import {
   unknownCall,
 } from './object-checker.ts';
 import { lineOfHeal } from './phases.ts';
+import type { Property } from './property.ts';
 
 export interface SequencerVerdict extends ObjectVerdict {
   /** The number of successful acquires. */
@@ -55,6 +56,31 @@ export const checkExclusionByLease = (history: History): LeaseVerdict | Undecide
 export const exclusionBySequencer: Checker = { name: 'exclusion-by-sequencer', check: checkExclusionBySequencer };
 
 export const exclusionByLease: Checker = { name: 'exclusion-by-lease', check: checkExclusionByLease };
+
+const headlines = {
+  'sequencer-twice': { name: 'Same sequencer issued to two holders', at: 'all' },
+  'lesser-sequencer': { name: 'Sequencer decreased', at: 'all' },
+  'stale-write': { name: 'Write by a former lock holder' },
+  'former-holder': { name: 'Former holder used a lost lock' },
+} as const;
+
+export const exclusionBySequencerProperty: Property = {
+  name: 'exclusion-by-sequencer',
+  summary: 'A resource that checks lock sequencers rejects writes from superseded holders.',
+  fs: ['acquire', 'store', 'use', 'release'],
+  checker: () => exclusionBySequencer,
+  checkedFor: 'writes by former holders',
+  headlines,
+};
+
+export const exclusionByLeaseProperty: Property = {
+  name: 'exclusion-by-lease',
+  summary: 'No client acts on its lease after the lock has been granted to another client.',
+  fs: ['acquire', 'store', 'use', 'release'],
+  checker: () => exclusionByLease,
+  checkedFor: 'leases of former holders',
+  headlines,
+};
 
 const known = ['acquire', 'store', 'use', 'release'];
 
@@ -96,7 +122,7 @@ function walk(
 }
 
 function checkSequencers(history: History): SequencerVerdict {
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const greatestAtBegin = new Map<number, Observation>();
   let [acquireCount, storeCount] = [0, 0];
   const locks = walk(history, {
@@ -134,7 +160,13 @@ function checkSequencers(history: History): SequencerVerdict {
 }
 
 /** Checks one acquire against `before`, the highest sequencer at its invocation. The holder may reacquire its lock. */
-function checkAcquire(history: History, findings: Findings, lock: Lock, line: number, before: Observation): void {
+function checkAcquire(
+  history: History,
+  findings: Findings<typeof headlines>,
+  lock: Lock,
+  line: number,
+  before: Observation,
+): void {
   const sequencer = integerField(history, line, 'sequencer');
   const first = lock.acquires.get(sequencer);
   if (first !== undefined && !sameClient(history, first, line)) {
@@ -153,7 +185,7 @@ function checkAcquire(history: History, findings: Findings, lock: Lock, line: nu
 }
 
 /** Checks the writes in version order. Each write also reveals the sequencer of the previous version. */
-function checkStores(history: History, findings: Findings, stores: readonly number[]): void {
+function checkStores(history: History, findings: Findings<typeof headlines>, stores: readonly number[]): void {
   const byVersion = new Map<number, Observation>();
   const note = (version: number, shown: Observation): void => {
     const other = byVersion.get(version);
@@ -185,14 +217,24 @@ function checkStores(history: History, findings: Findings, stores: readonly numb
   }
 }
 
-const lost = (history: History, findings: Findings, version: number, one: number, other: number): void =>
+const lost = (
+  history: History,
+  findings: Findings<typeof headlines>,
+  version: number,
+  one: number,
+  other: number,
+): void =>
   findings.add('lost-write', () => ({
     lines: [one, other],
     sentence: `The resource behind ${lockAt(history, one)} assigned version ${version} to two writes, observed ${formatWhen(history, one)} and ${formatWhen(history, other)}.`,
   }));
 
 /** Checks that a write invoked after another completed has a higher version. */
-function checkRealTimeOrder(history: History, findings: Findings, writes: ReadonlyMap<number, number>): void {
+function checkRealTimeOrder(
+  history: History,
+  findings: Findings<typeof headlines>,
+  writes: ReadonlyMap<number, number>,
+): void {
   let lastBegun = -1;
   let later = -1;
   for (const [version, line] of [...writes].sort(([a], [b]) => a - b)) {
@@ -209,7 +251,7 @@ function checkRealTimeOrder(history: History, findings: Findings, writes: Readon
 }
 
 function checkLeases(history: History): LeaseVerdict {
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   let [acquireCount, useCount] = [0, 0];
   walk(history, {
     invoked(lock, line, f) {

@@ -25,6 +25,7 @@ import {
   type Undecided,
   unknownCall,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface LockOwnershipOptions {
   /**
@@ -69,6 +70,21 @@ export const lockOwnership = (options: LockOwnershipOptions = {}): Checker => ({
   name: 'lock-ownership',
   check: (history) => checkLockOwnership(history, options),
 });
+
+const headlines = {
+  'two-holders': { name: 'Lock held by two clients', at: 'all' },
+  'stale-token': { name: 'Fencing token decreased', at: 'all' },
+  'repeated-token': { name: 'Duplicate fencing token issued', at: 'all' },
+} as const;
+
+export const lockOwnershipProperty: Property = {
+  name: 'lock-ownership',
+  summary: 'No two clients hold a lock at the same time, and fencing tokens increase.',
+  fs: ['acquire', 'release', 'lock', 'unlock'],
+  checker: lockOwnership,
+  checkedFor: 'two holders at once',
+  headlines,
+};
 
 const overlapsMax = 10;
 
@@ -118,7 +134,7 @@ function check(
   };
   const tokensAtBegin = new Map<number, Tokens & { readonly mayHold: boolean }>();
   let unknown: string | undefined;
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const overlaps: Overlap[] = [];
   let acquireCount = 0;
   for (let line = 0; line < history.length; line++) {

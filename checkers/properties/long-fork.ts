@@ -27,6 +27,7 @@ import {
   unexpectedInput,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface LongForkVerdict extends ObjectVerdict {
   readonly readCount: number;
@@ -52,6 +53,18 @@ export interface Fork {
 export const checkLongFork = (history: History): ObjectsVerdict<LongForkVerdict> => checkObjects(history, check);
 
 export const longFork: Checker = objectChecker('long-fork', check);
+
+const headlines = { 'long-fork': { name: 'Long fork', at: 'all' } } as const;
+
+export const longForkProperty: Property = {
+  name: 'long-fork',
+  summary: 'All reads agree on the order of any two writes. Parallel snapshot isolation can violate this.',
+  fs: ['txn', 'read', 'write'],
+  checker: () => longFork,
+  timeless: true,
+  checkedFor: 'forks',
+  headlines,
+};
 
 const forksMax = 10;
 
@@ -94,7 +107,7 @@ function check(object: ObjectCalls): LongForkVerdict {
     writes.set(numberOf(write.key), { call, value: write.value });
   }
 
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const groups = new Map<string, Read[]>();
   let earlyReadCount = 0;
   let lateReadCount = 0;

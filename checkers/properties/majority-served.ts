@@ -27,7 +27,7 @@ export interface MajorityServed {
   readonly owed: number;
   /** The number of required ops that did not succeed. */
   readonly denied: number;
-  readonly findings: Findings;
+  readonly findings: Findings<typeof majorityHeadlines>;
 }
 
 /** Errors that mean the system is unavailable. Any other error counts as a response. */
@@ -43,13 +43,15 @@ interface Tenure {
   readonly sinceNs: number;
 }
 
+export const majorityHeadlines = { denied: { name: 'Unavailable despite a connected majority' } } as const;
+
 /** Checks the ops invoked before the `heal` phase. Takes linear time, plus that of `connectivityOf`. */
 export function checkMajority(
   history: History,
   nodeIds: readonly string[],
   promise: MajorityGuarantee,
 ): MajorityServed {
-  const findings = new Findings();
+  const findings = new Findings<typeof majorityHeadlines>();
   const indexOf = new Map(nodeIds.map((id, index) => [id, index]));
   const stretches = connectivityOf(history, nodeIds);
   const tenures: (Tenure | undefined)[] = nodeIds.map(() => undefined);

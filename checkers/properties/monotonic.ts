@@ -5,13 +5,16 @@
  *
  * With several tables, a serializable database may reorder the rows of different clients, but not those of one client.
  */
-import type { History } from '../../history/history.ts';
-import { exactInteger, fieldOf, formatValue, isArray, type Json, type Value } from '../../history/value.ts';
+import { type History, okCode } from '../../history/history.ts';
+import { fsOf, isWithin } from '../../history/invoked-fs.ts';
+import { entriesOf, exactInteger, fieldOf, formatValue, isArray, type Json, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { type Calls, CRASHED, RETURNED } from '../models/calls.ts';
 import { listed } from './elements.ts';
 import { Findings } from './findings.ts';
+import { counterHeadlines, growingCounters } from './growing-counters.ts';
+import type { FindingKind } from './headlines.ts';
 import { integerOf } from './numbers.ts';
 import {
   checkObjects,
@@ -24,6 +27,7 @@ import {
   Untested,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface MonotonicOptions {
   /** Whether numbers must increase across all rows or only per client. Defaults to `all`. */
@@ -65,6 +69,42 @@ export const checkMonotonic = (history: History, options: MonotonicOptions = {})
 export const monotonic = (options: MonotonicOptions = {}): Checker =>
   objectChecker('monotonic', (object) => check(object, options));
 
+/** Jepsen has two tests named monotonic. The ops determine which one applies. */
+const rowsOrCounters: Checker = {
+  name: 'monotonic',
+  check: (history) => (fsOf(history).includes('inc') ? growingCounters : monotonic()).check(history),
+};
+
+const headlines = {
+  // The read may have gone to a node that has not received the write yet.
+  lost: { name: 'Acknowledged write missing from the last read', at: 'missing' },
+  duplicate: { name: 'Two rows with the same number' },
+  'order-by': { name: 'Order by' },
+  'reordered-per-client': { name: 'Reordered per client' },
+  'reordered-per-node': { name: 'Reordered per node' },
+  'reordered-per-table': { name: 'Reordered per table' },
+  ...counterHeadlines,
+} as const;
+
+export const monotonicProperty: Property = {
+  name: 'monotonic',
+  summary: 'Row values increase in timestamp order, or per-key counters never decrease.',
+  fs: ['add', 'read', 'inc'],
+  recognizes: (fs, history) => isWithin(fs, ['inc', 'read']) && returnsMaps(history),
+  checker: () => rowsOrCounters,
+  checkedFor: 'rows out of order',
+  headlines,
+};
+
+/** Whether some op returned a map. */
+const returnsMaps = (history: History): boolean =>
+  history.clientInvocations().some((line) => {
+    const completion = history.completionOf(line);
+    return (
+      completion >= 0 && history.types[completion] === okCode && entriesOf(history.value(completion)) !== undefined
+    );
+  });
+
 const NONE = -1;
 
 interface Row {
@@ -80,7 +120,7 @@ function check({ history, calls, key, failed }: ObjectCalls, { order = 'all' }: 
   const read = finalRead(calls);
   const [began, ended] = [calls.invocation[read]!, calls.completion[read]!];
   const rows = rowsIn(calls.output[read]!) ?? unexpectedResult(calls, read, 'a list of rows');
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const seen = new Set<bigint>();
   const duplicates = new Set<bigint>();
   for (const { number } of rows) {
@@ -129,7 +169,7 @@ function check({ history, calls, key, failed }: ObjectCalls, { order = 'all' }: 
     }));
   }
 
-  const out = (kind: string, [one, next]: readonly [Row, Row], what: string): void =>
+  const out = (kind: FindingKind<typeof headlines>, [one, next]: readonly [Row, Row], what: string): void =>
     findings.add(kind, () => ({
       lines: [began, ended],
       sentence: `The final read ${formatWhen(history, ended)} returned ${describe(next)} after ${describe(one)}${what}.`,

@@ -2,6 +2,7 @@
 import { failCode, type History, okCode } from '../../history/history.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { conclusion } from './object-checker.ts';
+import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 
 export interface PerfOptions {
@@ -85,6 +86,14 @@ export const perf = (options: PerfOptions = {}): Checker => ({
   name: 'perf',
   check: (history) => checkPerf(history, options),
 });
+
+export const perfProperty: Property = {
+  name: 'perf',
+  summary: 'Reports throughput and latency, overall and per time window. Accepts any ops and is never invalid.',
+  fs: [],
+  checker: () => perf(),
+  checkedFor: 'rates and latencies',
+};
 
 class Sample {
   #ok = 0;

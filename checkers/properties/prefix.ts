@@ -29,6 +29,7 @@ import {
   unexpectedInput,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface PrefixVerdict extends ObjectVerdict {
   /** Appends that did not fail. */
@@ -43,6 +44,20 @@ export interface PrefixVerdict extends ObjectVerdict {
 export const checkPrefix = (history: History): ObjectsVerdict<PrefixVerdict> => checkObjects(history, check);
 
 export const prefix: Checker = objectChecker('prefix', check);
+
+const headlines = {
+  doubled: { name: 'Duplicate record', at: 'all' },
+  diverging: { name: 'Conflicting reads of a file', at: 'all' },
+} as const;
+
+export const fileProperty: Property = {
+  name: 'file',
+  summary: 'Every read returns a prefix of the file that includes all acknowledged records.',
+  fs: ['append', 'read'],
+  checker: () => prefix,
+  checkedFor: 'prefixes of one file',
+  headlines,
+};
 
 interface Append {
   readonly call: number;
@@ -104,7 +119,7 @@ function appendsIn({ calls }: ObjectCalls): ReadonlyMap<string, Append> {
 }
 
 class PrefixCheck {
-  readonly findings = new Findings();
+  readonly findings = new Findings<typeof headlines>();
   readonly #object: ObjectCalls;
   readonly #appends: ReadonlyMap<string, Append>;
   readonly #longest: Read;

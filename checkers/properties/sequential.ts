@@ -22,6 +22,7 @@ import {
   objectChecker,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface SequentialVerdict extends ObjectVerdict {
   /** Reads that found all rows, some but not all, or none. */
@@ -40,9 +41,20 @@ export const checkSequential = (history: History): ObjectsVerdict<SequentialVerd
 
 export const sequential: Checker = objectChecker('sequential', check);
 
+const headlines = { 'out-of-order': { name: 'Later write seen without the earlier one' } } as const;
+
+export const sequentialInsertsProperty: Property = {
+  name: 'sequential-inserts',
+  summary: "Each client's inserts become visible in the order it made them.",
+  fs: ['write', 'read'],
+  checker: () => sequential,
+  checkedFor: 'inserts out of order',
+  headlines,
+};
+
 function check({ history, key, calls }: ObjectCalls): SequentialVerdict {
   expectCalls(calls, 'sequential', ['write', 'read']);
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const counts = { all: 0, some: 0, none: 0 };
   for (let call = 0; call < calls.length; call++) {
     if (calls.f[call] !== 'read' || calls.fate[call] !== RETURNED) continue;

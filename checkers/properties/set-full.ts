@@ -11,7 +11,6 @@
  * Ordering uses line indexes, and timestamps are only used for latencies. Unlike Jepsen, the checker also rejects
  * *unexpected* elements, which no client had tried to add before the read completed.
  */
-
 import type { History } from '../../history/history.ts';
 import { formatValue, type Json, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
@@ -30,6 +29,7 @@ import {
   type ObjectVerdict,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 import { awaited, isStillGrowing } from './still-growing.ts';
 
@@ -93,6 +93,15 @@ export const setFull = (options: SetFullOptions = {}): Checker => ({
   name: 'set-full',
   check: (history) => checkSetFull(history, options),
 });
+
+export const setFullProperty: Property = {
+  name: 'set-full',
+  summary: 'A set that is read throughout the test. Reports lost, stale, and never-read elements, and their latencies.',
+  fs: ['add', 'read'],
+  checker: () => setFull(),
+  checkedFor: 'lost elements',
+  ifValid: ['no acknowledged element lost', 'lostCount'],
+};
 
 const NONE = -1;
 const worstMax = 8;

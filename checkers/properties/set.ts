@@ -22,6 +22,7 @@ import {
   Untested,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 import { awaited, isStillGrowing } from './still-growing.ts';
 
 /** Lists of elements are truncated to 100 entries. */
@@ -61,6 +62,15 @@ export function checkSet(history: History): ObjectsVerdict<SetVerdict> {
 }
 
 export const set: Checker = { name: 'set', check: checkSet };
+
+export const finalSetProperty: Property = {
+  name: 'final-set',
+  summary: 'A set with a final read, which must contain every added element and nothing unexpected.',
+  fs: ['add', 'read'],
+  checker: () => set,
+  checkedFor: 'lost elements',
+  ifValid: ['no acknowledged element lost', 'lostCount'],
+};
 
 const NONE = -1;
 

@@ -33,6 +33,7 @@ import {
   unexpectedResult,
 } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
+import type { Property } from './property.ts';
 
 export interface SiblingsVerdict extends ObjectVerdict {
   /** Writes that did not fail. */
@@ -55,6 +56,17 @@ export const checkSiblings = (history: History): ObjectsVerdict<SiblingsVerdict>
 
 export const siblings: Checker = objectChecker('siblings', check);
 
+const headlines = { replaced: { name: 'Overwritten value reappeared' } } as const;
+
+export const siblingsProperty: Property = {
+  name: 'siblings',
+  summary: 'Concurrent writes are kept as siblings. Final reads return every write that no other write had seen.',
+  fs: ['write', 'read'],
+  checker: () => siblings,
+  checkedFor: 'lost siblings',
+  headlines,
+};
+
 interface Write {
   readonly call: number;
   readonly value: Value;
@@ -72,7 +84,7 @@ interface Read {
 
 function check({ history, calls }: ObjectCalls): SiblingsVerdict {
   expectCalls(calls, 'siblings', ['write', 'read']);
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const tell = new Explainer(history, calls);
   const written = writesIn(calls);
   const writes = [...written.values()];
@@ -136,7 +148,7 @@ function writesIn(calls: Calls): ReadonlyMap<string, Write> {
 function readsIn(
   calls: Calls,
   written: ReadonlyMap<string, Write>,
-  findings: Findings,
+  findings: Findings<typeof headlines>,
   tell: Explainer,
 ): readonly Read[] {
   const reads: Read[] = [];

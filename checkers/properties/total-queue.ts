@@ -14,6 +14,7 @@
  * Duplicates are a violation only if the queue guarantees exactly-once delivery.
  */
 import type { History } from '../../history/history.ts';
+import { isWithin } from '../../history/invoked-fs.ts';
 import { formatValue, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
@@ -31,6 +32,7 @@ import {
   objectChecker,
   unexpectedResult,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface TotalQueueOptions {
   /** Whether duplicate delivery is a violation. Defaults to false. */
@@ -73,6 +75,22 @@ export const checkTotalQueue = (history: History, options: TotalQueueOptions = {
 
 export const totalQueue = (options: TotalQueueOptions = {}): Checker =>
   objectChecker('total-queue', (object) => check(object, options));
+
+const headlines = {
+  lost: { name: 'Lost message', at: 'missing' },
+  duplicated: { name: 'Message delivered twice', at: 'all' },
+} as const;
+
+export const totalQueueProperty: Property = {
+  name: 'total-queue',
+  summary: 'A queue that is drained at the end: every enqueued element is dequeued, in any order.',
+  fs: ['enqueue', 'dequeue', 'drain'],
+  recognizes: (fs) => isWithin(fs, totalQueueProperty.fs),
+  checker: () => totalQueue(),
+  checkedFor: 'lost elements',
+  headlines,
+  ifValid: ['no acknowledged message lost', 'missingCount'],
+};
 
 interface Element {
   readonly value: Value;
@@ -126,7 +144,7 @@ function check(object: ObjectCalls, { exactlyOnce = false }: TotalQueueOptions):
     for (const value of out) elementOf(value, Number.POSITIVE_INFINITY).out.push(completion[call]!);
   }
 
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const unexpected: Value[] = [];
   const duplicated: Value[] = [];
   const recovered: Value[] = [];

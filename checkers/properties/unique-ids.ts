@@ -1,5 +1,6 @@
 /** Checks that no two `generate` calls return the same id (Jepsen, checker.clj, `unique-ids`). */
 import type { History } from '../../history/history.ts';
+import { isWithin } from '../../history/invoked-fs.ts';
 import { formatValue, type Json, toJson } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
@@ -15,6 +16,7 @@ import {
   type ObjectVerdict,
   objectChecker,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface UniqueIdsVerdict extends ObjectVerdict {
   /** Calls that did not fail. */
@@ -33,6 +35,20 @@ export const checkUniqueIds = (history: History): ObjectsVerdict<UniqueIdsVerdic
 
 export const uniqueIds: Checker = objectChecker('unique-ids', check);
 
+const headlines = { duplicated: { name: 'Duplicate ID issued', at: 'all' } } as const;
+
+export const uniqueIdsProperty: Property = {
+  name: 'unique-ids',
+  summary: 'No two calls return the same id.',
+  fs: ['generate'],
+  recognizes: (fs) => isWithin(fs, uniqueIdsProperty.fs),
+  checker: () => uniqueIds,
+  timeless: true,
+  checkedFor: 'duplicate ids',
+  headlines,
+  ifValid: ['all IDs unique', 'duplicatedCount'],
+};
+
 const duplicatedMax = 48;
 
 function check({ history, calls }: ObjectCalls): UniqueIdsVerdict {
@@ -41,7 +57,7 @@ function check({ history, calls }: ObjectCalls): UniqueIdsVerdict {
   const numbers = new ValueNumbers();
   const firstCall: number[] = [];
   const times: number[] = [];
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   let acknowledgedCount = 0;
   for (let call = 0; call < calls.length; call++) {
     if (calls.fate[call] !== RETURNED) continue;

@@ -17,6 +17,7 @@ import {
   type Undecided,
   unknownCall,
 } from './object-checker.ts';
+import type { Property } from './property.ts';
 
 export interface WriteSkewVerdict extends ObjectVerdict {
   readonly keyCount: number;
@@ -33,6 +34,18 @@ export const checkWriteSkew = (history: History): WriteSkewVerdict | Undecided =
 
 export const writeSkew: Checker = { name: 'write-skew', check: checkWriteSkew };
 
+const headlines = { 'write-skew': { name: 'Write skew', at: 'all' } } as const;
+
+export const writeSkewProperty: Property = {
+  name: 'write-skew',
+  summary: "If two transactions each find no row and insert one, at most one commits (Adya's G2).",
+  fs: ['insert'],
+  checker: () => writeSkew,
+  timeless: true,
+  checkedFor: 'G2',
+  headlines,
+};
+
 const illegalMax = 100;
 
 function check(history: History): WriteSkewVerdict {
@@ -40,7 +53,7 @@ function check(history: History): WriteSkewVerdict {
   const keys: Value[] = [];
   const inserts: number[] = [];
   const firstOf: number[] = [];
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   for (const line of history.clientInvocations()) {
     const key = keyOf(history, line);
     const number = numbers.of(key);

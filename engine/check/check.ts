@@ -2,6 +2,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import type { LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
 import type { Model, ModelOptions } from '../../checkers/models/model.ts';
+import type { PropertyOptions } from '../../checkers/properties/property.ts';
 import type { SequentialVerdict } from '../../checkers/sequential/sequential.ts';
 import type { SessionGuarantee } from '../../checkers/session/guarantees.ts';
 import type { SessionVerdict } from '../../checkers/session/session.ts';
@@ -11,7 +12,7 @@ import { decide } from '../../history-check/decide.ts';
 import type { JudgedWorkload, SuppliedFacts } from '../../history-check/judge.ts';
 import { runCheckersSync } from '../../history-check/judge-history.ts';
 import { consistencyModels, workloadOfModel } from '../../history-check/object-workloads.ts';
-import { historyFacts, type PropertyOptions } from '../../history-check/options.ts';
+import { historyFacts } from '../../history-check/options.ts';
 import { arranged } from '../../history-check/read-history.ts';
 import { judgedWorkloads, judgeFor, modelsNamed } from '../../history-check/workloads.ts';
 import { readOptions, reportUnknown, warn } from '../options/read-options.ts';

@@ -1,10 +1,11 @@
 /** Facts that a caller states about a history, such as its initial value. */
 import type { ModelOptions } from '../../checkers/models/model.ts';
 import { fixedPointOf } from '../../checkers/properties/numbers.ts';
+import type { PropertyOptions } from '../../checkers/properties/property.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { isArray, type Value } from '../../history/value.ts';
 import type { SuppliedFacts } from '../../history-check/judge.ts';
-import type { PropertyOptions, Spelling } from '../../history-check/options.ts';
+import type { Spelling } from '../../history-check/options.ts';
 import type { GivenOptions } from '../options/table.ts';
 import { readValue } from './read-value.ts';
 

@@ -6,6 +6,7 @@ import type { Verdict } from '../../checkers/checker.ts';
 import type { Clash, KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { ConvergenceVerdict } from '../../checkers/properties/convergence.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
+import type { ViolationKind } from '../../checkers/properties/headlines.ts';
 import type { Outage } from '../../checkers/properties/outages.ts';
 import type { Evidence } from '../../checkers/transactional/evidence.ts';
 import { type AssertionsVerdict, describeViolation } from '../../harness/assertions.ts';
@@ -35,7 +36,6 @@ import {
   rankOfAnomaly,
   staleRead,
   tooOld,
-  type ViolationKind,
   violationKindOf,
   violationKindOfAnomaly,
 } from './violation-kinds.ts';

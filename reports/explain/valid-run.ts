@@ -1,5 +1,7 @@
 /** The headline of a valid run: which property held under which faults, and what the run did not test. */
 import type { Verdict } from '../../checkers/checker.ts';
+import { properties } from '../../checkers/properties/index.ts';
+import type { Property } from '../../checkers/properties/property.ts';
 import { inverses } from '../../harness/fault.ts';
 import type { Results } from '../../harness/results.ts';
 import { displayList, displayText, plural } from '../../history/display.ts';
@@ -20,18 +22,9 @@ const generalCheckers: ReadonlySet<string> = new Set([
   ...['nodes', 'perf', 'recovery', 'stats', 'strict', 'thresholds'],
 ]);
 
-/**
- * The meaning of each checker's valid verdict, and the count that must be zero for it. A valid verdict may have losses
- * that a target documents or that a crashed op may explain. A custom check with the same name has no such count.
- */
-const properties: Readonly<Record<string, readonly [property: string, count?: string]>> = {
+/** The meaning of a valid verdict of the checkers that have no descriptor in checkers/properties. */
+const phrases: Readonly<Record<string, Property['ifValid']>> = {
   linearizable: ['linearizable'],
-  set: ['no acknowledged element lost', 'lostCount'],
-  'set-full': ['no acknowledged element lost', 'lostCount'],
-  'total-queue': ['no acknowledged message lost', 'missingCount'],
-  counter: ['counts within bounds', 'errorCount'],
-  bank: ['total balance preserved', 'errorCount'],
-  'unique-ids': ['all IDs unique', 'duplicatedCount'],
   'bounded-staleness': ['reads within the staleness bound'],
 };
 
@@ -68,8 +61,9 @@ function describeProperties(checkers: Results['checkers']): string {
 
 function propertyOf(name: string, verdict: Verdict): string | undefined {
   if (isTransactional(verdict)) return `no violation of ${displayList(verdict.models)}`;
-  const [property, count] = Object.hasOwn(properties, name) ? properties[name]! : [];
-  // A built-in checker's verdict on several keys omits the counts.
+  const described = properties.find(({ checker }) => checker({}).name === name);
+  const [property, count] = described?.ifValid ?? (Object.hasOwn(phrases, name) ? phrases[name]! : []);
+  // A custom check with the same name has no such count. A built-in checker's verdict on several keys omits it.
   return count === undefined || verdict[count] === 0 || verdict.untestedKeys !== undefined ? property : undefined;
 }
 

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/checker.ts';
 import { checkAvailability } from '../../checkers/properties/availability.ts';
-import { classicCheckers } from '../../checkers/properties/index.ts';
+import { properties } from '../../checkers/properties/index.ts';
 import { checkPerf } from '../../checkers/properties/perf.ts';
 import { historyOf } from '../../checkers/testing/history-of.ts';
 import { numRuns } from '../../dev/testing/cases.ts';
@@ -128,8 +128,7 @@ describe('renderDetails', () => {
 
   test('accepts the verdict of every property checker', () => {
     const history = historyOf('0 invoke write 4\n0 ok write 4\n1 invoke read\n1 ok read 5');
-    for (const checker of classicCheckers.values())
-      expect(render(checker.check(history), history)).toBeTypeOf('string');
+    for (const { checker } of properties) expect(render(checker({}).check(history), history)).toBeTypeOf('string');
   });
 
   test('bounds the size of the output', () => {

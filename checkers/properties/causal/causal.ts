@@ -18,7 +18,8 @@ import { formatWhen } from '../../event-times.ts';
 import { failedWriteClause } from '../../models/failed-writes.ts';
 import { Findings } from '../findings.ts';
 import { checkAllKeys, conclusion, type KeyedVerdict, type ObjectVerdict, type Undecided } from '../object-checker.ts';
-import { Accesses, type CausalOptions, INITIAL, NONE, UNWRITTEN } from './accesses.ts';
+import type { Property } from '../property.ts';
+import { Accesses, type CausalOptions, causalFs, INITIAL, NONE, UNWRITTEN } from './accesses.ts';
 import { type CausalFailure, Explanation } from './explain.ts';
 import { type CausalOrder, sortCausally, Views } from './views.ts';
 
@@ -42,6 +43,21 @@ export const causal = (options: CausalOptions = {}): Checker => ({
   check: (history) => checkCausal(history, options),
 });
 
+const headlines = {
+  'not-causal': { name: 'Effect seen without its cause' },
+  'broken-link': { name: 'Effect seen without its cause' },
+} as const;
+
+export const causalProperty: Property = {
+  name: 'causal',
+  summary: 'Causal consistency of registers, across keys and clients.',
+  fs: causalFs,
+  checker: causal,
+  timeless: true,
+  checkedFor: 'causal consistency',
+  headlines,
+};
+
 const failuresMax = 10;
 
 /** The accesses that may be examined in total while trying choices of sources for reads of repeated values. */
@@ -50,7 +66,7 @@ const choiceBudget = 200_000;
 function verdictOn(accesses: Accesses): CausalVerdict {
   const { history } = accesses;
   const { failures, unknown } = decide(accesses);
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   for (const { key, conflict, story, firstValue } of failures) {
     const lines = conflict.flatMap((line) => [line, history.completionOf(line)]);
     const variant =

@@ -9,6 +9,7 @@
 import type { History } from '../../../history/history.ts';
 import { formatWhen } from '../../event-times.ts';
 import type { Findings } from '../findings.ts';
+import type { headlines } from './headlines.ts';
 import { type LogOps, linesOf, NONE, OK } from './log-ops.ts';
 
 /** The most edges that one finding describes. */
@@ -29,7 +30,7 @@ export function checkCycles(
   { ops, polls, messages }: LogOps,
   committed: Uint8Array,
   writerOf: (message: number) => number,
-  findings: Findings,
+  findings: Findings<typeof headlines>,
 ): void {
   const state = new Uint8Array(ops.length);
   /** For each op, the poll whose writer is being visited. */

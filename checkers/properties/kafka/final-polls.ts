@@ -14,6 +14,7 @@ import { formatWhen } from '../../event-times.ts';
 import { isFinal } from '../final-round.ts';
 import type { Findings } from '../findings.ts';
 import { lineOfHeal, lineOfPhase } from '../phases.ts';
+import type { headlines } from './headlines.ts';
 import { type Accesses, CRASHED, keyName, type LogOp, type LogOps, linesOf, NONE, OK } from './log-ops.ts';
 import { isOffset, nextOffset, type Offset } from './offsets.ts';
 
@@ -79,14 +80,14 @@ export interface Unverified {
 export const checkFinalPolls = (
   history: History,
   logOps: LogOps,
-  findings: Findings,
+  findings: Findings<typeof headlines>,
   options: FinalPollsOptions,
 ): readonly Unverified[] => new FinalPolls(history, logOps, findings, options).judge();
 
 class FinalPolls {
   readonly #history: History;
   readonly #logOps: LogOps;
-  readonly #findings: Findings;
+  readonly #findings: Findings<typeof headlines>;
   readonly #options: FinalPollsOptions;
   /** Indexed by key. */
   readonly #logs = new Map<string, Log>();
@@ -95,7 +96,7 @@ class FinalPolls {
   #hasOkPoll = false;
   #namesOffsets = false;
 
-  constructor(history: History, logOps: LogOps, findings: Findings, options: FinalPollsOptions) {
+  constructor(history: History, logOps: LogOps, findings: Findings<typeof headlines>, options: FinalPollsOptions) {
     this.#history = history;
     this.#logOps = logOps;
     this.#findings = findings;

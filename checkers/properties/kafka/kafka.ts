@@ -37,8 +37,10 @@ import { formatWhen } from '../../event-times.ts';
 import { Findings } from '../findings.ts';
 import { checkAllKeys, conclusion, type ObjectVerdict, type Undecided } from '../object-checker.ts';
 import { lineOfPhase } from '../phases.ts';
+import type { Property } from '../property.ts';
 import { checkCycles } from './cycles.ts';
 import { checkFinalPolls, type FinalPollsOptions, lineOfFinalPolls } from './final-polls.ts';
+import { headlines } from './headlines.ts';
 import {
   type Accesses,
   type Assignment,
@@ -100,6 +102,15 @@ export const kafka = (options: KafkaOptions = {}): Checker => ({
   check: (history) => checkKafka(history, options),
 });
 
+export const kafkaProperty: Property = {
+  name: 'kafka',
+  summary: 'A Kafka-style log. Detects lost writes, skipped or reordered offsets, and gaps in polls.',
+  fs: ['send', 'poll', 'txn', 'assign', 'subscribe', 'crash', 'debug-topic-partitions'],
+  checker: () => kafka(),
+  checkedFor: 'a consistent log',
+  headlines,
+};
+
 const alwaysWrong = [
   'inconsistent-offsets',
   'duplicate',
@@ -155,7 +166,7 @@ class Judge {
   readonly #messages: Messages;
   readonly #committed: Uint8Array;
   readonly #logs: Logs;
-  readonly #findings = new Findings();
+  readonly #findings = new Findings<typeof headlines>();
   /** For each message, the op that sent it, preferring one that did not fail, or NONE. */
   readonly #writer: Int32Array;
   /** For each message, the first op that tried to send it, or NONE. */

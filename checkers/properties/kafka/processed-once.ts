@@ -13,6 +13,7 @@ import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
 import { Findings } from '../findings.ts';
 import { checkAllKeys, conclusion, type ObjectVerdict } from '../object-checker.ts';
+import type { Property } from '../property.ts';
 import { CRASHED, type LogOp, logOpsOf, NONE, OK } from './log-ops.ts';
 import { committedOps, logsOf } from './logs.ts';
 
@@ -27,10 +28,24 @@ export const processedOnce: Checker = {
   check: (history) => checkAllKeys(history, () => judge(history)),
 };
 
+const headlines = {
+  doubled: { name: 'Message processed twice', at: 'all' },
+  skipped: { name: 'Message never processed' },
+} as const;
+
+export const processedOnceProperty: Property = {
+  name: 'processed-once',
+  summary: 'The transactions of a consumer group process every message exactly once.',
+  fs: ['send', 'poll', 'txn', 'assign', 'subscribe'],
+  checker: () => processedOnce,
+  checkedFor: 'messages processed once',
+  headlines,
+};
+
 function judge(history: History): ProcessedVerdict {
   const logOps = logOpsOf(history);
   const { polls, messages } = logOps;
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const transactions = logOps.ops.filter(({ invocation }) => history.f(invocation) === 'txn');
   const crashes = transactions.filter(({ ends }) => ends === CRASHED).map(({ invocation }) => invocation);
 

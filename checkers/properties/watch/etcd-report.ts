@@ -18,6 +18,7 @@ import { ModelMismatch } from '../../models/model.ts';
 import { objectsOf } from '../../models/objects.ts';
 import type { Findings } from '../findings.ts';
 import { FirstEvents, storedValueOf, wrongAfter } from './etcd-previous.ts';
+import type { headlines } from './headlines.ts';
 import {
   type Change,
   checkStreams,
@@ -119,7 +120,7 @@ function checkPrevious(
   { line, name }: Watch,
   hasIsCreate: boolean,
   first: FirstEvents,
-  findings: Findings,
+  findings: Findings<typeof headlines>,
 ): void {
   const latest = new Map<Value, WatchEvent>();
   for (const each of eventsOf(record)) {

@@ -12,7 +12,9 @@ import { displayValue } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 import { fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../../history/value.ts';
 import { Findings } from '../findings.ts';
+import type { FindingKind } from '../headlines.ts';
 import { conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from '../object-checker.ts';
+import type { headlines } from './headlines.ts';
 
 interface Write {
   readonly value: Value;
@@ -35,13 +37,13 @@ interface Watcher {
   line: number;
 }
 
-type Report = (kind: string, lines: readonly number[], sentence: string) => void;
+type Report = (kind: FindingKind<typeof headlines>, lines: readonly number[], sentence: string) => void;
 
 const kinds = ['unexpected', 'duplicate', 'reordered', 'skipped', 'diverged'];
 
 /** Takes linear time. The verdict is unknown if the final watches ended at different revisions, as it is in Jepsen. */
 export function checkWatchLogs(history: History): ObjectVerdict {
-  const findings = new Findings();
+  const findings = new Findings<typeof headlines>();
   const report: Report = (kind, lines, sentence) => findings.add(kind, () => ({ lines, sentence }));
   const writes = new Map<string, Write>();
   const watchers = new Map<unknown, Watcher>();

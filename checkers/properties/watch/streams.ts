@@ -13,7 +13,9 @@ import { displayValue } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 import { type Value, valueKey } from '../../../history/value.ts';
 import { Findings } from '../findings.ts';
+import type { FindingKind } from '../headlines.ts';
 import { conclusion, type ObjectVerdict } from '../object-checker.ts';
+import type { headlines } from './headlines.ts';
 
 /** A put, or a delete if `value` is null. */
 export interface Change {
@@ -100,7 +102,11 @@ const kinds = [
 ];
 
 /** Returns the verdict on the findings of `checkStreams`. It is unknown if no watch delivered an event. */
-export function watchVerdict({ watches }: Streams, findings: Findings, unknown?: string): WatchVerdict {
+export function watchVerdict(
+  { watches }: Streams,
+  findings: Findings<typeof headlines>,
+  unknown?: string,
+): WatchVerdict {
   const responses = watches.flatMap((watch) => watch.responses);
   const eventCount = responses.reduce((sum, { events = [] }) => sum + events.length, 0);
   const untested = eventCount === 0 ? 'no watch delivered an event, so nothing was tested' : undefined;
@@ -114,8 +120,11 @@ export function watchVerdict({ watches }: Streams, findings: Findings, unknown?:
 }
 
 /** Finds the violations, in O(n log n) time for n changes and events. */
-export function checkStreams(history: History, streams: Streams): { findings: Findings; known: KnownChanges } {
-  const findings = new Findings();
+export function checkStreams(
+  history: History,
+  streams: Streams,
+): { findings: Findings<typeof headlines>; known: KnownChanges } {
+  const findings = new Findings<typeof headlines>();
   const revisions = knownChanges(history, streams, findings);
   const byTopic = new Map<string, (WatchEvent & { line: number })[]>();
   for (const { revision, changes, line } of revisions) {
@@ -152,7 +161,11 @@ interface Revision {
 }
 
 /** Returns the known revisions in ascending order, and reports the events that no write explains. */
-function knownChanges(history: History, { writes, watches, isExternal }: Streams, findings: Findings): Revision[] {
+function knownChanges(
+  history: History,
+  { writes, watches, isExternal }: Streams,
+  findings: Findings<typeof headlines>,
+): Revision[] {
   const revisions = new Map<number, Revision>();
   /** For each change, the writes of unknown outcome that contain it, and the revisions at which it was delivered. */
   const attempts = new Map<string, { readonly writes: Write[]; readonly revisions: number[] }>();
@@ -231,18 +244,19 @@ function knownChanges(history: History, { writes, watches, isExternal }: Streams
 const eventIdOf = ({ revision, key }: WatchEvent): string => `${revision} ${valueKey(key)}`;
 
 /** Checks the properties that one stream shows by itself. */
-function checkOrder(watch: Watch, { topicsOf }: Streams, findings: Findings): void {
+function checkOrder(watch: Watch, { topicsOf }: Streams, findings: Findings<typeof headlines>): void {
   const { name, start = 0 } = watch;
   const delivered = new Set<string>();
   let [last, bookmark] = [0, 0];
   for (const { line, events = [], progress, compacted } of watch.responses) {
-    const report = (kind: string, what: string): void =>
+    const report = (kind: FindingKind<typeof headlines>, what: string): void =>
       findings.add(kind, () => ({ lines: [watch.line, line], sentence: `${name} ${what}.` }));
     const before = last;
     for (const event of events) {
       const { revision } = event;
       const id = eventIdOf(event);
-      const wrong = (kind: string, why: string): void => report(kind, `delivered ${describeEvent(event)}${why}`);
+      const wrong = (kind: FindingKind<typeof headlines>, why: string): void =>
+        report(kind, `delivered ${describeEvent(event)}${why}`);
       if (delivered.has(id)) wrong('duplicate', ` again, after it had reached revision ${last}`);
       else if (revision < last) wrong('reordered', ` after revision ${last}`);
       else if (revision < start) wrong('unrequested', `, although it started at revision ${start}`);
@@ -270,7 +284,7 @@ function checkCompleteness(
   watch: Watch,
   { byTopic }: KnownChanges,
   compactions: ReadonlySet<number>,
-  findings: Findings,
+  findings: Findings<typeof headlines>,
 ): void {
   const { name, responses } = watch;
   const reports = responses.flatMap(({ line, events = [], progress }) => [

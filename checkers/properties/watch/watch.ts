@@ -1,9 +1,12 @@
 /** Checks the histories of the `watch` workload. See node-contract/services/watch.ts for its ops. */
 import type { History } from '../../../history/history.ts';
+import { isWithin } from '../../../history/invoked-fs.ts';
 import { fieldOf, formatValue, isArray, type Value, valueKey } from '../../../history/value.ts';
 import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
 import { checkAllKeys, UncheckableOp, unknownCall } from '../object-checker.ts';
+import type { Property } from '../property.ts';
+import { headlines } from './headlines.ts';
 import { checkWatchLogs } from './logs.ts';
 import {
   checkStreams,
@@ -23,6 +26,16 @@ export const watch: Checker = {
       history.f(line) === 'final-watch' || (history.f(line) === 'watch' && history.isNil(line));
     return checkAllKeys(history, history.clientInvocations().some(isOfJepsen) ? checkWatchLogs : checkWatches);
   },
+};
+
+export const watchProperty: Property = {
+  name: 'watch',
+  summary: "Watches deliver every change once and in order. Also reads the watch test of Jepsen's etcd suite.",
+  fs: ['change', 'watch', 'poll', 'write', 'final-watch'],
+  recognizes: (fs) => (fs.includes('watch') || fs.includes('final-watch')) && isWithin(fs, watchProperty.fs),
+  checker: () => watch,
+  checkedFor: 'ordered and complete events',
+  headlines,
 };
 
 function checkWatches(history: History): WatchVerdict {
