@@ -1,9 +1,11 @@
 /** Reconstructs the cluster's state at any position of a tape. */
+
 import type { Fault, Link } from '../harness/fault.ts';
 import type { MessageAt } from '../harness/schedule/step-syntax.ts';
 import type { Durable } from '../node-contract/node.ts';
+import { isWrite, type NodeStatus, type NodeStep } from '../reports/explain/step-log.ts';
 import { DurableImage } from '../runtime/host/durable.ts';
-import type { Flight, NodeStatus, Tape, TapeEvent } from './tape.ts';
+import type { Flight, Tape, TapeEvent } from './tape.ts';
 
 export interface NodeView {
   readonly id: string;
@@ -51,7 +53,7 @@ export class ClusterReader {
   at(cursor: number): ClusterView {
     if (this.#view !== undefined && cursor === this.#read - 1) return this.#view;
     if (this.#read === 0 || cursor < this.#read - 1) this.#rewind();
-    for (; this.#read <= cursor; this.#read++) this.#apply(this.#tape.happenings[this.#read] as TapeEvent);
+    for (; this.#read <= cursor; this.#read++) this.#apply(this.#tape.events[this.#read] as TapeEvent);
     this.#view = {
       nodes: this.#nodes.map(({ image, timers, ...node }) => ({ ...node, timers: [...timers], written: image.read() })),
       cut: this.#cut,
@@ -90,29 +92,18 @@ export class ClusterReader {
     }
   }
 
-  #applyStep({ node: id, event, effects, now }: Extract<TapeEvent, { readonly is: 'step' }>): void {
+  #applyStep({ node: id, event, effects, role, term, primary, progress }: NodeStep): void {
     const node = this.#node(id);
-    node.now = now;
+    node.now = { role, term, primary, progress };
     if (event.type === 'start') {
       node.condition = 'running';
       node.timers = new Set();
       node.image = imageOf(event.durable);
     } else if (event.type === 'timer') node.timers.delete(event.name);
     for (const effect of effects) {
-      switch (effect.type) {
-        case 'set-timer':
-          node.timers.add(effect.name);
-          break;
-        case 'clear-timer':
-          node.timers.delete(effect.name);
-          break;
-        case 'put':
-        case 'append':
-        case 'truncate':
-        case 'compact':
-          node.image.apply(effect);
-          break;
-      }
+      if (isWrite(effect)) node.image.apply(effect);
+      else if (effect.type === 'set-timer') node.timers.add(effect.name);
+      else if (effect.type === 'clear-timer') node.timers.delete(effect.name);
     }
   }
 }

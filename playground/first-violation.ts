@@ -17,13 +17,13 @@ export const canCheckPrefix = ({ test }: Tape): boolean =>
   registry.workloads.get(test.spec.workload)?.judgesAnyOps === true;
 
 /** Returns undefined if the run is not invalid, or if its violation has no point in time, like a failed recovery. */
-export function firstViolation({ results, history, happenings }: Tape): ViolationPoint | undefined {
+export function firstViolation({ results, history, events }: Tape): ViolationPoint | undefined {
   const headline = results.valid === false ? headlineOf(results, history) : undefined;
   if (headline === undefined) return undefined;
   const { checker, ops = [] } = headline;
   const [broken] = results.brokenInvariants;
   const lastLine = evidenceExtent(results, history)?.lines.at(-1) ?? -1;
-  const at = happenings.findIndex((event) =>
+  const at = events.findIndex((event) =>
     checker === 'invariants'
       ? event.is === 'step' && event.atNs === broken?.time && event.node === broken.node
       : event.is === 'line' && lastLine >= 0 && event.lines > lastLine,

@@ -2,7 +2,7 @@
 import type { TestSpec } from '../harness/spec.ts';
 import { displayText } from '../history/display.ts';
 import { inflate } from '../reports/client/run.ts';
-import { describeEvent } from './event-text.ts';
+import { describeTapeEvent } from './event-text.ts';
 import { type Act, Play, type Stop } from './play.ts';
 import { changeList, commandOf, describeDigest, save } from './view/changes.ts';
 import { element, show } from './view/element.ts';
@@ -108,10 +108,10 @@ class Page {
 
   #draw(): void {
     const play = this.#play;
-    const event = play.happenings[play.cursor];
+    const event = play.events[play.cursor];
     showVerdict(play);
     showTime(play);
-    if (event !== undefined) setStatus(describeEvent(event, play.tape));
+    if (event !== undefined) setStatus(describeTapeEvent(event, play.tape));
     show('picture', picture(play));
     show('around', nearbyEvents(play, this.#go), stepDetails(play));
     show('moments', keyEventList(play, this.#keyEvents, this.#go));
@@ -153,7 +153,7 @@ function showVerdict(play: Play): void {
 }
 
 function showTime(play: Play): void {
-  const endMs = Math.ceil((play.happenings.at(-1)?.atNs ?? 0) / 1e6);
+  const endMs = Math.ceil((play.events.at(-1)?.atNs ?? 0) / 1e6);
   const slider = document.getElementById('time') as HTMLInputElement;
   slider.max = String(endMs);
   slider.value = String(play.atNs / 1e6);

@@ -1,8 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { defaultSpec } from '../harness/spec.ts';
 import { ClusterReader } from './cluster.ts';
-import { describeEffects, describeEvent, summarizeJson } from './event-text.ts';
+import { describeTapeEvent } from './event-text.ts';
 import { Play } from './play.ts';
+import { summarizeJson } from './view/json-summary.ts';
 
 const spec = { ...defaultSpec('raft', 'register', 4, 3), timeLimitMs: 6000, bug: 'stale-read' };
 const schedule = { file: '', faults: ['at 2 s isolate the leader'], options: [] };
@@ -13,13 +14,13 @@ describe('a run with a violation', () => {
     expect(play.cursor).toBe(play.violation.at);
     expect(play.violation.headline.line).toMatch(/^Stale read on n\d/);
     expect(play.violation.conflictingOps.size).toBeGreaterThan(1);
-    expect(play.happenings[play.cursor]).toMatchObject({ is: 'line', op: { type: 'ok', f: 'read' } });
-    expect(describeEvent(play.happenings[play.cursor], play.tape)).toMatch(/^n\d .*process \d+.*read/);
+    expect(play.events[play.cursor]).toMatchObject({ is: 'line', op: { type: 'ok', f: 'read' } });
+    expect(describeTapeEvent(play.events[play.cursor], play.tape)).toMatch(/^Process \d+'s request to n\d .* returns /);
   });
 
   test('has the same cluster state whether seeking forward or backward', () => {
     const reader = new ClusterReader(play.tape);
-    const places = [0, 1, 400, 399, play.violation.at, 7, play.happenings.length - 1];
+    const places = [0, 1, 400, 399, play.violation.at, 7, play.events.length - 1];
     for (const place of places) expect(reader.at(place)).toEqual(new ClusterReader(play.tape).at(place));
     const { nodes, cut } = reader.at(play.violation.at);
     expect(nodes.filter(({ now }) => now.primary)).toHaveLength(2);
@@ -46,7 +47,7 @@ describe('a change', () => {
 
   test('is rejected after healing starts', () => {
     expect(play.readOnlyReason).toBeUndefined();
-    play.cursor = play.happenings.length - 1;
+    play.cursor = play.events.length - 1;
     expect(play.readOnlyReason).toContain('healing');
   });
 });
@@ -66,19 +67,4 @@ test.each([
   ['a\u202eb', '"a\ufffdb"'],
 ])('summarizes %j', (json, words) => {
   expect(summarizeJson(json)).toBe(words);
-});
-
-test('describes effects with messages last, grouped by type', () => {
-  const effects = [
-    { type: 'send', to: 'n2', body: { type: 'vote' } },
-    { type: 'put', key: 'term', value: 3 },
-    { type: 'sync' },
-    { type: 'send', to: 'n3', body: { type: 'vote' } },
-  ];
-  const answer = { type: 'send', to: 'c3', body: { type: 'read_ok', in_reply_to: 7, value: null } };
-  expect(describeEffects([...effects, answer])).toEqual([
-    'writes term: 3',
-    'replies to c3: read_ok value null',
-    'sends vote to n2, n3',
-  ]);
 });

@@ -37,7 +37,7 @@ export class Play {
     this.tape = tape;
     this.violation = firstViolation(tape);
     this.#cluster = new ClusterReader(tape);
-    this.#parts = tape.happenings.flatMap((each, place) =>
+    this.#parts = tape.events.flatMap((each, place) =>
       each.is === 'line' && /^(?:phase|any-order|in-order)$/.test(each.op.f) ? [place] : [],
     );
   }
@@ -50,12 +50,12 @@ export class Play {
     return play;
   }
 
-  get happenings(): readonly TapeEvent[] {
-    return this.tape.happenings;
+  get events(): readonly TapeEvent[] {
+    return this.tape.events;
   }
 
   get atNs(): number {
-    return this.happenings[this.cursor]?.atNs ?? 0;
+    return this.events[this.cursor]?.atNs ?? 0;
   }
 
   get cluster(): ClusterView {
@@ -72,21 +72,21 @@ export class Play {
 
   /** Returns the index of the next or previous event of the given kind, or undefined if there is none. */
   next(stop: Stop, direction: 1 | -1): number | undefined {
-    for (let i = this.cursor + direction; i >= 0 && i < this.happenings.length; i += direction) {
-      if (isStop(this.happenings[i] as TapeEvent, stop)) return i;
+    for (let i = this.cursor + direction; i >= 0 && i < this.events.length; i += direction) {
+      if (isStop(this.events[i] as TapeEvent, stop)) return i;
     }
     return undefined;
   }
 
   /** Returns the index of the last event at or before `ns`. */
   indexAt(ns: number): number {
-    const after = this.happenings.findIndex(({ atNs }) => atNs > ns);
-    return after < 0 ? this.happenings.length - 1 : Math.max(0, after - 1);
+    const after = this.events.findIndex(({ atNs }) => atNs > ns);
+    return after < 0 ? this.events.length - 1 : Math.max(0, after - 1);
   }
 
   /** A sentence that explains why the run cannot be changed at the cursor, or undefined if it can. */
   get readOnlyReason(): string | undefined {
-    const part = this.happenings[this.#parts.findLast((place) => place <= this.cursor) ?? 0];
+    const part = this.events[this.#parts.findLast((place) => place <= this.cursor) ?? 0];
     const { f, value } = part?.is === 'line' ? part.op : { f: '', value: '' };
     if (f === 'phase' ? value !== 'faults' : f === 'in-order') {
       return 'The run is healing and cannot be changed here. Step back to make a change.';

@@ -1,6 +1,8 @@
 /** The two event lists: events near the cursor, and the key events of the whole run. */
-import { displayTime } from '../../history/display.ts';
-import { bodyText, describeEffects, describeEvent } from '../event-text.ts';
+
+import { displayText, displayTime } from '../../history/display.ts';
+import { describeEffects } from '../../reports/explain/step-text.ts';
+import { describeTapeEvent } from '../event-text.ts';
 import type { Play } from '../play.ts';
 import type { TapeEvent } from '../tape.ts';
 import { element } from './element.ts';
@@ -15,7 +17,7 @@ export const exactTime = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`;
 export type Go = (cursor: number) => void;
 
 function line(play: Play, place: number, go: Go, id: string, timeOf: (ns: number) => string): HTMLLIElement {
-  const event = play.happenings[place] as TapeEvent;
+  const event = play.events[place] as TapeEvent;
   const isNow = place === play.cursor;
   const isWrong = place === play.violation?.at;
   const state = place > play.cursor ? 'later' : isWrong ? 'wrong' : '';
@@ -26,45 +28,44 @@ function line(play: Play, place: number, go: Go, id: string, timeOf: (ns: number
       'button',
       { type: 'button', id: `${id}-${place}`, 'aria-current': isNow ? 'step' : undefined, click: () => go(place) },
       element('span', { class: 'when' }, timeOf(event.atNs)),
-      element('span', {}, `${isWrong ? '✗ ' : ''}${describeEvent(event, play.tape)}`),
+      element('span', {}, `${isWrong ? '✗ ' : ''}${describeTapeEvent(event, play.tape)}`),
     ),
   );
 }
 
 export function nearbyEvents(play: Play, go: Go): HTMLElement {
   const from = Math.max(0, play.cursor - before);
-  const to = Math.min(play.happenings.length, play.cursor + after + 1);
+  const to = Math.min(play.events.length, play.cursor + after + 1);
   const places = Array.from({ length: to - from }, (_, i) => from + i);
-  return element('ol', { class: 'happenings' }, ...places.map((place) => line(play, place, go, 'at', exactTime)));
+  return element('ol', { class: 'events' }, ...places.map((place) => line(play, place, go, 'at', exactTime)));
 }
 
 /** Shows the input and effects of the current step. Returns undefined for other events. */
 export function stepDetails(play: Play): HTMLElement | undefined {
-  const happening = play.happenings[play.cursor];
-  if (happening?.is !== 'step') return undefined;
-  const { event, effects } = happening;
-  const did = describeEffects(effects);
+  const step = play.events[play.cursor];
+  if (step?.is !== 'step') return undefined;
+  const { event, effects } = step;
+  const did = displayText(describeEffects(effects, undefined, 1));
+  const body = event.type === 'message' ? JSON.stringify(event.message.body, null, 2).split('\n') : undefined;
   return element(
     'div',
     { class: 'details' },
-    did.length === 0
-      ? element('p', {}, 'This step has no visible effects.')
-      : element('ul', {}, ...did.map((words) => element('li', {}, `${happening.node} ${words}`))),
-    event.type === 'message'
+    element('p', {}, did === '' ? 'This step has no effects.' : `Effects: ${did}`),
+    body !== undefined
       ? element(
           'details',
           {},
           element('summary', {}, 'Message body'),
-          element('pre', { tabindex: 0, 'aria-label': 'Message body' }, bodyText(event.message)),
+          element('pre', { tabindex: 0, 'aria-label': 'Message body' }, body.map(displayText).join('\n')),
         )
       : undefined,
   );
 }
 
 /** Returns the indexes of the key events: faults, crashes, new leaders, and the conflicting ops. */
-export function keyEventsOf({ happenings, violation, tape }: Play): readonly number[] {
+export function keyEventsOf({ events, violation, tape }: Play): readonly number[] {
   const leaders = new Map<string, boolean>();
-  const places = happenings.flatMap((event, place) => {
+  const places = events.flatMap((event, place) => {
     if (place === violation?.at) return [place];
     if (event.is === 'change') {
       const { node, primary, role } = event.change;
@@ -84,5 +85,5 @@ export function keyEventsOf({ happenings, violation, tape }: Play): readonly num
 }
 
 export function keyEventList(play: Play, places: readonly number[], go: Go): HTMLElement {
-  return element('ol', { class: 'happenings' }, ...places.map((place) => line(play, place, go, 'moment', displayTime)));
+  return element('ol', { class: 'events' }, ...places.map((place) => line(play, place, go, 'moment', displayTime)));
 }

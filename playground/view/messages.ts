@@ -1,9 +1,9 @@
 /** The list of in-flight messages, with buttons to deliver, drop, delay, or duplicate each. */
 import { displayMs } from '../../history/display.ts';
 import type { InFlightMessage } from '../cluster.ts';
-import { formatMessage } from '../event-text.ts';
 import type { Act, Play } from '../play.ts';
 import { element } from './element.ts';
+import { formatMessage } from './json-summary.ts';
 
 const shownMax = 40;
 const delayMs = 200;

@@ -4,10 +4,10 @@ import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { displayText } from '../../history/display.ts';
 import type { Durable, DurableLog } from '../../node-contract/node.ts';
 import type { ClusterView, NodeView } from '../cluster.ts';
-import { summarizeJson } from '../event-text.ts';
 import type { Act, Play } from '../play.ts';
 import { commandForm } from './command-form.ts';
 import { element } from './element.ts';
+import { summarizeJson } from './json-summary.ts';
 
 const entriesShown = 4;
 /** A card omits the per-link buttons if the node has more peers than this. */

@@ -1,8 +1,10 @@
 /** The table of recent client ops, and the form that submits a new one. */
+
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
-import { displayTime } from '../../history/display.ts';
+import { displayText, displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
-import { formatRequest, formatResponse } from '../event-text.ts';
+import { describeRequest, describeResponse } from '../../reports/explain/op-text.ts';
+import { spanOf } from '../event-text.ts';
 import type { Act, Play } from '../play.ts';
 import { commandForm } from './command-form.ts';
 import { element } from './element.ts';
@@ -13,23 +15,25 @@ const opsShown = 12;
 export function opTable(play: Play): HTMLElement {
   const { history } = play.tape;
   const begun: Op[] = [];
-  const answers = new Map<number, Op>();
+  const completed = new Set<number>();
   for (let i = play.cursor; i >= 0 && begun.length < opsShown; i--) {
-    const event = play.happenings[i];
+    const event = play.events[i];
     if (event?.is !== 'line' || event.op.process === 'nemesis') continue;
     const { op } = event;
     if (op.type === 'invoke') begun.push(op);
-    else answers.set(history.invocationOf(op.index), op);
+    else completed.add(history.invocationOf(op.index));
   }
   const rows = begun.map((op) => {
-    const answer = answers.get(op.index);
-    const isTold = play.isPastViolation && play.violation?.conflictingOps.has(op.index);
-    const said = answer === undefined ? '…' : formatResponse(answer, op.value, play.tape.test);
+    const span = spanOf(op, play.tape);
+    const isConflicting = play.isPastViolation && play.violation?.conflictingOps.has(op.index);
+    const response = completed.has(op.index) ? describeResponse(span) : '…';
     return element(
       'tr',
-      { class: isTold ? 'told' : undefined },
-      element('th', { scope: 'row' }, `${isTold ? '✗ ' : ''}${displayTime(op.time)}`),
-      ...[`${op.process} on ${op.node}`, formatRequest(op), said].map((text) => element('td', {}, text)),
+      { class: isConflicting ? 'told' : undefined },
+      element('th', { scope: 'row' }, `${isConflicting ? '✗ ' : ''}${displayTime(op.time)}`),
+      ...[`${op.process} on ${op.node}`, describeRequest(span), response].map((text) =>
+        element('td', {}, displayText(text)),
+      ),
     );
   });
   const head = ['Invoked', 'Process', 'Op', 'Response'].map((text) => element('th', { scope: 'col' }, text));
@@ -45,7 +49,7 @@ function examples(play: Play): readonly string[] {
   const { service } = play.tape.test;
   const found = new Map<string, string>();
   for (let i = play.cursor; i >= 0 && found.size < 6 && play.cursor - i < 20_000; i--) {
-    const event = play.happenings[i];
+    const event = play.events[i];
     if (event?.is !== 'line' || event.op.process === 'nemesis' || event.op.type !== 'invoke') continue;
     const { f, value, key } = event.op;
     const what = value === null ? f : `${f} ${JSON.stringify(value)}`;

@@ -1,13 +1,17 @@
 /** Draws the cluster: nodes on a circle, one lane per direction between each pair, and the in-flight messages. */
+
 import type { Link } from '../../harness/fault.ts';
-import { cut as shortened } from '../../history/display.ts';
+import { displayText, cut as shortened } from '../../history/display.ts';
 import type { Message } from '../../node-contract/message.ts';
 import { type Box, LabelSpace } from '../../reports/client/label-space.ts';
+import { describeRequest, describeResponse } from '../../reports/explain/op-text.ts';
+import { describeSpan } from '../../reports/explain/spans.ts';
 import type { InFlightMessage, NodeView } from '../cluster.ts';
-import { formatMessage, formatRequest, formatResponse } from '../event-text.ts';
+import { spanOf } from '../event-text.ts';
 import type { Play } from '../play.ts';
 import type { Flight } from '../tape.ts';
 import { svgElement } from './element.ts';
+import { formatMessage } from './json-summary.ts';
 
 const width = 640;
 const height = 500;
@@ -103,8 +107,8 @@ const drawLane = ([from, to]: readonly [Point, Point], isCut: boolean): SVGEleme
   svgElement('line', { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: isCut ? 'lane cut' : 'lane' });
 
 /** Returns the node that the current event belongs to. */
-function actor({ happenings, cursor }: Play): string | undefined {
-  const event = happenings[cursor];
+function actor({ events, cursor }: Play): string | undefined {
+  const event = events[cursor];
   if (event?.is === 'step' || event?.is === 'release') return event.node;
   return event?.is === 'change' ? event.change.node : undefined;
 }
@@ -152,14 +156,14 @@ const progressOf = ({ leftNs, dueNs }: Flight, atNs: number): number =>
 
 /** Draws the message that the current event delivers or drops. */
 function drawCurrentMessage(
-  { happenings, cursor, tape }: Play,
+  { events, cursor, tape }: Play,
   lane: (link: Link) => readonly [Point, Point],
   labels: LabelSpace,
 ): SVGElement | undefined {
-  const happening = happenings[cursor];
-  const isLoss = happening?.is === 'loss';
-  const event = happening?.is === 'step' ? happening.event : undefined;
-  const message = isLoss ? happening.message : event?.type === 'message' ? event.message : undefined;
+  const current = events[cursor];
+  const isLoss = current?.is === 'loss';
+  const event = current?.is === 'step' ? current.event : undefined;
+  const message = isLoss ? current.message : event?.type === 'message' ? event.message : undefined;
   if (message === undefined || message.src === message.dest || !tape.test.nodeIds.includes(message.src))
     return undefined;
   const link = { from: message.src, to: message.dest };
@@ -197,17 +201,16 @@ function drawMessage(
 
 /** Draws the current client request or response next to its node. */
 function clientCaption(play: Play, places: ReadonlyMap<string, Point>, labels: LabelSpace): SVGElement | undefined {
-  const event = play.happenings[play.cursor];
+  const event = play.events[play.cursor];
   if (event?.is !== 'line' || event.op.node === undefined) return undefined;
   const { op } = event;
   const { x, y } = places.get(op.node as string) as Point;
   const isWrong = play.violation?.at === play.cursor;
-  const { history, test } = play.tape;
-  const asked = op.type === 'invoke' ? op : history.op(history.invocationOf(op.index));
-  const isTransaction = op.f === 'txn' && op.type === 'ok';
-  const answer = op === asked ? '?' : `${isTransaction ? '' : ': '}${formatResponse(op, asked.value, test)}`;
-  const words = shortened(`${isTransaction ? '' : formatRequest(asked)}${answer}`, captionMax);
-  const text = `${isWrong ? '✗ ' : ''}${words}`;
+  const span = spanOf(op, play.tape);
+  const request = `${describeRequest(span)}${op.type === 'invoke' ? '?' : ` ${describeResponse(span)}`}`;
+  // A transaction's request alone would fill the caption.
+  const words = op.f === 'txn' && op.type === 'ok' ? describeSpan(span) : request;
+  const text = `${isWrong ? '✗ ' : ''}${shortened(displayText(words), captionMax)}`;
   const outward = y > height / 2 ? 1 : -1;
   const boxes = [0, 1, 2, 3].map((step) => boxOf(text, x, y + outward * (nodeRadius + 16 + 16 * step) + 4, 8));
   // The edges of the picture are always free.

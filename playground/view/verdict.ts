@@ -12,11 +12,11 @@ export interface Headline {
 }
 
 export function headline(play: Play): Headline {
-  const { violation, isPastViolation, tape, cursor, happenings } = play;
+  const { violation, isPastViolation, tape, cursor, events } = play;
   if (isPastViolation && violation !== undefined) {
     return { look: 'invalid', title: violation.headline.line, why: sentencesOf(violation.headline).join(' ') };
   }
-  if (cursor === happenings.length - 1) return atEnd(play);
+  if (cursor === events.length - 1) return atEnd(play);
   return canCheckPrefix(tape)
     ? {
         look: 'valid',
@@ -31,8 +31,8 @@ export function headline(play: Play): Headline {
 }
 
 /** Previews the outcome, so that the user sees the effect of a change without stepping to the end. */
-function describeOutlook({ violation, happenings, tape }: Play): string {
-  if (violation !== undefined) return `A violation occurs at ${displayTime(happenings[violation.at]?.atNs ?? 0)}.`;
+function describeOutlook({ violation, events, tape }: Play): string {
+  if (violation !== undefined) return `A violation occurs at ${displayTime(events[violation.at]?.atNs ?? 0)}.`;
   const { valid } = tape.results;
   return valid === true
     ? 'The run stays valid to the end.'

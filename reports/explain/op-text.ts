@@ -1,5 +1,5 @@
 /** Describes an op's request and response in a trace. A `scale` multiplies the limits on length. */
-import { cut, displayValue } from '../../history/display.ts';
+import { cut, displayTime, displayValue } from '../../history/display.ts';
 import { isArray, nameOf, type Value, valuesEqual } from '../../history/value.ts';
 import type { Span } from './spans.ts';
 import { isRead } from './transaction-text.ts';
@@ -43,3 +43,9 @@ export function describeResponse(span: Span, scale = 1): string {
     return `returns ${reads.length === 0 ? 'ok' : cut([...new Set(reads)].join(', '), 2 * scale * valueMax)}`;
   return `returns ${input !== null && valuesEqual(input, output) ? 'ok' : displayValue(output, scale * valueMax)}`;
 }
+
+export const describeInvocation = (span: Span, scale = 1): string =>
+  `Process ${span.process} → ${span.node ?? 'a node'}: ${describeRequest(span, scale)}.`;
+
+export const describeCompletion = (span: Span, scale = 1): string =>
+  `Process ${span.process}'s request to ${span.node ?? 'a node'} from ${displayTime(span.startNs)} ${describeResponse(span, scale)}.`;

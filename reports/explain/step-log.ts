@@ -1,4 +1,4 @@
-/** Records a simulated run in the order of its events, with each node's steps, for the trace of a shrunk finding. */
+/** Records a simulated run in the order of its events, with each node's steps, for traces and the playground. */
 import type { BrokenInvariant, Journal, NodeChange } from '../../harness/ports.ts';
 import type { Fate, Trace, Write } from '../../harness/trace.ts';
 import { type Body, isClientId, type Message } from '../../node-contract/message.ts';
@@ -13,17 +13,16 @@ interface Position {
   readonly atNs: number;
 }
 
-/** A node handled an event. */
-export interface NodeStep extends Position {
+export type NodeStatus = Pick<Description, 'role' | 'term' | 'primary'> & { readonly progress: number | undefined };
+
+/** A node handled an event. The status is the one after the step. */
+export interface NodeStep extends Position, NodeStatus {
   readonly is: 'step';
   readonly node: string;
   readonly event: Event;
   readonly effects: readonly Effect[];
   /** The changes since the node's previous step, which for a restart is the last one before the crash. */
   readonly changes: readonly FieldChange[];
-  /** The node's role and term after the step. */
-  readonly role: string;
-  readonly term: number;
   readonly previous: NodeStep | undefined;
   /** The step that sent the message, unless it came from a client. */
   readonly sentBy: NodeStep | undefined;
@@ -59,19 +58,20 @@ export class StepLog implements Trace {
   readonly #received = new WeakSet<Message>();
   /** For each link, the place of the newest step whose message has arrived. */
   readonly #newest = new Map<string, number>();
-  #lines = 0;
+  /** The number of history lines so far. */
+  lines = 0;
   #steps = 0;
 
   /** The entries. If the run had too many steps, only its role changes and broken invariants. */
   get entries(): readonly LogEntry[] {
-    return this.#isFull ? this.#entries.filter(({ is }) => is === 'change' || is === 'broken') : this.#entries;
+    return this.isFull ? this.#entries.filter(({ is }) => is === 'change' || is === 'broken') : this.#entries;
   }
 
   /** Returns a journal that records into both `journal` and this log. */
   watching(journal: Journal): Journal {
     return {
       record: (op) => {
-        this.#lines++;
+        this.lines++;
         journal.record(op);
       },
       log: (node, time, text) => journal.log(node, time, text),
@@ -82,20 +82,33 @@ export class StepLog implements Trace {
       nodeChanged: (change) => {
         if (change.role === 'down') this.#unsent.delete(change.node);
         const unsynced = change.role === 'down' ? (this.#nodes.get(change.node)?.unsynced.splice(0) ?? []) : [];
-        this.#entries.push({ is: 'change', ...this.#at(change.time), change, unsynced: this.#isFull ? [] : unsynced });
+        this.add({ is: 'change', ...this.#at(change.time), change, unsynced: this.isFull ? [] : unsynced });
       },
-      invariantBroken: (broken) => void this.#entries.push({ is: 'broken', ...this.#at(broken.time), broken }),
+      invariantBroken: (broken) => this.add({ is: 'broken', ...this.#at(broken.time), broken }),
     };
   }
 
   stepped(atNs: number, node: string, event: Event, effects: readonly Effect[], description: Description): void {
     if (++this.#steps > stepsMax) return;
     const { step: previous, state: before = new Map(), unsynced = [] } = this.#nodes.get(node) ?? {};
-    const state = this.#reader.read(description);
+    const state = this.readState(description);
+    const { role, term, primary, progress } = description;
     const sentBy = event.type === 'message' ? this.#senders.get(event.message) : undefined;
     const step: NodeStep = {
-      ...{ is: 'step', ...this.#at(atNs), node, event, effects: [...effects], previous, sentBy },
-      ...{ changes: changesBetween(before, state), role: description.role, term: description.term },
+      is: 'step',
+      place: this.#entries.length,
+      lines: this.lines,
+      atNs,
+      node,
+      event,
+      effects: [...effects],
+      previous,
+      sentBy,
+      changes: changesBetween(before, state),
+      role,
+      term,
+      primary,
+      progress,
       arrival: event.type === 'message' && sentBy !== undefined ? this.#arrival(event.message, sentBy) : 'first',
     };
     const unsent = this.#unsent.get(node) ?? [];
@@ -107,7 +120,7 @@ export class StepLog implements Trace {
     }
     this.#unsent.set(node, unsent);
     this.#nodes.set(node, { step, state, unsynced });
-    this.#entries.push(step);
+    this.add(step);
   }
 
   sent(message: Message): void {
@@ -116,35 +129,43 @@ export class StepLog implements Trace {
     if (place >= 0) this.#senders.set(message, unsent.splice(0, place + 1)[place]!.step);
   }
 
-  left(_atNs: number, message: Message): void {
+  left(_atNs: number, message: Message, _dueNs: number): void {
     if (!this.#senders.has(message)) this.sent(message);
   }
 
   answered(atNs: number, invocation: number, reply: Body): void {
     const sentBy = this.#repliers.get(reply);
-    if (sentBy !== undefined) this.#entries.push({ is: 'answer', ...this.#at(atNs), invocation, reply, sentBy });
+    if (sentBy !== undefined) this.add({ is: 'answer', ...this.#at(atNs), invocation, reply, sentBy });
   }
 
   ended(atNs: number, message: Message, _dueNs: number, fate: Fate): void {
-    if (fate === 'arrived' || this.#isFull) return;
-    this.#entries.push({ is: 'loss', ...this.#at(atNs), message, fate, sentBy: this.#senders.get(message) });
+    if (fate === 'arrived' || this.isFull) return;
+    this.add({ is: 'loss', ...this.#at(atNs), message, fate, sentBy: this.#senders.get(message) });
   }
 
   stored(atNs: number, node: string, write: Write): void {
-    if (this.#isFull) return;
+    if (this.isFull) return;
     const unsynced = this.#nodes.get(node)?.unsynced ?? [];
     const place = unsynced.indexOf(write);
     if (place >= 0) unsynced.splice(place, 1);
     else if (write.type === 'append') dropTornPrefix(unsynced, write);
-    this.#entries.push({ is: 'stored', ...this.#at(atNs), node, write });
+    this.add({ is: 'stored', ...this.#at(atNs), node, write });
   }
 
-  get #isFull(): boolean {
+  protected add(entry: LogEntry): void {
+    this.#entries.push(entry);
+  }
+
+  protected readState(description: Description): NodeState {
+    return this.#reader.read(description);
+  }
+
+  get isFull(): boolean {
     return this.#steps > stepsMax;
   }
 
   #at(atNs: number): Position {
-    return { place: this.#entries.length, lines: this.#lines, atNs };
+    return { place: this.#entries.length, lines: this.lines, atNs };
   }
 
   #arrival(message: Message, { place }: NodeStep): NodeStep['arrival'] {

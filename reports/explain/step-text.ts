@@ -1,9 +1,13 @@
 /**
- * Describes a node's step: what it handled, how its state changed, and what it did. A `scale` multiplies the limits on
- * length, which suit a terminal.
+ * Describes the events of a simulated run for traces and the playground: steps, faults, and lost messages. A `scale`
+ * multiplies the limits on length, which suit a terminal.
  */
-import type { Write } from '../../harness/trace.ts';
+
+import { beginsFault, type Fault } from '../../harness/fault.ts';
+import { writeFault } from '../../harness/schedule/fault-syntax.ts';
+import type { Fate, Write } from '../../harness/trace.ts';
 import { cut, displayList, displayTime } from '../../history/display.ts';
+import type { Op } from '../../history/op.ts';
 import { isClientId, type Message } from '../../node-contract/message.ts';
 import type { Durable, Effect } from '../../node-contract/node.ts';
 import { describeDelivery, type Receipt } from './deliveries.ts';
@@ -84,9 +88,14 @@ type Send = Extract<Effect, { readonly type: 'send' }>;
 
 /**
  * Lists the effects in order, as `put vote "n1"; sync; send vote to n1 and n3`. Timers appear only if there is nothing
- * else.
+ * else. Given `receipts`, it also says which messages did not arrive.
  */
-export function describeEffects(effects: readonly Effect[], receipts: readonly Receipt[], scale: number): string {
+export function describeEffects(
+  effects: readonly Effect[],
+  receipts: readonly Receipt[] | undefined,
+  scale: number,
+): string {
+  const remarkOn = (some: readonly Send[]): string => (receipts === undefined ? '' : describeDelivery(some, receipts));
   const texts: string[] = [];
   let sends: Send[] = [];
   const others = effects.filter((effect) => !isTimer(effect));
@@ -95,13 +104,13 @@ export function describeEffects(effects: readonly Effect[], receipts: readonly R
     else if (isClientId(effect.to)) {
       const { to, body } = effect;
       const verb = body.in_reply_to === undefined ? 'send' : 'reply';
-      texts.push(`${verb} ${body.type}${fieldsOf(body, scale)} to ${to}${describeDelivery([effect], receipts)}`);
+      texts.push(`${verb} ${body.type}${fieldsOf(body, scale)} to ${to}${remarkOn([effect])}`);
     } else {
       sends.push(effect);
       const next = all[i + 1];
       if (next?.type === 'send' && !isClientId(next.to) && next.body.type === effect.body.type) return;
       const receivers = displayList([...new Set(sends.map(({ to }) => to))]);
-      texts.push(`send ${effect.body.type} to ${receivers}${describeDelivery(sends, receipts)}`);
+      texts.push(`send ${effect.body.type} to ${receivers}${remarkOn(sends)}`);
       sends = [];
     }
   });
@@ -121,4 +130,18 @@ function describeEffect(effect: Exclude<Effect, Send>, scale: number): string {
   if (effect.type === 'log') return `log "${cut(effect.text, scale * recordMax)}"`;
   if (effect.type === 'mark') return `reach ${effect.name}`;
   return `${effect.type === 'set-timer' ? 'set' : 'clear'} timer ${effect.name}`;
+}
+
+export function describeFault({ f, value }: Op, nodeIds: readonly string[]): string {
+  if (f === 'any-order')
+    return 'Any-order mode starts: messages, timers, and syncs may be delayed, duplicated, or lost.';
+  if (f === 'in-order') return 'Any-order mode ends.';
+  if (f === 'heal') return 'The partition heals.';
+  return `${beginsFault(f) ? 'Fault' : 'Fault ends'}: ${writeFault(value as unknown as Fault, nodeIds)}.`;
+}
+
+/** Describes a message that did not arrive, as in `vote from n1 to n2 is lost`. */
+export function describeLoss({ src, dest, body }: Message, fate: Fate): string {
+  const why = fate === 'cut' ? ': the link is blocked' : fate === 'down' ? `: ${dest} is down` : '';
+  return `${body.type} from ${src} to ${dest} is ${fate === 'delayed' ? fate : 'lost'}${why}`;
 }

@@ -1,14 +1,12 @@
 /** Lists the events of a run that a trace may show, each with its priority. */
-import { beginsFault, type Fault } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
-import { writeFault } from '../../harness/schedule/fault-syntax.ts';
 import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
-import { cut, displayTime } from '../../history/display.ts';
+import { cut } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { valuesEqual } from '../../history/value.ts';
 import { type CausalPast, clientOf, isDuring, positionOf } from './causal-past.ts';
 import { type Receipt, receiptsOf } from './deliveries.ts';
-import { describeRequest, describeResponse } from './op-text.ts';
+import { describeCompletion, describeInvocation } from './op-text.ts';
 import { anyPrimary, describePromotion, promotionsIn, titlesOf } from './roles.ts';
 import { type Lines, readSpans, type Span } from './spans.ts';
 import { isWrite, type LogEntry, type NodeStep } from './step-log.ts';
@@ -16,6 +14,8 @@ import {
   describeChanges,
   describeEffects,
   describeEvent,
+  describeFault,
+  describeLoss,
   describeWrite,
   isFromEarlierTerm,
   isTimer,
@@ -98,14 +98,6 @@ function faultEvents(nemesis: readonly Op[], nodeIds: readonly string[]): readon
   });
 }
 
-function describeFault({ f, value }: Op, nodeIds: readonly string[]): string {
-  if (f === 'any-order')
-    return 'Any-order mode starts: messages, timers, and syncs may be delayed, duplicated, or lost.';
-  if (f === 'in-order') return 'Any-order mode ends.';
-  if (f === 'heal') return 'The partition heals.';
-  return `${beginsFault(f) ? 'Fault' : 'Fault ends'}: ${writeFault(value as unknown as Fault, nodeIds)}.`;
-}
-
 /** Clock jumps are the only scheduled steps that leave no entry in the log. */
 function clockEvents({ steps = [], log }: TracedRun): readonly TraceEvent[] {
   return steps.flatMap(({ at, step }) => {
@@ -143,10 +135,7 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
       if (fate !== 'lost' && fate !== 'delayed') continue;
       const kind = `${fate} ${message.body.type}`;
       const the = fate === 'lost' && received.has(message) ? 'A copy of the' : 'The';
-      tell(`${the} ${message.body.type} from ${message.src} to ${message.dest} is ${fate}.`, {
-        weight: weights.notable,
-        kind,
-      });
+      tell(`${the} ${describeLoss(message, fate)}.`, { weight: weights.notable, kind });
     }
     // A pause does not change the role that a node believes it has.
     if (entry.is !== 'change' || entry.change.role === 'paused') continue;
@@ -241,17 +230,15 @@ function classify(step: NodeStep, isOfSafety: boolean): Pick<TraceEvent, 'weight
 
 function opEvents(spans: readonly Span[], evidence: readonly Span[]): readonly TraceEvent[] {
   return spans.flatMap((span) => {
-    const { index, completion, process, node = 'a node', key = null, startNs, endNs } = span;
+    const { index, completion, key = null, startNs, endNs } = span;
     const isOnKey = evidence.length === 0 || evidence.some((op) => valuesEqual(op.key ?? null, key));
     const priority = evidence.some((op) => op.index === index)
       ? { weight: weights.always }
       : { weight: isOnKey ? weights.notable : weights.routine, kind: `${span.f} ${span.type} ${isOnKey}` };
-    const asked = (scale: number): string[] => [`Process ${process} → ${node}: ${describeRequest(span, scale)}.`];
+    const asked = (scale: number): string[] => [describeInvocation(span, scale)];
     const question = { position: index, atNs: startNs, lines: asked, span, ...priority };
     if (completion === undefined || endNs === undefined) return [question];
-    const answered = (scale: number): string[] => [
-      `Process ${process}'s request to ${node} from ${displayTime(startNs)} ${describeResponse(span, scale)}.`,
-    ];
+    const answered = (scale: number): string[] => [describeCompletion(span, scale)];
     return [question, { ...question, position: completion, atNs: endNs, lines: answered }];
   });
 }
