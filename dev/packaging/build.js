@@ -14,7 +14,7 @@ import { bundlePlayground } from '../../playground/build.js';
 import { bundleClient } from '../../reports/client/build.js';
 import { buildHashOf } from './build-hash.js';
 import { declareTypes } from './declarations.js';
-import { licencesOf } from './licences.js';
+import { billOfMaterials, licencesOf } from './licences.js';
 import { bundleDocker, dockerPackages, requiredBuiltins } from './third-party.js';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
@@ -260,5 +260,6 @@ for (const [name, { script, style, embedded }] of [
 }
 cpSync(join(root, 'cli/templates'), join(dist, 'cli/templates'), { recursive: true });
 for (const name of ['main.js', 'main.cjs']) chmodSync(join(dist, 'cli', name), 0o755);
+writeFileSync(join(dist, 'bundled-packages.cdx.json'), billOfMaterials(root, inputs));
 // Written last, because prepare.js takes it as the sign of a complete build.
 writeFileSync(join(dist, 'THIRD-PARTY-LICENCES.txt'), licencesOf(root, inputs));

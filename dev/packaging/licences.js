@@ -1,4 +1,4 @@
-/** Collects the licence notices of bundled packages, which must be distributed with their code. */
+/** Lists the bundled packages, and collects their licence notices, which must be distributed with their code. */
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -13,8 +13,8 @@ export function packagesOf(root, files) {
   const folders = files.flatMap((file) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
   const packages = [...new Set(folders)].map((path) => {
     const folder = resolve(root, path);
-    const { name, version } = JSON.parse(read(join(folder, 'package.json')));
-    return [`${name} ${version}`, { name, version, folder }];
+    const { name, version, license } = JSON.parse(read(join(folder, 'package.json')));
+    return [`${name} ${version}`, { name, version, license, folder }];
   });
   return [...new Map(packages)].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, each]) => each);
 }
@@ -32,6 +32,18 @@ export function licencesOf(root, files) {
     return [`${name} ${version}`, ...notices.map(read)].join('\n\n');
   });
   return `${texts.join('\n\n\n')}\n`;
+}
+
+/** Returns a CycloneDX bill of materials of the packages that contain the given files, which audit tools can read. */
+export function billOfMaterials(root, files) {
+  const components = packagesOf(root, files).map(({ name, version, license }) => ({
+    type: 'library',
+    name,
+    version,
+    purl: `pkg:npm/${name.replace('@', '%40')}@${version}`,
+    ...(typeof license === 'string' && { licenses: [{ expression: license }] }),
+  }));
+  return `${JSON.stringify({ bomFormat: 'CycloneDX', specVersion: '1.5', version: 1, components }, null, 2)}\n`;
 }
 
 /** Returns the files of an esbuild metafile that contributed code to its outputs. */

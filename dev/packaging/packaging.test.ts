@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { temporaryFolder } from '../../cli/testing/ftest.ts';
 import { buildHashOf } from './build-hash.js';
-import { licencesOf } from './licences.js';
+import { billOfMaterials, licencesOf } from './licences.js';
 
 const base = temporaryFolder();
 
@@ -46,4 +46,17 @@ test.each([
   const text = readFileSync(new URL(`../../dist/${file}`, import.meta.url), 'utf8');
   const notice = text.split('\n\n\n').find((each) => each.startsWith(`${name} `));
   expect(notice).toMatch(/Copyright.*Permission/s);
+});
+
+test('the build lists every bundled package with its version', () => {
+  expect(JSON.parse(billOfMaterials(...project(pad('1.0.0')))).components).toEqual([
+    { type: 'library', name: 'pad', version: '1.0.0', purl: 'pkg:npm/pad@1.0.0', licenses: [{ expression: 'MIT' }] },
+  ]);
+  const read = (path) => JSON.parse(readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8'));
+  const listed = read('dist/bundled-packages.cdx.json').components.map(({ name, version }) => `${name}@${version}`);
+  const { devDependencies } = read('package.json');
+  const bundled = ['ink', 'react', 'dockerode', '@grpc/grpc-js', 'uplot'].map(
+    (name) => `${name}@${devDependencies[name]}`,
+  );
+  expect(listed).toEqual(expect.arrayContaining(bundled));
 });
