@@ -10,7 +10,7 @@ import {
   isSnapshotIsolated,
   type SmallTransaction,
 } from '../checkers/transactional/testing/brute-force.ts';
-import { isThorough, numRuns as usualRuns } from '../dev/testing/cases.ts';
+import { sampled, numRuns as usualRuns } from '../dev/testing/cases.ts';
 import { validateCompletions } from '../history/completions.ts';
 import { type History, validatePairing } from '../history/history.ts';
 import type { Value } from '../history/value.ts';
@@ -98,7 +98,7 @@ describe.each<{ workload: TransactionWorkload; by: string; check: Check; levels:
   },
 ])('$workload with $by: no false positives', ({ workload, check, levels }) => {
   // The quick suite tests every other level.
-  test.each(levels.filter((_, i) => isThorough || i % 2 === 0))('at %s or any weaker level', (level) => {
+  test.each(sampled(levels, levels.length / 2))('at %s or any weaker level', (level) => {
     for (const setting of settings) {
       fc.assert(
         fc.property(databaseHistories({ ...setting, level, workload }), (history) => {
@@ -177,7 +177,7 @@ const expectedAnomalies: readonly [level: IsolationLevel, input: string, anomali
 ];
 
 /** Yields 400 histories. Half have few keys and high contention, which makes rare anomalies common. */
-function* sampled(options: DatabaseOptions): Generator<History, void, void> {
+function* manyHistories(options: DatabaseOptions): Generator<History, void, void> {
   for (let seed = 1; seed <= 8; seed++) {
     for (const setting of [{}, { keyCount: 2, lengthMin: 2, abortPercent: 0, crashPercent: 0, transactionsMax: 16 }]) {
       yield* fc.sample(databaseHistories({ ...setting, ...options }), { numRuns: 25, seed });
@@ -191,7 +191,7 @@ const shownByLists = new Set(['G0-process', 'G0-realtime', 'incompatible-order']
 describe.each(workloads)('$workload: anomalies', ({ workload, check }) => {
   test.each(expectedAnomalies)('%s exhibits the expected anomalies when checked as %s', (level, input, anomalies) => {
     const missing = new Set(anomalies.filter((anomaly) => workload === 'list-append' || !shownByLists.has(anomaly)));
-    for (const history of sampled({ level, workload })) {
+    for (const history of manyHistories({ level, workload })) {
       for (const anomaly of anomaliesOf(check(history, input))) missing.delete(anomaly);
       if (missing.size === 0) break;
     }
@@ -199,7 +199,7 @@ describe.each(workloads)('$workload: anomalies', ({ workload, check }) => {
   });
 
   test('stale reads cause only anti-dependency cycles that rely on process or real-time order', () => {
-    const histories = [...sampled({ level: 'serializable', workload, outOfTime: 'stale-reads' })];
+    const histories = [...manyHistories({ level: 'serializable', workload, outOfTime: 'stale-reads' })];
     const anomalies = [...new Set(histories.flatMap((history) => anomaliesOf(check(history, 'strict-serializable'))))];
     expect(anomalies).toContain('G-single-item-realtime');
     expect(anomalies.filter((anomaly) => !/^G.*-item-(process|realtime)$/.test(anomaly))).toEqual([
@@ -303,7 +303,7 @@ describe('generated histories', () => {
   });
 
   test('include aborts, ops without a completion, and crashed ops that do and do not take effect', () => {
-    const histories = sampled({ level: 'strict-serializable', workload: 'list-append', crashPercent: 30 });
+    const histories = manyHistories({ level: 'strict-serializable', workload: 'list-append', crashPercent: 30 });
     let [open, failed, seen, late] = [0, 0, 0, 0];
     for (const history of histories) {
       const read = new Set<string>();
@@ -335,31 +335,28 @@ function shrunk(
 
 const isNot = (model: string, check: Check) => (history: History) => check(history, model).valid !== false;
 
-describe.each(isThorough ? workloads : workloads.slice(0, 1))(
-  '$workload: a failing property shrinks',
-  ({ workload, check }) => {
-    test('to a write skew of two short transactions', () => {
-      const histories = databaseHistories({ level: 'snapshot-isolation', workload });
-      const { history, message } = shrunk(histories, isNot('serializable', check));
-      const transactions = transactionsIn(history);
-      expect(transactions.length).toBeLessThanOrEqual(4);
-      expect(transactions.every(({ fate }) => fate === 'ok')).toBe(true);
-      expect(transactions.flatMap(({ microOps }) => microOps).length).toBeLessThanOrEqual(6);
-      expect(message).toContain(textOf(history));
-    });
+describe.each(sampled(workloads, 1))('$workload: a failing property shrinks', ({ workload, check }) => {
+  test('to a write skew of two short transactions', () => {
+    const histories = databaseHistories({ level: 'snapshot-isolation', workload });
+    const { history, message } = shrunk(histories, isNot('serializable', check));
+    const transactions = transactionsIn(history);
+    expect(transactions.length).toBeLessThanOrEqual(4);
+    expect(transactions.every(({ fate }) => fate === 'ok')).toBe(true);
+    expect(transactions.flatMap(({ microOps }) => microOps).length).toBeLessThanOrEqual(6);
+    expect(message).toContain(textOf(history));
+  });
 
-    test('to a single stale read', () => {
-      const histories = databaseHistories({ level: 'serializable', workload, outOfTime: 'stale-reads' });
-      const { history } = shrunk(histories, isNot('strict-serializable', check));
-      expect(transactionsIn(history).flatMap(({ microOps }) => microOps).length).toBeLessThanOrEqual(3);
-    });
+  test('to a single stale read', () => {
+    const histories = databaseHistories({ level: 'serializable', workload, outOfTime: 'stale-reads' });
+    const { history } = shrunk(histories, isNot('strict-serializable', check));
+    expect(transactionsIn(history).flatMap(({ microOps }) => microOps).length).toBeLessThanOrEqual(3);
+  });
 
-    test('to a dirty read of an aborted transaction', () => {
-      const histories = databaseHistories({ level: 'read-uncommitted', workload, transactionsMax: 12 });
-      const { history } = shrunk(histories, (each) => !anomaliesOf(check(each, 'read-committed')).includes('G1a'));
-      const fates = transactionsIn(history).map(({ fate }) => fate);
-      expect(fates.length).toBeLessThanOrEqual(4);
-      expect(fates.filter((fate) => fate === 'fail')).toHaveLength(1);
-    });
-  },
-);
+  test('to a dirty read of an aborted transaction', () => {
+    const histories = databaseHistories({ level: 'read-uncommitted', workload, transactionsMax: 12 });
+    const { history } = shrunk(histories, (each) => !anomaliesOf(check(each, 'read-committed')).includes('G1a'));
+    const fates = transactionsIn(history).map(({ fate }) => fate);
+    expect(fates.length).toBeLessThanOrEqual(4);
+    expect(fates.filter((fate) => fate === 'fail')).toHaveLength(1);
+  });
+});

@@ -1,10 +1,12 @@
 /** The library and the command line must agree. */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { sized } from '../dev/testing/cases.ts';
 import { errorWith } from '../dev/testing/error-with.ts';
+import { casesIf, recordedPath } from '../dev/testing/outside.ts';
 import { check, checkFiles, defineWorkload, parseHistory, readHistory, run } from '../index.ts';
 import { temporaryFolder } from './testing/ftest.ts';
 import { ftestHere } from './testing/here.ts';
@@ -116,8 +118,10 @@ test('check does not guess the order of concatenated logs', () => {
 function histories() {
   const examples = join(root, 'docs/examples');
   const names = readdirSync(examples).filter((name) => /\.(?:jsonl|edn|csv)$/.test(name));
-  const cases = join(root, '../shared/cases/histories');
-  const listed = existsSync(cases) ? readFileSync(join(cases, 'verdicts.jsonl'), 'utf8').trim().split('\n') : [];
+  const cases = recordedPath('cases/histories');
+  const listed = casesIf(existsSync(cases), 'the recorded cases', () =>
+    readFileSync(join(cases, 'verdicts.jsonl'), 'utf8').trim().split('\n'),
+  );
   return [
     ...names.map((file) => ({ file, path: join(examples, file), args: [] })),
     ...listed.map((line) => JSON.parse(line)).map(({ file, args = [] }) => ({ file, path: join(cases, file), args })),

@@ -1,4 +1,5 @@
 /** Runs the command in each example's header comment and expects the documented violation. */
+
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:net';
@@ -10,6 +11,7 @@ import { expectExit, foundViolation, withEnoughTime } from '../cli/testing/enoug
 import { temporaryFolder } from '../cli/testing/ftest.ts';
 import { ftestHere } from '../cli/testing/here.ts';
 import { isThorough } from '../dev/testing/cases.ts';
+import { casesIf } from '../dev/testing/outside.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 const store = join(temporaryFolder(), 'store');
@@ -32,15 +34,19 @@ async function violationIn(file: string, ...more: string[]): Promise<readonly st
   return Object.keys(checkers).filter((name) => checkers[name]!.valid === false);
 }
 
-/** Returns the commands of the clients in clients/ whose language is installed. */
-function exampleClients(): readonly string[] {
+const has = (program: string): boolean => spawnSync(program, ['-h']).error === undefined;
+
+function compiledGoClient(): string {
   const compiled = join(store, '../client');
-  const has = (program: string): boolean => spawnSync(program, ['-h']).error === undefined;
-  // Compiling net/http takes too long for CI.
-  const withGo = isThorough && has('go');
-  if (withGo) execFileSync('go', ['build', '-o', compiled, 'examples/clients/register.go'], { cwd: root });
-  return [...(has('python3') ? ['examples/clients/register.py'] : []), ...(withGo ? [compiled] : [])];
+  execFileSync('go', ['build', '-o', compiled, 'examples/clients/register.go'], { cwd: root });
+  return compiled;
 }
+
+/** Each returns the command of an example client. Compiling net/http takes too long for CI. */
+const exampleClients = [
+  ...casesIf(has('python3'), 'the Python client', () => [() => 'examples/clients/register.py']),
+  ...casesIf(isThorough && has('go'), 'the Go client', () => [compiledGoClient]),
+];
 
 const takesConnections = (port: number): Promise<boolean> =>
   new Promise((resolve) => {
@@ -70,7 +76,7 @@ test.each([
       await sleep(50);
     }
     expect(await violationIn(`${folder}/ftest.config.ts`)).toEqual(violated);
-    for (const client of folder.endsWith('http-store') ? exampleClients() : [])
+    for (const client of folder.endsWith('http-store') ? exampleClients.map((command) => command()) : [])
       expect(await violationIn(`${folder}/ftest.config.ts`, '--client', client), client).toEqual(violated);
   } finally {
     server.kill();

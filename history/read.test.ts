@@ -1,13 +1,13 @@
 import { Buffer } from 'node:buffer';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { numRuns, sampled } from '../dev/testing/cases.ts';
 import { errorWith } from '../dev/testing/error-with.ts';
+import { hasRecorded, recordedPath } from '../dev/testing/outside.ts';
 import type { History } from './history.ts';
 import { validatePairing } from './history.ts';
 import { encodeHistory } from './jsonl.ts';
@@ -381,9 +381,9 @@ test('a corrupted file is either read or rejected with a history error', () => {
   );
 });
 
-const recorded = join(dirname(fileURLToPath(import.meta.url)), '../../shared/histories');
+const recorded = recordedPath('histories');
 
-describe.skipIf(!existsSync(recorded))('the recorded histories (skipped if ../shared/histories does not exist)', () => {
+describe.runIf(hasRecorded)('the recorded histories', () => {
   const files = existsSync(recorded)
     ? readdirSync(recorded, { recursive: true, encoding: 'utf8' }).filter((file) => file.endsWith('.edn'))
     : [];

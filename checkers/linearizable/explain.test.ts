@@ -1,10 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { numRuns, sized } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import { type History, HistoryBuilder } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import { parseHistory } from '../../history/read.ts';
@@ -451,40 +451,36 @@ describe('explaining a custom queue model', () => {
   });
 });
 
-const recorded = join(dirname(fileURLToPath(import.meta.url)), '../../../shared/histories');
-const whyNot = existsSync(recorded) ? undefined : '../shared/histories does not exist';
+const recorded = recordedPath('histories');
 
 describe.each([
   ['etcd', false],
   ['knossos', true],
 ] as const)('the invalid recorded histories of %s', (folder, nilReadIsUnknown) => {
-  test.skipIf(whyNot !== undefined)(
-    `have small counterexamples${whyNot === undefined ? '' : `: skipped, ${whyNot}`}`,
-    () => {
-      const verdicts = readFileSync(join(recorded, folder, 'verdicts.jsonl'), 'utf8')
-        .trim()
-        .split('\n');
-      let invalid = 0;
-      for (const { file, workload, ...said } of verdicts.map((line) => JSON.parse(line) as Record<string, unknown>)) {
-        if (workload !== 'cas-register' || said['valid?'] !== false) continue;
-        invalid++;
-        const history = parseHistory(readFileSync(join(recorded, folder, file as string)));
-        const [failure] = checkLinearizable(history, { model: casRegister({ nilReadIsUnknown }) }).failures;
-        const calls = objectsOf(history).calls[0]!;
-        expectMinimal(calls, failure!.minimal, nilReadIsUnknown);
-        expect(failure!.minimal.length, file as string).toBeLessThan(5);
-        expect(failure!.conflict!.length, file as string).toBeLessThan(10);
-        expect(failure!.story.length).toBe(failure!.conflict!.length);
-        for (const path of failure!.paths) {
-          expectPossible(calls, path, path.skipped === 0 ? [null] : [0, 1, 2, 3, 4, 5], nilReadIsUnknown);
-        }
+  test.runIf(hasRecorded)(`have small counterexamples`, () => {
+    const verdicts = readFileSync(join(recorded, folder, 'verdicts.jsonl'), 'utf8')
+      .trim()
+      .split('\n');
+    let invalid = 0;
+    for (const { file, workload, ...said } of verdicts.map((line) => JSON.parse(line) as Record<string, unknown>)) {
+      if (workload !== 'cas-register' || said['valid?'] !== false) continue;
+      invalid++;
+      const history = parseHistory(readFileSync(join(recorded, folder, file as string)));
+      const [failure] = checkLinearizable(history, { model: casRegister({ nilReadIsUnknown }) }).failures;
+      const calls = objectsOf(history).calls[0]!;
+      expectMinimal(calls, failure!.minimal, nilReadIsUnknown);
+      expect(failure!.minimal.length, file as string).toBeLessThan(5);
+      expect(failure!.conflict!.length, file as string).toBeLessThan(10);
+      expect(failure!.story.length).toBe(failure!.conflict!.length);
+      for (const path of failure!.paths) {
+        expectPossible(calls, path, path.skipped === 0 ? [null] : [0, 1, 2, 3, 4, 5], nilReadIsUnknown);
       }
-      expect(invalid).toBeGreaterThan(4);
-    },
-  );
+    }
+    expect(invalid).toBeGreaterThan(4);
+  });
 });
 
-test.skipIf(whyNot !== undefined)('the recorded mutex history has a counterexample of two ops', () => {
+test.runIf(hasRecorded)('the recorded mutex history has a counterexample of two ops', () => {
   const history = parseHistory(readFileSync(join(recorded, 'knossos/etcd.edn')));
   const [failure] = checkLinearizable(history, { model: mutex() }).failures;
   const calls = callsAt(objectsOf(history).calls[0]!, failure!.minimal);

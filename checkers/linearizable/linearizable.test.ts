@@ -1,8 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import { parseHistory } from '../../history/read.ts';
 import type { Value } from '../../history/value.ts';
 import { worst } from '../checker.ts';
@@ -310,8 +310,7 @@ test('explains each kind of contradiction on a register', () => {
   }).toMatchSnapshot();
 });
 
-const recorded = join(dirname(fileURLToPath(import.meta.url)), '../../../shared/histories');
-const whyNot = existsSync(recorded) ? undefined : '../shared/histories does not exist';
+const recorded = recordedPath('histories');
 
 interface Recorded {
   readonly file: string;
@@ -323,29 +322,25 @@ describe.each([
   ['etcd', false],
   ['knossos', true],
 ] as const)('the recorded histories of %s', (folder, nilReadIsUnknown) => {
-  const verdicts =
-    whyNot === undefined
-      ? readFileSync(join(recorded, folder, 'verdicts.jsonl'), 'utf8')
-          .trim()
-          .split('\n')
-          .map((line) => JSON.parse(line) as Recorded)
-          .filter(({ workload }) => workload === 'cas-register')
-      : [];
+  const verdicts = hasRecorded
+    ? readFileSync(join(recorded, folder, 'verdicts.jsonl'), 'utf8')
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line) as Recorded)
+        .filter(({ workload }) => workload === 'cas-register')
+    : [];
 
-  test.skipIf(whyNot !== undefined)(
-    `get their recorded verdicts${whyNot === undefined ? '' : `: skipped, ${whyNot}`}`,
-    () => {
-      expect(verdicts.length).toBeGreaterThan(40);
-      for (const { file, 'valid?': valid } of verdicts) {
-        const history = parseHistory(readFileSync(join(recorded, folder, file)));
-        const verdict = checkLinearizable(history, { model: casRegister({ nilReadIsUnknown }) });
-        expect(verdict.valid, file).toBe(valid);
-        expect(worst([verdict.valid]), file).toBe(valid);
-        for (const failure of verdict.failures) {
-          expect(failure.conflict?.length, file).toBeLessThan(10);
-          expect(failure.minimal.length, file).toBeLessThan(5);
-        }
+  test.runIf(hasRecorded)(`get their recorded verdicts`, () => {
+    expect(verdicts.length).toBeGreaterThan(40);
+    for (const { file, 'valid?': valid } of verdicts) {
+      const history = parseHistory(readFileSync(join(recorded, folder, file)));
+      const verdict = checkLinearizable(history, { model: casRegister({ nilReadIsUnknown }) });
+      expect(verdict.valid, file).toBe(valid);
+      expect(worst([verdict.valid]), file).toBe(valid);
+      for (const failure of verdict.failures) {
+        expect(failure.conflict?.length, file).toBeLessThan(10);
+        expect(failure.minimal.length, file).toBeLessThan(5);
       }
-    },
-  );
+    }
+  });
 });

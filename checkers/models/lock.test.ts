@@ -1,8 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import { parseHistory } from '../../history/read.ts';
 import { checkLinearizable } from '../linearizable/linearizable.ts';
 import { callDescriptionsOf, mismatchOf, sequential, statesOf, verdictOf } from '../linearizable/testing/verdict-of.ts';
@@ -241,9 +241,9 @@ describe('a lock model', () => {
   });
 });
 
-const recorded = join(dirname(fileURLToPath(import.meta.url)), '../../../shared/histories/knossos');
+const recorded = recordedPath('histories/knossos');
 
-describe.skipIf(!existsSync(recorded))('recorded histories (skipped if ../shared/histories does not exist)', () => {
+describe.runIf(hasRecorded)('recorded histories', () => {
   test('the etcd mutex history is invalid, in agreement with Knossos', () => {
     const history = parseHistory(readFileSync(join(recorded, 'etcd.edn')));
     expect(checkLinearizable(history, { model: mutex() }).valid).toBe(false);

@@ -1,8 +1,8 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import { parseHistory } from '../../history/read.ts';
 import { Keyword, ValueMap } from '../../history/value.ts';
 import { checkLinearizable } from '../linearizable/linearizable.ts';
@@ -158,9 +158,9 @@ describe('the multi-register model', () => {
   });
 });
 
-const recorded = join(dirname(fileURLToPath(import.meta.url)), '../../../shared/histories/knossos');
+const recorded = recordedPath('histories/knossos');
 
-describe.skipIf(!existsSync(recorded))('recorded histories (skipped if ../shared/histories does not exist)', () => {
+describe.runIf(hasRecorded)('recorded histories', () => {
   test('the multi-register history is valid, in agreement with Knossos, unless the initial values are wrong', () => {
     const history = parseHistory(readFileSync(join(recorded, 'multi-register.edn')));
     const valid = (model: ReturnType<typeof multiRegister>): unknown => checkLinearizable(history, { model }).valid;

@@ -1,9 +1,8 @@
 import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { numRuns } from '../../dev/testing/cases.ts';
+import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import {
   anomalyNames,
   canonicalModel,
@@ -169,33 +168,30 @@ interface Line {
   readonly error: string | null;
 }
 
-const recorded = join(dirname(fileURLToPath(import.meta.url)), '../../../shared/histories/elle/verdicts.jsonl');
+const recorded = recordedPath('histories/elle/verdicts.jsonl');
 
-describe.skipIf(!existsSync(recorded))(
-  "Elle's verdicts on recorded histories (skipped where ../shared/histories does not exist)",
-  () => {
-    const lines = existsSync(recorded)
-      ? readFileSync(recorded, 'utf8')
-          .trimEnd()
-          .split('\n')
-          .map((line) => JSON.parse(line) as Line)
-          .filter((line) => line.error === null)
-      : [];
+describe.runIf(hasRecorded)("Elle's verdicts on recorded histories", () => {
+  const lines = existsSync(recorded)
+    ? readFileSync(recorded, 'utf8')
+        .trimEnd()
+        .split('\n')
+        .map((line) => JSON.parse(line) as Line)
+        .filter((line) => line.error === null)
+    : [];
 
-    test('follow from the anomalies that they list', () => {
-      expect(lines).toHaveLength(1370);
-      for (const line of lines) {
-        const found = [...line['anomaly-types'], ...hiddenAnomalies(line)];
-        const theirs = { not: line.not, alsoNot: line['also-not'] };
-        expect(ruledOut(found), `${line.file} ${line.model}`).toEqual(theirs);
-      }
-    });
+  test('follow from the anomalies that they list', () => {
+    expect(lines).toHaveLength(1370);
+    for (const line of lines) {
+      const found = [...line['anomaly-types'], ...hiddenAnomalies(line)];
+      const theirs = { not: line.not, alsoNot: line['also-not'] };
+      expect(ruledOut(found), `${line.file} ${line.model}`).toEqual(theirs);
+    }
+  });
 
-    test('omit an anomaly in only a few cases', () => {
-      expect(lines.filter((line) => hiddenAnomalies(line).length > 0)).toHaveLength(11);
-    });
-  },
-);
+  test('omit an anomaly in only a few cases', () => {
+    expect(lines.filter((line) => hiddenAnomalies(line).length > 0)).toHaveLength(11);
+  });
+});
 
 /**
  * Returns the anomalies that Elle found but did not list. Elle rules out models using everything it finds, but

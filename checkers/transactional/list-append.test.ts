@@ -1,10 +1,10 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { numRuns } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import type { History } from '../../history/history.ts';
 import { parseHistory } from '../../history/read.ts';
 import { ModelMismatch } from '../models/model.ts';
@@ -480,8 +480,7 @@ test('each minimal sub-history rules out the same models as its anomaly', () => 
   );
 });
 
-const recorded = join(dirname(fileURLToPath(import.meta.url)), '../../../shared/histories/elle');
-const whyNot = existsSync(recorded) ? undefined : '../shared/histories/elle does not exist';
+const recorded = recordedPath('histories/elle');
 
 interface Recorded {
   readonly file: string;
@@ -507,44 +506,40 @@ const isNoFinding = (anomaly: string): boolean =>
   anomaly === 'cycle-search-timeout' || anomaly.endsWith('-cycle-exists');
 
 describe('histories recorded with Elle', () => {
-  const lines =
-    whyNot === undefined
-      ? readFileSync(join(recorded, 'verdicts.jsonl'), 'utf8')
-          .trim()
-          .split('\n')
-          .map((line) => JSON.parse(line) as Recorded)
-          .filter(({ workload }) => workload === 'append')
-      : [];
+  const lines = hasRecorded
+    ? readFileSync(join(recorded, 'verdicts.jsonl'), 'utf8')
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line) as Recorded)
+        .filter(({ workload }) => workload === 'append')
+    : [];
 
-  test.skipIf(whyNot !== undefined)(
-    `get the same verdicts${whyNot === undefined ? '' : `: skipped, ${whyNot}`}`,
-    () => {
-      expect(lines.length).toBeGreaterThan(200);
-      const histories = new Map<string, History>();
-      for (const { file, model, 'valid?': valid, 'anomaly-types': types, not, 'also-not': alsoNot } of lines) {
-        const history = histories.get(file) ?? parseHistory(readFileSync(join(recorded, file)));
-        histories.set(file, history);
-        const verdict = checkListAppend(history, { consistencyModels: [model] });
-        const where = `${file} ${model}`;
-        expect(verdict.undecided, where).toEqual([]);
-        const instead = insteadOfErrors[file];
-        if (instead !== undefined) {
-          expect(valid, where).toBe('error');
-          expect(verdict.valid, where).toBe(instead.valid);
-          if (instead.anomaly !== undefined) expect(verdict.anomalies, where).toContain(instead.anomaly);
-          continue;
-        }
-        // Elle allows a transaction to miss its own write under repeatable-read and the models below it.
-        if (verdict.anomalies.includes('missed-own-write')) {
-          expect([file, verdict.valid], where).toEqual([expect.stringContaining('-internal-'), false]);
-          expect([...verdict.not, ...verdict.alsoNot], where).toEqual(expect.arrayContaining([...not, ...alsoNot]));
-          continue;
-        }
-        expect(verdict.valid, where).toBe(valid);
-        expect(verdict.not, where).toEqual([...not].sort());
-        expect(verdict.alsoNot.filter(isElleModel), where).toEqual([...alsoNot].sort());
-        for (const anomaly of types) if (!isNoFinding(anomaly)) expect(verdict.anomalies, where).toContain(anomaly);
+  test.runIf(hasRecorded)(`get the same verdicts`, () => {
+    expect(lines.length).toBeGreaterThan(200);
+    const histories = new Map<string, History>();
+    for (const { file, model, 'valid?': valid, 'anomaly-types': types, not, 'also-not': alsoNot } of lines) {
+      const history = histories.get(file) ?? parseHistory(readFileSync(join(recorded, file)));
+      histories.set(file, history);
+      const verdict = checkListAppend(history, { consistencyModels: [model] });
+      const where = `${file} ${model}`;
+      expect(verdict.undecided, where).toEqual([]);
+      const instead = insteadOfErrors[file];
+      if (instead !== undefined) {
+        expect(valid, where).toBe('error');
+        expect(verdict.valid, where).toBe(instead.valid);
+        if (instead.anomaly !== undefined) expect(verdict.anomalies, where).toContain(instead.anomaly);
+        continue;
       }
-    },
-  );
+      // Elle allows a transaction to miss its own write under repeatable-read and the models below it.
+      if (verdict.anomalies.includes('missed-own-write')) {
+        expect([file, verdict.valid], where).toEqual([expect.stringContaining('-internal-'), false]);
+        expect([...verdict.not, ...verdict.alsoNot], where).toEqual(expect.arrayContaining([...not, ...alsoNot]));
+        continue;
+      }
+      expect(verdict.valid, where).toBe(valid);
+      expect(verdict.not, where).toEqual([...not].sort());
+      expect(verdict.alsoNot.filter(isElleModel), where).toEqual([...alsoNot].sort());
+      for (const anomaly of types) if (!isNoFinding(anomaly)) expect(verdict.anomalies, where).toContain(anomaly);
+    }
+  });
 });

@@ -1,9 +1,9 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { sampled } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
+import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import type { History } from '../../history/history.ts';
 import { parseHistory } from '../../history/read.ts';
 import { ModelMismatch } from '../models/model.ts';
@@ -437,8 +437,7 @@ test('the checker is named rw-register', () => {
   expect(checker.check(historyOfText(serially('0 ok wx1\n0 ok rx==1'))).valid).toBe(true);
 });
 
-const recorded = join(dirname(fileURLToPath(import.meta.url)), '../../../shared/histories/elle');
-const whyNot = existsSync(recorded) ? '' : ': skipped, ../shared/histories/elle does not exist';
+const recorded = recordedPath('histories/elle');
 
 interface Recorded {
   readonly file: string;
@@ -484,14 +483,13 @@ const isConfirmed = (history: History, { evidence }: TransactionalVerdict, model
     .some(({ minimal }) => minimal.length < 9 && !satisfies(referenceSubset(history, minimal), model));
 
 describe('histories recorded with Elle', () => {
-  const lines =
-    whyNot === ''
-      ? readFileSync(join(recorded, 'verdicts.jsonl'), 'utf8')
-          .trim()
-          .split('\n')
-          .map((line) => JSON.parse(line) as Recorded)
-          .filter(({ workload }) => workload === 'wr')
-      : [];
+  const lines = hasRecorded
+    ? readFileSync(join(recorded, 'verdicts.jsonl'), 'utf8')
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line) as Recorded)
+        .filter(({ workload }) => workload === 'wr')
+    : [];
   // Each history has 25 recorded verdicts. Sample a few from each, varying the models.
   const judged = sampled(lines, 160);
   const histories = new Map<string, History>();
@@ -517,7 +515,7 @@ describe('histories recorded with Elle', () => {
     return true;
   }
 
-  test.skipIf(whyNot !== '')(`get the same verdicts without inference${whyNot}`, () => {
+  test.runIf(hasRecorded)(`get the same verdicts without inference`, () => {
     expect(lines.length).toBeGreaterThan(1000);
     for (const line of judged) {
       const verdict = verdictOf(line, false);
@@ -536,7 +534,7 @@ describe('histories recorded with Elle', () => {
     }
   });
 
-  test.skipIf(whyNot !== '')(`get the same or stricter verdicts with inference${whyNot}`, () => {
+  test.runIf(hasRecorded)(`get the same or stricter verdicts with inference`, () => {
     const sharper = new Set<string>();
     for (const line of judged) {
       if (saysMore[line.file] !== undefined) continue;

@@ -2,6 +2,7 @@
  * Checks each sentence about a role, a delivery, or a time against a separate record of the nodes' steps, for every
  * named bug. The record shares no code with the explanations, and takes roles from the steps instead of `nodeChanges`.
  */
+
 import { afterAll, expect, test } from 'vitest';
 import { shrinkFinding, startWorkers } from '../../engine/explore/shrink-finding.ts';
 import { createRegistry } from '../../engine/registry.ts';
@@ -16,6 +17,7 @@ import { traceOfRun } from '../../reports/explain/run-trace.ts';
 import { StepLog } from '../../reports/explain/step-log.ts';
 import { violationsOf } from '../../reports/explain/verdict.ts';
 import { isThorough } from '../testing/cases.ts';
+import { casesIf } from '../testing/outside.ts';
 import { measured } from './measured.ts';
 
 const registry = createRegistry();
@@ -261,6 +263,7 @@ async function shrunkRun(base) {
 const { findings } = measured();
 /** In these targets a primary has no role of its own. */
 const roleless = ['two-phase-commit', 'log-broker'].map((name) => findings.find(({ spec }) => spec.target === name));
+casesIf(isThorough, 'the explanations of every named bug', () => []);
 const sample = (isThorough ? findings : [findings[0], ...roleless]).map(({ spec }) => spec);
 
 test.each(sample)('the explanations of $target with $bug agree with the steps', async (spec) => {

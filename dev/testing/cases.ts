@@ -23,10 +23,12 @@ export function seeds(byDefault: number): readonly number[] {
   return Array.from({ length: Math.ceil((byDefault * numRuns) / defaultRuns) }, (_, i) => firstSeed + i);
 }
 
-/** Returns an evenly spaced sample of the items. Its size scales with FTEST_NUM_RUNS. */
+/** Returns an evenly spaced sample of the items, and says so. Its size scales with FTEST_NUM_RUNS. */
 export function sampled<Item>(items: readonly Item[], byDefault: number): readonly Item[] {
   const stride = Math.max(1, Math.floor((items.length * defaultRuns) / (byDefault * numRuns)));
-  return items.filter((_, i) => i % stride === 0);
+  const sample = items.filter((_, i) => i % stride === 0);
+  if (stride > 1) console.log(`testing ${sample.length} of ${items.length} cases; \`npm run fuzz\` tests all`);
+  return sample;
 }
 
 /** Returns the size of a large case, which is `full` only in `npm run fuzz`. */

@@ -167,7 +167,6 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
       `axe.run('${scope}', { resultTypes: ['violations'] })`,
     );
     expect(violations).toEqual([]);
-    if (!isThorough) return;
     // The dark theme changes only colors, so only contrast needs checking.
     await page.emulateMedia({ colorScheme: 'dark' });
     const dark = await page.evaluate<{ violations: unknown[] }>(`axe.run({ runOnly: ['color-contrast'] })`);

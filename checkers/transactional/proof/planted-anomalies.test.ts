@@ -1,7 +1,9 @@
 /** Long histories with one planted anomaly, which the dependency graph alone often does not reveal. */
+
 import { describe, expect, test } from 'vitest';
 import { isThorough, seeds } from '../../../dev/testing/cases.ts';
 import { mentioning } from '../../../dev/testing/error-with.ts';
+import { casesIf } from '../../../dev/testing/outside.ts';
 import { randomStream } from '../../../harness/random.ts';
 import { implies } from '../consistency-models.ts';
 import { checkRwRegister } from '../rw-register.ts';
@@ -27,11 +29,13 @@ function executionOf(anomaly, transactions, seed, lag = 0) {
   return execute({ ...shape, transactions, anomaly, lag }, (limit) => random.below(limit));
 }
 
+const sizes = [400, ...casesIf(isThorough, 'at more sizes and under every model', () => [1500, 5000])];
+
 test('an anomaly is never valid under a model that forbids it, and the history without it is valid', () => {
   const counts = {};
   const wrong = [];
   for (const [anomaly, [weakest]] of Object.entries(plantedAnomalies)) {
-    for (const transactions of isThorough ? [400, 1500, 5000] : [400]) {
+    for (const transactions of sizes) {
       for (const seed of seeds(1)) {
         const lag = weakest !== 'serializable' && seed % 2 === 0 ? 10 : 0;
         const execution = executionOf(anomaly, transactions, seed, lag);

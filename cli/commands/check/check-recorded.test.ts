@@ -1,12 +1,13 @@
 /** Checks the recorded histories through the CLI, which must infer each workload from the ops. */
-import { existsSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { hasRecorded, recordedPath } from '../../../dev/testing/outside.ts';
 import { judgedWorkloads } from '../../../history-check/workloads.ts';
 import { ftestHere } from '../../testing/here.ts';
 
-const histories = join(dirname(fileURLToPath(import.meta.url)), '../../../../shared/histories');
+const histories = recordedPath('histories');
 
 interface Recorded {
   readonly file: string;
@@ -19,7 +20,7 @@ const options: Readonly<Record<string, readonly string[]>> = {
   'multi-register.edn': ['--initial', '{:x 0 :y 0}'],
 };
 
-describe.skipIf(!existsSync(histories))('recorded histories (skipped if ../shared/histories does not exist)', () => {
+describe.runIf(hasRecorded)('recorded histories', () => {
   test.each(['etcd', 'knossos'])('from %s get the same verdicts as from other checkers', async (folder) => {
     const recorded = readFileSync(join(histories, folder, 'verdicts.jsonl'), 'utf8')
       .trim()

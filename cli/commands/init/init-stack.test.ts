@@ -97,51 +97,53 @@ const has = (program) => spawnSync(program, ['-h']).error === undefined;
 const template = (name) => fileURLToPath(new URL(`../../templates/stack/${name}`, import.meta.url));
 const commands = {
   javascript: () => [process.execPath, template('client.mjs')],
-  ...(has('python3') && { python: () => ['python3', template('client.py')] }),
-  ...(isThorough &&
-    has('go') && {
-      go() {
-        execFileSync('go', ['build', '-o', join(root, 'client'), template('client.go')]);
-        return [join(root, 'client')];
-      },
-    }),
+  python: () => ['python3', template('client.py')],
+  go() {
+    execFileSync('go', ['build', '-o', join(root, 'client'), template('client.go')]);
+    return [join(root, 'client')];
+  },
 };
+const canRun = { javascript: true, python: has('python3'), go: isThorough && has('go') };
 
-test.each(Object.keys(commands))('the %s client reports fail only if nothing can have happened', async (language) => {
-  const [program, ...args] = commands[language]();
-  const requests = [];
-  // The key is the status of the response, and 0 drops the connection instead.
-  const server = createServer(async (request, response) => {
-    requests.push([request.method, JSON.parse((await text(request)) || 'null')]);
-    const status = Number(request.url.split('/').at(-1));
-    if (status === 0) response.destroy();
-    else response.writeHead(status).end('0');
-  });
-  await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const env = { FTEST_ENDPOINT: `127.0.0.1:${server.address().port}` };
-  const expectOutcomes = async (cases) => {
-    const input = cases.map(([f, key, value]) => `${JSON.stringify({ f, key, value })}\n`).join('');
-    const { stdout } = await execa(program, args, { input, env, lines: true });
-    expect(stdout.map((line) => JSON.parse(line))).toMatchObject(cases.map((each) => each[3]));
-  };
-  try {
-    await expectOutcomes([
-      ['read', 200, null, { type: 'ok', value: 0 }],
-      ['write', 200, 0, { type: 'ok' }],
-      ['cas', 409, [1, 2], { type: 'fail', error: 'precondition-failed' }],
-      ['read', 404, null, { type: 'ok', value: null }],
-      ['read', 500, null, { type: 'fail' }],
-      ['write', 500, 3, { type: 'info' }],
-      ['write', 0, 4, { type: 'info' }],
+test.for(Object.keys(commands))(
+  'the %s client reports fail only if nothing can have happened',
+  async (language, { skip }) => {
+    skip(!canRun[language]);
+    const [program, ...args] = commands[language]();
+    const requests = [];
+    // The key is the status of the response, and 0 drops the connection instead.
+    const server = createServer(async (request, response) => {
+      requests.push([request.method, JSON.parse((await text(request)) || 'null')]);
+      const status = Number(request.url.split('/').at(-1));
+      if (status === 0) response.destroy();
+      else response.writeHead(status).end('0');
+    });
+    await new Promise((resolve) => server.listen(0, '127.0.0.1', resolve));
+    const env = { FTEST_ENDPOINT: `127.0.0.1:${server.address().port}` };
+    const expectOutcomes = async (cases) => {
+      const input = cases.map(([f, key, value]) => `${JSON.stringify({ f, key, value })}\n`).join('');
+      const { stdout } = await execa(program, args, { input, env, lines: true });
+      expect(stdout.map((line) => JSON.parse(line))).toMatchObject(cases.map((each) => each[3]));
+    };
+    try {
+      await expectOutcomes([
+        ['read', 200, null, { type: 'ok', value: 0 }],
+        ['write', 200, 0, { type: 'ok' }],
+        ['cas', 409, [1, 2], { type: 'fail', error: 'precondition-failed' }],
+        ['read', 404, null, { type: 'ok', value: null }],
+        ['read', 500, null, { type: 'fail' }],
+        ['write', 500, 3, { type: 'info' }],
+        ['write', 0, 4, { type: 'info' }],
+      ]);
+    } finally {
+      await new Promise((resolve) => server.close(resolve));
+    }
+    expect(requests).toHaveLength(7);
+    expect(requests.slice(0, 3)).toEqual([
+      ['GET', null],
+      ['PUT', 0],
+      ['PATCH', { from: 1, to: 2 }],
     ]);
-  } finally {
-    await new Promise((resolve) => server.close(resolve));
-  }
-  expect(requests).toHaveLength(7);
-  expect(requests.slice(0, 3)).toEqual([
-    ['GET', null],
-    ['PUT', 0],
-    ['PATCH', { from: 1, to: 2 }],
-  ]);
-  await expectOutcomes([['write', 200, 5, { type: 'fail' }]]);
-});
+    await expectOutcomes([['write', 200, 5, { type: 'fail' }]]);
+  },
+);

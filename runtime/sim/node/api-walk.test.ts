@@ -1,11 +1,13 @@
 /** Requires each public member of a simulated module to be simulated, refused, or listed as passed through. */
+
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
+import { pathsIn } from '../../../dev/testing/outside.ts';
 import { bundle } from '../../testing/bundle.ts';
 import { passedThrough } from './testing/passed-through.ts';
 
-const nodeBinaries = [process.execPath, ...(process.env.FTEST_OTHER_NODES?.split(':') ?? [])].filter(Boolean);
+const nodeBinaries = [process.execPath, ...pathsIn('FTEST_OTHER_NODES')];
 
 const listed = Object.entries(passedThrough).flatMap(([owner, names]) =>
   names.split(/\s+/).map((name) => `${owner}.${name}`),

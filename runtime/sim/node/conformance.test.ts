@@ -2,17 +2,19 @@
  * Requires each probe to print the same under real Node and in the simulator. FTEST_OTHER_NODES lists further Node
  * binaries, separated by colons.
  */
+
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { constants, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { pathsIn } from '../../../dev/testing/outside.ts';
 import { makeCertificates } from '../../real/third-party/certificates.ts';
 import { type Bundle, bundle } from '../../testing/bundle.ts';
 import type { Outcome } from './testing/conformance-driver.ts';
 
-const nodeBinaries = [process.execPath, ...(process.env.FTEST_OTHER_NODES?.split(':') ?? [])].filter(Boolean);
+const nodeBinaries = [process.execPath, ...pathsIn('FTEST_OTHER_NODES')];
 const cwd = fileURLToPath(new URL('testing/probes', import.meta.url));
 /** Optimizing code that runs so briefly would only cost CPU time. */
 const flags = ['--expose-gc', '--single-threaded-gc', '--no-opt', '--liftoff-only'];

@@ -1,13 +1,15 @@
 /** Tests the refusals of members that only some releases of Node have. FTEST_OTHER_NODES lists further binaries. */
+
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, expect, test } from 'vitest';
+import { pathsIn } from '../../../dev/testing/outside.ts';
 import { bundle } from '../../testing/bundle.ts';
 
-const nodeBinaries = [process.execPath, ...(process.env.FTEST_OTHER_NODES?.split(':') ?? [])].filter(Boolean);
+const nodeBinaries = [process.execPath, ...pathsIn('FTEST_OTHER_NODES')];
 
 /** Each member with the source of its arguments. */
 const calls = {

@@ -1,13 +1,15 @@
 /** FTEST_OTHER_COMPILERS lists the folders of further `typescript` packages, separated by colons. */
+
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../../../../dev/testing/error-with.ts';
+import { pathsIn } from '../../../../dev/testing/outside.ts';
 import { useCluster } from '../testing/cluster.ts';
 
 const installed = fileURLToPath(new URL('../../../../node_modules/typescript', import.meta.url));
-const compilers = [installed, ...(process.env.FTEST_OTHER_COMPILERS?.split(':') ?? [])];
+const compilers = [installed, ...pathsIn('FTEST_OTHER_COMPILERS')];
 
 const tsconfig = (compilerOptions, rest = {}) => ({
   'tsconfig.json': JSON.stringify({

@@ -1,0 +1,35 @@
+import { fileURLToPath } from 'node:url';
+import { expect, test } from 'vitest';
+import { summarize } from './ci-summary.js';
+
+const name = fileURLToPath(new URL('../../a.test.ts', import.meta.url));
+const report = (statuses) => [
+  {
+    name,
+    assertionResults: Object.entries(statuses).map(([fullName, status]) => ({
+      fullName,
+      status,
+      failureMessages: ['why'],
+    })),
+  },
+];
+
+test('a listed test may be skipped or may run', () => {
+  const files = report({ 'in (Docker) one': 'skipped', 'in (Docker) two': 'passed' });
+  expect(summarize(files, '# A reason\na.test.ts: in (Docker) *\n')).toEqual({
+    problems: [],
+    passed: 1,
+    failed: 0,
+    skipped: 1,
+  });
+});
+
+test('a failure, any other skip, and an outdated entry are problems', () => {
+  const { problems } = summarize(report({ one: 'failed', two: 'pending', three: 'todo' }), 'a.test.ts: tw');
+  expect(problems).toEqual([
+    'FAILED a.test.ts: one\nwhy',
+    'UNEXPECTED SKIP a.test.ts: two',
+    'UNEXPECTED SKIP a.test.ts: three',
+    'NO SUCH TEST a.test.ts: tw',
+  ]);
+});
