@@ -2,11 +2,12 @@
  * The contract between a runtime and its nodes and clients, tested on every runtime. The nodes are puppets, which
  * perform the effects that clients request. A failed expectation inside a script fails the run, and with it the test.
  */
+
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, type TestContext, test, vi } from 'vitest';
-import { sampled } from '../dev/testing/cases.ts';
-import type { Fault, FaultName, FileDamageDone, Link } from '../harness/fault.ts';
+import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { type Fault, type FaultName, type FileDamageDone, faultNames, type Link } from '../harness/fault.ts';
 import type { Runtime } from '../harness/ports.ts';
+import { withKind } from '../harness/systems/target-kind.ts';
 import type { Effect } from '../node-contract/node.ts';
 import { dockerRuntime } from './real/docker/runtime.ts';
 import { externalRuntime } from './real/external/runtime.ts';
@@ -16,9 +17,10 @@ import { withAnyOrder } from './sim/any-order/any-order.ts';
 import { simRuntime } from './sim/timed/runtime.ts';
 import { type Bundle, bundle } from './testing/bundle.ts';
 import { whyNoDocker } from './testing/docker.ts';
+import { faultsOf, type Host } from './testing/fault-support.ts';
 import { whyNoNamespaces } from './testing/namespaces.ts';
-import { type Memory, tag } from './testing/puppet.ts';
-import { asExistingCluster, asServers, inSteps } from './testing/puppet-hosts.ts';
+import { type Memory, puppet, tag } from './testing/puppet.ts';
+import { asExistingCluster, asServers, inSteps, nodeSimulator } from './testing/puppet-hosts.ts';
 import {
   become,
   begin,
@@ -31,7 +33,6 @@ import {
   type Script,
   type ScriptOf,
   Stage,
-  untilRefused,
   wait,
 } from './testing/script.ts';
 
@@ -44,8 +45,8 @@ interface Subject {
   readonly deathMs: number;
   /** Whether time is virtual. If so, upper time bounds hold too, and a kill may leave a prefix of unsynced writes. */
   readonly virtual: boolean;
-  /** The runtime refuses many faults. A test is skipped when it reaches one of them. */
-  readonly hasFewFaults?: true;
+  /** The faults that it must inject. It must refuse all others. */
+  readonly faults: readonly FaultName[];
   /** The puppets run as a third-party system, so the runtime cannot see their descriptions or coverage points. */
   readonly thirdParty?: true;
   /** Messages that cannot be delivered because of this fault arrive when it ends. */
@@ -70,12 +71,24 @@ afterAll(async () => {
 const anyOrder = inSteps(withAnyOrder(simRuntime()));
 
 /** A puppet drops a message that has waited for a connection for a second. */
-const asThirdParty = { settleMs: 1500, deathMs: 0, virtual: false, hasFewFaults: true, thirdParty: true } as const;
+const asThirdParty = { settleMs: 1500, deathMs: 0, virtual: false, thirdParty: true } as const;
+
+/** Returns a host's faults, without those that a puppet server would have to declare. */
+const ofServers = (host: Host): readonly FaultName[] =>
+  faultsOf(host).filter((f) => !['kill-process', 'pause-process', 'remove', 'operate'].includes(f));
 
 const subjects: readonly Subject[] = [
-  { name: 'sim', open: () => Promise.resolve(simRuntime()), settleMs: 2000, deathMs: 100, virtual: true },
+  {
+    name: 'sim',
+    faults: faultsOf('sim state-machine').filter((f) => f !== 'any-order'),
+    open: () => Promise.resolve(simRuntime()),
+    settleMs: 2000,
+    deathMs: 100,
+    virtual: true,
+  },
   {
     name: 'process',
+    faults: faultsOf('process state-machine'),
     open: (program) => processRuntime(hostedBy(program)),
     settleMs: 100,
     deathMs: 0,
@@ -87,21 +100,25 @@ const subjects: readonly Subject[] = [
     settleMs: 2000,
     deathMs: 1,
     virtual: true,
-    hasFewFaults: true,
+    faults: ['kill', 'any-order'],
     delaysBy: 'kill',
   },
   {
     name: 'loopback',
+    faults: ofServers('process server'),
     open: async () => asServers(await processRuntime(() => []), servers.path),
     ...asThirdParty,
     delaysBy: 'partition',
   },
-  { name: 'external', open: async () => asExistingCluster(externalRuntime(), servers.path), ...asThirdParty },
-];
-
-const inPods: readonly Subject[] = [
+  {
+    name: 'external',
+    faults: ['kill', 'pause'],
+    open: async () => asExistingCluster(externalRuntime(), servers.path),
+    ...asThirdParty,
+  },
   {
     name: 'namespace',
+    faults: faultsOf('pods state-machine'),
     open: (program) => namespaceRuntime({ program }),
     // The kernel abandons undeliverable data within this time, so nothing sent during a partition arrives after it.
     settleMs: 2500,
@@ -111,6 +128,7 @@ const inPods: readonly Subject[] = [
   },
   {
     name: 'docker',
+    faults: faultsOf('pods state-machine'),
     open: (program) => dockerRuntime({ program }),
     // The same kernel timeouts apply as in namespaces.
     settleMs: 2500,
@@ -120,45 +138,47 @@ const inPods: readonly Subject[] = [
   },
 ];
 
+const inNodeSimulator: Subject = {
+  name: 'node-sim',
+  faults: ofServers('sim server'),
+  open: async () => asServers(nodeSimulator, servers.path),
+  ...asThirdParty,
+  virtual: true,
+  delaysBy: 'partition',
+};
+
 const cut = (...links: readonly Link[]): Fault => ({ f: 'partition', shape: 'one', direction: 'both', cut: links });
 const link = (from: string, to: string): Link => ({ from, to });
 const append = (entry: number): Effect => ({ type: 'append', log: 'entries', entries: [entry] });
 const sync: Effect = { type: 'sync' };
 const entriesOf = (memory: Memory): readonly unknown[] => memory.logs.entries?.entries ?? [];
 
-const present = inPods.filter(({ missing }) => missing === undefined);
-/** Containers and namespaces share their network code, so only `npm run fuzz` tests both. */
-const tried = [...subjects, ...sampled(present, 1)];
-
 // The runtimes are tested concurrently because they spend most of their time waiting.
-describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, hasFewFaults, thirdParty, delaysBy }) => {
+for (const subject of subjects) describe.skipIf(subject.missing).concurrent(subject.name, () => testContract(subject));
+// This simulator replaces the thread's globals, so nothing else may run meanwhile.
+describe(inNodeSimulator.name, () => testContract(inNodeSimulator));
+
+function testContract({ open, faults, settleMs, deathMs, virtual, thirdParty, delaysBy }: Subject): void {
   let runtime: Runtime;
-  let current: TestContext;
   let stage: Stage;
   beforeAll(async () => {
     runtime = await open(puppets.path);
     stage = new Stage(runtime, 3);
   });
   afterAll(() => stage.close());
-  beforeEach((context) => {
-    current = context;
-  });
 
-  const playOrSkip = async (script: ScriptOf, play: (script: ScriptOf) => Promise<unknown>): Promise<void> => {
-    let refusal: string | undefined;
-    await play(function* (view, heard) {
-      if (hasFewFaults) refusal = yield* untilRefused(script(view, heard), runtime);
-      else yield* script(view, heard);
-    });
-    if (refusal !== undefined) current.skip(refusal);
-  };
+  const refusalOf = (f: FaultName) => runtime.refuses(f, withKind(puppet));
+  /** Registers a test that needs a fault. If the runtime must refuse the fault, the test asserts that instead. */
+  function testWith(f: FaultName, title: string, body: () => Promise<unknown>): void {
+    if (faults.includes(f)) test(title, body);
+    else test(`refuse ${f} with a reason`, () => expect(refusalOf(f)).toMatch(/^[a-z].{20,}/));
+  }
 
   /** Plays a script. In virtual time each script gets a new run; in real time the scripts share three nodes. */
-  const run = (nodes: number, script: ScriptOf): Promise<void> =>
-    playOrSkip(script, (each) => (virtual ? runScript(runtime, nodes, each) : stage.play(each)));
+  const run = (nodes: number, script: ScriptOf): Promise<unknown> =>
+    virtual ? runScript(runtime, nodes, script) : stage.play(script);
   /** Plays a script on new nodes, for scripts that leave their nodes unusable. */
-  const runOnce = (nodes: number, script: ScriptOf): Promise<void> =>
-    playOrSkip(script, (each) => runScript(runtime, nodes, each));
+  const runOnce = (nodes: number, script: ScriptOf): Promise<unknown> => runScript(runtime, nodes, script);
   const settle = (): Script => wait(settleMs);
   /** Long enough for a node to finish any pending work. */
   const momentMs = virtual ? 2000 : 100;
@@ -194,6 +214,10 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
     yield* inject({ f: 'start', nodes: [node] });
   }
 
+  test.sequential('injects exactly the expected faults', () => {
+    expect(faultNames.filter((f) => refusalOf(f) === undefined)).toEqual(faults);
+  });
+
   describe.sequential('messages', () => {
     test('are delivered exactly once without faults, including those to the sender itself', async () => {
       await run(3, function* () {
@@ -216,7 +240,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('are dropped in one direction by a blocked link until it is healed', async () => {
+    testWith('partition', 'are dropped in one direction by a blocked link until it is healed', async () => {
       await run(2, function* () {
         yield* connect('n1', 'n2');
         yield* inject(cut(link('n1', 'n2')));
@@ -233,7 +257,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('a new partition replaces the previous one', async () => {
+    testWith('partition', 'a new partition replaces the previous one', async () => {
       await run(2, function* () {
         yield* connect('n1', 'n2');
         yield* inject(cut(link('n1', 'n2')));
@@ -245,30 +269,30 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('clients can reach an isolated node', async () => {
+    testWith('partition', 'clients can reach an isolated node', async () => {
       await run(2, function* () {
         yield* inject(cut(link('n1', 'n2'), link('n2', 'n1')));
         expect(yield* perform('n1', { effects: [] })).toMatchObject({ type: 'ok' });
       });
     });
 
-    test.skipIf(delaysBy === 'kill')('are lost if the recipient is down', async () => {
-      await run(2, function* () {
-        yield* kill('n2');
-        yield* perform('n1', { effects: [tag('n2', 'lost')] });
-        yield* settle();
-        yield* inject({ f: 'start', nodes: ['n2'] });
-        yield* reach('n1', 'n2', 'later');
-        yield* moment();
-        expect(yield* received('n2')).toEqual(['n1 later']);
+    if (delaysBy !== 'kill')
+      test('are lost if the recipient is down', async () => {
+        await run(2, function* () {
+          yield* kill('n2');
+          yield* perform('n1', { effects: [tag('n2', 'lost')] });
+          yield* settle();
+          yield* inject({ f: 'start', nodes: ['n2'] });
+          yield* reach('n1', 'n2', 'later');
+          yield* moment();
+          expect(yield* received('n2')).toEqual(['n1 later']);
+        });
       });
-    });
   });
 
   describe.sequential('links between nodes', () => {
     const links = [link('n1', 'n2')];
     const restored: Fault = { f: 'restore-packets' };
-    const can = (fault: Fault): boolean => runtime.refuses(fault.f) === undefined;
     /** Returns the time that a message takes from n1 to n2, in milliseconds. */
     function* timeOf(name: string): Script<number> {
       const before = yield* recall('n2');
@@ -276,44 +300,43 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       return (yield* recall('n2')).nowMs - before.nowMs;
     }
 
-    test.each([
+    for (const { what, fault, text } of [
       { what: 'a delay', fault: { f: 'delay', links, timeMs: 500, jitterMs: 0 }, text: 'message' },
       { what: 'a rate limit', fault: { f: 'rate', links, bitsPerSecond: 160_000 }, text: 'x'.repeat(30_000) },
-    ] as const)('are slowed by $what until they are restored', async ({ fault, text }) => {
-      if (!can(fault)) current.skip();
-      await run(2, function* () {
-        yield* connect('n1', 'n2');
-        yield* inject(fault);
-        expect(yield* timeOf(`late ${text}`)).toBeGreaterThanOrEqual(499);
-        yield* inject(restored);
-        // Retry, because a busy machine can delay any single message.
-        for (let attempt = 0; (yield* timeOf(`${attempt} ${text}`)) >= 499; attempt++)
-          expect(attempt).toBeLessThan(500);
+    ] as const)
+      testWith(fault.f, `are slowed by ${what} until they are restored`, async () => {
+        await run(2, function* () {
+          yield* connect('n1', 'n2');
+          yield* inject(fault);
+          expect(yield* timeOf(`late ${text}`)).toBeGreaterThanOrEqual(499);
+          yield* inject(restored);
+          // Retry, because a busy machine can delay any single message.
+          for (let attempt = 0; (yield* timeOf(`${attempt} ${text}`)) >= 499; attempt++)
+            expect(attempt).toBeLessThan(500);
+        });
       });
-    });
 
-    test.each([
+    for (const fault of [
       { f: 'loss', links, percent: 100 },
       { f: 'corrupt', links, percent: 100 },
-    ] as const)('deliver nothing under total $f until they are restored', async (fault) => {
-      if (!can(fault)) current.skip();
-      await run(2, function* () {
-        yield* connect('n1', 'n2');
-        yield* inject(fault);
-        yield* perform('n1', { effects: [tag('n2', 'lost')] });
-        yield* settle();
-        expect(yield* received('n2')).toEqual(['n1 before']);
-        yield* inject(restored);
-        yield* reach('n1', 'n2', 'later');
-        // A network that holds data during a partition also retransmits lost packets.
-        const delayed = delaysBy === 'partition' ? ['n1 lost'] : [];
-        expect(yield* received('n2')).toEqual(['n1 before', ...delayed, 'n1 later']);
+    ] as const)
+      testWith(fault.f, `deliver nothing under total ${fault.f} until they are restored`, async () => {
+        await run(2, function* () {
+          yield* connect('n1', 'n2');
+          yield* inject(fault);
+          yield* perform('n1', { effects: [tag('n2', 'lost')] });
+          yield* settle();
+          expect(yield* received('n2')).toEqual(['n1 before']);
+          yield* inject(restored);
+          yield* reach('n1', 'n2', 'later');
+          // A network that holds data during a partition also retransmits lost packets.
+          const delayed = delaysBy === 'partition' ? ['n1 lost'] : [];
+          expect(yield* received('n2')).toEqual(['n1 before', ...delayed, 'n1 later']);
+        });
       });
-    });
 
-    test('duplicate messages until they are restored', async () => {
+    testWith('duplicate', 'duplicate messages until they are restored', async () => {
       const fault: Fault = { f: 'duplicate', links, percent: 100 };
-      if (!can(fault)) current.skip();
       await run(2, function* () {
         yield* inject(fault);
         yield* perform('n1', { effects: [tag('n2', 'twice')] });
@@ -326,9 +349,8 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('reorder messages', async () => {
+    testWith('reorder', 'reorder messages', async () => {
       const fault: Fault = { f: 'reorder', links, percent: 50 };
-      if (!can(fault)) current.skip();
       await run(2, function* () {
         yield* inject(fault);
         const names = Array.from({ length: 40 }, (_, i) => String(i));
@@ -339,9 +361,8 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('hold messages and deliver all of them on release', async () => {
+    testWith('hold', 'hold messages and deliver all of them on release', async () => {
       const fault: Fault = { f: 'hold', links };
-      if (!can(fault)) current.skip();
       await run(2, function* () {
         yield* inject(fault);
         yield* perform('n1', { effects: [tag('n2', 'a'), tag('n2', 'b')] });
@@ -367,16 +388,17 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test.skipIf(!virtual)('fire no later than maxMs in virtual time', async () => {
-      await run(1, function* () {
-        for (let i = 0; i < 50; i++) {
-          yield* perform('n1', { effects: [{ type: 'set-timer', name: 'alarm', minMs: 50, maxMs: 80 }] });
-          const before = yield* recall('n1');
-          const { fired } = yield* recallUntil('n1', ({ fired }) => fired.length > i);
-          expect((fired[i]?.nowMs as number) - before.nowMs).toBeLessThanOrEqual(81);
-        }
+    if (virtual)
+      test('fire no later than maxMs in virtual time', async () => {
+        await run(1, function* () {
+          for (let i = 0; i < 50; i++) {
+            yield* perform('n1', { effects: [{ type: 'set-timer', name: 'alarm', minMs: 50, maxMs: 80 }] });
+            const before = yield* recall('n1');
+            const { fired } = yield* recallUntil('n1', ({ fired }) => fired.length > i);
+            expect((fired[i]?.nowMs as number) - before.nowMs).toBeLessThanOrEqual(81);
+          }
+        });
       });
-    });
 
     test('do not fire after being cleared', async () => {
       await run(1, function* () {
@@ -495,17 +517,10 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
   });
 
   describe.sequential('disks', () => {
-    /** Whether the runtime supports a fault. Also checks that a refusal gives a reason. */
-    const can = (f: FaultName): boolean => {
-      const reason = runtime.refuses(f);
-      if (reason !== undefined) expect(reason).toMatch(/^[a-z].{20,}/);
-      return reason === undefined;
-    };
     /** Returns a test that durably appends 1 on n1, injects the fault, and plays the script. */
     const under =
       (fault: Fault, script: () => Script, play = run) =>
       async () => {
-        if (!can(fault.f)) current.skip();
         await play(1, function* () {
           yield* perform('n1', { effects: [append(1), sync] });
           yield* inject(fault);
@@ -519,7 +534,8 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       return entriesOf(yield* recall('n1'));
     }
 
-    test(
+    testWith(
+      'lose-unfsynced',
       'lose all unsynced writes in a power failure',
       under({ f: 'slow-disk', nodes, factor: 1 }, function* () {
         yield* perform('n1', { effects: [append(2)] });
@@ -529,7 +545,8 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       }),
     );
 
-    test(
+    testWith(
+      'torn-write',
       'discard a write that is torn by a power failure',
       under({ f: 'torn-write', nodes }, function* () {
         // A torn write is never acknowledged. If the node is already dead, the request never arrives.
@@ -540,23 +557,27 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       }),
     );
 
-    test.each([
+    for (const fault of [
       { f: 'enospc', nodes },
       { f: 'eio', nodes, percent: 100 },
-    ] as const)('crash the node with $f until they are restored', async (fault) => {
-      await under(fault, function* () {
-        const { type, error } = yield* perform('n1', { effects: [append(2), sync] });
-        expect([type, error]).toEqual(['info', 'connection-reset']);
-        yield* restore();
-        const entries = yield* found();
-        expect(entries).toEqual([1, 2].slice(0, entries.length));
-        yield* perform('n1', { effects: [append(3), sync] });
-        yield* restart('n1');
-        expect(yield* found()).toEqual([...entries, 3]);
-      })();
-    });
+    ] as const)
+      testWith(fault.f, `crash the node with ${fault.f} until they are restored`, async () => {
+        await under(fault, function* () {
+          // A full disk still accepts a write that fits into an allocated page.
+          const filler: Effect = { type: 'put', key: 'filler', value: 'x'.repeat(10_000) };
+          const { type, error } = yield* perform('n1', { effects: [append(2), filler, sync] });
+          expect([type, error]).toEqual(['info', 'connection-reset']);
+          yield* restore();
+          const entries = yield* found();
+          expect(entries).toEqual([1, 2].slice(0, entries.length));
+          yield* perform('n1', { effects: [append(3), sync] });
+          yield* restart('n1');
+          expect(yield* found()).toEqual([...entries, 3]);
+        })();
+      });
 
-    test(
+    testWith(
+      'failed-fsync',
       'crash the node when one sync fails, and then work again',
       under({ f: 'failed-fsync', nodes }, function* () {
         expect(yield* perform('n1', { effects: [append(2), sync] })).toMatchObject({ type: 'info' });
@@ -568,7 +589,8 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       }),
     );
 
-    test(
+    testWith(
+      'misdirect',
       'report a misdirected write, and a node that cannot repair it stays down',
       under(
         { f: 'misdirect', nodes },
@@ -582,7 +604,8 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       ),
     );
 
-    test(
+    testWith(
+      'misdirect',
       'do not misdirect a write after being restored',
       under({ f: 'misdirect', nodes }, function* () {
         yield* restore();
@@ -592,17 +615,21 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       }),
     );
 
-    test.each([false, true])('lose ignored syncs in a crash unless restored first (restored: %s)', async (restores) => {
-      await under({ f: 'ignored-fsync', nodes }, function* () {
-        yield* perform('n1', { effects: [append(2), sync] });
-        if (restores) yield* restore();
-        yield* restart('n1');
-        expect(yield* found()).toEqual(restores ? [1, 2] : [1]);
-      })();
-    });
+    for (const restores of [false, true])
+      testWith(
+        'ignored-fsync',
+        `lose ignored syncs in a crash unless restored first (restored: ${restores})`,
+        async () => {
+          await under({ f: 'ignored-fsync', nodes }, function* () {
+            yield* perform('n1', { effects: [append(2), sync] });
+            if (restores) yield* restore();
+            yield* restart('n1');
+            expect(yield* found()).toEqual(restores ? [1, 2] : [1]);
+          })();
+        },
+      );
 
-    test('delay replies while they are slow', async () => {
-      if (!can('slow-disk')) return;
+    testWith('slow-disk', 'delay replies while they are slow', async () => {
       await run(1, function* () {
         for (const factor of [1000, 0]) {
           yield* inject(factor === 0 ? { f: 'restore-disks' } : { f: 'slow-disk', nodes, factor });
@@ -627,7 +654,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('are removed and added by an operator that retries at the leader', async () => {
+    testWith('remove', 'are removed and added by an operator that retries at the leader', async () => {
       await run(3, function* () {
         yield* become('n1', { role: 'leader', term: 1, primary: true });
         yield* inject({ f: 'remove', node: 'n3' });
@@ -638,30 +665,31 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test.skipIf(thirdParty)('keep their data in a rolling upgrade, and start upgraded if they were down', async () => {
-      await run(3, function* (view) {
-        yield* perform('n1', { effects: [append(1), sync] });
-        yield* kill('n3');
-        const upgrade = { f: 'upgrade', nodes: ['n1'], to: 'bug=altered' } as const;
-        expect(yield* inject(upgrade)).toEqual(upgrade);
-        const upgraded = yield* recall('n1');
-        expect([upgraded.isAltered, entriesOf(upgraded)]).toEqual([true, [1]]);
-        expect((yield* recall('n2')).isAltered).toBe(false);
-        expect(yield* inject(upgrade)).toEqual({ ...upgrade, nodes: [] });
-        yield* inject({ f: 'finish-upgrade' });
-        expect([(yield* recall('n1')).incarnation, (yield* recall('n2')).isAltered]).toEqual([
-          upgraded.incarnation,
-          true,
-        ]);
-        expect(view.stateOf('n3')).toBe('down');
-        yield* inject({ f: 'start', nodes: ['n3'] });
-        expect((yield* recall('n3')).isAltered).toBe(true);
-        yield* inject({ f: 'finish-upgrade', to: 'bug=none' });
-        for (const node of view.nodeIds) expect((yield* recall(node)).isAltered).toBe(false);
+    if (!thirdParty)
+      testWith('upgrade', 'keep their data in a rolling upgrade, and start upgraded if they were down', async () => {
+        await run(3, function* (view) {
+          yield* perform('n1', { effects: [append(1), sync] });
+          yield* kill('n3');
+          const upgrade = { f: 'upgrade', nodes: ['n1'], to: 'bug=altered' } as const;
+          expect(yield* inject(upgrade)).toEqual(upgrade);
+          const upgraded = yield* recall('n1');
+          expect([upgraded.isAltered, entriesOf(upgraded)]).toEqual([true, [1]]);
+          expect((yield* recall('n2')).isAltered).toBe(false);
+          expect(yield* inject(upgrade)).toEqual({ ...upgrade, nodes: [] });
+          yield* inject({ f: 'finish-upgrade' });
+          expect([(yield* recall('n1')).incarnation, (yield* recall('n2')).isAltered]).toEqual([
+            upgraded.incarnation,
+            true,
+          ]);
+          expect(view.stateOf('n3')).toBe('down');
+          yield* inject({ f: 'start', nodes: ['n3'] });
+          expect((yield* recall('n3')).isAltered).toBe(true);
+          yield* inject({ f: 'finish-upgrade', to: 'bug=none' });
+          for (const node of view.nodeIds) expect((yield* recall(node)).isAltered).toBe(false);
+        });
       });
-    });
 
-    test('do nothing while paused, and handle all pending events on resume', async () => {
+    testWith('pause', 'do nothing while paused, and handle all pending events on resume', async () => {
       await run(2, function* () {
         const before = (yield* recall('n1')).incarnation;
         yield* perform('n1', { effects: [{ type: 'set-timer', name: 'alarm', minMs: 50, maxMs: 50 }] });
@@ -681,7 +709,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('respond late while slowed, even after a restart, until their speed is restored', async () => {
+    testWith('slow', 'respond late while slowed, even after a restart, until their speed is restored', async () => {
       // At 1% speed a node stalls for 99 ms of every 100. In virtual time each step takes 10 ms.
       const [stillMs, rowMs] = virtual ? [9, 100] : [80, 250];
       /** Whether the node stalls during a series of requests. */
@@ -705,7 +733,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('can be killed while paused, and come back unpaused', async () => {
+    testWith('pause', 'can be killed while paused, and come back unpaused', async () => {
       await run(1, function* () {
         const before = (yield* recall('n1')).incarnation;
         yield* inject({ f: 'pause', nodes: ['n1'] });
@@ -714,8 +742,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    // The any-order simulator's adapter turns a kill into a step, so it has no kill to report.
-    test.skipIf(hasFewFaults && virtual)('report only the nodes that a fault affected', async () => {
+    testWith('pause', 'report only the nodes that a fault affected', async () => {
       await run(2, function* () {
         expect(yield* inject({ f: 'kill', nodes: ['n1'] })).toEqual({ f: 'kill', nodes: ['n1'] });
         yield* wait(deathMs);
@@ -738,7 +765,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('complete a write as info and a read as fail if the node dies', async () => {
+    testWith('pause', 'complete a write as info and a read as fail if the node dies', async () => {
       await run(1, function* () {
         yield* inject({ f: 'pause', nodes: ['n1'] });
         const write = yield* begin('n1', 'perform', { effects: [], reply: 'never' });
@@ -755,25 +782,29 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       return (yield* recall(node)).nowMs - (yield* recall(other)).nowMs;
     };
 
-    test('jump forward and back when bumped, without affecting timers, and keep the offset after a restart', async () => {
-      await run(2, function* () {
-        const hour = 3_600_000;
-        const minute = 60_000;
-        yield* perform('n1', { effects: [{ type: 'set-timer', name: 'alarm', minMs: 600_000, maxMs: 600_000 }] });
-        yield* inject({ f: 'bump', deltaMs: { n1: hour } });
-        expect(Math.abs((yield* aheadOf('n1', 'n2')) - hour)).toBeLessThan(minute);
-        yield* moment();
-        expect((yield* recall('n1')).fired).toEqual([]);
-        yield* restart('n1');
-        expect(Math.abs((yield* aheadOf('n1', 'n2')) - hour)).toBeLessThan(minute);
-        yield* inject({ f: 'bump', deltaMs: { n1: -2 * hour } });
-        expect(Math.abs((yield* aheadOf('n1', 'n2')) + hour)).toBeLessThan(minute);
-        yield* inject({ f: 'reset-clock' });
-        expect(Math.abs(yield* aheadOf('n1', 'n2'))).toBeLessThan(minute);
-      });
-    });
+    testWith(
+      'bump',
+      'jump forward and back when bumped, without affecting timers, and keep the offset after a restart',
+      async () => {
+        await run(2, function* () {
+          const hour = 3_600_000;
+          const minute = 60_000;
+          yield* perform('n1', { effects: [{ type: 'set-timer', name: 'alarm', minMs: 600_000, maxMs: 600_000 }] });
+          yield* inject({ f: 'bump', deltaMs: { n1: hour } });
+          expect(Math.abs((yield* aheadOf('n1', 'n2')) - hour)).toBeLessThan(minute);
+          yield* moment();
+          expect((yield* recall('n1')).fired).toEqual([]);
+          yield* restart('n1');
+          expect(Math.abs((yield* aheadOf('n1', 'n2')) - hour)).toBeLessThan(minute);
+          yield* inject({ f: 'bump', deltaMs: { n1: -2 * hour } });
+          expect(Math.abs((yield* aheadOf('n1', 'n2')) + hour)).toBeLessThan(minute);
+          yield* inject({ f: 'reset-clock' });
+          expect(Math.abs(yield* aheadOf('n1', 'n2'))).toBeLessThan(minute);
+        });
+      },
+    );
 
-    test('alternate while strobed, even after a restart, until they are reset', async () => {
+    testWith('strobe', 'alternate while strobed, even after a restart, until they are reset', async () => {
       const hour = 3_600_000;
       const isAhead = function* (): Script<boolean> {
         return (yield* aheadOf('n1', 'n2')) > hour / 2;
@@ -805,7 +836,7 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
       });
     });
 
-    test('drift until they are reset', async () => {
+    testWith('drift', 'drift until they are reset', async () => {
       await run(2, function* () {
         yield* inject({ f: 'drift', partsPerMillion: { n1: 2_000_000 } });
         const before = yield* recall('n1');
@@ -821,113 +852,121 @@ describe.concurrent.each(tried)('$name', ({ open, settleMs, deathMs, virtual, ha
     });
   });
 
-  describe.skipIf(thirdParty).sequential('observing nodes', () => {
-    test('lists the running nodes that claim to be primary, highest term first', async () => {
-      await run(3, function* (view) {
-        expect(view.primaries()).toEqual([]);
-        yield* become('n1', { role: 'leader', term: 1, primary: true });
-        yield* become('n2', { role: 'leader', term: 3, primary: true });
-        yield* become('n3', { role: 'leader', term: 2, primary: true });
-        expect(view.primaries()).toEqual(['n2', 'n3', 'n1']);
-        yield* become('n3', { role: 'follower', term: 3, primary: false });
-        yield* kill('n2');
-        expect(view.primaries()).toEqual(['n1']);
-      });
-    });
-
-    test('records role changes, pauses, and crashes in order, along with coverage points and log lines', async () => {
-      const canPause = runtime.refuses('pause') === undefined;
-      const { execution, logLines } = await runScript(runtime, 1, function* () {
-        expect((yield* recall('n1')).incarnation).toBe(1);
-        yield* become('n1', { role: 'leader', term: 4, primary: true });
-        yield* perform('n1', {
-          effects: [
-            { type: 'mark', name: 'remarkable' },
-            { type: 'mark', name: 'remarkable' },
-            { type: 'log', text: 'I lead' },
-          ],
+  if (!thirdParty)
+    describe.sequential('observing nodes', () => {
+      test('lists the running nodes that claim to be primary, highest term first', async () => {
+        await run(3, function* (view) {
+          expect(view.primaries()).toEqual([]);
+          yield* become('n1', { role: 'leader', term: 1, primary: true });
+          yield* become('n2', { role: 'leader', term: 3, primary: true });
+          yield* become('n3', { role: 'leader', term: 2, primary: true });
+          expect(view.primaries()).toEqual(['n2', 'n3', 'n1']);
+          yield* become('n3', { role: 'follower', term: 3, primary: false });
+          yield* kill('n2');
+          expect(view.primaries()).toEqual(['n1']);
         });
-        if (canPause) {
-          yield* inject({ f: 'pause', nodes: ['n1'] });
+      });
+
+      test('records role changes, pauses, and crashes in order, along with coverage points and log lines', async () => {
+        const canPause = faults.includes('pause');
+        const { execution, logLines } = await runScript(runtime, 1, function* () {
+          expect((yield* recall('n1')).incarnation).toBe(1);
+          yield* become('n1', { role: 'leader', term: 4, primary: true });
+          yield* perform('n1', {
+            effects: [
+              { type: 'mark', name: 'remarkable' },
+              { type: 'mark', name: 'remarkable' },
+              { type: 'log', text: 'I lead' },
+            ],
+          });
+          if (canPause) {
+            yield* inject({ f: 'pause', nodes: ['n1'] });
+            yield* moment();
+            yield* inject({ f: 'resume', nodes: ['n1'] });
+          }
           yield* moment();
-          yield* inject({ f: 'resume', nodes: ['n1'] });
-        }
-        yield* moment();
-        yield* kill('n1');
-      });
-      const roles = execution.nodeChanges.map(({ node, role, term, primary }) => ({ node, role, term, primary }));
-      const leader = { node: 'n1', role: 'leader', term: 4, primary: true };
-      const expected = [
-        { node: 'n1', role: 'puppet', term: 0, primary: false },
-        leader,
-        ...(canPause ? [{ node: 'n1', role: 'paused', term: 4, primary: false }, leader] : []),
-        { node: 'n1', role: 'down', term: 4, primary: false },
-      ];
-      expect(roles.slice(-expected.length)).toEqual(expected);
-      expect(execution.marks.remarkable).toBe(2);
-      expect(logLines).toContain('n1 I lead');
-      expect(execution.duration).toBeGreaterThan(0);
-    });
-  });
-
-  describe.skipIf(virtual || thirdParty).sequential('files', () => {
-    const seed = 5;
-    const damagedAt = /^n1 .*the journal .* is damaged at byte \d+ of \d+/;
-
-    test('lose acknowledged writes when truncated, unless their node is running', async () => {
-      await run(2, function* (_, heard) {
-        for (const node of ['n1', 'n2']) yield* perform(node, { effects: [append(1), append(2), sync] });
-        yield* perform('n1', { effects: [append(3), sync] });
-        yield* kill('n1');
-        const truncate = { f: 'truncate', nodes: ['n1', 'n2'], dropBytes: 1, seed } as const;
-        const { damaged, ...done } = (yield* inject(truncate)) as FileDamageDone;
-        expect(done).toEqual({ ...truncate, nodes: ['n1'] });
-        expect(damaged).toMatchObject([{ node: 'n1', droppedBytes: 1, flippedBits: 0 }]);
-        expect(damaged[0]?.path).toMatch(/journal$/);
-        yield* inject({ f: 'start', nodes: ['n1'] });
-        yield* restart('n2');
-        expect(entriesOf(yield* recall('n1'))).toEqual([1, 2]);
-        expect(entriesOf(yield* recall('n2'))).toEqual([1, 2]);
-        // A kill returns only after all of the node's output has been read.
-        for (const node of ['n1', 'n2']) yield* kill(node);
-        expect(heard().filter((line) => line.includes('torn'))).toEqual([
-          expect.stringMatching(/^n1 .*journal.* \d+ bytes/),
-        ]);
+          yield* kill('n1');
+        });
+        const roles = execution.nodeChanges.map(({ node, role, term, primary }) => ({ node, role, term, primary }));
+        const leader = { node: 'n1', role: 'leader', term: 4, primary: true };
+        const expected = [
+          { node: 'n1', role: 'puppet', term: 0, primary: false },
+          leader,
+          ...(canPause ? [{ node: 'n1', role: 'paused', term: 4, primary: false }, leader] : []),
+          { node: 'n1', role: 'down', term: 4, primary: false },
+        ];
+        expect(roles.slice(-expected.length)).toEqual(expected);
+        expect(execution.marks.remarkable).toBe(2);
+        expect(logLines).toContain('n1 I lead');
+        expect(execution.duration).toBeGreaterThan(0);
       });
     });
 
-    test('with flipped bits keep their node down with a logged reason, and the run continues', async () => {
-      await run(2, function* (view, heard) {
-        yield* perform('n1', { effects: [append(1), sync] });
-        yield* kill('n1');
-        const done = (yield* inject({ f: 'bitflip', nodes: ['n1', 'n2'], probability: 0, seed })) as FileDamageDone;
-        expect(done.nodes).toEqual(['n1']);
-        expect(done.damaged).toMatchObject([{ node: 'n1', droppedBytes: 0, flippedBits: 1 }]);
-        expect(yield* inject({ f: 'start', nodes: ['n1'] })).toEqual({ f: 'start', nodes: [] });
-        expect(view.stateOf('n1')).toBe('down');
-        expect(yield* perform('n1', { effects: [] })).toMatchObject({ type: 'fail', error: 'connection-refused' });
-        expect(yield* perform('n2', { effects: [] })).toMatchObject({ type: 'ok' });
-        // Flipping the same bit again restores the file.
-        expect(yield* inject({ f: 'bitflip', nodes: ['n1'], probability: 0, seed })).toMatchObject({ nodes: ['n1'] });
-        expect(yield* inject({ f: 'start', nodes: ['n1'] })).toEqual({ f: 'start', nodes: ['n1'] });
-        expect(entriesOf(yield* recall('n1'))).toEqual([1]);
-        yield* kill('n1');
-        expect(heard().filter((line) => damagedAt.test(line))).toHaveLength(1);
-      });
-    });
+  if (!thirdParty)
+    describe.sequential('files', () => {
+      const seed = 5;
+      const damagedAt = /^n1 .*the journal .* is damaged at byte \d+ of \d+/;
 
-    test('that are damaged on one node do not excuse a crash of another', async () => {
-      const damaging = run(3, function* () {
-        yield* perform('n1', { effects: [append(1), sync] });
-        yield* kill('n1');
-        yield* inject({ f: 'bitflip', nodes: ['n1'], probability: 0, seed });
-        yield* begin('n3', 'crash');
-        yield* wait(200_000);
+      testWith('truncate', 'lose acknowledged writes when truncated, unless their node is running', async () => {
+        await run(2, function* (_, heard) {
+          for (const node of ['n1', 'n2']) yield* perform(node, { effects: [append(1), append(2), sync] });
+          yield* perform('n1', { effects: [append(3), sync] });
+          yield* kill('n1');
+          const truncate = { f: 'truncate', nodes: ['n1', 'n2'], dropBytes: 1, seed } as const;
+          const { damaged, ...done } = (yield* inject(truncate)) as FileDamageDone;
+          expect(done).toEqual({ ...truncate, nodes: ['n1'] });
+          expect(damaged).toMatchObject([{ node: 'n1', droppedBytes: 1, flippedBits: 0 }]);
+          expect(damaged[0]?.path).toMatch(/journal$/);
+          yield* inject({ f: 'start', nodes: ['n1'] });
+          yield* restart('n2');
+          expect(entriesOf(yield* recall('n1'))).toEqual([1, 2]);
+          expect(entriesOf(yield* recall('n2'))).toEqual([1, 2]);
+          // A kill returns only after all of the node's output has been read.
+          for (const node of ['n1', 'n2']) yield* kill(node);
+          expect(heard().filter((line) => line.includes('torn'))).toEqual([
+            expect.stringMatching(/^n1 .*journal.* \d+ bytes/),
+          ]);
+        });
       });
-      await expect(damaging).rejects.toThrow(/\bn3\b/);
+
+      testWith(
+        'bitflip',
+        'with flipped bits keep their node down with a logged reason, and the run continues',
+        async () => {
+          await run(2, function* (view, heard) {
+            yield* perform('n1', { effects: [append(1), sync] });
+            yield* kill('n1');
+            const done = (yield* inject({ f: 'bitflip', nodes: ['n1', 'n2'], probability: 0, seed })) as FileDamageDone;
+            expect(done.nodes).toEqual(['n1']);
+            expect(done.damaged).toMatchObject([{ node: 'n1', droppedBytes: 0, flippedBits: 1 }]);
+            expect(yield* inject({ f: 'start', nodes: ['n1'] })).toEqual({ f: 'start', nodes: [] });
+            expect(view.stateOf('n1')).toBe('down');
+            expect(yield* perform('n1', { effects: [] })).toMatchObject({ type: 'fail', error: 'connection-refused' });
+            expect(yield* perform('n2', { effects: [] })).toMatchObject({ type: 'ok' });
+            // Flipping the same bit again restores the file.
+            expect(yield* inject({ f: 'bitflip', nodes: ['n1'], probability: 0, seed })).toMatchObject({
+              nodes: ['n1'],
+            });
+            expect(yield* inject({ f: 'start', nodes: ['n1'] })).toEqual({ f: 'start', nodes: ['n1'] });
+            expect(entriesOf(yield* recall('n1'))).toEqual([1]);
+            yield* kill('n1');
+            expect(heard().filter((line) => damagedAt.test(line))).toHaveLength(1);
+          });
+        },
+      );
+
+      testWith('bitflip', 'that are damaged on one node do not excuse a crash of another', async () => {
+        const damaging = run(3, function* () {
+          yield* perform('n1', { effects: [append(1), sync] });
+          yield* kill('n1');
+          yield* inject({ f: 'bitflip', nodes: ['n1'], probability: 0, seed });
+          yield* begin('n3', 'crash');
+          yield* wait(200_000);
+        });
+        await expect(damaging).rejects.toThrow(/\bn3\b/);
+      });
     });
-  });
-});
+}
 
 test('under random steps, every acknowledged write survives the crashes', async () => {
   // Each seed draws its own mix of steps, and some mixes have no crashes.

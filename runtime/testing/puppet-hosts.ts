@@ -17,6 +17,9 @@ import { completeCluster } from '../../harness/systems/validate-cluster.ts';
 import { completeTarget } from '../../harness/systems/validate-target.ts';
 import { freePorts } from '../real/loopback/free-ports.ts';
 import { acceptsConnections } from '../real/third-party/accepts-connections.ts';
+import { executePrograms } from '../sim/node/execute.ts';
+import { programRefusalOf } from '../sim/node/refusals.ts';
+import { runAs } from '../sim/node/running.ts';
 import { puppetService } from './puppet.ts';
 import type { ServerSettings } from './puppet-server.ts';
 
@@ -26,7 +29,7 @@ const host = '127.0.0.1';
 /** Opens a connection for each op. */
 const client = ({ endpoint, process, prefix }: ClientSetting): SystemClient => ({
   async invoke(op, signal) {
-    const socket = connect({ host, port: Number(endpoint.address.split(':')[1]), signal });
+    const socket = connect({ host: endpoint.host, port: Number(endpoint.address.split(':')[1]), signal });
     const request = { src: `${prefix}c${process}`, dest: endpoint.node, body: puppetService.request(op, 1) };
     socket.write(`${JSON.stringify(request)}\n`);
     const reply = await text(socket).catch(() => '');
@@ -50,11 +53,17 @@ export function asServers(runtime: Runtime, program: string): Runtime {
       ...thirdParty,
       clientPorts: [clientPort],
       peerPorts: [peerPort],
-      plan({ id, folder, ports, members }) {
+      plan({ id, address, folder, ports, members }) {
         const addresses = Object.fromEntries(
           members.map((each) => [each.id, `${each.address}:${each.ports[peerPort]}`]),
         );
-        const settings: ServerSettings = { id, directory: folder, ports: Object.values(ports), addresses };
+        const settings: ServerSettings = {
+          id,
+          directory: folder,
+          host: address,
+          ports: Object.values(ports),
+          addresses,
+        };
         return { command: [process.execPath, program, JSON.stringify(settings)], volumes: [folder] };
       },
     }),
@@ -65,6 +74,20 @@ export function asServers(runtime: Runtime, program: string): Runtime {
     execute: (session) => runtime.execute(withSystem(session, system)),
   };
 }
+
+/** The simulator for Node.js programs. Scripts run outside the simulation, which hides the globals that `expect` needs. */
+export const nodeSimulator: Runtime = {
+  name: 'sim',
+  refuses: (fault, system) => system && programRefusalOf(fault, system),
+  execute: ({ begin, ...session }) =>
+    executePrograms({
+      ...session,
+      begin(view) {
+        const decider = begin(view);
+        return { interrupt() {}, next: (now, completions) => runAs(undefined, () => decider.next(now, completions)) };
+      },
+    }),
+};
 
 /** Starts the puppets before each run, and gives them to the runtime as an existing cluster that can kill and pause. */
 export function asExistingCluster(runtime: Runtime, program: string): Runtime {
@@ -102,7 +125,7 @@ export function asExistingCluster(runtime: Runtime, program: string): Runtime {
       const folder = await mkdtemp(join(tmpdir(), 'ftest-puppets-'));
       const ports = await freePorts(nodeIds.length);
       const addresses = Object.fromEntries(nodeIds.map((id, i) => [id, `${host}:${ports[i]}`]));
-      settingsOf = (id) => ({ id, directory: join(folder, id), ports: [ports[nodeIds.indexOf(id)]!], addresses });
+      settingsOf = (id) => ({ id, directory: join(folder, id), host, ports: [ports[nodeIds.indexOf(id)]!], addresses });
       try {
         for (const id of nodeIds) await mkdir(join(folder, id)).then(() => start(id));
         return await runtime.execute(withSystem(session, cluster(Object.values(addresses))));

@@ -245,16 +245,6 @@ export class Stage {
   }
 }
 
-/** Runs the script until it is about to inject a fault that the runtime refuses. Returns the reason for the refusal. */
-export function* untilRefused(script: Script, runtime: Runtime): Script<string | undefined> {
-  for (let step = script.next({}); !step.done; step = script.next(yield step.value)) {
-    const { value } = step;
-    const reason = value.type === 'begin' && value.node === undefined && runtime.refuses(value.f as FaultName);
-    if (reason) return reason;
-  }
-  return undefined;
-}
-
 /** Runs a script and records in `faults` those that it has not undone. */
 function* noting(script: Script, faults: Set<FaultName>): Script {
   for (let step = script.next({}); !step.done; ) {
