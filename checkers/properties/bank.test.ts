@@ -5,7 +5,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { parseHistory } from '../../history/read.ts';
 import { ValueMap } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { type BankOptions, bank, checkBank } from './bank.ts';
+import { type BankOptions, bank } from './bank.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -13,6 +13,8 @@ import {
   type SimulatedObject,
   simulatedHistories,
 } from './testing/simulated-histories.ts';
+
+const checkBank = (history, options = {}) => bank(options).check(history);
 
 const read = (...balances: readonly string[]) =>
   historyOf(balances.map((each) => `0 invoke read\n0 ok read ${each}`).join('\n'));

@@ -21,15 +21,7 @@ import { formatWhen } from '../event-times.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import { fixedPointOf, formatFixedPoint, unit } from './numbers.ts';
-import {
-  checkObjects,
-  conclusion,
-  type ObjectCalls,
-  type ObjectsVerdict,
-  type ObjectVerdict,
-  objectChecker,
-  unexpectedResult,
-} from './object-checker.ts';
+import { conclusion, type ObjectCalls, type ObjectVerdict, objectChecker, unexpectedResult } from './object-checker.ts';
 import type { Property } from './property.ts';
 
 export interface BankOptions {
@@ -76,9 +68,6 @@ export interface BankVerdict extends ObjectVerdict {
  * Checks each `read`, which returns all balances as integers or decimals. Other ops are ignored, as in Jepsen, but the
  * verdict is unknown if one of them looks like a read under another name. Takes linear time.
  */
-export const checkBank = (history: History, options: BankOptions = {}): ObjectsVerdict<BankVerdict> =>
-  checkObjects(history, (object) => check(object, options));
-
 export const bank = (options: BankOptions = {}): Checker => objectChecker('bank', (object) => check(object, options));
 
 const headlines = {

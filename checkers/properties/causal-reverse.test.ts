@@ -4,7 +4,7 @@ import { numRuns } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { causalReverse, checkCausalReverse } from './causal-reverse.ts';
+import { causalReverse } from './causal-reverse.ts';
 import { type PlainOp, plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -13,7 +13,7 @@ import {
   simulatedHistories,
 } from './testing/simulated-histories.ts';
 
-const check = (text: string) => checkCausalReverse(historyOf(text));
+const check = (text: string) => causalReverse.check(historyOf(text));
 
 const written = (...values: readonly number[]) =>
   values.map((value) => `0 invoke write ${value}\n0 ok write ${value}\n`).join('');
@@ -65,7 +65,7 @@ describe('the causal-reverse checker', () => {
         const wrong = reads.filter((read) => isReversed(ops, read));
         tally.wrong += wrong.length;
         tally.right += reads.length - wrong.length;
-        expect(checkCausalReverse(history)).toMatchObject({ readCount: reads.length, errorCount: wrong.length });
+        expect(causalReverse.check(history)).toMatchObject({ readCount: reads.length, errorCount: wrong.length });
       }),
       { numRuns },
     );

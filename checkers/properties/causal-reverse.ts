@@ -1,10 +1,3 @@
-/**
- * Detects causal reverse, in which a later write is visible without an earlier one (Jepsen, tests/causal_reverse.clj,
- * and the `comments` workload of its CockroachDB tests). Each value is written once, and reads return all values. Under
- * strict serializability, a write that was acknowledged before another began is ordered first, so a read that includes
- * the later write must include the earlier one. Serializability alone does not guarantee this.
- */
-import type { History } from '../../history/history.ts';
 import { formatValue, type Json, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
@@ -13,11 +6,9 @@ import { ValueNumbers } from '../models/value-numbers.ts';
 import { elementsIn, originOf } from './elements.ts';
 import { Findings } from './findings.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   unexpectedResult,
@@ -44,9 +35,6 @@ export interface MissingWrites {
 }
 
 /** Checks `write` ops of one value and `read` ops that return a list or set of all values. Takes linear time. */
-export const checkCausalReverse = (history: History): ObjectsVerdict<CausalReverseVerdict> =>
-  checkObjects(history, check);
-
 export const causalReverse: Checker = objectChecker('causal-reverse', check);
 
 const headlines = { 'causal-reverse': { name: 'Later write seen without the earlier one' } } as const;

@@ -5,7 +5,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkConsensus, consensus } from './consensus.ts';
+import { consensus } from './consensus.ts';
 import { type PlainOp, plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -14,7 +14,7 @@ import {
   simulatedHistories,
 } from './testing/simulated-histories.ts';
 
-const check = (text: string) => checkConsensus(historyOf(text));
+const check = (text: string) => consensus.check(historyOf(text));
 
 describe('the consensus checker', () => {
   test('accepts nil before the decision and one proposed value after it', () => {
@@ -146,7 +146,7 @@ describe('the consensus checker', () => {
         fc.pre(ops.some(({ ends }) => ends === 'ok'));
         const valid = hasOrder(ops, null);
         tally[valid ? 'valid' : 'invalid']++;
-        expect(checkConsensus(history).valid).toBe(valid);
+        expect(consensus.check(history).valid).toBe(valid);
       }),
       { numRuns },
     );

@@ -17,11 +17,9 @@ import { formatWhen } from '../event-times.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   unexpectedInput,
@@ -46,9 +44,6 @@ export interface ConsensusVerdict extends ObjectVerdict {
  *
  * Takes linear time per distinct decided value.
  */
-export const checkConsensus = (history: ObjectCalls['history']): ObjectsVerdict<ConsensusVerdict> =>
-  checkObjects(history, check);
-
 export const consensus: Checker = objectChecker('consensus', check);
 
 const headlines = {

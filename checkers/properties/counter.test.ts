@@ -5,9 +5,11 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkCounter, counter } from './counter.ts';
+import { counter } from './counter.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import { type Draw, type SimulatedObject, simulatedHistories } from './testing/simulated-histories.ts';
+
+const checkCounter = (history, options = {}) => counter(options).check(history);
 
 const check = (text: string) => checkCounter(historyOf(text));
 

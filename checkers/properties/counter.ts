@@ -1,11 +1,3 @@
-/**
- * Checks a counter that clients add to and read (Jepsen, checker.clj, `counter`). Every read must be between the lowest
- * and highest possible sums. Those include all adds acknowledged before the read began, and may include any other add
- * invoked before the read completed. Unlike in Jepsen, adds may be negative.
- *
- * Each read is bounded independently. Use the linearizability checker to check that reads are mutually consistent.
- */
-import type { History } from '../../history/history.ts';
 import { exactInteger, type Json, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
@@ -13,11 +5,9 @@ import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   unexpectedInput,
@@ -52,9 +42,6 @@ export interface CounterVerdict extends ObjectVerdict {
  * Checks `add` (an integer), `inc` or `increment` and `dec` or `decrement` (an integer, 1 by default), and `read`. The
  * verdict is unknown if there are no reads. Takes linear time.
  */
-export const checkCounter = (history: History, options: CounterOptions = {}): ObjectsVerdict<CounterVerdict> =>
-  checkObjects(history, (object) => check(object, options));
-
 export const counter = (options: CounterOptions = {}): Checker =>
   objectChecker('counter', (object) => check(object, options));
 

@@ -4,7 +4,7 @@ import { numRuns } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkLongFork, longFork } from './long-fork.ts';
+import { longFork } from './long-fork.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -13,7 +13,7 @@ import {
   simulatedHistories,
 } from './testing/simulated-histories.ts';
 
-const check = (text: string) => checkLongFork(historyOf(text));
+const check = (text: string) => longFork.check(historyOf(text));
 
 const written = `
   0 invoke txn [["w",0,1]]
@@ -128,7 +128,7 @@ describe('the long-fork checker', () => {
         fc.pre(reads.length > 0);
         const isForked = reads.some((one) => reads.some((other) => areForked(one.output, other.output)));
         tally[isForked ? 'forked' : 'straight']++;
-        const verdict = checkLongFork(history);
+        const verdict = longFork.check(history);
         expect((verdict.forks as unknown[]).length > 0).toBe(isForked);
       }),
       { numRuns },

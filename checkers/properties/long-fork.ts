@@ -1,14 +1,3 @@
-/**
- * Detects long forks, in which readers see two writes in different orders (Jepsen, tests/long_fork.clj). Parallel
- * snapshot isolation allows this, but snapshot isolation does not (Sovran et al., SOSP 2011).
- *
- *     T1 writes x    T2 writes y    T3 reads x and not y    T4 reads y and not x
- *
- * Each key starts as nil and is written at most once, in a separate transaction. Readers read a group of keys. For any
- * two reads of a group, one must include every write that the other saw. After sorting the reads by the number of
- * writes seen, it suffices to compare neighbours.
- */
-import type { History } from '../../history/history.ts';
 import { formatValue, isArray, type Json, nameOf, toJson, type Value, valuesEqual } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
@@ -16,11 +5,9 @@ import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   UncheckableOp,
@@ -50,8 +37,6 @@ export interface Fork {
  * Checks transactions that are lists of `[r key value]` or a single `[w key value]`. The verdict is unknown if a key is
  * written twice. Takes O(n log n) time.
  */
-export const checkLongFork = (history: History): ObjectsVerdict<LongForkVerdict> => checkObjects(history, check);
-
 export const longFork: Checker = objectChecker('long-fork', check);
 
 const headlines = { 'long-fork': { name: 'Long fork', at: 'all' } } as const;

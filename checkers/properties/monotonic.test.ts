@@ -4,7 +4,7 @@ import { numRuns } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkMonotonic, monotonic } from './monotonic.ts';
+import { monotonic } from './monotonic.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -12,6 +12,8 @@ import {
   type SimulatedObject,
   simulatedHistories,
 } from './testing/simulated-histories.ts';
+
+const checkMonotonic = (history, options = {}) => monotonic(options).check(history);
 
 const check = (text: string) => checkMonotonic(historyOf(text));
 

@@ -17,11 +17,9 @@ import { counterHeadlines, growingCounters } from './growing-counters.ts';
 import type { FindingKind } from './headlines.ts';
 import { integerOf } from './numbers.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   Untested,
@@ -63,9 +61,6 @@ export interface MonotonicVerdict extends ObjectVerdict {
  * Checks the final read in linear time. A row is an integer or a map with `val` and optionally `sts` (timestamp),
  * `proc` (client), `node`, and `tb` (table). An add returns its row. The verdict is unknown without a read.
  */
-export const checkMonotonic = (history: History, options: MonotonicOptions = {}): ObjectsVerdict<MonotonicVerdict> =>
-  checkObjects(history, (object) => check(object, options));
-
 export const monotonic = (options: MonotonicOptions = {}): Checker =>
   objectChecker('monotonic', (object) => check(object, options));
 

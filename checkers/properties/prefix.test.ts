@@ -3,13 +3,13 @@ import { describe, expect, test } from 'vitest';
 import { numRuns } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkPrefix } from './prefix.ts';
+import { prefix } from './prefix.ts';
 import { plainOps, randomHistories } from './testing/random-histories.ts';
 import { simulatedHistories } from './testing/simulated-histories.ts';
 
 const appended = (...records) => records.map((each) => `0 invoke append ${each}\n0 ok append ${each}`).join('\n');
 const read = (process, ...records) => `${process} invoke read\n${process} ok read ${JSON.stringify(records)}`;
-const check = (...lines) => checkPrefix(historyOf(lines.join('\n')));
+const check = (...lines) => prefix.check(historyOf(lines.join('\n')));
 
 describe('the prefix checker', () => {
   test('accepts growing reads', () => {
@@ -129,7 +129,7 @@ describe('agrees with a brute-force search', () => {
         fc.pre(isDistinct(ops));
         const explained = isExplained(ops);
         tally.set(explained, tally.get(explained) + 1);
-        expect(checkPrefix(history).valid).toBe(explained);
+        expect(prefix.check(history).valid).toBe(explained);
       }),
       { numRuns },
     );
@@ -149,7 +149,7 @@ describe('agrees with a brute-force search', () => {
         ({ history }) => {
           const ops = plainOps(history);
           fc.pre(isDistinct(ops));
-          const { valid } = checkPrefix(history);
+          const { valid } = prefix.check(history);
           expect(valid).toBe(isExplained(ops));
           if (!valid) convicted++;
         },

@@ -1,17 +1,3 @@
-/**
- * Checks an append-only file of unique records that clients read from the start. There must be one order of the records
- * such that:
- *
- * - Each read returns a prefix that includes every record acknowledged before the read began, and none whose append
- *   began after the read completed.
- * - A record that was acknowledged before another's append began comes first.
- * - The file contains every acknowledged record, no failed record, and no duplicates.
- *
- * This is weaker than linearizability only in that a read may miss an unacknowledged record that an earlier read saw.
- * GFS and HDFS guarantee no more, because replicas catch up independently (Ghemawat et al., The Google File System,
- * 2003).
- */
-import type { History } from '../../history/history.ts';
 import { formatValue, isArray, type Value, valueKey } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
@@ -19,11 +5,9 @@ import { RETURNED } from '../models/calls.ts';
 import { originOf } from './elements.ts';
 import { Findings } from './findings.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   unexpectedInput,
@@ -41,8 +25,6 @@ export interface PrefixVerdict extends ObjectVerdict {
 }
 
 /** Checks `append` of a record and `read` of a list of records, in time linear in the size of the history. */
-export const checkPrefix = (history: History): ObjectsVerdict<PrefixVerdict> => checkObjects(history, check);
-
 export const prefix: Checker = objectChecker('prefix', check);
 
 const headlines = {

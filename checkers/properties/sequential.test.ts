@@ -4,7 +4,7 @@ import { numRuns } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkSequential, sequential } from './sequential.ts';
+import { sequential } from './sequential.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -14,7 +14,7 @@ import {
 } from './testing/simulated-histories.ts';
 
 const read = (...rows: readonly string[]) =>
-  checkSequential(historyOf(rows.map((each) => `0 invoke read 3\n0 ok read [3,${each}]`).join('\n')));
+  sequential.check(historyOf(rows.map((each) => `0 invoke read 3\n0 ok read [3,${each}]`).join('\n')));
 
 describe('the sequential checker', () => {
   test('counts reads by what they found', () => {
@@ -27,7 +27,7 @@ describe('the sequential checker', () => {
   });
 
   test('is unknown if there are no reads or a read is malformed', () => {
-    expect(checkSequential(historyOf('0 invoke write 3\n0 ok write 3'))).toMatchObject({ valid: 'unknown' });
+    expect(sequential.check(historyOf('0 invoke write 3\n0 ok write 3'))).toMatchObject({ valid: 'unknown' });
     expect(read('7')).toEqual({ valid: 'unknown', reason: mentioning('line 2', 'returned [3 7]', '[key rows]') });
   });
 
@@ -41,7 +41,7 @@ describe('the sequential checker', () => {
         const reads = plainOps(history).filter(({ ends }) => ends === 'ok');
         fc.pre(reads.length > 0);
         const bad = reads.filter(({ output }) => isBad(output));
-        expect(checkSequential(history)).toMatchObject({ valid: bad.length === 0, badCount: bad.length });
+        expect(sequential.check(history)).toMatchObject({ valid: bad.length === 0, badCount: bad.length });
       }),
       { numRuns },
     );

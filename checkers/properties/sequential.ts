@@ -1,23 +1,12 @@
-/**
- * Checks that one client's inserts become visible in order (the `sequential` workload of Jepsen's CockroachDB tests). A
- * `write` inserts several rows for a key, and a `read` looks them up in reverse order, with one transaction per row.
- * Under sequential consistency, once a read finds a row it must find all the remaining ones, which were inserted
- * earlier.
- *
- *     A: insert x    A: insert y    B: find y    B: find no x
- */
-import type { History } from '../../history/history.ts';
 import { formatValue, isArray, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   unexpectedResult,
@@ -37,8 +26,6 @@ export interface SequentialVerdict extends ObjectVerdict {
  * Checks reads that return `[key rows]`, or just the rows if the op has a key. Rows are in lookup order, with nil for a
  * missing row. Takes linear time.
  */
-export const checkSequential = (history: History): ObjectsVerdict<SequentialVerdict> => checkObjects(history, check);
-
 export const sequential: Checker = objectChecker('sequential', check);
 
 const headlines = { 'out-of-order': { name: 'Later write seen without the earlier one' } } as const;

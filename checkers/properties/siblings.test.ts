@@ -5,7 +5,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { History } from '../../history/history.ts';
 import { parseHistory } from '../../history/read.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkSiblings, siblings } from './siblings.ts';
+import { siblings } from './siblings.ts';
 import { plainOps } from './testing/random-histories.ts';
 
 const finalPhase = 'nemesis info phase "final-reads"';
@@ -16,7 +16,7 @@ const written = (process, value, ...seen) =>
   `${write('invoke', process, value, ...seen)}\n${write('ok', process, value, ...seen)}`;
 const read = (process, ...values) => `${process} invoke read\n${process} ok read ${JSON.stringify(values)}`;
 
-const check = (...lines) => checkSiblings(historyOf(lines.join('\n')));
+const check = (...lines) => siblings.check(historyOf(lines.join('\n')));
 
 describe('the siblings checker', () => {
   test('expects the writes that were not superseded, in any order', () => {
@@ -105,7 +105,7 @@ describe('the siblings checker', () => {
       {"process":0,"type":"ok","f":"write","value":{"value":1}}
       {"process":0,"type":"invoke","f":"read","value":null,"final?":true}
       {"process":0,"type":"ok","f":"read","value":[]}`);
-    expect(checkSiblings(marked).valid).toBe(false);
+    expect(siblings.check(marked).valid).toBe(false);
   });
 
   test('accepts values with a context, and checks each key separately', () => {

@@ -22,11 +22,9 @@ import { type Calls, RETURNED } from '../models/calls.ts';
 import { isFinal } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   unexpectedInput,
@@ -52,8 +50,6 @@ export interface SiblingsVerdict extends ObjectVerdict {
  *
  * Takes linear time, except that a read of several values may visit every write since the oldest of them.
  */
-export const checkSiblings = (history: History): ObjectsVerdict<SiblingsVerdict> => checkObjects(history, check);
-
 export const siblings: Checker = objectChecker('siblings', check);
 
 const headlines = { replaced: { name: 'Overwritten value reappeared' } } as const;

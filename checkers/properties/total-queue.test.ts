@@ -12,7 +12,9 @@ import {
   type SimulatedObject,
   simulatedHistories,
 } from './testing/simulated-histories.ts';
-import { checkTotalQueue, totalQueue } from './total-queue.ts';
+import { totalQueue } from './total-queue.ts';
+
+const checkTotalQueue = (history, options = {}) => totalQueue(options).check(history);
 
 const check = (text: string) => checkTotalQueue(historyOf(text));
 

@@ -1,19 +1,3 @@
-/**
- * Checks that every enqueued element is eventually dequeued, in any order (Jepsen, checker.clj, `total-queue`). The
- * queue is drained at the end, by a `drain` that returns all remaining elements or by a dequeue that returns nil or
- * `empty`.
- *
- * An element is *missing* if it was acknowledged more often than it was dequeued. Unlike in Jepsen, that does not
- * always mean that it is lost:
- *
- * - It may still be in the queue if there was no drain, or if it was acknowledged after the last drain began. Earlier
- *   drains prove nothing, because a non-empty queue may temporarily appear empty.
- * - A crashed dequeue may have removed one element, and a crashed drain any number. Only the excess is definitely lost.
- *   If only a crashed drain can account for the missing elements, the verdict is unknown.
- *
- * Duplicates are a violation only if the queue guarantees exactly-once delivery.
- */
-import type { History } from '../../history/history.ts';
 import { isWithin } from '../../history/invoked-fs.ts';
 import { formatValue, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
@@ -23,11 +7,9 @@ import { ValueNumbers } from '../models/value-numbers.ts';
 import { elementsIn, listed, originOf } from './elements.ts';
 import { Findings } from './findings.ts';
 import {
-  checkObjects,
   conclusion,
   expectCalls,
   type ObjectCalls,
-  type ObjectsVerdict,
   type ObjectVerdict,
   objectChecker,
   unexpectedResult,
@@ -70,9 +52,6 @@ export interface TotalQueueVerdict extends ObjectVerdict {
  * The verdict is unknown if elements are missing and the queue was never drained. Takes linear time, or O(n log n) with
  * many duplicates.
  */
-export const checkTotalQueue = (history: History, options: TotalQueueOptions = {}): ObjectsVerdict<TotalQueueVerdict> =>
-  checkObjects(history, (object) => check(object, options));
-
 export const totalQueue = (options: TotalQueueOptions = {}): Checker =>
   objectChecker('total-queue', (object) => check(object, options));
 

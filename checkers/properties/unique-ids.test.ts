@@ -6,9 +6,9 @@ import { valueKey } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import { type Draw, type SimulatedObject, simulatedHistories } from './testing/simulated-histories.ts';
-import { checkUniqueIds, uniqueIds } from './unique-ids.ts';
+import { uniqueIds } from './unique-ids.ts';
 
-const check = (text: string) => checkUniqueIds(historyOf(text));
+const check = (text: string) => uniqueIds.check(historyOf(text));
 
 describe('the unique-ids checker', () => {
   test('reports duplicate ids and the processes that received them', () => {
@@ -66,7 +66,7 @@ describe('the unique-ids checker', () => {
           .map(({ output }) => valueKey(output));
         fc.pre(ids.length > 0);
         const repeated = new Set(ids.filter((one, index) => ids.indexOf(one) !== index));
-        expect(checkUniqueIds(history)).toMatchObject({
+        expect(uniqueIds.check(history)).toMatchObject({
           valid: repeated.size === 0,
           acknowledgedCount: ids.length,
           duplicatedCount: repeated.size,

@@ -1,5 +1,3 @@
-/** Checks that no two `generate` calls return the same id (Jepsen, checker.clj, `unique-ids`). */
-import type { History } from '../../history/history.ts';
 import { isWithin } from '../../history/invoked-fs.ts';
 import { formatValue, type Json, toJson } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
@@ -7,15 +5,7 @@ import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
-import {
-  checkObjects,
-  conclusion,
-  expectCalls,
-  type ObjectCalls,
-  type ObjectsVerdict,
-  type ObjectVerdict,
-  objectChecker,
-} from './object-checker.ts';
+import { conclusion, expectCalls, type ObjectCalls, type ObjectVerdict, objectChecker } from './object-checker.ts';
 import type { Property } from './property.ts';
 
 export interface UniqueIdsVerdict extends ObjectVerdict {
@@ -31,8 +21,6 @@ export interface UniqueIdsVerdict extends ObjectVerdict {
 }
 
 /** Takes O(n log n) time. */
-export const checkUniqueIds = (history: History): ObjectsVerdict<UniqueIdsVerdict> => checkObjects(history, check);
-
 export const uniqueIds: Checker = objectChecker('unique-ids', check);
 
 const headlines = { duplicated: { name: 'Duplicate ID issued', at: 'all' } } as const;

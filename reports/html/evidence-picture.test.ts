@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/checker.ts';
-import { checkBank } from '../../checkers/properties/bank.ts';
+import { bank } from '../../checkers/properties/bank.ts';
 import { checkKafka } from '../../checkers/properties/kafka/kafka.ts';
 import { checkLockOwnership } from '../../checkers/properties/lock-ownership.ts';
 import { checkSet } from '../../checkers/properties/set.ts';
@@ -12,6 +12,8 @@ import { annotate } from './evidence-notes.ts';
 import { bareBackdrop, renderMoment, renderOps } from './evidence-picture.ts';
 import { markup } from './markup.ts';
 import { renderEvidence } from './summary.ts';
+
+const checkBank = (history, options = {}) => bank(options).check(history);
 
 type Line = readonly [process: number, type: string, f: string, value: Value];
 
