@@ -1,6 +1,6 @@
 /** Reduces a non-linearizable history to the few calls that cause the violation. */
-
 import { valuesEqual } from '../../history/value.ts';
+import { firstWhere } from '../binary-search.ts';
 import { minimize } from '../delta-debugging.ts';
 import { ALWAYS, type Problem } from '../models/automaton.ts';
 import { type Calls, selectCalls } from '../models/calls.ts';
@@ -114,19 +114,16 @@ function minimalContradiction(
   const isKnown = likely !== undefined && candidates.includes(likely);
   const found: number[] = isKnown ? [likely] : [];
   const others = isKnown ? candidates.filter((one) => one !== likely) : candidates;
+  const suffices = (count: number): boolean => contradict([...found, ...others.slice(others.length - count)]);
   for (let from = 0; ; ) {
     let enough = 0;
     let few = -1;
-    while (!contradict([...found, ...others.slice(others.length - enough)])) {
+    while (!suffices(enough)) {
       if (enough === others.length - from) return undefined;
       few = enough;
       enough = Math.min(others.length - from, Math.max(1, enough * 2));
     }
-    while (enough - few > 1) {
-      const middle = (enough + few) >>> 1;
-      if (contradict([...found, ...others.slice(others.length - middle)])) enough = middle;
-      else few = middle;
-    }
+    enough = firstWhere(few + 1, enough, suffices);
     if (enough === 0) break;
     from = others.length - enough;
     found.push(others[from++]!);

@@ -2,6 +2,7 @@
 import { displayText, withArticle } from '../../history/display.ts';
 import { failCode, type History, invokeCode } from '../../history/history.ts';
 import { formatValue, type Value, valuesEqual } from '../../history/value.ts';
+import { lastUpTo } from '../binary-search.ts';
 import { formatSpan, formatWhen } from '../event-times.ts';
 import { type Calls, CRASHED, REFUSED, RETURNED } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
@@ -207,14 +208,7 @@ export class Explanation {
   private lastBefore(by: number): number {
     const { calls } = this;
     const until = calls.fate[by] === CRASHED ? calls.invocation[by]! : calls.completion[by]!;
-    let low = 0;
-    let high = calls.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (calls.invocation[middle]! < until) low = middle + 1;
-      else high = middle;
-    }
-    return low - 1;
+    return lastUpTo(calls.invocation, until - 1, 0, calls.length);
   }
 
   /** Whether the call produces the value. A cas from the value to itself does not count. */

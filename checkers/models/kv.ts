@@ -3,6 +3,7 @@
  */
 import { withArticle } from '../../history/display.ts';
 import { formatValue, type Value } from '../../history/value.ts';
+import { firstWhere } from '../binary-search.ts';
 import { ALWAYS, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
 import { LastReturns, NEVER_OBSERVED, returnsOf } from './last-returns.ts';
@@ -128,11 +129,14 @@ interface Prefix {
  */
 function observedAutomaton(ops: readonly KvOp[]): MachineAutomaton<Prefix> {
   const got = ops.flatMap(({ kind, text }) => (kind === GET ? [text] : [])).sort(compareTexts);
-  const extended = ({ from, to, length }: Prefix, text: string): Prefix => ({
-    from: firstNotBefore(got, from, to, length, text),
-    to: firstAfter(got, from, to, length, text),
-    length: length + text.length,
-  });
+  const extended = ({ from, to, length }: Prefix, text: string): Prefix => {
+    const continuation = (i: number): string => got[i]!.slice(length, length + text.length);
+    return {
+      from: firstWhere(from, to, (i) => continuation(i) >= text),
+      to: firstWhere(from, to, (i) => continuation(i) > text),
+      length: length + text.length,
+    };
+  };
   const empty: Prefix = { from: 0, to: got.length, length: 0 };
   const isExact = ({ from, to, length }: Prefix, text: string): boolean =>
     from < to && length === text.length && got[from] === text;
@@ -156,28 +160,6 @@ function observedAutomaton(ops: readonly KvOp[]): MachineAutomaton<Prefix> {
 
 /** Compares by UTF-16 code units, like `<`. */
 const compareTexts = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);
-
-/**
- * Among sorted strings that share their first `at` characters, finds the first whose continuation is at least `text`.
- */
-function firstNotBefore(sorted: readonly string[], from: number, to: number, at: number, text: string): number {
-  while (from < to) {
-    const middle = (from + to) >>> 1;
-    if (sorted[middle]!.slice(at, at + text.length) < text) from = middle + 1;
-    else to = middle;
-  }
-  return from;
-}
-
-/** Like `firstNotBefore`, but also skips the strings that continue with `text`. */
-function firstAfter(sorted: readonly string[], from: number, to: number, at: number, text: string): number {
-  while (from < to) {
-    const middle = (from + to) >>> 1;
-    if (sorted[middle]!.slice(at, at + text.length) <= text) from = middle + 1;
-    else to = middle;
-  }
-  return from;
-}
 
 /** The maximum number of characters that `mattersOf` scans. After that, crashed ops are assumed to always matter. */
 const scannedMax = 2 ** 28;

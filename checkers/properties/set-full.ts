@@ -13,6 +13,7 @@
  */
 import type { History } from '../../history/history.ts';
 import { formatValue, type Json, toJson, type Value } from '../../history/value.ts';
+import { firstWhere } from '../binary-search.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
@@ -352,12 +353,7 @@ class LastOpenReads {
   }
 
   after(line: number): number {
-    let low = 0;
-    for (let high = this.#reads.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (this.#endings[this.#reads[middle]!]! > line) low = middle + 1;
-      else high = middle;
-    }
-    return low === 0 ? NONE : this.#reads[low - 1]!;
+    const count = firstWhere(0, this.#reads.length, (i) => this.#endings[this.#reads[i]!]! <= line);
+    return count === 0 ? NONE : this.#reads[count - 1]!;
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Infers, from individual reads, ordering constraints that every legal order must satisfy, and finds cycles in them.
  */
+import { lastUpTo } from '../binary-search.ts';
 import { CRASHED } from '../models/calls.ts';
 import { NO_VALUE, type Program } from './program.ts';
 import { producersOf } from './settle.ts';
@@ -178,11 +179,11 @@ class ConstraintGraph {
       const op = this.opOf[node]!;
       const { calls } = objects[object[op]!]!;
       if (leaves[op] !== NO_VALUE) {
-        const moment = countUpTo(moments, line[op]!) - 1;
+        const moment = lastUpTo(moments, line[op]!);
         if (moment >= 0) this.add(ops + moment, node, GIVEN, -1);
       }
       if (calls.fate[call[op]!] === CRASHED) continue;
-      const moment = countUpTo(moments, calls.completion[call[op]!]!);
+      const moment = lastUpTo(moments, calls.completion[call[op]!]!) + 1;
       if (moment < moments.length) this.add(node, ops + moment, GIVEN, -1);
     }
   }
@@ -542,19 +543,7 @@ function listOf(lists: Map<number, number[]>, index: number): number[] {
   return list;
 }
 
-/** Returns the number of elements that are at most `limit`. */
-function countUpTo(ascending: readonly number[], limit: number): number {
-  let low = 0;
-  let high = ascending.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (ascending[middle]! <= limit) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
-
 /** Returns the largest element below `limit`, or -1. */
 function lastBelow(ascending: readonly number[], limit: number): number {
-  return ascending[countUpTo(ascending, limit - 1) - 1] ?? -1;
+  return ascending[lastUpTo(ascending, limit - 1)] ?? -1;
 }

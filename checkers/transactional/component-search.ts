@@ -1,4 +1,5 @@
 /** Searches for cycles in one strongly connected component (a knot). */
+import { lastUpTo } from '../binary-search.ts';
 import { allow, numberComponents, type Subgraph } from './components.ts';
 import {
   ANTI,
@@ -484,14 +485,7 @@ export class ComponentSearch {
 
   /** Returns the edge's source node, by binary search. */
   private sourceOf(edge: number): number {
-    const { start, nodes } = this.graph;
-    let low = 0;
-    for (let high = nodes; high - low > 1; ) {
-      const middle = (low + high) >>> 1;
-      if (start[middle]! <= edge) low = middle;
-      else high = middle;
-    }
-    return low;
+    return lastUpTo(this.graph.start, edge, 0, this.graph.nodes);
   }
 
   private cycleOf(steps: readonly CycleStep[], shortest: boolean): Cycle {

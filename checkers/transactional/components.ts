@@ -1,4 +1,5 @@
 /** Strongly connected components and subgraph extraction. */
+import { firstWhere } from '../binary-search.ts';
 import { int32Column, uint8Column } from './columns.ts';
 import { type Graph, kindsEnd, NO_REASON, type Order, RW, WR, WW } from './graph.ts';
 
@@ -269,13 +270,8 @@ function chainOf({ place, after, end }: Order, transactions: Int32Array): Chain 
     if (end[sequence[link]!] === end[sequence[link + 1]!]) goesOn[link] = 1;
   }
   const entry = transactions.map((t) => {
-    let low = 0;
-    for (let high = sequence.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      if (place[sequence[middle]!]! < after[t]!) low = middle + 1;
-      else high = middle;
-    }
-    return low < sequence.length && place[sequence[low]!]! < end[t]! ? low : -1;
+    const link = firstWhere(0, sequence.length, (i) => place[sequence[i]!]! >= after[t]!);
+    return link < sequence.length && place[sequence[link]!]! < end[t]! ? link : -1;
   });
   return { sequence, goesOn, entry };
 }

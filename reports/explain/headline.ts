@@ -2,6 +2,7 @@
  * Builds the headline of a violation: its common name and its nodes, followed by the evidence and the faults in its time
  * window. It states only what the history and the nodes' reports show. The terminal, HTML, JUnit, GitHub, and JSON outputs all use it.
  */
+import { firstWhere } from '../../checkers/binary-search.ts';
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Clash, KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { ConvergenceVerdict } from '../../checkers/properties/convergence.ts';
@@ -23,7 +24,7 @@ import { nodesIn } from './finding-trace.ts';
 import { missedWrite } from './missed-write.ts';
 import { describeRecentEvents, type TimeRange } from './recent-events.ts';
 import { certainUntilNs, instantNs, primariesAt, titlesOf } from './roles.ts';
-import { firstWhere, invocationOf, type Lines, readSpans, type Span } from './spans.ts';
+import { invocationOf, type Lines, readSpans, type Span } from './spans.ts';
 import { casesOf, isTransactional, violationsOf } from './verdict.ts';
 import {
   failedWriteSeen,
@@ -493,7 +494,7 @@ function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lin
 
 /** Returns the index of the last entry at or before `timeNs`. */
 const lineAt = (lines: Lines, timeNs: number): number =>
-  Math.max(0, firstWhere(lines.length, (line) => lines.op(line).time > timeNs) - 1);
+  Math.max(0, firstWhere(0, lines.length, (line) => lines.op(line).time > timeNs) - 1);
 
 /** Headlines for checkers that report only a reason. */
 const failures: Readonly<Record<string, string>> = {

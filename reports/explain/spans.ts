@@ -1,5 +1,4 @@
 /** A span is one client op, from its invocation to its completion. */
-
 import { displayTime, displayValue } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
@@ -15,20 +14,6 @@ export interface Lines {
   line?(index: number): number;
   /** Returns the indexes of the nemesis entries, ascending. Without it, callers scan every entry. */
   nemesisLines?(): Int32Array;
-}
-
-/**
- * Binary search for the first index at which the monotonic predicate `holds` is true. Returns `length` if there is
- * none.
- */
-export function firstWhere(length: number, holds: (place: number) => boolean): number {
-  let [low, high] = [0, length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (holds(middle)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
 }
 
 /** An op's outcome. `refused` means that its precondition did not hold, which is not a failure of the system. */

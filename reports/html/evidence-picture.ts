@@ -3,11 +3,11 @@
  * runs from left to right and is not to scale. The picture is a table with a column between each two events, so the
  * browser fits the bars to their text at any width, without a script.
  */
-
+import { firstWhere } from '../../checkers/binary-search.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
-import { describeOutcome, describeWhen, firstWhere, type Lines, type Span } from '../explain/spans.ts';
+import { describeOutcome, describeWhen, type Lines, type Span } from '../explain/spans.ts';
 import type { Annotated } from './evidence-notes.ts';
 import { faultColor } from './fault-color.ts';
 import { groupBy } from './group-by.ts';
@@ -132,7 +132,7 @@ function faultLanes({ faults }: Backdrop, from: number, to: number): Lane[] {
 
 /** Returns the index of the last entry at or before `timeNs`. */
 const positionAt = (lines: Lines, timeNs: number): number =>
-  firstWhere(lines.length, (line) => lines.op(line).time > timeNs) - 1;
+  firstWhere(0, lines.length, (line) => lines.op(line).time > timeNs) - 1;
 
 /** Places the role changes between the history's entries, in their order. */
 const positionsOf = ({ lines, nodeChanges }: Backdrop): number[] =>

@@ -1,10 +1,10 @@
 /** The timeline view, and the data from which the script draws it. */
-
+import { firstWhere } from '../../checkers/binary-search.ts';
 import type { RecordedMessages } from '../../harness/message-log.ts';
 import { displayCount, displayMs, displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import type { FaultWindow, Phase } from '../explain/fault-windows.ts';
-import { firstWhere, readSpans, type Span } from '../explain/spans.ts';
+import { readSpans, type Span } from '../explain/spans.ts';
 import type { Measurements } from '../explain/throughput.ts';
 import type { Backdrop } from './evidence-picture.ts';
 import { faultColor } from './fault-color.ts';
@@ -39,7 +39,7 @@ export function embeddedOps({ lines, opsTotal, problems, faults }: Timeline): Sp
   if (opsTotal <= opsShownMax) return readSpans(lines);
   const isWanted = new Uint8Array(lines.length);
   const wanted = (from: number, to: number): void => void isWanted.fill(1, Math.max(0, from), Math.max(0, to));
-  const lineAt = (ms: number): number => firstWhere(lines.length, (line) => lines.op(line).time >= ms * 1e6);
+  const lineAt = (ms: number): number => firstWhere(0, lines.length, (line) => lines.op(line).time >= ms * 1e6);
   problems.forEach(({ ops, startMs, endMs, atMs }, place) => {
     // Cover the margin that the timeline shows around the problem.
     const aroundMs = (endMs - startMs) / 2 + 5;

@@ -1,8 +1,9 @@
 /** Answers a partial report's queries for the ops in a time range and for ops that match a search. */
 import { setImmediate } from 'node:timers/promises';
+import { firstWhere } from '../../checkers/binary-search.ts';
 import { displayValue } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
-import { describeOutcome, describeSpan, firstWhere, type Span, spanAt } from '../explain/spans.ts';
+import { describeOutcome, describeSpan, type Span, spanAt } from '../explain/spans.ts';
 import { packOps } from '../html/packed-ops.ts';
 import { columnNames, encodePage, type FoundOps, type PartHead } from '../html/page-data.ts';
 
@@ -27,7 +28,7 @@ export function encodePart(history: History, fromNs: number, toNs: number, concu
 
 /** Returns the position in `invocations` of the first one at or after `ns`. */
 const firstFrom = ({ times }: History, invocations: Int32Array, ns: number): number =>
-  firstWhere(invocations.length, (place) => times[invocations[place]!]! >= ns);
+  firstWhere(0, invocations.length, (place) => times[invocations[place]!]! >= ns);
 
 /** Returns the invocations of the ops that are in flight at `fromNs`, at most one per client. */
 function inFlightAt(

@@ -9,6 +9,7 @@ import {
   refusalOf,
   valueText,
 } from '../../../history/formats/etcd/messages.ts';
+import { firstWhere } from '../../binary-search.ts';
 
 export interface Entry {
   readonly key: string;
@@ -146,15 +147,8 @@ function find(entries: readonly Entry[], key: string): Entry | undefined {
 }
 
 /** The position of the first entry whose key is not less than `key`. */
-function positionOf(entries: readonly Entry[], key: string): number {
-  let [low, high] = [0, entries.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (isBefore(entries[middle]!.key, key)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
+const positionOf = (entries: readonly Entry[], key: string): number =>
+  firstWhere(0, entries.length, (i) => !isBefore(entries[i]!.key, key));
 
 /** Compares by code point, which is the order of UTF-8 bytes that etcd uses. JavaScript's `<` compares UTF-16 units. */
 function isBefore(a: string, b: string): boolean {

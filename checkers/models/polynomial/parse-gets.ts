@@ -1,4 +1,5 @@
 /** Parses the results of gets into the puts and appends that produced them. */
+import { lastUpTo } from '../../binary-search.ts';
 import { type Calls, CRASHED } from '../calls.ts';
 import { IDLE, NOBODY, NOTHING_EXPECTED, READ, WRITE } from './register-calls.ts';
 import { SEVERAL, type WrittenTexts } from './written-texts.ts';
@@ -112,12 +113,6 @@ const beginning = -4;
 
 /** Returns the item's index in a sorted list, or -1. */
 function positionOf(ascending: readonly number[], item: number): number {
-  let low = 0;
-  let high = ascending.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (ascending[middle]! < item) low = middle + 1;
-    else high = middle;
-  }
-  return ascending[low] === item ? low : -1;
+  const index = lastUpTo(ascending, item);
+  return ascending[index] === item ? index : -1;
 }

@@ -1,4 +1,5 @@
 /** The core of the stack algorithm, which repeatedly removes an element that can be at the bottom. */
+import { lastUpTo } from '../../binary-search.ts';
 import { Counts } from './counts.ts';
 import type { Elements } from './elements.ts';
 import { Intervals } from './intervals.ts';
@@ -236,13 +237,6 @@ export class StackBottoms {
   }
 
   private stretchOf(gap: number): number {
-    let low = 0;
-    let high = this.changes.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.changes[middle]! <= gap) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return lastUpTo(this.changes, gap) + 1;
   }
 }

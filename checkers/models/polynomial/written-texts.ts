@@ -1,4 +1,5 @@
 /** An index of the distinct texts that calls put or append. */
+import { firstWhere } from '../../binary-search.ts';
 import type { Calls } from '../calls.ts';
 import { NOBODY } from './register-calls.ts';
 
@@ -54,13 +55,8 @@ export function writtenTexts({ length, f, input }: Calls): WrittenTexts | undefi
 
 /** The texts are prefix-free, so the only candidate is the last one that does not sort after the rest of the string. */
 function find(texts: readonly string[], string: string, at: number): number {
-  let low = 0;
-  for (let high = texts.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (isAfter(texts[middle]!, string, at)) high = middle;
-    else low = middle + 1;
-  }
-  return low > 0 && string.startsWith(texts[low - 1]!, at) ? low - 1 : -1;
+  const last = firstWhere(0, texts.length, (i) => isAfter(texts[i]!, string, at)) - 1;
+  return last >= 0 && string.startsWith(texts[last]!, at) ? last : -1;
 }
 
 /** Whether the text sorts after the string's suffix from `at`. */

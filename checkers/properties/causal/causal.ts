@@ -13,6 +13,7 @@
  */
 import type { History } from '../../../history/history.ts';
 import { formatValue, toJson } from '../../../history/value.ts';
+import { firstWhere } from '../../binary-search.ts';
 import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
 import { failedWriteClause } from '../../models/failed-writes.ts';
@@ -136,13 +137,7 @@ function decide(accesses: Accesses): { readonly failures: readonly CausalFailure
 /** Returns the index, among a read's sources, of the last one that began before the read ended. */
 function likeliestSource(accesses: Accesses, read: number): number {
   const candidates = accesses.sourcesOf(read);
-  let [low, high] = [1, candidates.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (accesses.line[candidates[middle]!]! < accesses.end(read)) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return firstWhere(1, candidates.length, (i) => accesses.line[candidates[i]!]! >= accesses.end(read)) - 1;
 }
 
 function describeRepeat(accesses: Accesses, read: number): string {

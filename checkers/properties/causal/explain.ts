@@ -1,5 +1,6 @@
 /** Explains violations of causal consistency by the shortest chains of ops that show them. */
 import { formatValue, type Value } from '../../../history/value.ts';
+import { firstWhere } from '../../binary-search.ts';
 import { formatWhen } from '../../event-times.ts';
 import { failedWriteClause } from '../../models/failed-writes.ts';
 import { INITIAL, NONE } from './accesses.ts';
@@ -202,12 +203,11 @@ function necessaryReads(views: Views, reads: readonly number[]): readonly number
   let candidates = reads;
   while (necessary.length < minimizedMax) {
     if (!views.explain(necessary)) return necessary;
-    let [enough, tooFew] = [candidates.length, 0];
-    while (enough - tooFew > 1) {
-      const middle = (enough + tooFew) >>> 1;
-      if (views.explain([...candidates.slice(0, middle), ...necessary])) tooFew = middle;
-      else enough = middle;
-    }
+    const enough = firstWhere(
+      1,
+      candidates.length,
+      (count) => !views.explain([...candidates.slice(0, count), ...necessary]),
+    );
     necessary = [candidates[enough - 1]!, ...necessary];
     candidates = candidates.slice(0, enough - 1);
   }

@@ -12,6 +12,7 @@
 import { displayValue } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 import { type Value, valueKey } from '../../../history/value.ts';
+import { firstWhere } from '../../binary-search.ts';
 import { Findings } from '../findings.ts';
 import type { FindingKind } from '../headlines.ts';
 import { conclusion, type ObjectVerdict } from '../object-checker.ts';
@@ -326,12 +327,5 @@ function checkCompleteness(
 }
 
 /** Returns the index of the first item with this revision or a later one. */
-export function firstIndexFrom(known: readonly { readonly revision: number }[], revision: number): number {
-  let [low, high] = [0, known.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (known[middle]!.revision < revision) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
+export const firstIndexFrom = (known: readonly { readonly revision: number }[], revision: number): number =>
+  firstWhere(0, known.length, (i) => known[i]!.revision >= revision);

@@ -8,6 +8,7 @@
  *
  * Each round takes O((edges + reads + writes) × chains); see `Reachability`.
  */
+import { lastUpTo } from '../../binary-search.ts';
 import { int32Column } from '../columns.ts';
 import type { Moments } from './guarantees.ts';
 import type { Observed } from './observed.ts';
@@ -16,7 +17,6 @@ import { Reachability } from './reachability.ts';
 import type { Conclusion, Contradiction } from './search.ts';
 import type { TimeSteps } from './time-steps.ts';
 import { NONE } from './version-orders.ts';
-import { lastUpTo } from './visible-writers.ts';
 
 /** Returns a key's latest writes that precede `node`, except that of the transaction `own`. */
 type LatestWrites = (key: number, node: number, own: number) => number[];
@@ -151,7 +151,7 @@ export class ForcedOrders {
     return (key, node, own) => {
       let latest: number[] = [];
       for (let run = keyStart[key]!; run < writes && writeKey[sorted[run]!] === key; run = runEnd[run]!) {
-        let at = lastUpTo(ranks, run, runEnd[run]!, past.lastBefore(chainOf(sorted[run]!), node));
+        let at = lastUpTo(ranks, past.lastBefore(chainOf(sorted[run]!), node), run, runEnd[run]!);
         if (at >= run && writer[sorted[at]!] === own) at--;
         graph.work += 1 + latest.length;
         if (at < run) continue;

@@ -3,6 +3,7 @@
  * alone. The algorithms are those of Møldrup and Pavlogiannis, AWDIT: An Optimal Weak Database Isolation Tester, PLDI
  * 2025.
  */
+import { lastUpTo } from '../../binary-search.ts';
 import { int32Column, lazyGroups } from '../columns.ts';
 import type { VisibilityGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
@@ -29,16 +30,6 @@ function writesByKey({ keys, writes, writeKey, writeStart }: Observed, transacti
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) grouped[free[writeKey[w]!]!++] = w;
   }
   return { start, writes: grouped };
-}
-
-/** The last index in [low, high) whose value is at most `limit`, or `low - 1`. The values must be ascending. */
-export function lastUpTo(values: Int32Array, low: number, high: number, limit: number): number {
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (values[middle]! <= limit) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
 }
 
 const bitOf = (key: number): number => 1 << (key & 31);
@@ -96,7 +87,7 @@ export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuaran
       );
       for (let read = from; read < end; read++) {
         const low = byKey.start[readKey[read]!]!;
-        const at = lastUpTo(byKey.writes, low, byKey.start[readKey[read]! + 1]!, writeStart[source + 1]! - 1);
+        const at = lastUpTo(byKey.writes, writeStart[source + 1]! - 1, low, byKey.start[readKey[read]! + 1]!);
         if (at >= low && writer[byKey.writes[at]!] === source) onVisible(read, source);
       }
     }
@@ -265,7 +256,7 @@ class Clocks {
         reached[run] = high;
         // Usually even the chain's latest write so far precedes the version that was read.
         if (high === start[run] || ranks[high - 1]! <= rows[source + c]!) continue;
-        const last = lastUpTo(ranks, start[run]!, high, rows[row + c]!);
+        const last = lastUpTo(ranks, rows[row + c]!, start[run]!, high);
         if (last >= start[run]! && ranks[last]! > rows[source + c]!) onVisible(r, order[ranks[last]! - 1]!);
       }
     }
