@@ -1,19 +1,16 @@
 /** antietcd: a small replacement for etcd, written for Node.js, that implements part of etcd's API. */
+
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import type {
-  ContainerPlan,
-  ContainerSystem,
-  Endpoint,
-  ImageSource,
-  Placement,
-} from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Endpoint, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
 import { foldersIn, missingFrom } from '../../../harness/systems/program-dir.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { defineServer } from '../define-server.ts';
 import { clientPort, encode, Gateway } from '../etcd/gateway.ts';
 import { registerFactory } from '../etcd/register.ts';
 import { openTxn } from '../etcd/txn.ts';
+import { durable, guaranteeing, never, type Options } from '../guarantees.ts';
 import { until } from '../until.ts';
 import { openLock } from './lock.ts';
 
@@ -24,28 +21,19 @@ const firstElectionMs = 30_000;
 const freshReadCheckers = ['linearizable', 'list-append', 'rw-register', 'causal'];
 
 /** Guarantees from antietcd's README: strict serializability, or serializability with `stale_read`. */
-function promisesWith({ stale_read: stale }: Readonly<Record<string, string>>): readonly Guarantee[] {
-  const except = 'faults that lose or change what was synced to disk';
-  const kept = ['long-fork', 'lock-ownership', 'recovery'].map(
-    (property): Guarantee => ({ property, under: 'all', except }),
-  );
-  const fresh = freshReadCheckers.map(
-    (property): Guarantee =>
-      stale === '1'
-        ? { property, under: 'never', except: 'followers serve reads from their local state' }
-        : { property, under: 'all', except },
-  );
-  return [...fresh, ...kept];
-}
+const promisesWith = ({ stale_read: stale }: Options): readonly Guarantee[] => [
+  ...guaranteeing(
+    stale === '1' ? never('followers serve reads from their local state') : durable,
+    ...freshReadCheckers,
+  ),
+  ...guaranteeing(durable, 'long-fork', 'lock-ownership', 'recovery'),
+];
 
-export const antietcd: ContainerSystem = {
+export const antietcd = defineServer({
   name: 'antietcd',
   summary: 'antietcd, a small etcd for Node.js: registers, transactions, and locks. It has known bugs.',
   sources: ['https://git.yourcmc.ru/vitalif/antietcd', 'https://git.yourcmc.ru/vitalif/tinyraft'],
-  services: ['register', 'txn', 'lock'],
   defaultWorkload: 'register',
-  bugs: [],
-  invariants: [],
   options: [
     { name: 'stale_read', values: ['0', '1'], summary: 'Whether followers serve reads locally.' },
     {
@@ -54,9 +42,7 @@ export const antietcd: ContainerSystem = {
       summary: 'The election timeout in milliseconds. With default, the flag is omitted and antietcd uses 5000.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
-  tls: true,
   sizes: [3, 5],
   clientPorts: [clientPort],
   peerPorts: [clientPort],
@@ -75,7 +61,7 @@ export const antietcd: ContainerSystem = {
   },
   // antietcd expects comparison values as plain text, not base64.
   clients: { register: registerFactory((value) => JSON.stringify(value)), txn: openTxn, lock: openLock },
-};
+});
 
 interface Status {
   readonly version: string;

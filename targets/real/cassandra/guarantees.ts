@@ -1,34 +1,27 @@
 /** Cassandra's guarantees, which depend on the consistency level and the commit log's sync mode. */
 
 import type { Guarantee } from '../../../node-contract/system.ts';
-import { withoutCrashes } from '../fault-sets.ts';
+import { durable, guaranteeing, never, type Options, type Terms, withoutCrashes } from '../guarantees.ts';
 
-type Terms = Omit<Guarantee, 'property'>;
-
-const always: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
 const untilCrash: Terms = {
   under: withoutCrashes,
   except: 'writes are acknowledged up to 10 s before the commit log is synced',
 };
-const singleReplica: Terms = { under: 'never', except: 'at ONE the replica that serves a read may have missed writes' };
-const lastWriteWins: Terms = {
-  under: 'never',
-  except: 'without lightweight transactions the highest timestamp wins, even if a later write exists',
-};
-const unorderedRows: Terms = {
-  under: 'never',
-  except: 'without lightweight transactions a read merges replica states from different times',
-};
+const singleReplica = never('at ONE the replica that serves a read may have missed writes');
+const lastWriteWins = never(
+  'without lightweight transactions the highest timestamp wins, even if a later write exists',
+);
+const unorderedRows = never('without lightweight transactions a read merges replica states from different times');
 
-export function promisesWith(options: Readonly<Record<string, string>>, service = 'register'): readonly Guarantee[] {
+export function promisesWith(options: Options, service = 'register'): readonly Guarantee[] {
   const { consistency = 'SERIAL', commitlog_sync: sync } = options;
-  const kept = sync === 'periodic' ? untilCrash : always;
+  const kept = sync === 'periodic' ? untilCrash : durable;
   const found = consistency === 'ONE' ? singleReplica : kept;
   const unordered = service === 'set' ? unorderedRows : lastWriteWins;
   const ordered = ['QUORUM', 'ALL'].includes(consistency) ? unordered : found;
   return [
-    ...['linearizable', 'causal', 'causal-reverse'].map((property) => ({ property, ...ordered })),
-    ...['set', 'set-full', 'final-reads'].map((property) => ({ property, ...found })),
-    { property: 'recovery', ...always },
+    ...guaranteeing(ordered, 'linearizable', 'causal', 'causal-reverse'),
+    ...guaranteeing(found, 'set', 'set-full', 'final-reads'),
+    { property: 'recovery', ...durable },
   ];
 }

@@ -1,5 +1,7 @@
 /** Cassandra: a ring with three replicas of each row. */
-import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
+
+import { type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { defineServer } from '../define-server.ts';
 import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
 import { type Connection, connect, nativePort } from './connection.ts';
@@ -10,7 +12,7 @@ import { register, schema, set } from './rows.ts';
 /** The time limit for each step of `setUp`. */
 const setUpTimeoutMs = 50_000;
 
-export const cassandra: ContainerSystem = {
+export const cassandra = defineServer({
   name: 'cassandra',
   summary: 'Cassandra: registers and sets, using lightweight transactions or quorums.',
   sources: [
@@ -18,10 +20,7 @@ export const cassandra: ContainerSystem = {
     'https://docs.datastax.com/en/datastax-drivers/developing/query-timestamps.html',
     'https://aphyr.com/tags/Cassandra',
   ],
-  services: ['register', 'set'],
   defaultWorkload: 'register',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'consistency',
@@ -44,12 +43,10 @@ export const cassandra: ContainerSystem = {
       summary: 'Whether a replica syncs its commit log before acknowledging a write, or every 10 s.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
   sizes: [3, 5],
   clientPorts: [nativePort],
   peerPorts: [storagePort],
-  tls: true,
   recoveryMs: recoveryAfter({ internode_tcp_user_timeout: 30_000 }),
   plan,
   async version(endpoint) {
@@ -67,7 +64,7 @@ export const cassandra: ContainerSystem = {
   // Probe an empty table with three replicas. Reading the workload's rows at ALL would trigger read repair.
   settled: (endpoints) => holdsOnAll(endpoints, readsAllOf('system_distributed.view_build_status')),
   clients: { register: clientFactory(register), set: clientFactory(set) },
-};
+});
 
 /** Whether `matches` holds on every node. Opens a new connection to each. */
 async function holdsOnAll(

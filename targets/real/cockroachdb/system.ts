@@ -1,15 +1,16 @@
 /** CockroachDB, with reads and writes on every node. Untested: written from the documentation and never run. */
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { defineServer } from '../define-server.ts';
+import type { Options } from '../guarantees.ts';
 import { connect as connectPostgres, isolationOption, isRolledBack } from '../postgres/connection.ts';
 import { promisesAt } from '../postgres/guarantees.ts';
 import { askOnce, askValue, using } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/guarantees.ts';
-import { clientsOf, sqlTargetDefaults } from '../sql/services.ts';
+import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { peerPort, plan, sqlPort } from './plan.ts';
-
-type Options = Readonly<Record<string, string>>;
 
 const promisesWith = (options: Options): readonly Guarantee[] => [
   ...promisesAt(options, whileClocksAgree),
@@ -22,18 +23,16 @@ const connect = (endpoint: Endpoint, options?: Options) =>
 /** Finds under-replicated ranges. A new cluster keeps all data on its first node and cannot yet tolerate losing it. */
 const lackingReplicas = 'SELECT range_id FROM crdb_internal.ranges_no_leases WHERE array_length(replicas, 1) < 3';
 
-export const cockroachdb: ContainerSystem = {
-  ...sqlTargetDefaults,
+export const cockroachdb = defineServer({
   name: 'cockroachdb',
   summary: 'CockroachDB (untested): transactions, registers, sets, counters, and a bank.',
   sources: [
     'https://cockroachlabs.com/docs/v24.3/start-a-local-cluster-in-docker-windows',
     'https://jepsen.io/analyses/cockroachdb-beta-20160829',
   ],
+  defaultWorkload: 'list-append',
   options: [{ ...isolationOption, values: ['serializable', 'read-committed'] }],
-  promises: promisesWith({}),
   promisesWith,
-  tls: true,
   sizes: [3, 5],
   clientPorts: [sqlPort],
   peerPorts: [peerPort],
@@ -45,4 +44,4 @@ export const cockroachdb: ContainerSystem = {
   setUp: ([first]) => using(connect(first as Endpoint), makeTables),
   // CockroachDB uses PostgreSQL's codes: 40001 is retryable, and 40003 is "result is ambiguous".
   clients: clientsOf({ connect: ({ endpoint, options }) => connect(endpoint, options), isRolledBack }),
-};
+});

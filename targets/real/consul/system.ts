@@ -1,7 +1,7 @@
 /** Consul, with a server on each node. */
+
 import {
   type ContainerPlan,
-  type ContainerSystem,
   type Endpoint,
   installed,
   type Placement,
@@ -10,6 +10,8 @@ import {
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, guaranteeing, never, type Options, type Terms, withoutFaults } from '../guarantees.ts';
 import { until } from '../until.ts';
 import { Agent, httpPort } from './agent.ts';
 import { openRegister, openSet } from './client.ts';
@@ -23,36 +25,27 @@ const volume = '/data';
 /** The time limit for the servers to find each other and elect a leader. */
 const setUpTimeoutMs = 50_000;
 
-type Options = Placement['options'];
-type Terms = Omit<Guarantee, 'property'>;
-
-const durable: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
-
 function readsWith({ reads }: Options): Terms {
-  if (reads === 'stale')
-    return { under: 'never', except: 'any server serves reads from its local state, which may be stale' };
-  if (reads === 'default') return { under: [], except: 'a leader may serve stale reads around an election' };
+  if (reads === 'stale') return never('any server serves reads from its local state, which may be stale');
+  if (reads === 'default') return withoutFaults('a leader may serve stale reads around an election');
   return durable;
 }
 
 const locksWith = ({ NodeChecks }: Options): Terms =>
-  NodeChecks === 'serfHealth' ? { under: [], except: 'a lock is lost when its node is declared dead' } : durable;
-
-const all = (properties: readonly string[], terms: Terms): readonly Guarantee[] =>
-  properties.map((property) => ({ property, ...terms }));
+  NodeChecks === 'serfHealth' ? withoutFaults('a lock is lost when its node is declared dead') : durable;
 
 function promisesWith(options: Options, service?: ServiceName): readonly Guarantee[] {
   const fresh = service === 'lock' ? locksWith(options) : readsWith(options);
   return [
-    ...all(['linearizable'], fresh),
-    ...all(['causal', 'set-full'], readsWith(options)),
-    ...all(['lock-ownership'], locksWith(options)),
+    ...guaranteeing(fresh, 'linearizable'),
+    ...guaranteeing(readsWith(options), 'causal', 'set-full'),
+    ...guaranteeing(locksWith(options), 'lock-ownership'),
     // These hold even with stale reads, because a server's state never moves backwards.
-    ...all(['set', 'causal-reverse', 'final-reads', 'recovery'], durable),
+    ...guaranteeing(durable, 'set', 'causal-reverse', 'final-reads', 'recovery'),
   ];
 }
 
-export const consul: ContainerSystem = {
+export const consul = defineServer({
   name: 'consul',
   summary: 'Consul: registers, sets, and locks, replicated by Raft.',
   sources: [
@@ -60,10 +53,7 @@ export const consul: ContainerSystem = {
     'https://developer.hashicorp.com/consul/docs/automate/session',
     'https://aphyr.com/posts/316-call-me-maybe-etcd-and-consul',
   ],
-  services: ['register', 'set', 'lock'],
   defaultWorkload: 'register',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'reads',
@@ -76,12 +66,10 @@ export const consul: ContainerSystem = {
       summary: 'Whether a session and its lock end when the node is declared dead.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
   sizes: [3, 5, 1],
   clientPorts: [httpPort],
   peerPorts: [rpcPort, serfPort],
-  tls: true,
   // Serf contacts a failed member only once per interval. Autopilot then delays the server's promotion to a voter.
   recoveryMs: recoveryAfter({ ReconnectInterval: 30_000, TCPTimeout: 10_000, ServerStabilizationTime: 10_000 }),
   plan,
@@ -100,7 +88,7 @@ export const consul: ContainerSystem = {
   raftTerms: true,
   settled,
   clients: { register: openRegister, set: openSet, lock: openLock },
-};
+});
 
 interface Self {
   readonly Config: { readonly Version: string };

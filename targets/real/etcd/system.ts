@@ -1,7 +1,7 @@
 /** etcd: a key-value store replicated by Raft. */
+
 import {
   type ContainerPlan,
-  type ContainerSystem,
   type Endpoint,
   installed,
   type Placement,
@@ -9,6 +9,8 @@ import {
 import { HttpClient } from '../../../harness/systems/http-client.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, never, type Options, withoutFaults } from '../guarantees.ts';
 import { valueSize } from '../padding.ts';
 import { digests } from './digest.ts';
 import { clientPort } from './gateway.ts';
@@ -39,36 +41,20 @@ const monotonicReadCheckers = ['long-fork', 'causal', 'causal-reverse'];
 const lockCheckers = ['lock-ownership', 'linearizable'];
 
 /** Returns the guarantees. Each option weakens only those of the services that it affects. */
-function promisesWith(
-  { reads, lease }: Readonly<Record<string, string>>,
-  service?: ServiceName,
-  isBalanced = false,
-): readonly Guarantee[] {
-  const guarantees = new Map<string, Guarantee>();
-  for (const property of [
-    ...freshReadCheckers,
-    ...monotonicReadCheckers,
-    ...lockCheckers,
-    'watch',
-    'recovery',
-    'convergence',
-  ]) {
-    guarantees.set(property, { property, under: 'all', except: 'faults that lose or change what was synced to disk' });
-  }
-  if (lease === '2s' && service === 'lock') {
-    const except = 'a lock is lost when its lease is not renewed in time';
-    for (const property of lockCheckers) guarantees.set(property, { property, under: [], except });
-  }
-  if (reads === 'serializable' && service !== 'lock') {
-    const except = 'a member serves reads from its local state, which may be stale';
+function promisesWith({ reads, lease }: Options, service?: ServiceName, isBalanced = false): readonly Guarantee[] {
+  const all = [...freshReadCheckers, ...monotonicReadCheckers, 'lock-ownership', 'watch', 'recovery', 'convergence'];
+  const expiring = withoutFaults('a lock is lost when its lease is not renewed in time');
+  const stale = never('a member serves reads from its local state, which may be stale');
+  return all.map((property) => {
+    if (service === 'lock')
+      return { property, ...(lease === '2s' && lockCheckers.includes(property) ? expiring : durable) };
     // A load balancer may send the next request to a member that is further behind.
-    const lost = isBalanced ? [...freshReadCheckers, 'causal'] : freshReadCheckers;
-    for (const property of lost) guarantees.set(property, { property, under: 'never', except });
-  }
-  return [...guarantees.values()];
+    const needsFreshReads = freshReadCheckers.includes(property) || (isBalanced && property === 'causal');
+    return { property, ...(reads === 'serializable' && needsFreshReads ? stale : durable) };
+  });
 }
 
-export const etcd: ContainerSystem = {
+export const etcd = defineServer({
   name: 'etcd',
   summary: 'etcd: registers, transactions, sets, locks, and watches, replicated by Raft.',
   sources: [
@@ -76,10 +62,7 @@ export const etcd: ContainerSystem = {
     'https://etcd.io/docs/v3.4/dev-guide/api_grpc_gateway/',
     'https://jepsen.io/analyses/etcd-3.4.3',
   ],
-  services: ['register', 'txn', 'set', 'lock', 'watch'],
   defaultWorkload: 'register',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'reads',
@@ -98,13 +81,11 @@ export const etcd: ContainerSystem = {
     },
   ],
   tuningParameters: [...tuningParameters, valueSize],
-  promises: promisesWith({}),
   promisesWith,
   clientPorts: [clientPort, healthPort],
   peerPorts: [peerPort],
   membership: { remove: removeMember, add: addMember },
   operations,
-  tls: true,
   plan,
   version: async (endpoint, signal) => (await askStatus(endpoint, signal)).version,
   // Any response counts. Without a quorum a member reports itself as unhealthy, but it has finished starting.
@@ -135,7 +116,7 @@ export const etcd: ContainerSystem = {
     );
   },
   clients: { register: openRegister, txn: openTxn, set: openSet, lock: openLock, watch: openWatch },
-};
+});
 
 /**
  * Plans a member. The heartbeat interval and election timeout are etcd's defaults, set explicitly because results

@@ -1,6 +1,7 @@
 /** MariaDB with Galera. Every node accepts reads and writes, and transactions are certified at commit. */
 
-import { type ContainerSystem, type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { defineServer } from '../define-server.ts';
 import { askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
@@ -30,17 +31,14 @@ async function settled(endpoints: readonly Endpoint[]): Promise<boolean> {
   );
 }
 
-export const galera: ContainerSystem = {
+export const galera = defineServer({
   name: 'galera',
   summary: 'MariaDB with Galera: multi-primary transactions, registers, sets, counters, and a bank.',
   sources: [
     'https://mariadb.com/kb/en/galera-cluster-system-variables/',
     'https://jepsen.io/blog/2026-03-16-mariadb-galera-cluster-12.1.2',
   ],
-  services: ['txn', 'register', 'bank', 'set', 'counter', 'rows'],
   defaultWorkload: 'set',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'isolation',
@@ -63,12 +61,10 @@ export const galera: ContainerSystem = {
       summary: 'With 1, a transaction is synced to disk before it is acknowledged.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
   sizes: [3, 5],
   clientPorts: [mariadbPort],
   peerPorts,
-  tls: true,
   recoveryMs: recoveryAfter({ 'evs.inactive_timeout': 15_000 }),
   plan,
   async version(endpoint) {
@@ -88,4 +84,4 @@ export const galera: ContainerSystem = {
   },
   settled,
   clients: clientsOf({ connect: ({ endpoint }) => connect(endpoint, { database }), isRolledBack }),
-};
+});

@@ -1,19 +1,15 @@
 /** The guarantees of HDFS, which depend on the flush and read modes. */
 
-import type { Placement } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
-import { withoutMessageDelay, withoutPowerFailure } from '../fault-sets.ts';
+import { durable, type Options, type Terms, withoutMessageDelay, withoutPowerFailure } from '../guarantees.ts';
 
-type Terms = Omit<Guarantee, 'property'>;
-
-const durable: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
 const unsynced: Terms = {
   under: withoutPowerFailure,
   except: 'hflush acknowledges unsynced data, which a power failure loses',
 };
 const deposed = 'a deposed name node serves reads until it tries to write';
 
-export function promisesWith({ flush, reads }: Placement['options']): readonly Guarantee[] {
+export function promisesWith({ flush, reads }: Options): readonly Guarantee[] {
   const kept = flush === 'hflush' ? unsynced : durable;
   // Kills are tolerated, because a dead name node cannot serve stale reads.
   const ofPlainReads: Terms =

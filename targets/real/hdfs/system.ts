@@ -1,6 +1,7 @@
 /** HDFS with high availability. */
 
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { defineServer } from '../define-server.ts';
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';
@@ -11,17 +12,14 @@ const firstWriteMs = 55_000;
 
 const documentation = 'https://hadoop.apache.org/docs/stable/hadoop-project-dist';
 
-export const hdfs: ContainerSystem = {
+export const hdfs = defineServer({
   name: 'hdfs',
   summary: 'HDFS: files on replicated blocks, with leases and name node failover.',
   sources: [
     `${documentation}/hadoop-common/filesystem/outputstream.html`,
     `${documentation}/hadoop-hdfs/HDFSHighAvailabilityWithQJM.html`,
   ],
-  services: ['file'],
   defaultWorkload: 'file',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'flush',
@@ -39,13 +37,11 @@ export const hdfs: ContainerSystem = {
       summary: 'Whether each read first makes the name node write to the journals, which proves that it is active.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
   roles: { data: { nodes: 3 }, name: { nodes: 2, clients: false } },
   sizes: [3, 5],
   clientPorts: [gatewayPort],
   peerPorts,
-  tls: true,
   plan,
   versionInLog: versionOf.hdfs.pattern,
   setUp: (endpoints) =>
@@ -63,7 +59,7 @@ export const hdfs: ContainerSystem = {
   // A name node waits 20 s for its journals, then exits, restarts, and has to be elected.
   recoveryMs: 90_000,
   clients: { file: openGateway },
-};
+});
 
 const dataNodesOf = (endpoints: readonly Endpoint[]) => endpoints.filter(({ role }) => role === 'data');
 

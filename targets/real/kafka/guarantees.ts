@@ -1,12 +1,7 @@
 /** Kafka's guarantees, which depend on broker and client options. */
 
 import type { Guarantee } from '../../../node-contract/system.ts';
-import { withoutPowerFailure } from '../fault-sets.ts';
-
-type Terms = Omit<Guarantee, 'property'>;
-type Options = Readonly<Record<string, string>>;
-
-export const synced: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
+import { durable, never, type Options, type Terms, withoutFaults, withoutPowerFailure } from '../guarantees.ts';
 
 /** A kill does not lose data that is in the page cache. */
 const unsynced: Terms = {
@@ -14,26 +9,23 @@ const unsynced: Terms = {
   except: 'messages are acknowledged before they are synced, so a power failure can lose them',
 };
 
-const unclean: Terms = {
-  under: [],
-  except: 'an unclean election can choose a leader that lacks committed messages',
-};
+const unclean = withoutFaults('an unclean election can choose a leader that lacks committed messages');
 
 /** Applies the client options to `replicated`, the brokers' guarantee for messages acknowledged with `acks=all`. */
 export function promisesToClients(replicated: Terms, options: Options, service?: string): readonly Guarantee[] {
   const acknowledged: Terms =
     options.acks === '1'
-      ? { under: [], except: 'with acks=1 a leader acknowledges unreplicated messages, which a failover loses' }
+      ? withoutFaults('with acks=1 a leader acknowledges unreplicated messages, which a failover loses')
       : replicated;
   const polled: Terms =
     service === 'stream' && options['isolation.level'] === 'read_uncommitted'
-      ? { under: 'never', except: 'at read_uncommitted polls return the messages of aborted transactions' }
+      ? never('at read_uncommitted polls return the messages of aborted transactions')
       : acknowledged;
   return [
     { property: 'kafka', ...polled },
     { property: 'processed-once', ...acknowledged },
     // If a log loses a transaction's marker, everything after that transaction stays hidden.
-    { property: 'recovery', ...(service === 'stream' ? replicated : synced) },
+    { property: 'recovery', ...(service === 'stream' ? replicated : durable) },
   ];
 }
 

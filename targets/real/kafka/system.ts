@@ -1,5 +1,7 @@
 /** Kafka in KRaft mode. Each node is both a broker and a controller. */
-import { type ContainerSystem, recoveryAfter } from '../../../harness/systems/container-system.ts';
+
+import { recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { defineServer } from '../define-server.ts';
 import { clientPort, openLog } from './client.ts';
 import { acks, isolationLevel } from './client-options.ts';
 import { settled, setUpWith } from './cluster.ts';
@@ -7,7 +9,7 @@ import { promisesWith } from './guarantees.ts';
 import { brokerPort, controllerPort, kafkaVersion, plan } from './plan.ts';
 import { openStream } from './stream.ts';
 
-export const kafka: ContainerSystem = {
+export const kafka = defineServer({
   name: 'kafka',
   summary: 'Kafka in KRaft mode: replicated logs and transactions.',
   sources: [
@@ -16,10 +18,7 @@ export const kafka: ContainerSystem = {
     'https://aphyr.com/posts/293-jepsen-kafka',
     'https://jepsen.io/analyses/bufstream-0.1.0',
   ],
-  services: ['log', 'stream'],
   defaultWorkload: 'kafka',
-  bugs: [],
-  invariants: [],
   options: [
     acks,
     {
@@ -34,7 +33,6 @@ export const kafka: ContainerSystem = {
     },
     isolationLevel,
   ],
-  promises: promisesWith({}),
   promisesWith,
   sizes: [3, 5],
   clientPorts: [clientPort],
@@ -43,8 +41,7 @@ export const kafka: ContainerSystem = {
   recoveryMs: recoveryAfter({ 'socket.connection.setup.timeout.max.ms': 30_000 }),
   plan,
   versionInLog: kafkaVersion.pattern,
-  tls: true,
   setUp: setUpWith('__consumer_offsets', '__transaction_state'),
   settled,
   clients: { log: openLog, stream: (setting) => openStream(setting, openLog(setting)) },
-};
+});

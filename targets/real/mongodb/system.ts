@@ -3,13 +3,13 @@
 import type { Document } from 'mongodb';
 import {
   type ContainerPlan,
-  type ContainerSystem,
   type Endpoint,
   installed,
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
 import { bankAccounts, bankTotal } from '../../../node-contract/services/bank.ts';
+import { defineServer } from '../define-server.ts';
 import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
 import { ask, closeInBackground, connectPrimary, database, mongodPort } from './connection.ts';
@@ -21,7 +21,7 @@ const volume = '/data';
 
 const firstElectionMs = 50_000;
 
-export const mongodb: ContainerSystem = {
+export const mongodb = defineServer({
   name: 'mongodb',
   summary: 'MongoDB replica set: registers, transactions, sets, counters, and a bank.',
   sources: [
@@ -29,10 +29,7 @@ export const mongodb: ContainerSystem = {
     'https://jepsen.io/blog/2018-10-23-mongodb-3.6.4',
     'https://jepsen.io/analyses/mongodb-4.2.6',
   ],
-  services: ['register', 'txn', 'bank', 'set', 'counter'],
   defaultWorkload: 'register',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'w',
@@ -55,13 +52,11 @@ export const mongodb: ContainerSystem = {
       summary: 'Whether reads outside transactions go to the primary or to the client’s own node.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
   sizes: [3, 5],
   clientPorts: [mongodPort],
   peerPorts: [mongodPort],
   clientRouting: 'cluster',
-  tls: true,
   // A secondary may wait this long for a sync source that became unreachable.
   recoveryMs: recoveryAfter({ oplogInitialFindMaxSeconds: 60_000 }),
   plan,
@@ -82,12 +77,12 @@ export const mongodb: ContainerSystem = {
   settled,
   clients: {
     register: clientFactory({ collection: 'registers', isTransaction: false, carryOut: register }),
-    set: clientFactory({ collection: 'sets', isTransaction: false, carryOut: set }),
-    counter: clientFactory({ collection: 'counters', isTransaction: false, carryOut: counter }),
     txn: clientFactory({ collection: 'registers', isTransaction: true, carryOut: txn }),
     bank: clientFactory({ collection: 'accounts', isTransaction: true, carryOut: bank }),
+    set: clientFactory({ collection: 'sets', isTransaction: false, carryOut: set }),
+    counter: clientFactory({ collection: 'counters', isTransaction: false, carryOut: counter }),
   },
-};
+});
 
 /** @see https://www.mongodb.com/docs/manual/reference/replica-states/ */
 const states = { primary: 1, secondary: 2 } as const;

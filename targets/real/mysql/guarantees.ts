@@ -1,18 +1,13 @@
 /** The guarantees of MySQL with InnoDB. Replicas are never promoted, so no failover can lose a transaction. */
 
 import type { Guarantee } from '../../../node-contract/system.ts';
-import { withoutCrashes, withoutPowerFailure } from '../fault-sets.ts';
+import { durable, type Options, type Terms, withoutCrashes, withoutPowerFailure } from '../guarantees.ts';
 import { promisesAt } from '../postgres/guarantees.ts';
-import { durable, withLostUpdates, without } from '../sql/guarantees.ts';
-
-type Options = Readonly<Record<string, string>>;
+import { withLostUpdates, without } from '../sql/guarantees.ts';
 
 const freshReadCheckers = ['list-append', 'rw-register', 'linearizable', 'causal', 'set-full', 'counter'];
 
-function durabilityWith({
-  innodb_flush_log_at_trx_commit: flush = '1',
-  sync_binlog: sync = '1',
-}: Options): Omit<Guarantee, 'property'> {
+function durabilityWith({ innodb_flush_log_at_trx_commit: flush = '1', sync_binlog: sync = '1' }: Options): Terms {
   if (flush === '0') {
     return { under: withoutCrashes, except: 'transactions are acknowledged before they are written' };
   }

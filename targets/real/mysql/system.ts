@@ -1,10 +1,12 @@
 /** MySQL without failover. The first node is the source, and the others replicate its binary log. */
-import { type ContainerSystem, defaultDataFolder, type Endpoint } from '../../../harness/systems/container-system.ts';
+
+import { defaultDataFolder, type Endpoint } from '../../../harness/systems/container-system.ts';
 import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
+import { defineServer } from '../define-server.ts';
 import { connect, database, isRolledBack, mariadbPort as port } from '../galera/connection.ts';
 import { isolationOption } from '../postgres/connection.ts';
 import { askOnce, askValue, using } from '../sql/connection.ts';
-import { clientsOf, sqlTargetDefaults } from '../sql/services.ts';
+import { clientsOf } from '../sql/services.ts';
 import { until } from '../until.ts';
 import { makeDatabase } from './database.ts';
 import { promisesWith } from './guarantees.ts';
@@ -13,11 +15,11 @@ import { plan } from './plan.ts';
 /** The time limit for the tables to reach the replicas. */
 const firstCopyMs = 40_000;
 
-export const mysql: ContainerSystem = {
-  ...sqlTargetDefaults,
+export const mysql = defineServer({
   name: 'mysql',
   summary: 'MySQL with replicas: transactions, registers, sets, counters, and a bank.',
   sources: ['https://jepsen.io/analyses/mysql-8.0.34', 'https://bugs.mysql.com/bug.php?id=117797'],
+  defaultWorkload: 'list-append',
   options: [
     isolationOption,
     {
@@ -36,9 +38,7 @@ export const mysql: ContainerSystem = {
       summary: 'Whether the binary log is synced before a commit is acknowledged.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
-  tls: true,
   sizes: [3, 1, 2, 5],
   clientPorts: [port],
   peerPorts: [port],
@@ -65,7 +65,7 @@ export const mysql: ContainerSystem = {
       connect(readsOnly && options.reads === 'replica' ? endpoint : (source as Endpoint), { database }),
     isRolledBack,
   }),
-};
+});
 
 const variableOf = async (endpoint: Endpoint, name: string): Promise<unknown> =>
   (await askOnce(connect(endpoint), `SELECT @@GLOBAL.${name} AS value`))[0]?.value;

@@ -2,7 +2,6 @@
 
 import {
   type ContainerPlan,
-  type ContainerSystem,
   type Endpoint,
   installed,
   type Placement,
@@ -10,7 +9,8 @@ import {
 } from '../../../harness/systems/container-system.ts';
 import { HttpClient } from '../../../harness/systems/http-client.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
-import { withoutPowerFailure } from '../fault-sets.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, guaranteeing, never, type Options, type Terms, withoutPowerFailure } from '../guarantees.ts';
 import { until } from '../until.ts';
 import { clientPort, makeStream, openSet, streamName } from './client.ts';
 
@@ -23,25 +23,17 @@ const configuration = '/conf/nats.conf';
 /** The time limit for electing the metadata leader, which creates streams. */
 const firstElectionMs = 30_000;
 
-const dataCheckers = ['set', 'final-reads', 'recovery', 'convergence'];
-const freshReadCheckers = ['set-full', 'linearizable', 'causal-reverse'];
+const unsynced: Terms = {
+  under: withoutPowerFailure,
+  except: 'messages are acknowledged up to two minutes before they are synced',
+};
 
-function promisesWith({ sync_interval: interval }: Placement['options']): readonly Guarantee[] {
-  const ofDisks: Omit<Guarantee, 'property'> =
-    interval === 'always'
-      ? { under: 'all', except: 'faults that lose or change what was synced to disk' }
-      : { under: withoutPowerFailure, except: 'messages are acknowledged up to two minutes before they are synced' };
-  const ofReads: Omit<Guarantee, 'property'> = {
-    under: 'never',
-    except: 'a replica serves reads from its local state',
-  };
-  return [
-    ...dataCheckers.map((property) => ({ property, ...ofDisks })),
-    ...freshReadCheckers.map((property) => ({ property, ...ofReads })),
-  ];
-}
+const promisesWith = ({ sync_interval: interval }: Options): readonly Guarantee[] => [
+  ...guaranteeing(interval === 'always' ? durable : unsynced, 'set', 'final-reads', 'recovery', 'convergence'),
+  ...guaranteeing(never('a replica serves reads from its local state'), 'set-full', 'linearizable', 'causal-reverse'),
+];
 
-export const nats: ContainerSystem = {
+export const nats = defineServer({
   name: 'nats',
   summary: 'NATS JetStream: sets of messages in a replicated stream.',
   sources: [
@@ -49,10 +41,7 @@ export const nats: ContainerSystem = {
     'https://docs.nats.io/reference/config/jetstream/sync_interval',
     'https://jepsen.io/analyses/nats-2.12.1',
   ],
-  services: ['set'],
   defaultWorkload: 'set',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'sync_interval',
@@ -60,9 +49,7 @@ export const nats: ContainerSystem = {
       summary: 'How often a server syncs to disk. With always, it syncs before acknowledging.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
-  tls: true,
   sizes: [3, 5, 1],
   clientPorts: [clientPort, monitoringPort],
   peerPorts: [clusterPort],
@@ -96,7 +83,7 @@ export const nats: ContainerSystem = {
     );
   },
   clients: { set: openSet },
-};
+});
 
 interface Stream {
   readonly cluster: { readonly leader?: string };

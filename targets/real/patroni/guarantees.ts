@@ -2,31 +2,24 @@
 
 import type { LossyGuarantee } from '../../../harness/systems/guarantees.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { durable, never, type Options, withoutFaults } from '../guarantees.ts';
 import { promisesAt } from '../postgres/guarantees.ts';
-
-type Options = Readonly<Record<string, string>>;
 
 const transactionCheckers = ['list-append', 'rw-register'];
 /** Checkers that a stale read violates. */
 const freshReadCheckers = [...transactionCheckers, 'linearizable', 'causal', 'long-fork', 'set-full', 'counter'];
 
-const durable = { under: 'all', except: 'faults that lose or change what was synced to disk' } as const;
-const losing = {
-  under: [],
-  except: 'a failover loses acknowledged transactions that the new primary has not received',
-} as const;
-const behind = { under: 'never', except: 'replicas serve reads from their local state, which may be stale' } as const;
+const losing = withoutFaults('a failover loses acknowledged transactions that the new primary has not received');
+const behind = never('replicas serve reads from their local state, which may be stale');
 /**
  * The limitation that Patroni documents even for strict mode, and the stale reads of a replaced primary. Neither loses an
  * acknowledged write.
  *
  * @see https://patroni.readthedocs.io/en/latest/replication_modes.html#synchronous-mode
  */
-const unreplicated = {
-  under: [],
-  except:
-    'even in strict mode, a commit that is interrupted while it waits for the standby can be read and then lost in a failover; a paused primary also serves stale reads until Patroni stops it',
-} as const;
+const unreplicated = withoutFaults(
+  'even in strict mode, a commit that is interrupted while it waits for the standby can be read and then lost in a failover; a paused primary also serves stale reads until Patroni stops it',
+);
 
 function guaranteeOf(property: string, { synchronous_mode, synchronous_commit, reads }: Options): Guarantee {
   const isFresh = freshReadCheckers.includes(property);

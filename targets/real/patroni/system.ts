@@ -1,7 +1,9 @@
 /**
  * PostgreSQL replicated under Patroni. Each node also runs a member of the etcd cluster that holds the leader lease.
  */
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { defineServer } from '../define-server.ts';
 import { isolationOption, isRolledBack, postgresPort } from '../postgres/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
@@ -18,17 +20,14 @@ async function settled(endpoints: readonly Endpoint[], signal: AbortSignal): Pro
   return areCaughtUp(await Promise.all(endpoints.map((endpoint) => askMember(endpoint, signal))));
 }
 
-export const patroni: ContainerSystem = {
+export const patroni = defineServer({
   name: 'patroni',
   summary: 'PostgreSQL with replicas and failover, managed by Patroni on etcd.',
   sources: [
     'https://patroni.readthedocs.io/en/latest/replication_modes.html',
     'https://www.postgresql.org/docs/15/warm-standby.html',
   ],
-  services: ['txn', 'register', 'bank', 'set', 'counter', 'rows'],
   defaultWorkload: 'list-append',
-  bugs: [],
-  invariants: [],
   options: [
     isolationOption,
     {
@@ -47,7 +46,6 @@ export const patroni: ContainerSystem = {
       summary: 'Whether read-only transactions go to the primary or to the client’s own node.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
   sizes: [3, 5],
   clientPorts: [postgresPort, apiPort],
@@ -60,7 +58,6 @@ export const patroni: ContainerSystem = {
   // The lease must expire, and a killed server needs crash recovery, for which Patroni allows a primary five minutes.
   recoveryMs: 120_000,
   clientRouting: 'cluster',
-  tls: true,
   plan,
   async version(endpoint, signal) {
     const { patroni, server_version: number } = await askMember(endpoint, signal);
@@ -85,4 +82,4 @@ export const patroni: ContainerSystem = {
       readsOnly && setting.options.reads === 'replica' ? connectOwn(setting) : connectPrimary(setting),
     isRolledBack,
   }),
-};
+});

@@ -1,5 +1,7 @@
 /** The guarantees of a single PostgreSQL server at each isolation level. */
+
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { never, type Options, type Terms } from '../guarantees.ts';
 
 const transactionCheckers = ['list-append', 'rw-register'];
 /** Checkers of transactions that decide by a predicate, which only serializability protects. */
@@ -17,14 +19,16 @@ const statementCheckers = [
   'sequential',
 ];
 
-const notPromised: Readonly<Record<string, readonly string[]>> = {
-  'repeatable-read': [...transactionCheckers, ...predicateCheckers],
-  'read-committed': [...transactionCheckers, ...predicateCheckers, ...snapshotCheckers],
-};
-
-const reasons: Readonly<Record<string, string>> = {
-  'repeatable-read': 'repeatable read is snapshot isolation: transactions may miss each other’s writes (G2)',
-  'read-committed': 'at read committed each statement sees its own snapshot',
+/** The properties that each weaker isolation level lacks, and the reason. */
+const weakerLevels: Readonly<Record<string, { readonly lacks: readonly string[]; readonly terms: Terms }>> = {
+  'repeatable-read': {
+    lacks: [...transactionCheckers, ...predicateCheckers],
+    terms: never('repeatable read is snapshot isolation: transactions may miss each other’s writes (G2)'),
+  },
+  'read-committed': {
+    lacks: [...transactionCheckers, ...predicateCheckers, ...snapshotCheckers],
+    terms: never('at read committed each statement sees its own snapshot'),
+  },
 };
 
 /**
@@ -32,22 +36,14 @@ const reasons: Readonly<Record<string, string>> = {
  *
  * @param otherwise the conditions for properties that the isolation level provides.
  */
-export function promisesAt(
-  { isolation = 'serializable' }: Readonly<Record<string, string>>,
-  otherwise: Omit<Guarantee, 'property'>,
-): readonly Guarantee[] {
-  const without = notPromised[isolation] ?? [];
+export function promisesAt({ isolation = 'serializable' }: Options, otherwise: Terms): readonly Guarantee[] {
+  const level = weakerLevels[isolation];
   // Use the strong variant, because a lost write looks like an old snapshot, which only real-time order rules out.
   const model = isolation === 'repeatable-read' ? 'strong-snapshot-isolation' : isolation;
   const still = { model, under: otherwise.under };
   return [...transactionCheckers, ...predicateCheckers, ...snapshotCheckers, ...statementCheckers].map((property) =>
-    without.includes(property)
-      ? {
-          property,
-          under: 'never',
-          except: reasons[isolation] as string,
-          ...(transactionCheckers.includes(property) && { still }),
-        }
+    level?.lacks.includes(property)
+      ? { property, ...level.terms, ...(transactionCheckers.includes(property) && { still }) }
       : { property, ...otherwise },
   );
 }

@@ -1,8 +1,9 @@
 /** A single PostgreSQL server, without replicas or failover. */
 
-import type { ContainerPlan, ContainerSystem, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
+import type { ContainerPlan, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
 import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
-import { withoutCrashes } from '../fault-sets.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, type Options, withoutCrashes } from '../guarantees.ts';
 import { valueSize } from '../padding.ts';
 import { askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
@@ -13,13 +14,7 @@ import { addToPath, asPostgres, hbaLine, machineImage, serverSettings, tlsSettin
 
 const volume = '/data';
 
-type Options = Readonly<Record<string, string>>;
-
-const durable = { under: 'all', except: 'faults that lose or change what was synced to disk' } as const;
-const unsynced = {
-  under: withoutCrashes,
-  except: 'with synchronous_commit=off a crash loses the latest transactions',
-} as const;
+const unsynced = { under: withoutCrashes, except: 'with synchronous_commit=off a crash loses the latest transactions' };
 
 const promisesWith = (options: Options): readonly Guarantee[] => [
   ...promisesAt(options, options.synchronous_commit === 'off' ? unsynced : durable),
@@ -39,7 +34,7 @@ async function serves(endpoint: Endpoint): Promise<boolean> {
   return true;
 }
 
-export const postgres: ContainerSystem = {
+export const postgres = defineServer({
   name: 'postgres',
   summary: 'One PostgreSQL server: transactions, registers, sets, counters, and a bank.',
   sources: [
@@ -47,10 +42,7 @@ export const postgres: ContainerSystem = {
     'https://www.postgresql.org/docs/15/runtime-config-wal.html',
     'https://jepsen.io/analyses/postgresql-12.3',
   ],
-  services: ['txn', 'register', 'bank', 'set', 'counter', 'rows'],
   defaultWorkload: 'list-append',
-  bugs: [],
-  invariants: [],
   options: [
     isolationOption,
     {
@@ -60,12 +52,10 @@ export const postgres: ContainerSystem = {
     },
   ],
   tuningParameters: [naptime, valueSize],
-  promises: promisesWith({}),
   promisesWith,
   sizes: [1],
   clientPorts: [postgresPort],
   peerPorts: [],
-  tls: true,
   plan,
   version: (endpoint) => askValue(connect(endpoint), 'SHOW server_version'),
   ready: serves,
@@ -79,7 +69,7 @@ export const postgres: ContainerSystem = {
     connect: ({ endpoint, options }) => connect(endpoint, options),
     isRolledBack,
   }),
-};
+});
 
 function plan({ options, tls, programDir }: Placement): ContainerPlan {
   const settings = {

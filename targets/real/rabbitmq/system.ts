@@ -1,6 +1,9 @@
 /** RabbitMQ: a cluster with one quorum queue or one mirrored classic queue. */
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, guaranteeing, type Options, withoutFaults } from '../guarantees.ts';
 import { until } from '../until.ts';
 import { amqpPort, openQueue, queueName } from './client.ts';
 import { leaderOf, makePolicy, makeQueue, managementPort, members, versionOf } from './management.ts';
@@ -12,24 +15,16 @@ const peerPorts = [4369, 25672];
 /** The time limit for forming the cluster. */
 const setUpTimeoutMs = 120_000;
 
-type Options = Readonly<Record<string, string>>;
+const mirrored = withoutFaults(
+  'the partitioned master of a mirrored queue keeps accepting messages, which are later lost',
+);
 
-function promisesWith(options: Options): readonly Guarantee[] {
-  const except = 'faults that lose or change what was synced to disk';
-  const ofQueue = ['total-queue', 'linearizable'].map(
-    (property): Guarantee =>
-      options['x-queue-type'] === 'classic'
-        ? {
-            property,
-            under: [],
-            except: 'the partitioned master of a mirrored queue keeps accepting messages, which are later lost',
-          }
-        : { property, under: 'all', except },
-  );
-  return [...ofQueue, { property: 'recovery', under: 'all', except }];
-}
+const promisesWith = (options: Options): readonly Guarantee[] => [
+  ...guaranteeing(options['x-queue-type'] === 'classic' ? mirrored : durable, 'total-queue', 'linearizable'),
+  { property: 'recovery', ...durable },
+];
 
-export const rabbitmq: ContainerSystem = {
+export const rabbitmq = defineServer({
   name: 'rabbitmq',
   summary: 'RabbitMQ: a quorum queue or a mirrored classic queue.',
   sources: [
@@ -38,10 +33,7 @@ export const rabbitmq: ContainerSystem = {
     'https://www.rabbitmq.com/docs/partitions',
     'https://aphyr.com/posts/315-call-me-maybe-rabbitmq',
   ],
-  services: ['queue'],
   defaultWorkload: 'queue',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'x-queue-type',
@@ -54,9 +46,7 @@ export const rabbitmq: ContainerSystem = {
       summary: 'How nodes react to a network partition.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
-  tls: true,
   sizes: [3, 5],
   clientPorts: [amqpPort, managementPort],
   peerPorts,
@@ -86,7 +76,7 @@ export const rabbitmq: ContainerSystem = {
     return (await isClusterFormed(endpoints, signal)) && leaders.every((leader) => leader === leaders[0]);
   },
   clients: { queue: openQueue },
-};
+});
 
 /** Whether every node sees all nodes as running and unpartitioned. */
 async function isClusterFormed(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<boolean> {

@@ -1,4 +1,5 @@
 /** Redis with Sentinel. Each node runs both, unless the Sentinels have separate nodes. */
+
 import {
   type ContainerPlan,
   type ContainerSystem,
@@ -9,8 +10,9 @@ import {
 } from '../../../harness/systems/container-system.ts';
 import { reachPort } from '../../../harness/systems/reach.ts';
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
-import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
-import { withoutCrashes } from '../fault-sets.ts';
+import type { TuningParameter } from '../../../node-contract/system.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, guaranteeing, type Terms, withoutCrashes, withoutFaults } from '../guarantees.ts';
 import { until } from '../until.ts';
 import { groupName, hasRedis, hasSentinel, openRegister, openSet, redisPort, sentinelPort } from './client.ts';
 import { ask } from './connection.ts';
@@ -22,18 +24,13 @@ const setUpTimeoutMs = 50_000;
 
 const dataCheckers = ['linearizable', 'causal', 'set', 'set-full', 'causal-reverse', 'final-reads'];
 
-type Terms = Omit<Guarantee, 'property'>;
-const durable: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
-const replicated: Terms = {
-  under: [],
-  except: 'replication is asynchronous, so a failover loses acknowledged writes',
-};
+const replicated = withoutFaults('replication is asynchronous, so a failover loses acknowledged writes');
 const unsynced: Terms = { under: withoutCrashes, except: 'writes are acknowledged before they are on disk' };
 
 /** A single Redis has no failover, so its guarantees depend only on syncing. */
 const promisesWith: NonNullable<ContainerSystem['promisesWith']> = ({ appendfsync }, _service, _isBalanced, nodes) => {
   const terms = nodes !== 1 ? replicated : appendfsync === 'always' ? durable : unsynced;
-  return [...dataCheckers.map((property) => ({ property, ...terms })), { property: 'recovery', ...durable }];
+  return [...guaranteeing(terms, ...dataCheckers), { property: 'recovery', ...durable }];
 };
 
 const rewriteMinSize: TuningParameter = {
@@ -44,17 +41,14 @@ const rewriteMinSize: TuningParameter = {
   max: 2 ** 30,
 };
 
-export const redis: ContainerSystem = {
+export const redis = defineServer({
   name: 'redis',
   summary: 'Redis with Sentinel: registers and sets, with failover.',
   sources: [
     'https://redis.io/docs/latest/operate/oss_and_stack/management/sentinel/',
     'https://redis.io/docs/latest/develop/reference/sentinel-clients/',
   ],
-  services: ['register', 'set'],
   defaultWorkload: 'register',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'appendfsync',
@@ -78,7 +72,6 @@ export const redis: ContainerSystem = {
     },
   ],
   tuningParameters: [rewriteMinSize],
-  promises: promisesWith({}, 'register'),
   promisesWith,
   sizes: [3, 5, 1],
   roles: ({ sentinels }) =>
@@ -87,7 +80,6 @@ export const redis: ContainerSystem = {
   clientPortsOf: (id) => (id.startsWith('sentinel') ? [sentinelPort] : [redisPort, sentinelPort]),
   peerPorts: [redisPort, sentinelPort],
   clientRouting: 'cluster',
-  tls: true,
   // A Sentinel that was paused starts no failover during TILT mode, and retries one after twice its timeout.
   recoveryMs: recoveryAfter({ tiltPeriod: 30_000, failoverRetry: 12_000 }),
   plan,
@@ -126,7 +118,7 @@ export const redis: ContainerSystem = {
     );
   },
   clients: { register: openRegister, set: openSet },
-};
+});
 
 /** Whether every Sentinel knows all other Sentinels and all replicas. */
 async function isClusterFormed(endpoints: readonly Endpoint[]): Promise<boolean> {

@@ -1,11 +1,12 @@
 /** Redpanda, with the Kafka clients. Untested: written from the documentation and never run. */
 
-import type { ClientSetting, ContainerSystem } from '../../../harness/systems/container-system.ts';
-import { withoutCrashes } from '../fault-sets.ts';
+import type { ClientSetting } from '../../../harness/systems/container-system.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, type Options, withoutCrashes } from '../guarantees.ts';
 import { clientPort, openLog } from '../kafka/client.ts';
 import { acks, isolationLevel } from '../kafka/client-options.ts';
 import { settled, setUpWith } from '../kafka/cluster.ts';
-import { promisesToClients, synced } from '../kafka/guarantees.ts';
+import { promisesToClients } from '../kafka/guarantees.ts';
 import { openStream } from '../kafka/stream.ts';
 import { plan, rpcPort } from './plan.ts';
 
@@ -14,8 +15,8 @@ const cached = {
   except: 'write caching acknowledges messages that are only in the brokers’ memory',
 };
 
-const promisesWith = (options: ClientSetting['options'], service?: string) =>
-  promisesToClients(options.write_caching_default === 'true' ? cached : synced, options, service);
+const promisesWith = (options: Options, service?: string) =>
+  promisesToClients(options.write_caching_default === 'true' ? cached : durable, options, service);
 
 /**
  * Treats every broker error as indeterminate. The list of definite errors comes from Kafka's source and may not apply
@@ -23,14 +24,11 @@ const promisesWith = (options: ClientSetting['options'], service?: string) =>
  */
 const log = (setting: ClientSetting) => openLog(setting, new Map());
 
-export const redpanda: ContainerSystem = {
+export const redpanda = defineServer({
   name: 'redpanda',
   summary: 'Redpanda (untested): Kafka-compatible logs, replicated by Raft.',
   sources: ['https://jepsen.io/analyses/redpanda-21.10.1'],
-  services: ['log', 'stream'],
   defaultWorkload: 'kafka',
-  bugs: [],
-  invariants: [],
   options: [
     acks,
     isolationLevel,
@@ -40,17 +38,15 @@ export const redpanda: ContainerSystem = {
       summary: 'Whether replicas acknowledge a message before they have synced it.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
   sizes: [3, 5],
   clientPorts: [clientPort],
   peerPorts: [rpcPort],
   clientRouting: 'cluster',
-  tls: true,
   plan,
   untested: true,
   versionInLog: /Redpanda (?:- )?v(\d[\w.-]*)/,
   setUp: setUpWith(),
   settled,
   clients: { log, stream: (setting) => openStream(setting, log(setting), () => false) },
-};
+});

@@ -1,7 +1,9 @@
 /** Spark: a standalone cluster whose jobs commit their output to HDFS. */
 
-import type { ContainerSystem, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, type Options, type Terms, withoutFaults } from '../guarantees.ts';
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';
@@ -9,29 +11,22 @@ import { committer, peerPorts, plan, workerWebPort } from './plan.ts';
 
 const firstJobMs = 58_000;
 
-function termsOfResults({ spread, marker }: Placement['options']): Omit<Guarantee, 'property'> | undefined {
+function termsOfResults({ spread, marker }: Options): Terms {
   if (spread === 'random')
-    return { under: [], except: 'a retried task chooses different keys, and Spark mixes the output of both attempts' };
-  if (marker === 'none') return { under: [], except: 'a failed job may leave partial output' };
-  return undefined;
+    return withoutFaults('a retried task chooses different keys, and Spark mixes the output of both attempts');
+  return marker === 'none' ? withoutFaults('a failed job may leave partial output') : durable;
 }
 
-function promisesWith(options: Placement['options']): readonly Guarantee[] {
-  const durable = { under: 'all', except: 'faults that lose or change what was synced to disk' } as const;
-  return [
-    { property: 'exactly-once-result', ...(termsOfResults(options) ?? durable) },
-    { property: 'recovery', ...durable },
-  ];
-}
+const promisesWith = (options: Options): readonly Guarantee[] => [
+  { property: 'exactly-once-result', ...termsOfResults(options) },
+  { property: 'recovery', ...durable },
+];
 
-export const spark: ContainerSystem = {
+export const spark = defineServer({
   name: 'spark',
   summary: 'Spark: jobs with shuffles, whose tasks are retried when executors die.',
   sources: ['https://github.com/apache/spark/pull/22112', 'https://github.com/apache/spark/pull/35460'],
-  services: ['jobs'],
   defaultWorkload: 'jobs',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'spread',
@@ -54,13 +49,11 @@ export const spark: ContainerSystem = {
       summary: 'Whether readers require the marker of a committed job, or read any files that a job left.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
   roles: { worker: { nodes: 2, clients: false }, driver: { nodes: 1 } },
   clientPorts: [gatewayPort, workerWebPort],
   clientPortsOf: (id) => [id.startsWith('worker') ? workerWebPort : gatewayPort],
   peerPorts,
-  tls: true,
   plan,
   versionInLog: versionOf.spark.pattern,
   setUp: (endpoints) =>
@@ -70,7 +63,7 @@ export const spark: ContainerSystem = {
   // The driver, workers, and executors may have to restart in sequence.
   recoveryMs: 90_000,
   clients: { jobs: openGateway },
-};
+});
 
 /** Whether no job is running, the last job succeeded, and every worker has an executor. */
 async function settled(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<boolean> {

@@ -2,11 +2,7 @@
 
 import { durabilityFaults, faultNames } from '../../../harness/fault.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
-import { clockFaults } from '../fault-sets.ts';
-
-type Terms = Omit<Guarantee, 'property'>;
-
-export const durable: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
+import { clockFaults, durable, type Terms } from '../guarantees.ts';
 
 /** The conditions for servers that order transactions by their nodes' clocks. */
 export const whileClocksAgree: Terms = {

@@ -2,13 +2,13 @@
  * Registers and transactions, with one row per key. A written register holds JSON. A list holds JSON elements, each
  * preceded by a comma, so an append is a single statement that does not depend on earlier reads.
  */
+
 import { errorCodes, type Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import type { MicroOp } from '../../../node-contract/services/txn.ts';
+import type { Options } from '../guarantees.ts';
 import { padded } from '../padding.ts';
 import type { Query } from './client.ts';
-
-type Options = Readonly<Record<string, string>>;
 
 const idOf = (key: unknown): string => JSON.stringify(key);
 

@@ -51,14 +51,6 @@ async function balanceOf(account: number, query: Query): Promise<number> {
   return Number(rows[0]?.balance);
 }
 
-/** The fields that SQL targets share. */
-export const sqlTargetDefaults = {
-  services: ['txn', 'register', 'bank', 'set', 'counter', 'rows'],
-  defaultWorkload: 'list-append',
-  bugs: [],
-  invariants: [],
-} as const satisfies Partial<ContainerSystem>;
-
 /** Returns the client factories for all SQL services. */
 export const clientsOf = (access: SqlAccess): ContainerSystem['clients'] => ({
   txn: clientFactory(access, txn),

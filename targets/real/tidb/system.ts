@@ -2,17 +2,20 @@
  * TiDB, with stores, placement drivers, and SQL servers on separate nodes. Untested: written from the documentation and
  * never run.
  */
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { defineServer } from '../define-server.ts';
+import { durable, type Options } from '../guarantees.ts';
 import { makeDatabase } from '../mysql/database.ts';
 import { promisesAt } from '../postgres/guarantees.ts';
 import { askOnce, askValue, using } from '../sql/connection.ts';
-import { durable, withLostUpdates } from '../sql/guarantees.ts';
-import { clientsOf, sqlTargetDefaults } from '../sql/services.ts';
+import { withLostUpdates } from '../sql/guarantees.ts';
+import { clientsOf } from '../sql/services.ts';
 import { connect, connectClient, isRolledBack } from './connection.ts';
 import { pdPeerPort, plan, ports, type Role } from './plan.ts';
 
-function promisesWith({ tidb_txn_mode: mode }: Readonly<Record<string, string>>): readonly Guarantee[] {
+function promisesWith({ tidb_txn_mode: mode }: Options): readonly Guarantee[] {
   const ofSnapshots = [...promisesAt({ isolation: 'repeatable-read' }, durable), { property: 'recovery', ...durable }];
   return mode === 'pessimistic' ? withLostUpdates(ofSnapshots) : ofSnapshots;
 }
@@ -23,8 +26,7 @@ const servesSql = ({ role }: Endpoint): boolean => role === 'tidb';
 const lackingReplicas =
   'SELECT region_id FROM information_schema.tikv_region_peers WHERE is_learner = 0 GROUP BY region_id HAVING COUNT(*) < 3';
 
-export const tidb: ContainerSystem = {
-  ...sqlTargetDefaults,
+export const tidb = defineServer({
   name: 'tidb',
   summary: 'TiDB (untested): transactions, registers, sets, counters, and a bank.',
   sources: [
@@ -40,9 +42,7 @@ export const tidb: ContainerSystem = {
       summary: 'Whether the second of two transactions that write a row aborts, or waits and overwrites it.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
-  tls: true,
   sizes: [3, 5],
   roles: { tikv: { nodes: 3, clients: false }, pd: { nodes: 3, clients: false }, tidb: { nodes: 2 } },
   clientPorts: Object.values(ports),
@@ -56,4 +56,4 @@ export const tidb: ContainerSystem = {
   ready: async (endpoint) => !servesSql(endpoint) || (await askOnce(connect(endpoint), lackingReplicas)).length === 0,
   setUp: (endpoints) => using(connect(endpoints.find(servesSql) as Endpoint), makeDatabase),
   clients: clientsOf({ connect: connectClient, isRolledBack }),
-};
+});

@@ -2,18 +2,17 @@
  * YugabyteDB through YSQL, with reads and writes on every node. Untested: written from the documentation and never run.
  */
 
-import type { ContainerSystem, Endpoint } from '../../../harness/systems/container-system.ts';
+import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
-import { clockFaults, withoutPowerFailure } from '../fault-sets.ts';
+import { defineServer } from '../define-server.ts';
+import { clockFaults, type Options, withoutPowerFailure } from '../guarantees.ts';
 import { connect as connectPostgres, isolationOption } from '../postgres/connection.ts';
 import { promisesAt } from '../postgres/guarantees.ts';
 import { askValue, using } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/guarantees.ts';
-import { clientsOf, sqlTargetDefaults } from '../sql/services.ts';
+import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { peerPorts, plan, sqlPort } from './plan.ts';
-
-type Options = Readonly<Record<string, string>>;
 
 const unsynced = {
   under: withoutPowerFailure.filter((fault) => !clockFaults.includes(fault)),
@@ -37,11 +36,11 @@ const connect = (endpoint: Endpoint, options?: Options) =>
  */
 const isRolledBack = (): boolean => false;
 
-export const yugabyte: ContainerSystem = {
-  ...sqlTargetDefaults,
+export const yugabyte = defineServer({
   name: 'yugabyte',
   summary: 'YugabyteDB (untested): transactions, registers, sets, counters, and a bank.',
   sources: ['https://docs.yugabyte.com/stable/deploy/manual-deployment/start-masters/'],
+  defaultWorkload: 'list-append',
   options: [
     isolationOption,
     {
@@ -50,9 +49,7 @@ export const yugabyte: ContainerSystem = {
       summary: 'Whether tablet servers sync their log before acknowledging, or periodically.',
     },
   ],
-  promises: promisesWith({}),
   promisesWith,
-  tls: true,
   sizes: [3, 5],
   clientPorts: [sqlPort],
   peerPorts: Object.values(peerPorts),
@@ -63,4 +60,4 @@ export const yugabyte: ContainerSystem = {
   ready: (endpoint) => using(connect(endpoint), async () => true),
   setUp: ([first]) => using(connect(first as Endpoint), makeTables),
   clients: clientsOf({ connect: ({ endpoint, options }) => connect(endpoint, options), isRolledBack }),
-};
+});

@@ -5,7 +5,6 @@ import { addAbortSignal } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import {
   type ContainerPlan,
-  type ContainerSystem,
   type Endpoint,
   type ImageSource,
   type Placement,
@@ -14,8 +13,9 @@ import {
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
-import { withoutMessageDelay } from '../fault-sets.ts';
+import { defineServer } from '../define-server.ts';
 import { openSocket } from '../framed/socket.ts';
+import { durable, guaranteeing, never, type Options, type Terms, withoutMessageDelay } from '../guarantees.ts';
 import { imageOfJars, jarsIn } from '../java/jars.ts';
 import { javaCommand, javaFiles, javaInstallation } from '../java/java.ts';
 import { clientPort, placeOf } from './client.ts';
@@ -45,28 +45,20 @@ const freshReadCheckers = ['linearizable', 'set-full'];
 /** Checkers that only require durability and that a server's state never moves backwards. */
 const monotonicReadCheckers = ['causal-reverse', 'set', 'lock-ownership', 'recovery', 'convergence'];
 
-type Terms = Omit<Guarantee, 'property'>;
-const durable: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
-const freshAfter: Readonly<Record<string, Terms>> = {
-  // Kills are tolerated, because a dead leader cannot serve stale reads.
-  sync: {
-    under: [...withoutMessageDelay, 'kill', 'lose-unfsynced'],
-    except: 'sync does not consult a quorum, so a deposed leader may still serve reads',
-  },
-  plain: { under: 'never', except: 'a server serves reads from its local state, which may be stale' },
+/** Kills are tolerated, because a dead leader cannot serve stale reads. */
+const afterSync: Terms = {
+  under: [...withoutMessageDelay, 'kill', 'lose-unfsynced'],
+  except: 'sync does not consult a quorum, so a deposed leader may still serve reads',
 };
+const plain = never('a server serves reads from its local state, which may be stale');
 
-function promisesWith(
-  { reads }: Readonly<Record<string, string>>,
-  service?: ServiceName,
-  isBalanced = false,
-): readonly Guarantee[] {
-  const fresh = service === 'lock' ? durable : (freshAfter[reads as string] as Terms);
+function promisesWith({ reads }: Options, service?: ServiceName, isBalanced = false): readonly Guarantee[] {
+  const fresh = service === 'lock' ? durable : reads === 'plain' ? plain : afterSync;
   return [
-    ...freshReadCheckers.map((property) => ({ property, ...fresh })),
+    ...guaranteeing(fresh, ...freshReadCheckers),
     // Behind a load balancer, a client may start a new session on a server that is further behind.
     { property: 'causal', ...(isBalanced ? fresh : durable) },
-    ...monotonicReadCheckers.map((property) => ({ property, ...durable })),
+    ...guaranteeing(durable, ...monotonicReadCheckers),
   ];
 }
 
@@ -86,7 +78,7 @@ const maxBatchSize: TuningParameter = {
   max: 10_000,
 };
 
-export const zookeeper: ContainerSystem = {
+export const zookeeper = defineServer({
   name: 'zookeeper',
   summary: 'ZooKeeper: registers, sets, and locks, replicated by Zab.',
   sources: [
@@ -94,10 +86,7 @@ export const zookeeper: ContainerSystem = {
     'https://zookeeper.apache.org/doc/r3.8.0/recipes.html',
     'https://aphyr.com/posts/291-call-me-maybe-zookeeper',
   ],
-  services: ['register', 'set', 'lock'],
   defaultWorkload: 'register',
-  bugs: [],
-  invariants: [],
   options: [
     {
       name: 'reads',
@@ -106,12 +95,10 @@ export const zookeeper: ContainerSystem = {
     },
   ],
   tuningParameters: [snapCount, maxBatchSize],
-  promises: promisesWith({ reads: 'sync' }),
   promisesWith,
   sizes: [3, 5],
   clientPorts: [clientPort],
   peerPorts: [quorumPort, electionPort],
-  tls: true,
   // A server that is looking for a leader backs off between its notifications.
   recoveryMs: recoveryAfter({ maxNotificationInterval: 60_000 }),
   plan,
@@ -127,7 +114,7 @@ export const zookeeper: ContainerSystem = {
     return all.filter(({ role }) => role === 'leader').length === 1;
   },
   clients: { register: openRegister, set: openSet, lock: openLock },
-};
+});
 
 /** Resolves when a server has caught up with its leader. Opening the session also proves that there is a quorum. */
 async function catchUp(endpoint: Endpoint): Promise<void> {
