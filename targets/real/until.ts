@@ -6,12 +6,12 @@ const pollMs = 200;
 /**
  * Polls `condition` until it returns true. A rejection counts as false, except that a `SpecError` is rethrown.
  *
- * @param timeoutMessage the error message to throw after `withinMs`. The last rejection is appended to it.
+ * @param failure what has not happened after `withinMs`. The error adds the time limit and the last rejection.
  */
 export async function until(
   condition: (signal: AbortSignal) => Promise<boolean>,
   withinMs: number,
-  timeoutMessage: string,
+  failure: string,
 ): Promise<void> {
   const signal = AbortSignal.timeout(withinMs);
   let reason = '';
@@ -21,7 +21,7 @@ export async function until(
     return false;
   };
   while (!(await condition(signal).catch(notYet))) {
-    if (signal.aborted) throw new Error(`${timeoutMessage}${reason}`);
+    if (signal.aborted) throw new Error(`${failure} within ${withinMs / 1000} s${reason}`);
     await sleep(pollMs);
   }
 }

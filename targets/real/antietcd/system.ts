@@ -50,11 +50,7 @@ export const antietcd = defineServer({
   version: async (endpoint, signal) =>
     (await ask<Status>(endpoint, 'maintenance/status', signal)).version.replace('antietcd ', ''),
   setUp: (endpoints) =>
-    until(
-      (signal) => serve(endpoints, signal),
-      firstElectionMs,
-      `the nodes did not elect a leader within ${firstElectionMs / 1000} s`,
-    ),
+    until((signal) => serve(endpoints, signal), firstElectionMs, 'the nodes did not elect a leader'),
   async status(endpoint, signal) {
     const { raftState: role, raftTerm: term } = await ask<Status>(endpoint, 'maintenance/status', signal);
     return { role, term, primary: role === 'leader' };

@@ -56,7 +56,7 @@ export const cassandra = defineServer({
   },
   async setUp(endpoints) {
     const waitFor = (what: string, matches: () => Promise<boolean>): Promise<void> =>
-      until(matches, setUpTimeoutMs, `the nodes did not learn about ${what} within ${setUpTimeoutMs / 1000} s`);
+      until(matches, setUpTimeoutMs, `the nodes did not learn about ${what}`);
     await waitFor('each other', () => holdsOnAll(endpoints, (node) => knowsPeers(node, endpoints.length - 1)));
     await waitFor('the schema', () => holdsOnAll(endpoints.slice(0, 1), makeTables));
     await waitFor('the tables', () => holdsOnAll(endpoints, readsAllOf('ftest.sets')));

@@ -74,12 +74,7 @@ export const consul = defineServer({
   recoveryMs: recoveryAfter({ ReconnectInterval: 30_000, TCPTimeout: 10_000, ServerStabilizationTime: 10_000 }),
   plan,
   version: async (endpoint, signal) => (await selfOf(endpoint, signal)).Config.Version,
-  setUp: (endpoints) =>
-    until(
-      () => settled(endpoints),
-      setUpTimeoutMs,
-      `the servers did not elect a leader within ${setUpTimeoutMs / 1000} s`,
-    ),
+  setUp: (endpoints) => until(() => settled(endpoints), setUpTimeoutMs, 'the servers did not elect a leader'),
   async status(endpoint, signal) {
     const { state, term } = await raftOf(endpoint, signal);
     return { role: state.toLowerCase(), term: Number(term), primary: state === 'Leader' };

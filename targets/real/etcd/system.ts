@@ -6,10 +6,10 @@ import {
   installed,
   type Placement,
 } from '../../../harness/systems/container-system.ts';
-import { HttpClient } from '../../../harness/systems/http-client.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
+import { getJson } from '../get-json.ts';
 import { durable, never, type Options, withoutFaults } from '../guarantees.ts';
 import { valueSize } from '../padding.ts';
 import { digests } from './digest.ts';
@@ -89,17 +89,11 @@ export const etcd = defineServer({
   plan,
   version: async (endpoint, signal) => (await askStatus(endpoint, signal)).version,
   // Any response counts. Without a quorum a member reports itself as unhealthy, but it has finished starting.
-  async ready(endpoint, signal) {
-    const http = new HttpClient(endpoint, healthPort);
-    try {
-      await http.send('GET', '/health', undefined, signal);
-      return true;
-    } catch {
-      return false;
-    } finally {
-      http.close();
-    }
-  },
+  ready: (endpoint, signal) =>
+    getJson(endpoint, healthPort, '/health', signal).then(
+      () => true,
+      () => false,
+    ),
   async setUp(endpoints) {
     const signal = AbortSignal.timeout(firstElectionMs);
     await Promise.all(endpoints.map((endpoint) => waitForLeader(endpoint, signal)));

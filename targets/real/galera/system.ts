@@ -2,7 +2,7 @@
 
 import { type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
 import { defineServer } from '../define-server.ts';
-import { askValue } from '../sql/connection.ts';
+import { askOnce, askValue, using } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, database, isRolledBack, mariadbPort } from './connection.ts';
@@ -11,13 +11,8 @@ import { peerPorts, plan } from './plan.ts';
 
 /** Returns the node's status variables, such as `wsrep_ready`. */
 async function askStatus(endpoint: Endpoint): Promise<ReadonlyMap<string, string>> {
-  const connection = await connect(endpoint);
-  try {
-    const { rows } = await connection.query("SHOW GLOBAL STATUS LIKE 'wsrep_%'");
-    return new Map(rows.map(({ Variable_name: name, Value: value }) => [name as string, value as string]));
-  } finally {
-    connection.close();
-  }
+  const rows = await askOnce(connect(endpoint), "SHOW GLOBAL STATUS LIKE 'wsrep_%'");
+  return new Map(rows.map(({ Variable_name: name, Value: value }) => [name as string, value as string]));
 }
 
 /** Whether all nodes are in one group and have applied the same transactions. */
@@ -72,16 +67,12 @@ export const galera = defineServer({
     return `${(await askStatus(endpoint)).get('wsrep_provider_version')} with ${mariadb}`;
   },
   ready: async (endpoint) => (await askStatus(endpoint)).get('wsrep_ready') === 'ON',
-  async setUp([endpoint]) {
-    const connection = await connect(endpoint as Endpoint);
-    try {
+  setUp: ([first]) =>
+    using(connect(first as Endpoint), async (connection) => {
       await connection.query(`CREATE DATABASE ${database} COLLATE utf8mb4_nopad_bin`);
       await connection.query(`USE ${database}`);
       await makeTables(connection);
-    } finally {
-      connection.close();
-    }
-  },
+    }),
   settled,
   clients: clientsOf({ connect: ({ endpoint }) => connect(endpoint, { database }), isRolledBack }),
 });

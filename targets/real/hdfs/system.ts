@@ -48,7 +48,7 @@ export const hdfs = defineServer({
     until(
       async (signal) => (await isHealthy(endpoints, signal)) && warmUpClients(endpoints, signal),
       firstWriteMs,
-      `not all nodes could write a file within ${firstWriteMs / 1000} s`,
+      'not all nodes could write a file',
     ),
   async status(endpoint, signal) {
     const role = await roleOf(endpoint, signal);

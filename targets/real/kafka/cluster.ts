@@ -32,7 +32,7 @@ export const setUpWith =
     until(
       () => isClusterFormed(endpoints, [topicOf('0'), confirmationTopic, ...topics]),
       setUpTimeoutMs,
-      `the brokers did not find each other within ${setUpTimeoutMs / 1000} s`,
+      'the brokers did not find each other',
     );
 
 const isFullyReplicated = ({ leader, replicas, inSync }: Partition): boolean =>

@@ -64,7 +64,7 @@ export const mongodb = defineServer({
   async setUp(endpoints) {
     const [first] = endpoints as [Endpoint];
     await ask(first, { replSetInitiate: configurationOf(endpoints) });
-    const reason = `the members did not elect a primary within ${firstElectionMs / 1000} s`;
+    const reason = 'the members did not elect a primary';
     await until(() => settled(endpoints), firstElectionMs, reason);
     // A new primary briefly rejects writes.
     await until(() => makeCollections(endpoints).then(() => true), firstElectionMs, reason);

@@ -49,11 +49,7 @@ export const mysql = defineServer({
   async setUp(endpoints) {
     const [source, ...replicas] = endpoints as [Endpoint, ...Endpoint[]];
     await Promise.all([using(connect(source), makeDatabase), ...replicas.map((replica) => follow(replica, source))]);
-    await until(
-      () => settled(endpoints),
-      firstCopyMs,
-      `the replicas did not receive the tables within ${firstCopyMs / 1000} s`,
-    );
+    await until(() => settled(endpoints), firstCopyMs, 'the replicas did not receive the tables');
   },
   async status(endpoint) {
     const primary = (await variableOf(endpoint, 'super_read_only')) === 0;

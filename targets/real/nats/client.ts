@@ -2,13 +2,14 @@
  * Clients for one JetStream stream. The official library is configured not to reconnect or resend. Each set element is
  * a message, and a read returns the messages on the replica that serves it.
  */
+
 import type { JetStreamClient } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
 import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { reconnectingClient } from '../connections.ts';
 
 export const clientPort = 4222;
 export const streamName = 'ftest';
@@ -69,41 +70,21 @@ async function read(jetstream: JetStreamClient, op: ServiceOp): Promise<Outcome>
   return { type: 'ok', value: found };
 }
 
-class SetClient implements SystemClient {
-  readonly #endpoint: Endpoint;
-  #connection: NatsConnection | undefined;
-
-  constructor({ endpoint }: ClientSetting) {
-    this.#endpoint = endpoint;
-  }
-
-  async invoke(op: ServiceOp, signal: AbortSignal): Promise<Outcome> {
-    const [, { jetstream }] = await load();
-    let client: JetStreamClient;
-    try {
-      if (this.#connection?.isClosed() !== false) this.#connection = await connect(this.#endpoint);
-      signal.throwIfAborted();
-      client = jetstream(this.#connection, { timeout: answerTimeoutMs });
-    } catch (error) {
-      if (error instanceof SpecError) throw error;
-      this.close();
-      return { type: 'fail', error: (error as Error).message };
-    }
-    try {
-      return await (op.f === 'read' ? read : add)(client, op);
-    } catch (error) {
-      // The library's name for "no responders": the server knows of no leader for the stream.
-      if ((error as Error).name === 'JetStreamNotEnabled') return { type: 'fail', error: 'no responders' };
-      // The metadata leader has answered that the stream does not exist, so none of its messages can be read.
-      if (op.f === 'read' && (error as Error).name === 'StreamNotFoundError') return { type: 'ok', value: [] };
-      throw error;
-    }
-  }
-
-  close(): void {
-    void this.#connection?.close();
-    this.#connection = undefined;
+async function execute(op: ServiceOp, connection: NatsConnection): Promise<Outcome> {
+  const [, { jetstream }] = await load();
+  try {
+    return await (op.f === 'read' ? read : add)(jetstream(connection, { timeout: answerTimeoutMs }), op);
+  } catch (error) {
+    // The library's name for "no responders": the server knows of no leader for the stream.
+    if ((error as Error).name === 'JetStreamNotEnabled') return { type: 'fail', error: 'no responders' };
+    // The metadata leader has answered that the stream does not exist, so none of its messages can be read.
+    if (op.f === 'read' && (error as Error).name === 'StreamNotFoundError') return { type: 'ok', value: [] };
+    throw error;
   }
 }
 
-export const openSet = (setting: ClientSetting): SystemClient => new SetClient(setting);
+export const openSet = ({ endpoint }: ClientSetting): SystemClient =>
+  reconnectingClient(
+    { open: () => connect(endpoint), isOpen: (each) => !each.isClosed(), close: (each) => void each.close() },
+    execute,
+  );

@@ -7,9 +7,9 @@ import {
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
-import { HttpClient } from '../../../harness/systems/http-client.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
+import { getJson } from '../get-json.ts';
 import { durable, guaranteeing, never, type Options, type Terms, withoutPowerFailure } from '../guarantees.ts';
 import { until } from '../until.ts';
 import { clientPort, makeStream, openSet, streamName } from './client.ts';
@@ -56,16 +56,14 @@ export const nats = defineServer({
   // Routes usually outlast a partition, so most of the wait is TCP backoff, which the harness adds.
   recoveryMs: recoveryAfter({ maxElectionTimeout: 9000 }),
   plan,
-  async version(endpoint, signal) {
-    const http = new HttpClient(endpoint, monitoringPort);
-    const { json } = await http.send('GET', '/varz', undefined, signal).finally(() => http.close());
-    return (json as { readonly version: string }).version;
-  },
-  async setUp(endpoints) {
-    const reason = `could not create the stream within ${firstElectionMs / 1000} s`;
-    const make = () => makeStream(endpoints[0] as Endpoint, endpoints.length).then(() => true);
-    await until(make, firstElectionMs, reason);
-  },
+  version: async (endpoint, signal) =>
+    (await getJson<{ version: string }>(endpoint, monitoringPort, '/varz', signal)).version,
+  setUp: (endpoints) =>
+    until(
+      () => makeStream(endpoints[0] as Endpoint, endpoints.length).then(() => true),
+      firstElectionMs,
+      'could not create the stream',
+    ),
   async status(endpoint, signal) {
     const { cluster } = await streamOf(endpoint, signal);
     const primary = cluster.leader === endpoint.node;
@@ -95,11 +93,16 @@ interface Account {
   readonly stream_detail?: readonly (Stream & { readonly name: string })[];
 }
 
+type Details = { readonly account_details?: readonly Account[] };
+
 /** @see https://docs.nats.io/running-a-nats-service/nats_admin/monitoring */
 async function streamOf(endpoint: Endpoint, signal: AbortSignal): Promise<Stream> {
-  const http = new HttpClient(endpoint, monitoringPort);
-  const { json } = await http.send('GET', '/jsz?streams=true', undefined, signal).finally(() => http.close());
-  const { account_details: accounts = [] } = json as { account_details?: readonly Account[] };
+  const { account_details: accounts = [] } = await getJson<Details>(
+    endpoint,
+    monitoringPort,
+    '/jsz?streams=true',
+    signal,
+  );
   const streams = accounts.flatMap(({ stream_detail: details = [] }) => details);
   const stream = streams.find(({ name }) => name === streamName);
   if (stream === undefined) throw new Error(`${endpoint.node} has no stream`);

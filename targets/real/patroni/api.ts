@@ -3,8 +3,9 @@
  *
  * @see https://patroni.readthedocs.io/en/latest/rest_api.html
  */
+
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
-import { HttpClient } from '../../../harness/systems/http-client.ts';
+import { getJson } from '../get-json.ts';
 
 export const apiPort = 8008;
 
@@ -22,21 +23,12 @@ export interface Member {
 }
 
 export const askMember = (endpoint: Endpoint, signal: AbortSignal): Promise<Member> =>
-  ask(endpoint, '/patroni', signal) as Promise<Member>;
+  getJson(endpoint, apiPort, '/patroni', signal);
 
 /** Whether this Patroni knows of a running primary. */
 export async function knowsPrimary(endpoint: Endpoint, signal: AbortSignal): Promise<boolean> {
-  const { members } = (await ask(endpoint, '/cluster', signal)) as { readonly members: readonly Member[] };
+  const { members } = await getJson<{ readonly members: readonly Member[] }>(endpoint, apiPort, '/cluster', signal);
   return members.some(({ role, state }) => role === 'leader' && state === 'running');
-}
-
-async function ask(endpoint: Endpoint, path: string, signal: AbortSignal): Promise<unknown> {
-  const http = new HttpClient(endpoint, apiPort);
-  try {
-    return (await http.send('GET', path, undefined, signal)).json;
-  } finally {
-    http.close();
-  }
 }
 
 export const isPrimary = ({ role, state }: Member): boolean =>

@@ -67,7 +67,7 @@ export const patroni = defineServer({
   // The first node to start creates the database. `setUp` waits for the others to clone it.
   ready: knowsPrimary,
   async setUp(endpoints) {
-    await until((signal) => settled(endpoints, signal), copyMs, 'the replicas have not copied the primary');
+    await until((signal) => settled(endpoints, signal), copyMs, 'the replicas did not copy the primary');
     const connection = await connectPrimary({ endpoint: endpoints[0] as Endpoint, endpoints, options: {} });
     await makeTables(connection).finally(() => connection.close());
   },

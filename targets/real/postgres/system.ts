@@ -5,7 +5,7 @@ import type { Guarantee, TuningParameter } from '../../../node-contract/system.t
 import { defineServer } from '../define-server.ts';
 import { durable, type Options, withoutCrashes } from '../guarantees.ts';
 import { valueSize } from '../padding.ts';
-import { askValue } from '../sql/connection.ts';
+import { askValue, using } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, isolationOption, isRolledBack, postgresPort } from './connection.ts';
@@ -29,10 +29,7 @@ const naptime: TuningParameter = {
   max: 3600,
 };
 
-async function serves(endpoint: Endpoint): Promise<boolean> {
-  (await connect(endpoint)).close();
-  return true;
-}
+const serves = (endpoint: Endpoint): Promise<boolean> => using(connect(endpoint), async () => true);
 
 export const postgres = defineServer({
   name: 'postgres',
@@ -61,14 +58,8 @@ export const postgres = defineServer({
   ready: serves,
   // A single server is settled as soon as it accepts connections.
   settled: ([endpoint]) => serves(endpoint as Endpoint),
-  async setUp([endpoint]) {
-    const connection = await connect(endpoint as Endpoint);
-    await makeTables(connection).finally(() => connection.close());
-  },
-  clients: clientsOf({
-    connect: ({ endpoint, options }) => connect(endpoint, options),
-    isRolledBack,
-  }),
+  setUp: ([first]) => using(connect(first as Endpoint), makeTables),
+  clients: clientsOf({ connect: ({ endpoint, options }) => connect(endpoint, options), isRolledBack }),
 });
 
 function plan({ options, tls, programDir }: Placement): ContainerPlan {

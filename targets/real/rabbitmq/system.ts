@@ -55,7 +55,7 @@ export const rabbitmq = defineServer({
   plan,
   version: versionOf,
   async setUp(endpoints, options) {
-    const reason = `the nodes did not form a cluster within ${setUpTimeoutMs / 1000} s`;
+    const reason = 'the nodes did not form a cluster';
     await until((signal) => isClusterFormed(endpoints, signal), setUpTimeoutMs, reason);
     const [first] = endpoints as readonly [Endpoint];
     const signal = AbortSignal.timeout(setUpTimeoutMs);

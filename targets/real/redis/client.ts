@@ -7,6 +7,7 @@ import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { failed, reconnectingClient } from '../connections.ts';
 import { ask, connect, type Redis } from './connection.ts';
 
 export const redisPort = 6379;
@@ -75,43 +76,22 @@ const clientFactory =
   (perform: ExecuteOp) =>
   (setting: ClientSetting): SystemClient => {
     const replicas = Number(setting.options.wait ?? 0);
-    let redis: Redis | undefined;
-    const leave = (): void => {
-      redis?.disconnect();
-      redis = undefined;
+    const connector = {
+      open: () => connectMaster(setting),
+      isOpen: (redis: Redis) => redis.status === 'ready',
+      close: (redis: Redis) => redis.disconnect(),
     };
-    return {
-      async invoke(op, signal) {
-        const failed = (error: unknown): Outcome => ({
-          type: 'fail',
-          error: (error as Error).message ?? String(error),
-        });
-        if (redis?.status !== 'ready') {
-          leave();
-          try {
-            redis = await connectMaster(setting);
-          } catch (error) {
-            if (error instanceof SpecError) throw error;
-            return failed(error);
-          }
-          // The op timed out while connecting, and the client has been closed.
-          if (signal.aborted) {
-            leave();
-            return failed(signal.reason);
-          }
-        }
-        try {
-          const outcome = await perform(redis, op);
-          const hasWritten = outcome.type === 'ok' && op.f !== 'read';
-          return hasWritten && replicas > 0 ? await replicated(redis, replicas) : outcome;
-        } catch (error) {
-          leave();
-          if (refusal.test((error as Error).message)) return failed(error);
-          throw error;
-        }
-      },
-      close: leave,
-    };
+    return reconnectingClient(connector, async (op, redis, disconnect) => {
+      try {
+        const outcome = await perform(redis, op);
+        const hasWritten = outcome.type === 'ok' && op.f !== 'read';
+        return hasWritten && replicas > 0 ? await replicated(redis, replicas) : outcome;
+      } catch (error) {
+        disconnect();
+        if (refusal.test((error as Error).message)) return failed(error);
+        throw error;
+      }
+    });
   };
 
 const nameOf = (kind: string, { key = null }: ServiceOp): string => `${kind}/${JSON.stringify(key)}`;

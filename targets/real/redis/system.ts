@@ -93,7 +93,7 @@ export const redis = defineServer({
     return valkey === undefined ? /^redis_version:(\S+)/m.exec(info)?.[1] : `Valkey ${valkey}`;
   },
   setUp: (endpoints) =>
-    until(() => isClusterFormed(endpoints), setUpTimeoutMs, 'the Sentinels have not found each other and all replicas'),
+    until(() => isClusterFormed(endpoints), setUpTimeoutMs, 'the Sentinels did not find each other and all replicas'),
   async status(endpoint) {
     if (!hasRedis(endpoint)) return { role: 'sentinel', term: 0, primary: false };
     const [role] = await ask<readonly string[]>(reachPort(endpoint, redisPort), 'ROLE');

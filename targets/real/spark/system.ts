@@ -56,8 +56,7 @@ export const spark = defineServer({
   peerPorts,
   plan,
   versionInLog: versionOf.spark.pattern,
-  setUp: (endpoints) =>
-    until((signal) => settled(endpoints, signal), firstJobMs, `no job succeeded within ${firstJobMs / 1000} s`),
+  setUp: (endpoints) => until((signal) => settled(endpoints, signal), firstJobMs, 'no job succeeded'),
   status: async ({ role }) => ({ role: role as string, term: 0, primary: role === 'driver' }),
   settled,
   // The driver, workers, and executors may have to restart in sequence.

@@ -1,9 +1,11 @@
 /**
  * Code shared by the ZooKeeper clients: a session with the client's own node, and the mapping from errors to outcomes.
  */
+
 import type { ClientSetting, Endpoint, SystemClient } from '../../../harness/systems/container-system.ts';
 import { reachPort } from '../../../harness/systems/reach.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { failed, reconnectingClient } from '../connections.ts';
 import { Refused, Session } from './session.ts';
 
 export const clientPort = 2181;
@@ -21,33 +23,19 @@ export const placeOf = (endpoint: Endpoint) => reachPort(endpoint, clientPort);
 
 export const clientFactory =
   (perform: ExecuteOp) =>
-  ({ endpoint, options }: ClientSetting): SystemClient => {
-    let session: Session | undefined;
-    const failed = (error: unknown): Outcome => ({ type: 'fail', error: (error as Error).message });
-    return {
-      async invoke(op, signal) {
-        if (session?.isOpen !== true) {
-          try {
-            session = await Session.open(placeOf(endpoint));
-          } catch (error) {
-            return failed(error);
-          }
-          // The op timed out while connecting, and the client has been closed.
-          if (signal.aborted) {
-            session.close();
-            return failed(signal.reason);
-          }
-        }
-        try {
-          return await perform(op, { session, options });
-        } catch (error) {
+  ({ endpoint, options }: ClientSetting): SystemClient =>
+    reconnectingClient(
+      {
+        open: () => Session.open(placeOf(endpoint)),
+        isOpen: ({ isOpen }) => isOpen,
+        close: (session) => session.close(),
+      },
+      (op, session) =>
+        perform(op, { session, options }).catch((error) => {
           if (error instanceof Refused) return failed(error);
           throw error;
-        }
-      },
-      close: () => session?.close(),
-    };
-  };
+        }),
+    );
 
 /** Returns the path of an object's znode, directly under the root. */
 export const pathOf = (kind: string, key: unknown = null): string => `/${kind}-${nameOf(key)}`;
