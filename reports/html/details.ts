@@ -4,6 +4,7 @@
  * the list `lost`. The output's size is bounded for any verdict.
  */
 import type { Verdict } from '../../checkers/checker.ts';
+import { groupBy } from '../../checkers/group-by.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { cut, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
 import { fromJson, type Json } from '../../history/value.ts';
@@ -14,7 +15,6 @@ import { displayJson } from '../explain/transaction-text.ts';
 import { renderPhases } from './availability-phases.ts';
 import { annotate } from './evidence-notes.ts';
 import { type Backdrop, renderOps } from './evidence-picture.ts';
-import { groupBy } from './group-by.ts';
 import { renderWindows } from './latency-charts.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { classOf, table, wordOf } from './page.ts';

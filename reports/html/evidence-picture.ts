@@ -4,13 +4,13 @@
  * browser fits the bars to their text at any width, without a script.
  */
 import { firstWhere } from '../../checkers/binary-search.ts';
+import { groupBy } from '../../checkers/group-by.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
 import { describeOutcome, describeWhen, type Lines, type Span } from '../explain/spans.ts';
 import type { Annotated } from './evidence-notes.ts';
 import { faultColor } from './fault-color.ts';
-import { groupBy } from './group-by.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 
 /** The history and the events in the cluster that surround the ops of a picture. */

@@ -1,7 +1,7 @@
 /** The view of the nodes: what each one served, what happened to it, and its log. */
+import { groupBy } from '../../checkers/group-by.ts';
 import { displayCount, displayText, displayTime, plural } from '../../history/display.ts';
 import type { Span } from '../explain/spans.ts';
-import { groupBy } from './group-by.ts';
 import { markup, type Part } from './markup.ts';
 import { type Near, renderNodeLogs } from './node-logs.ts';
 import { section, table } from './page.ts';
