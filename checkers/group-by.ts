@@ -1,11 +1,20 @@
+/** Maps from a key to a list of items. */
+
+interface Lists<Key, Item> {
+  get(key: Key): Item[] | undefined;
+  set(key: Key, list: Item[]): unknown;
+}
+
+/** Appends an item to the key's list, and creates the list if necessary. */
+export function addTo<Key, Item>(lists: Lists<Key, Item>, key: Key, item: Item): void {
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [item]);
+  else list.push(item);
+}
+
 /** Groups items by a key, in order of first appearance. `Map.groupBy` does the same, but requires Node.js 21. */
-export function groupBy<Item, Key>(items: readonly Item[], keyOf: (item: Item) => Key): Map<Key, Item[]> {
+export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) => Key): Map<Key, Item[]> {
   const groups = new Map<Key, Item[]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
+  for (const item of items) addTo(groups, keyOf(item), item);
   return groups;
 }

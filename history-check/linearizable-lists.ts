@@ -1,4 +1,5 @@
 /** Checks per-key linearizability of lists, for databases whose multi-key transactions are weaker. */
+import { addTo } from '../checkers/group-by.ts';
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
 import { checkListAppend } from '../checkers/transactional/list-append.ts';
 import { type History, HistoryBuilder } from '../history/history.ts';
@@ -55,10 +56,7 @@ function listsOf(history: History): Iterable<List> {
     const byKey = new Map<string, Value[]>();
     for (const each of isArray(micro) ? micro : []) {
       if (!isArray(each)) continue;
-      const name = valueKey(each[1] ?? null);
-      const ofKey = byKey.get(name);
-      if (ofKey === undefined) byKey.set(name, [each]);
-      else ofKey.push(each);
+      addTo(byKey, valueKey(each[1] ?? null), each);
     }
     for (const [name, own] of byKey) {
       let list = lists.get(name);

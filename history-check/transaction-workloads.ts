@@ -1,5 +1,5 @@
 /** The transactional workloads that `ftest check` supports, and their consistency models. */
-
+import { groupBy } from '../checkers/group-by.ts';
 import { checkClosedPredicate } from '../checkers/transactional/closed-predicate.ts';
 import {
   canonicalModel,
@@ -62,13 +62,7 @@ export function transactionModelsByName(): {
   readonly aliases: readonly string[];
   readonly summary: string;
 }[] {
-  const named = new Map<string, string[]>();
-  for (const name of transactionModels) {
-    const canonical = canonicalModel(name)!;
-    const names = named.get(canonical);
-    if (names === undefined) named.set(canonical, [name]);
-    else names.push(name);
-  }
+  const named = groupBy(transactionModels, (name) => canonicalModel(name)!);
   return [...named].map(([canonical, names]) => {
     const name = names.includes(strongest) ? strongest : friendlyModel(canonical);
     return { name, aliases: names.filter((other) => other !== name), summary: modelSummaries[canonical]! };

@@ -2,6 +2,7 @@
  * Excerpts: the last few calls before a return, with a summary of earlier calls. They are cheap to search repeatedly.
  */
 import { Literal, type Value, valueKey } from '../../history/value.ts';
+import { addTo } from '../group-by.ts';
 import { type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from '../models/automaton.ts';
 import { type Calls, CRASHED, callsUntilReturn, REFUSED, RETURNED, selectCalls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
@@ -141,9 +142,7 @@ export class CallsPrefix {
     for (const call of earlier) {
       const value = calls.fate[call] === CRASHED ? this.writtenValue(call) : undefined;
       if (value === undefined) continue;
-      const others = leaving.get(value);
-      if (others === undefined) leaving.set(value, [call]);
-      else others.push(call);
+      addTo(leaving, value, call);
     }
     for (const call of earlier) if (calls.fate[call] !== CRASHED) take(call);
     for (const call of last) take(call);

@@ -1,5 +1,6 @@
 /** Multi-register: a set of keyed registers that atomic transactions read and write. */
 import { entriesOf, formatValue, isArray, nameOf, type Value, valuesEqual } from '../../history/value.ts';
+import { addTo } from '../group-by.ts';
 import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
 import { InitialValues, isUnknown, unknownValue } from './initial-values.ts';
@@ -179,10 +180,7 @@ function partsOf(calls: Calls, options: MultiRegisterOptions): readonly (readonl
   all.forEach((transaction, call) => {
     const [first] = keysOf(transaction);
     if (first === undefined) return;
-    const root = rootOf(first);
-    const part = parts.get(root);
-    if (part === undefined) parts.set(root, [call]);
-    else part.push(call);
+    addTo(parts, rootOf(first), call);
   });
   return parts.size === 1 && [...parts.values()][0]!.length === calls.length ? undefined : [...parts.values()];
 }

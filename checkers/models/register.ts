@@ -1,5 +1,6 @@
 /** Registers: a single value with read, write, and optionally compare-and-set. */
 import { formatValue, isArray, Literal, type Value, valuesEqual } from '../../history/value.ts';
+import { addTo } from '../group-by.ts';
 import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, REFUSED } from './calls.ts';
 import { inferInitialValue } from './infer-initial-value.ts';
@@ -175,9 +176,7 @@ function dropUnobservable({ calls, kind, expects, leaves, values }: Parsed): voi
     if (kind[call] === DIFFERS) return;
     if (kind[call] === READ || kind[call] === CAS) observers[expects[call]!]!++;
     if (calls.fate[call] !== CRASHED || (kind[call] !== WRITE && kind[call] !== CAS)) continue;
-    const list = crashedLeaving.get(leaves[call]!);
-    if (list === undefined) crashedLeaving.set(leaves[call]!, [call]);
-    else list.push(call);
+    addTo(crashedLeaving, leaves[call]!, call);
   }
   const unobserved = [...crashedLeaving.keys()].filter((value) => observers[value] === 0);
   for (let value = unobserved.pop(); value !== undefined; value = unobserved.pop()) {

@@ -1,5 +1,6 @@
 /** Set: a collection with add, remove, membership tests, and full reads. */
 import { formatValue, isArray, type Value, ValueSet, valuesEqual } from '../../history/value.ts';
+import { addTo } from '../group-by.ts';
 import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
 import { LastReturns, returnsOf } from './last-returns.ts';
@@ -63,9 +64,7 @@ export function set(): Model {
       const parts = new Map<number, number[]>();
       for (let call = 0; call < calls.length; call++) {
         if (kind[call] === UNCONSTRAINED) continue;
-        const part = parts.get(element[call]!);
-        if (part === undefined) parts.set(element[call]!, [call]);
-        else part.push(call);
+        addTo(parts, element[call]!, call);
       }
       return [...parts.values()];
     },

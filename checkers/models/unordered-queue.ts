@@ -1,4 +1,5 @@
 /** Unordered queue, or bag: a dequeue may return any element. */
+import { addTo } from '../group-by.ts';
 import { ILLEGAL } from './automaton.ts';
 import {
   type CollectionNames,
@@ -48,9 +49,7 @@ export function unorderedQueue(): Model {
       for (let call = 0; call < calls.length; call++) {
         const of = element[call]!;
         if (of < 0 || isTaken[of] === 0) continue;
-        const part = parts.get(of);
-        if (part === undefined) parts.set(of, [call]);
-        else part.push(call);
+        addTo(parts, of, call);
       }
       return [...parts.values()];
     },

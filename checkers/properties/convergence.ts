@@ -9,6 +9,7 @@ import { displayList } from '../../history/display.ts';
 import { type History, okCode } from '../../history/history.ts';
 import { formatValue, isArray, nameOf, type Value, valueKey } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
+import { groupBy } from '../group-by.ts';
 import { isOk } from './final-round.ts';
 import { type Finding, Findings } from './findings.ts';
 import { lineOfPhase, lineOfSettled } from './phases.ts';
@@ -172,12 +173,6 @@ function describe(side: readonly Read[], others: readonly Read[]): string {
 const nodesOf = (some: readonly { readonly node: string }[]): string[] =>
   [...new Set(some.map(({ node }) => node))].sort();
 
-function groupsOf<Item>(items: readonly Item[], nameOfGroup: (item: Item) => string): Item[][] {
-  const groups = new Map<string, Item[]>();
-  for (const item of items) {
-    const name = nameOfGroup(item);
-    if (!groups.has(name)) groups.set(name, []);
-    groups.get(name)!.push(item);
-  }
-  return [...groups.values()];
-}
+const groupsOf = <Item>(items: readonly Item[], nameOfGroup: (item: Item) => string): Item[][] => [
+  ...groupBy(items, nameOfGroup).values(),
+];

@@ -7,6 +7,7 @@ import type { History } from '../../history/history.ts';
 import { entriesOf, formatValue, type Value, valueKey } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { addTo } from '../group-by.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import {
@@ -47,10 +48,8 @@ function check({ history, calls }: ObjectCalls): GrowingCountersVerdict {
     for (const [key, value] of counts) {
       if (value !== null && typeof value !== 'number') unexpectedResult(calls, call, 'a map of keys to numbers');
       const name = valueKey(key);
-      const ofKey = sights.get(name);
       const sight = { op: ops.length, count: value ?? Number.NEGATIVE_INFINITY };
-      if (ofKey === undefined) sights.set(name, [sight]);
-      else ofKey.push(sight);
+      addTo(sights, name, sight);
     }
     ops.push(call);
   }

@@ -1,6 +1,7 @@
 import { formatValue, isArray, type Json, nameOf, toJson, type Value, valuesEqual } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { addTo } from '../group-by.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
@@ -110,10 +111,7 @@ function check(object: ObjectCalls): LongForkVerdict {
     }
     if (seen.size === 0) earlyReadCount++;
     if (seen.size === values.size) lateReadCount++;
-    const group = [...values.keys()].sort((a, b) => a - b).join(' ');
-    const reads = groups.get(group);
-    if (reads === undefined) groups.set(group, [{ call, seen }]);
-    else reads.push({ call, seen });
+    addTo(groups, [...values.keys()].sort((a, b) => a - b).join(' '), { call, seen });
   }
 
   const forks: Fork[] = [];

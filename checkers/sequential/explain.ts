@@ -2,6 +2,7 @@
 import type { History } from '../../history/history.ts';
 import { formatValue, type Value } from '../../history/value.ts';
 import { formatWhen } from '../event-times.ts';
+import { addTo } from '../group-by.ts';
 import { CRASHED, RETURNED } from '../models/calls.ts';
 import { failedWriteClause } from '../models/failed-writes.ts';
 import { conflictOf, helpfulOps, minimalSubset } from './minimal-core.ts';
@@ -51,9 +52,7 @@ function withSoleWriters(program: Program, ops: readonly number[]): number[] {
   const producers = new Map<number, number[]>();
   for (let op = 0; op < length; op++) {
     if (leaves[op] === NO_VALUE) continue;
-    const list = producers.get(leaves[op]!);
-    if (list === undefined) producers.set(leaves[op]!, [op]);
-    else list.push(op);
+    addTo(producers, leaves[op]!, op);
   }
   const told = new Set(ops);
   for (const op of ops) {
@@ -166,9 +165,7 @@ class Explanation {
       const { calls } = this.object(op);
       const process = calls.process[this.program.call[op]!]!;
       const what = this.isCrashed(op) ? this.began(op) : `${this.past(op)} ${this.when(op)}`;
-      const list = byProcess.get(process);
-      if (list === undefined) byProcess.set(process, [what]);
-      else list.push(what);
+      addTo(byProcess, process, what);
     }
     const sentences = [...byProcess].map(([process, whats]) => `Process ${process} ${whats.join(', then ')}.`);
     return [...sentences, 'No interleaving of these processes explains the results.'];

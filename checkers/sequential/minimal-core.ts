@@ -1,5 +1,6 @@
 /** Shrinks a program that has no legal order to a small conflicting set of ops. */
 import { minimize } from '../delta-debugging.ts';
+import { groupBy } from '../group-by.ts';
 import { NO_VALUE, type Part, type Program, partOf, standalonePartOf } from './program.ts';
 import { prove } from './refute.ts';
 
@@ -71,12 +72,7 @@ const isImpossible = ({ program }: Part): boolean => prove(program, subsetBudget
  */
 export function helpfulOps(program: Program, candidates: readonly number[]): number[] {
   const { objects, object, op, expects, leaves, length } = program;
-  const leaving = new Map<number, number[]>();
-  for (let one = 0; one < length; one++) {
-    const list = leaving.get(leaves[one]!);
-    if (list === undefined) leaving.set(leaves[one]!, [one]);
-    else list.push(one);
-  }
+  const leaving = groupBy(leaves.keys(), (one) => leaves[one]!);
   const touched = new Set(candidates.map((one) => object[one]!));
   const useful = new Set<number>();
   const counts = new Map<string, number>();

@@ -1,4 +1,5 @@
 /** Determines which indeterminate ops must have taken effect and which can be dropped. */
+import { addTo } from '../group-by.ts';
 import { NO_VALUE, type OptionalOp, type Program } from './program.ts';
 
 /**
@@ -48,12 +49,7 @@ export function settle(program: Program): Program {
 function relevance(program: Program): (one: OptionalOp) => boolean {
   const { objects, object, expects, leaves, chains, optional } = program;
   const leaving = new Map<number, number[]>();
-  for (const { op } of optional) {
-    const value = leaves[op]!;
-    const list = leaving.get(value);
-    if (list === undefined) leaving.set(value, [op]);
-    else list.push(op);
-  }
+  for (const { op } of optional) addTo(leaving, leaves[op]!, op);
   const relevant = new Set<number>();
   const looked = new Set<number>();
   const open: number[] = [];

@@ -1,3 +1,4 @@
+import { addTo } from '../group-by.ts';
 import { DeadEnds } from './dead-ends.ts';
 import { NO_VALUE, type Program } from './program.ts';
 import { type Candidate, likelyTimes, returnLine, Schedule } from './schedule.ts';
@@ -86,10 +87,10 @@ class Witness {
     const ops = program.chains.flat();
     this.byReturn = ops.filter((op) => this.returns[op]! >= 0).sort((a, b) => this.returns[a]! - this.returns[b]!);
     for (const op of ops) {
-      add(this.expecting, program.expects[op]!, op);
-      add(this.leaving, program.leaves[op]!, op);
+      addTo(this.expecting, program.expects[op]!, op);
+      addTo(this.leaving, program.leaves[op]!, op);
     }
-    for (const [from, to] of [...program.edges, ...edges]) add(this.tails, to, from);
+    for (const [from, to] of [...program.edges, ...edges]) addTo(this.tails, to, from);
   }
 
   find(budget: number, proceed: ShouldContinue): WitnessOutcome {
@@ -238,10 +239,4 @@ class Witness {
       this.addOthers(decision);
     }
   }
-}
-
-function add(lists: Map<number, number[]>, index: number, item: number): void {
-  const list = lists.get(index);
-  if (list === undefined) lists.set(index, [item]);
-  else list.push(item);
 }

@@ -13,6 +13,7 @@ import {
   firstRevisionOf,
   isRead,
 } from '../../../history/formats/etcd/messages.ts';
+import { addTo } from '../../group-by.ts';
 import { type Problem, UNCONSTRAINED } from '../automaton.ts';
 import type { Calls } from '../calls.ts';
 import { HashedStates, MachineAutomaton } from '../memoized-automaton.ts';
@@ -124,7 +125,7 @@ function readsByRevision(exchanges: readonly Exchange[]): ReadonlyMap<number, re
   for (const [call, { request, response }] of exchanges.entries()) {
     const revision = request.Type === 'range' ? (request.Range?.Revision ?? 0) : 0;
     if (revision <= 0 || response === undefined || response.ClientError !== undefined) continue;
-    if (reads.get(revision)?.push(call) === undefined) reads.set(revision, [call]);
+    addTo(reads, revision, call);
   }
   return reads;
 }

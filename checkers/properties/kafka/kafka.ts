@@ -34,6 +34,7 @@ import type { History } from '../../../history/history.ts';
 import { formatValue, type Json, toJson } from '../../../history/value.ts';
 import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
+import { addTo } from '../../group-by.ts';
 import { Findings } from '../findings.ts';
 import { checkAllKeys, conclusion, type ObjectVerdict, type Undecided } from '../object-checker.ts';
 import { lineOfPhase } from '../phases.ts';
@@ -264,9 +265,7 @@ class Judge {
         const offset = offsets[index]!;
         for (const message of standing) {
           if (firstIndex[message] === lastIndex[message]) continue;
-          const at = places.get(message);
-          if (at === undefined) places.set(message, [offset]);
-          else at.push(offset);
+          addTo(places, message, offset);
         }
         if (standing.length < 2) return;
         this.#findings.add('inconsistent-offsets', () => ({
@@ -491,9 +490,7 @@ class Judge {
       const op = this.#ops[this.#writer[message]!];
       if (this.#isPolled[message] === 1 || op?.ends !== OK || op.invocation > probesFrom) continue;
       const key = this.#messages.keyOf[message]!;
-      const others = unseen.get(key);
-      if (others === undefined) unseen.set(key, [message]);
-      else others.push(message);
+      addTo(unseen, key, message);
       this.#findings.add('unseen', () => ({
         lines: linesOf(op),
         focus: this.#messages.focusOn([message], op, 'never polled'),

@@ -13,6 +13,7 @@ import { displayValue } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 import { type Value, valueKey } from '../../../history/value.ts';
 import { firstWhere } from '../../binary-search.ts';
+import { addTo } from '../../group-by.ts';
 import { Findings } from '../findings.ts';
 import type { FindingKind } from '../headlines.ts';
 import { conclusion, type ObjectVerdict } from '../object-checker.ts';
@@ -131,8 +132,7 @@ export function checkStreams(
   for (const { revision, changes, line } of revisions) {
     for (const { key, value } of changes.values()) {
       const event = { revision, key, value, line };
-      for (const topic of streams.topicsOf(key))
-        if (byTopic.get(topic)?.push(event) === undefined) byTopic.set(topic, [event]);
+      for (const topic of streams.topicsOf(key)) addTo(byTopic, topic, event);
     }
   }
   const known = { revisions, byTopic };

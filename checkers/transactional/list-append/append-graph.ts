@@ -5,6 +5,7 @@
  * An append that was never read follows its key's longest read, provided that its transaction took effect. For an
  * indeterminate transaction, only reads of its other writes show this, and those may be dirty reads.
  */
+import { addTo } from '../../group-by.ts';
 import { int32Column } from '../columns.ts';
 import { BY_COMMITTED_READS, GraphBuilder, ONWARD, RW, WR, WW } from '../graph.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
@@ -110,10 +111,7 @@ function unplacedByKey({ microOps, fate }: Transactions, place: Int32Array): Map
   const byKey = new Map<number, number[]>();
   for (let m = 0; m < microOps.length; m++) {
     if (microOps.kind[m] !== APPEND || place[m] !== UNPLACED || fate[microOps.transaction[m]!] === ABORTED) continue;
-    const key = microOps.key[m]!;
-    const others = byKey.get(key);
-    if (others === undefined) byKey.set(key, [m]);
-    else others.push(m);
+    addTo(byKey, microOps.key[m]!, m);
   }
   return byKey;
 }

@@ -1,4 +1,5 @@
 /** Converts a list-append history to the input of the order search. */
+import { addTo } from '../../group-by.ts';
 import { int32Column, uint8Column } from '../columns.ts';
 import { INITIAL, NOTHING, type Observed, observedOf } from '../proof/observed.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
@@ -90,10 +91,7 @@ function unplacedByKey(
   const byKey = new Map<number, number[]>();
   for (let m = 0; m < microOps.length; m++) {
     if (installs[m] === 0 || place[m] !== UNPLACED) continue;
-    const key = microOps.key[m]!;
-    const others = byKey.get(key);
-    if (others === undefined) byKey.set(key, [m]);
-    else others.push(m);
+    addTo(byKey, microOps.key[m]!, m);
   }
   return byKey;
 }

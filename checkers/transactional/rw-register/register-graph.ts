@@ -18,6 +18,7 @@
  *
  * If the user asserts an order, its edges are unconditional.
  */
+import { addTo } from '../../group-by.ts';
 import { int32Column, uint8Column } from '../columns.ts';
 import { allow, nodesOnOrAfterCycles, numberComponents } from '../components.ts';
 import {
@@ -200,7 +201,7 @@ class Build {
     const pairs: Pairs = new Map();
     for (const { read, written } of touches) {
       if (read === NO_VERSION || written === NO_VERSION || read === written || this.isInitial(read)) continue;
-      addPair(pairs, read, written);
+      addTo(pairs, read, written);
       if (isAsserted) this.versionGraph?.add(read, written, WW);
     }
     if (this.versionGraph !== undefined) return;
@@ -224,8 +225,8 @@ class Build {
       const version = last.get(process) ?? NO_VERSION;
       const next = firstOf(touch, initial);
       if (version !== NO_VERSION && next !== NO_VERSION && version !== next && version !== initial) {
-        addPair(all, version, next);
-        if (next === touch.read) addPair(found, version, next);
+        addTo(all, version, next);
+        if (next === touch.read) addTo(found, version, next);
         if (isAsserted) this.versionGraph?.add(version, next, WW);
       }
       if (isCommitted) {
@@ -390,12 +391,6 @@ class Build {
 }
 
 type Pairs = Map<number, number[]>;
-
-function addPair(pairs: Pairs, version: number, later: number): void {
-  const others = pairs.get(version);
-  if (others === undefined) pairs.set(version, [later]);
-  else others.push(later);
-}
 
 /**
  * Returns the only transaction that is both a reader and a writer, or -1. A junction would give it a false self-loop.
