@@ -1,6 +1,6 @@
 /** Strongly connected components and subgraph extraction. */
 import { firstWhere } from '../binary-search.ts';
-import { int32Column, uint8Column } from './columns.ts';
+import { int32Column, uint8Column } from '../columns.ts';
 import { type Graph, kindsEnd, NO_REASON, type Order, RW, WR, WW } from './graph.ts';
 
 /**

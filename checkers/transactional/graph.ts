@@ -5,7 +5,7 @@
  * another, the edges pass through a junction, which takes one edge per member instead of one per pair. A path between
  * two transactions through junctions counts as one step and has the kind of its first edge.
  */
-import { int32Column, uint8Column } from './columns.ts';
+import { int32Column, uint8Column } from '../columns.ts';
 
 /** The first transaction wrote a version that the second overwrote (Adya 1999, section 3.1). */
 export const WW = 1;

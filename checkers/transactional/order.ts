@@ -1,5 +1,5 @@
 /** Process order and real-time order of transactions. */
-import { int32Column } from './columns.ts';
+import { int32Column } from '../columns.ts';
 import { type Graph, type Order, PROCESS, REALTIME } from './graph.ts';
 import { COMMITTED, type Timeline } from './transactions.ts';
 import type { RequiredOrder } from './verdict.ts';

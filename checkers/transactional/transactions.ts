@@ -2,13 +2,12 @@
  * A history's transactions in columnar form, with a second table for their micro-ops. Keys and values are interned, so
  * later passes compare only integers. Takes about 20 bytes per transaction and 18 per micro-op.
  */
-
 import { failCode, type History, okCode } from '../../history/history.ts';
 import { Numbering } from '../../history/numbering.ts';
 import type { PackedTransactions } from '../../history/packed-transactions.ts';
 import { formatValue, isArray, nameOf, type Value } from '../../history/value.ts';
+import { int32Column, uint8Column } from '../columns.ts';
 import { ModelMismatch } from '../models/model.ts';
-import { int32Column, uint8Column } from './columns.ts';
 
 /** The transaction completed with `ok`. */
 export const COMMITTED = 0;

@@ -2,9 +2,8 @@
  * Finds the non-cycle anomalies in a list-append history (Alvaro and Kingsbury 2020, sections 4.3 and 5). Only reads by
  * committed transactions count.
  */
-
 import { formatValue, type Json, toJson, type Value, valueKey, valuesEqual } from '../../../history/value.ts';
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column, uint8Column } from '../../columns.ts';
 import { linesOf } from '../cycle-evidence.ts';
 import type { Evidence } from '../evidence.ts';
 import { ABORTED, APPEND, COMMITTED, INDETERMINATE, listRead, READ, type Transactions } from '../transactions.ts';

@@ -5,8 +5,8 @@
  * An append that was never read follows its key's longest read, provided that its transaction took effect. For an
  * indeterminate transaction, only reads of its other writes show this, and those may be dirty reads.
  */
+import { int32Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
-import { int32Column } from '../columns.ts';
 import { BY_COMMITTED_READS, GraphBuilder, ONWARD, RW, WR, WW } from '../graph.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';

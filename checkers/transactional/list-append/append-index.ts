@@ -2,7 +2,7 @@
  * Maps each (key, element) pair to the micro-op that appended it. Elements should be unique per key, but a client may
  * retry a failed append, in which case the element belongs to the retry.
  */
-import { int32Column } from '../columns.ts';
+import { int32Column } from '../../columns.ts';
 import { ABORTED, APPEND, type Transactions } from '../transactions.ts';
 
 export const NO_WRITER = -1;

@@ -1,6 +1,6 @@
 /** Converts a list-append history to the input of the order search. */
+import { int32Column, uint8Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
-import { int32Column, uint8Column } from '../columns.ts';
 import { INITIAL, NOTHING, type Observed, observedOf } from '../proof/observed.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';

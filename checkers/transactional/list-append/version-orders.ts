@@ -2,9 +2,8 @@
  * Infers each key's version order from reads. Every earlier version is a prefix of a read, so a key's longest read
  * contains them all (Alvaro and Kingsbury 2020, section 4.2.1). Only reads by committed transactions count.
  */
-
 import { type Value, valueKey, valuesEqual } from '../../../history/value.ts';
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column, uint8Column } from '../../columns.ts';
 import { ABORTED, listRead, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
 import { ellePrefers } from './same-length.ts';

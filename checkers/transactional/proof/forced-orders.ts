@@ -9,7 +9,7 @@
  * Each round takes O((edges + reads + writes) × chains); see `Reachability`.
  */
 import { lastUpTo } from '../../binary-search.ts';
-import { int32Column } from '../columns.ts';
+import { int32Column } from '../../columns.ts';
 import type { Moments } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { FOLLOWS, INNER, type Link, NEXT, OVERWROTE, Precedence, READ_OF, withoutDetours } from './precedence.ts';

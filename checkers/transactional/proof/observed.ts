@@ -3,7 +3,7 @@
  * registers. Only a transaction's last write to a key counts. Version ids equal write ids, and a key's initial version
  * has the id `writes + key`.
  */
-import { int32Column, lazyGroups, uint8Column } from '../columns.ts';
+import { int32Column, lazyGroups, uint8Column } from '../../columns.ts';
 import { COMMITTED, type Transactions } from '../transactions.ts';
 
 export interface Observed {

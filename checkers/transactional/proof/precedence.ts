@@ -1,5 +1,5 @@
 /** A precedence graph. It stores predecessors, because searches walk backward from the later node. */
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column, uint8Column } from '../../columns.ts';
 import { GraphBuilder } from '../graph.ts';
 
 /** An edge between the nodes of one transaction, or along the real-time chain. */

@@ -2,7 +2,7 @@
  * Answers in constant time whether one node of an acyclic graph precedes another. It covers the nodes that may be asked
  * about with chains, and gives each node a vector clock over them (Jagadish, TODS 1990).
  */
-import { int32Column } from '../columns.ts';
+import { int32Column } from '../../columns.ts';
 import type { Precedence } from './precedence.ts';
 import { NONE } from './version-orders.ts';
 

@@ -8,7 +8,7 @@
  * The replay then learns which orderings cannot all hold, undoes the latest of them and everything after it, and
  * continues.
  */
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column, uint8Column } from '../../columns.ts';
 import { implies } from '../consistency-models.ts';
 import { requiredOrder } from '../verdict.ts';
 import { NEVER, type Observed } from './observed.ts';

@@ -10,8 +10,8 @@
  * saturation of Biswas and Enea (OOPSLA 2019), applied lazily. If nothing can be learned, the search tries both
  * orderings. A cycle in the graph itself proves that no legal order exists.
  */
+import { int32Column } from '../../columns.ts';
 import { type Nested, nested, runNested } from '../../nested.ts';
-import { int32Column } from '../columns.ts';
 import type { RequiredOrder } from '../verdict.ts';
 import { Clauses } from './clauses.ts';
 import { ForcedOrders } from './forced-orders.ts';

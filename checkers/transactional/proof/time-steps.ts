@@ -1,5 +1,5 @@
 /** Adds process order or real-time order to a precedence graph. */
-import { int32Column } from '../columns.ts';
+import { int32Column } from '../../columns.ts';
 import type { RequiredOrder } from '../verdict.ts';
 import { NEVER, type Observed } from './observed.ts';
 import { INNER, type Precedence, TIME } from './precedence.ts';

@@ -1,5 +1,5 @@
 /** Derives each key's version order from a total order of transactions. */
-import { int32Column } from '../columns.ts';
+import { int32Column } from '../../columns.ts';
 import type { Observed } from './observed.ts';
 
 export const NONE = -1;

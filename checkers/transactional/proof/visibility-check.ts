@@ -1,5 +1,5 @@
 /** Finds reads of a version that was overwritten by a transaction visible to the reader. */
-import { int32Column } from '../columns.ts';
+import { int32Column } from '../../columns.ts';
 import type { VisibilityGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { NONE, type VersionOrders } from './version-orders.ts';

@@ -4,7 +4,7 @@
  * precede the writer of the version that was read, and the history is valid exactly if these constraints have no cycle
  * (Biswas and Enea, OOPSLA 2019, section 3).
  */
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column, uint8Column } from '../../columns.ts';
 import type { Observed } from './observed.ts';
 import { FOLLOWS, type Link, Precedence, READ_OF, SUCCEEDED, withoutDetours } from './precedence.ts';
 import type { Outcome, Requirements } from './search.ts';

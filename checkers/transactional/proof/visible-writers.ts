@@ -4,7 +4,7 @@
  * 2025.
  */
 import { lastUpTo } from '../../binary-search.ts';
-import { int32Column, lazyGroups } from '../columns.ts';
+import { int32Column, lazyGroups } from '../../columns.ts';
 import type { VisibilityGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { NONE } from './version-orders.ts';

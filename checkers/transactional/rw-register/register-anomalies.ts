@@ -3,7 +3,7 @@
  * committed transactions count.
  */
 import { formatValue, toJson } from '../../../history/value.ts';
-import { int32Column, uint8Column } from '../columns.ts';
+import { int32Column, uint8Column } from '../../columns.ts';
 import { linesOf } from '../cycle-evidence.ts';
 import type { Evidence } from '../evidence.ts';
 import { ABORTED, COMMITTED, NIL, READ, type Transactions, UNKNOWN, WRITE } from '../transactions.ts';

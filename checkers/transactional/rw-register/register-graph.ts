@@ -18,8 +18,8 @@
  *
  * If the user asserts an order, its edges are unconditional.
  */
+import { int32Column, uint8Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
-import { int32Column, uint8Column } from '../columns.ts';
 import { allow, nodesOnOrAfterCycles, numberComponents } from '../components.ts';
 import {
   BY_COMMITTED_READS,

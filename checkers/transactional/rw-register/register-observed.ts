@@ -1,5 +1,5 @@
 /** Converts an rw-register history to the input of the order search. */
-import { int32Column } from '../columns.ts';
+import { int32Column } from '../../columns.ts';
 import { INITIAL, NOTHING, type Observed, observedOf } from '../proof/observed.ts';
 import { COMMITTED, INDETERMINATE, NIL, READ, type Transactions } from '../transactions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';

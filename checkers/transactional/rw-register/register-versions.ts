@@ -2,7 +2,7 @@
  * Indexes register versions: the (key, value) pairs that were written, or read by a committed transaction. The columns
  * record each version's writer and readers, in about 20 bytes per version and 17 per micro-op.
  */
-import { int32Column, lazyGroups, uint8Column } from '../columns.ts';
+import { int32Column, lazyGroups, uint8Column } from '../../columns.ts';
 import { ABORTED, NIL, READ, type Transactions, UNKNOWN, WRITE } from '../transactions.ts';
 
 export const NO_WRITER = -1;

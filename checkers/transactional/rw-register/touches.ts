@@ -1,5 +1,5 @@
 /** Each transaction's externally visible effect on one key. */
-import { int32Column } from '../columns.ts';
+import { int32Column } from '../../columns.ts';
 import { ABORTED, READ, type Transactions } from '../transactions.ts';
 import { NO_VERSION, type RegisterVersions } from './register-versions.ts';
 
