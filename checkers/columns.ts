@@ -15,23 +15,40 @@ export const int32Column = (length: number): Int32Array =>
 export const uint8Column = (length: number): Uint8Array =>
   length < largeBytes ? new Uint8Array(length) : new Uint8Array(new SharedArrayBuffer(length));
 
-/** The members of group g are members[start[g]] to members[start[g + 1] - 1], in ascending order. */
-export interface Groups {
+/** The numbers below `length` in groups. Those of group g are members[start[g]] to members[start[g + 1] - 1], ascending. */
+export class Groups {
   readonly start: Int32Array;
   readonly members: Int32Array;
-}
 
-/** Groups the numbers below `length` on the first call, in linear time. A negative group omits the number. */
-export function lazyGroups(groups: number, length: number, groupOf: (member: number) => number): () => Groups {
-  let known: Groups | undefined;
-  const build = (): Groups => {
+  /** Takes linear time. A number whose group is negative is omitted. */
+  constructor(groups: number, length: number, groupOf: (member: number) => number) {
     const start = int32Column(groups + 1);
-    for (let i = 0; i < length; i++) if (groupOf(i) >= 0) start[groupOf(i) + 1]!++;
+    for (let i = 0; i < length; i++) {
+      const group = groupOf(i);
+      if (group >= 0) start[group + 1]!++;
+    }
     for (let group = 0; group < groups; group++) start[group + 1]! += start[group]!;
     const members = int32Column(start[groups]!);
     const free = start.slice();
-    for (let i = 0; i < length; i++) if (groupOf(i) >= 0) members[free[groupOf(i)]!++] = i;
-    return { start, members };
-  };
-  return () => (known ??= build());
+    for (let i = 0; i < length; i++) {
+      const group = groupOf(i);
+      if (group >= 0) members[free[group]!++] = i;
+    }
+    this.start = start;
+    this.members = members;
+  }
+
+  of(group: number): Int32Array {
+    return this.members.subarray(this.start[group]!, this.start[group + 1]!);
+  }
+}
+
+/** Groups the indexes of a column by their values, which must be below `groups`. */
+export const groupsBy = (column: ArrayLike<number>, groups: number): Groups =>
+  new Groups(groups, column.length, (i) => column[i]!);
+
+/** Returns a function that builds the groups on its first call. */
+export function lazyGroups(groups: number, length: number, groupOf: (member: number) => number): () => Groups {
+  let known: Groups | undefined;
+  return () => (known ??= new Groups(groups, length, groupOf));
 }

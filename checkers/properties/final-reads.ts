@@ -6,6 +6,7 @@
 import { formatValue, type Json, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { groupBy } from '../group-by.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { elementsIn, listed } from './elements.ts';
@@ -27,12 +28,7 @@ export const finalReads: Checker = {
   name: 'final-reads',
   check: (history) =>
     checkFinalRound(history, (round) => {
-      const rounds = new Map<number, number[]>();
-      for (const line of round) {
-        const key = history.keyIds[line]!;
-        if (!rounds.has(key)) rounds.set(key, []);
-        rounds.get(key)!.push(line);
-      }
+      const rounds = groupBy(round, (line) => history.keyIds[line]!);
       return checkObjects(history, (object) =>
         checkRound(object, rounds.get(history.keyIds[object.calls.invocation[0]!]!) ?? []),
       );

@@ -1,4 +1,6 @@
 /** The graph of ordering constraints between versions, with cycle detection. */
+import { type Groups, groupsBy } from '../columns.ts';
+import { numberComponents } from '../strong-components.ts';
 
 /**
  * The justification for ordering `version` before another: one process made the calls `earlier` and `later` in that
@@ -49,72 +51,36 @@ export class VersionGraph {
 
   /** Returns the steps of a short cycle, or undefined if the graph is acyclic. */
   cycle(): readonly Reason[] | undefined {
-    const out = new Edges(this.nodes, this.from);
-    const remains = this.trimAcyclic(out);
-    const first = remains.indexOf(1);
-    if (first < 0) return undefined;
-    const starts = new Set([this.onCycle(first, remains, out)]);
-    for (let node = first; node < this.nodes && starts.size < startsMax; node++)
-      if (remains[node] === 1) starts.add(node);
+    const { nodes, from, to } = this;
+    const out = groupsBy(from, nodes);
+    const target = out.members.map((edge) => to[edge]!);
+    const graph = { nodes, start: out.start, target, kind: new Uint8Array(to.length) };
+    const component = numberComponents(graph, Uint8Array.of(1)).of;
+    const isOnCycle = (edge: number): boolean => component[from[edge]!] === component[to[edge]!];
     let best: number[] | undefined;
-    for (const start of starts) {
-      const cycle = this.shortest(start, remains, out);
-      if (cycle !== undefined && (best === undefined || cycle.length < best.length)) best = cycle;
+    const starts = new Set<number>();
+    for (const edge of out.members) {
+      const start = from[edge]!;
+      if (!isOnCycle(edge) || starts.has(start)) continue;
+      const cycle = this.shortest(start, isOnCycle, out);
+      if (best === undefined || cycle.length < best.length) best = cycle;
+      if (starts.add(start).size === startsMax) break;
     }
-    return this.reasons(best!);
+    return best && this.reasons(best);
   }
 
-  /** Flags the nodes that remain after repeatedly removing sources and then sinks. */
-  private trimAcyclic(out: Edges): Uint8Array {
-    const remains = new Uint8Array(this.nodes).fill(1);
-    const takeAway = (edges: Edges, ends: readonly number[]): void => {
-      const waiting = new Int32Array(this.nodes);
-      for (let node = 0; node < this.nodes; node++) {
-        if (remains[node] === 1) edges.forEach(node, (edge) => waiting[ends[edge]!]!++);
-      }
-      const free: number[] = [];
-      for (let node = 0; node < this.nodes; node++) if (remains[node] === 1 && waiting[node] === 0) free.push(node);
-      for (let node = free.pop(); node !== undefined; node = free.pop()) {
-        remains[node] = 0;
-        edges.forEach(node, (edge) => {
-          const end = ends[edge]!;
-          if (--waiting[end]! === 0 && remains[end] === 1) free.push(end);
-        });
-      }
-    };
-    takeAway(out, this.to);
-    takeAway(new Edges(this.nodes, this.to), this.from);
-    return remains;
-  }
-
-  /** Returns a node on a cycle. Every remaining node has a remaining successor, so the walk must revisit one. */
-  private onCycle(start: number, remains: Uint8Array, out: Edges): number {
-    const seen = new Set<number>();
-    let node = start;
-    while (!seen.has(node)) {
-      seen.add(node);
-      let next = node;
-      out.forEach(node, (edge) => {
-        if (remains[this.to[edge]!] === 1) next = this.to[edge]!;
-      });
-      node = next;
-    }
-    return node;
-  }
-
-  /** Returns the edges of a shortest cycle through the node, or undefined if there is none. */
-  private shortest(start: number, remains: Uint8Array, out: Edges): number[] | undefined {
+  /** Returns the edges of a shortest cycle through a node that is on one. */
+  private shortest(start: number, isOnCycle: (edge: number) => boolean, out: Groups): number[] {
     const cameBy = new Map<number, number>();
     const queue = [start];
-    for (let at = 0; at < queue.length && !cameBy.has(start); at++) {
-      out.forEach(queue[at]!, (edge) => {
+    for (let at = 0; !cameBy.has(start); at++) {
+      for (const edge of out.of(queue[at]!)) {
         const node = this.to[edge]!;
-        if (remains[node] === 0 || cameBy.has(node)) return;
+        if (!isOnCycle(edge) || cameBy.has(node)) continue;
         cameBy.set(node, edge);
         queue.push(node);
-      });
+      }
     }
-    if (!cameBy.has(start)) return undefined;
     const cycle: number[] = [];
     for (let node = start; cycle.length === 0 || node !== start; ) {
       const edge = cameBy.get(node)!;
@@ -137,26 +103,5 @@ export class VersionGraph {
       version = NO_VERSION;
     }
     return reasons;
-  }
-}
-
-/** An adjacency list in compressed form, indexed by one end of each edge. */
-class Edges {
-  private readonly first: Int32Array;
-  private readonly edges: Int32Array;
-
-  constructor(nodes: number, ends: readonly number[]) {
-    this.first = new Int32Array(nodes + 1);
-    for (const end of ends) this.first[end + 1]!++;
-    for (let node = 0; node < nodes; node++) this.first[node + 1]! += this.first[node]!;
-    this.edges = new Int32Array(ends.length);
-    const filled = this.first.slice();
-    ends.forEach((end, edge) => {
-      this.edges[filled[end]!++] = edge;
-    });
-  }
-
-  forEach(node: number, visit: (edge: number) => void): void {
-    for (let at = this.first[node]!; at < this.first[node + 1]!; at++) visit(this.edges[at]!);
   }
 }

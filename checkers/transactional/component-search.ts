@@ -1,6 +1,7 @@
 /** Searches for cycles in one strongly connected component (a knot). */
 import { lastUpTo } from '../binary-search.ts';
-import { allow, numberComponents, type Subgraph } from './components.ts';
+import { numberComponents } from '../strong-components.ts';
+import { allow, type Subgraph } from './components.ts';
 import {
   ANTI,
   type Automaton,

@@ -162,3 +162,16 @@ export class GraphBuilder {
     return chunk === this.chunks.length - 1 ? this.used : this.chunks[chunk]!.from.length;
   }
 }
+
+/**
+ * Returns the only transaction that is both a reader and a writer, or -1. A junction would give it a false self-loop.
+ * If there are several such transactions, they form a real cycle anyway. `readers` are micro-ops, and `transaction`
+ * gives the transaction of each.
+ */
+export function onlyCommon(transaction: Int32Array, readers: Int32Array, writers: readonly number[]): number {
+  const writing = new Set(writers);
+  const common = new Set<number>();
+  for (const reader of readers) if (writing.has(transaction[reader]!)) common.add(transaction[reader]!);
+  const [first] = common;
+  return common.size === 1 ? first! : -1;
+}

@@ -5,9 +5,9 @@
  * An append that was never read follows its key's longest read, provided that its transaction took effect. For an
  * indeterminate transaction, only reads of its other writes show this, and those may be dirty reads.
  */
-import { int32Column } from '../../columns.ts';
+import { Groups } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
-import { BY_COMMITTED_READS, GraphBuilder, ONWARD, RW, WR, WW } from '../graph.ts';
+import { BY_COMMITTED_READS, GraphBuilder, ONWARD, onlyCommon, RW, WR, WW } from '../graph.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
 import { UNPLACED, type VersionOrders } from './version-orders.ts';
@@ -29,24 +29,17 @@ export function dependenciesOf(
   const mayHaveHappened = (m: number): boolean => m !== NO_WRITER && fate[transaction[m]!] !== ABORTED;
 
   // Each key has one state per version plus the empty state, which for key k has the id start[k] + k.
-  const readerStart = int32Column(start[keys.length]! + keys.length + 1);
   const stateRead = (m: number): number => {
     if (kind[m] !== READ || size[m]! < 0 || appends.ambiguous.has(key[m]!)) return UNPLACED;
     if (deviates?.[m] !== 1 && repeats[key[m]!] === 0) return start[key[m]!]! + key[m]! + size[m]!;
     const last = appends.find(key[m]!, value[m]!);
     return last === NO_WRITER || place[last] === UNPLACED ? UNPLACED : place[last]! + key[m]! + 1;
   };
-  for (let m = 0; m < microOps.length; m++) {
-    const state = stateRead(m);
-    if (state !== UNPLACED) readerStart[state + 1]!++;
-  }
-  for (let state = 0; state + 1 < readerStart.length; state++) readerStart[state + 1]! += readerStart[state]!;
-  const readers = int32Column(readerStart[readerStart.length - 1]!);
-  const free = readerStart.slice();
-  for (let m = 0; m < microOps.length; m++) {
-    const state = stateRead(m);
-    if (state !== UNPLACED) readers[free[state]!++] = m;
-  }
+  const { start: readerStart, members: readers } = new Groups(
+    start[keys.length]! + keys.length,
+    microOps.length,
+    stateRead,
+  );
 
   for (let m = 0; m < microOps.length; m++) {
     if (kind[m] !== READ || size[m]! <= 0 || appends.ambiguous.has(key[m]!)) continue;
@@ -82,7 +75,11 @@ export function dependenciesOf(
         for (const m of later) builder.add(transaction[reader]!, transaction[m]!, RW, m);
       }
     } else {
-      const own = onlyCommon(transaction, lastReaders, later);
+      const own = onlyCommon(
+        transaction,
+        lastReaders,
+        later.map((m) => transaction[m]!),
+      );
       const junction = builder.junction();
       for (const reader of lastReaders) {
         if (transaction[reader] !== own) builder.add(transaction[reader]!, junction, RW, reader);
@@ -92,18 +89,6 @@ export function dependenciesOf(
     }
   }
   return builder;
-}
-
-/**
- * Returns the only transaction that is both a reader and an appender, or -1. A junction would give it a false
- * self-loop. If there are several such transactions, they form a real cycle anyway.
- */
-function onlyCommon(transaction: Int32Array, readers: Int32Array, appends: readonly number[]): number {
-  const appending = new Set(appends.map((m) => transaction[m]!));
-  const common = new Set<number>();
-  for (const reader of readers) if (appending.has(transaction[reader]!)) common.add(transaction[reader]!);
-  const [first] = common;
-  return common.size === 1 ? first! : -1;
 }
 
 /** Groups by key the non-aborted appends that are missing from the longest read. */

@@ -3,7 +3,7 @@
  * registers. Only a transaction's last write to a key counts. Version ids equal write ids, and a key's initial version
  * has the id `writes + key`.
  */
-import { int32Column, lazyGroups, uint8Column } from '../../columns.ts';
+import { groupsBy, int32Column, lazyGroups, uint8Column } from '../../columns.ts';
 import { COMMITTED, type Transactions } from '../transactions.ts';
 
 export interface Observed {
@@ -246,9 +246,7 @@ export function partOf(observed: Observed, transactions: readonly number[]): Par
     .sort((a, b) => a - b);
   const lineOf = new Map(lines.map((line, number) => [line, number]));
   const column = (name: string): Int32Array => Int32Array.from(some[name]!);
-  const readerStart = new Int32Array(writeNumbers.size + keys.size + 1);
-  for (const version of readOfPart) readerStart[version + 1]!++;
-  for (let v = 0; v + 1 < readerStart.length; v++) readerStart[v + 1]! += readerStart[v]!;
+  const reads = groupsBy(readOfPart, writeNumbers.size + keys.size);
   return {
     whole: transactions,
     observed: {
@@ -267,8 +265,8 @@ export function partOf(observed: Observed, transactions: readonly number[]): Par
       reader: column('reader'),
       readOf: Int32Array.from(readOfPart),
       isReread: Uint8Array.from(isReread),
-      readerStart,
-      readers: Int32Array.from(readOfPart.keys()).sort((a, b) => readOfPart[a]! - readOfPart[b]! || a - b),
+      readerStart: reads.start,
+      readers: reads.members,
       successions,
       sureSuccessions,
       invoked: Int32Array.from(transactions, (t) => lineOf.get(observed.invoked[t]!)!),

@@ -4,7 +4,7 @@
  * 2025.
  */
 import { lastUpTo } from '../../binary-search.ts';
-import { int32Column, lazyGroups } from '../../columns.ts';
+import { Groups, int32Column } from '../../columns.ts';
 import type { VisibilityGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { NONE } from './version-orders.ts';
@@ -99,7 +99,7 @@ export function visibleInProcess(observed: Observed, before: Int32Array, onVisib
   const { length, keys, writeStart, writeKey, readStart, readKey } = observed;
   const lastWriter = int32Column(keys).fill(NONE);
   const session = sessionsOf(before);
-  const byProcess = lazyGroups(length, length, (t) => session[t]!)().members;
+  const byProcess = new Groups(length, length, (t) => session[t]!).members;
   let recorded = NONE;
   for (let i = 0; i < length; i++) {
     const t = byProcess[i]!;
@@ -164,7 +164,7 @@ export function causallyVisible(
   order.forEach((t, place) => {
     rank[t] = place + 1;
   });
-  const byKey = writesByKey(observed, lazyGroups(count, length, (t) => chainOf[t]!)().members);
+  const byKey = writesByKey(observed, new Groups(count, length, (t) => chainOf[t]!).members);
   const clocks = new Clocks(observed, before, chainOf, order, rank, Math.min(count, blockMax));
   const runs = runsOf(observed, byKey, rank, chainOf);
   for (let base = 0; base < count; base += clocks.width) {

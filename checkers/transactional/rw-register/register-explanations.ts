@@ -1,11 +1,12 @@
 /** Explains the dependencies between rw-register transactions, and the order of a key's versions. */
 import { formatValue } from '../../../history/value.ts';
+import { type Groups, groupsBy } from '../../columns.ts';
 import type { ExplainStep, StepReason } from '../cycle-evidence.ts';
 import { BY_COMMITTED_READS, BY_PROCESS, BY_REALTIME, RW, WR } from '../graph.ts';
 import { COMMITTED, READ, type Transactions, WRITE } from '../transactions.ts';
 import type { Source, Sources } from './register-graph.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
-import { firstOf, Groups, lastOf, type Touch, touchesOf } from './touches.ts';
+import { firstOf, lastOf, type Touch, touchesOf } from './touches.ts';
 
 /** Returns a transaction's display name. */
 export type Names = (transaction: number) => string;
@@ -74,7 +75,7 @@ export class RegisterExplainer {
     const initial = this.versions.initial[key]!;
     if (before === initial) return { why: `${this.value(before)} is the initial value`, witnesses: [] };
     const { transactions, versions, sources } = this;
-    this.microOpsByKey ??= new Groups(transactions.microOps.key, transactions.keys.length);
+    this.microOpsByKey ??= groupsBy(transactions.microOps.key, transactions.keys.length);
     const touches = touchesOf(transactions, versions, this.microOpsByKey.of(key));
     const isByOrder = (kind & (BY_PROCESS | BY_REALTIME)) !== 0;
     const isByReads = !isByOrder && (kind & RW) !== 0 && (kind & BY_COMMITTED_READS) !== 0;

@@ -18,9 +18,10 @@
  *
  * If the user asserts an order, its edges are unconditional.
  */
-import { int32Column, uint8Column } from '../../columns.ts';
+import { groupsBy, int32Column, uint8Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
-import { allow, nodesOnOrAfterCycles, numberComponents } from '../components.ts';
+import { numberComponents } from '../../strong-components.ts';
+import { allow, nodesOnOrAfterCycles } from '../components.ts';
 import {
   BY_COMMITTED_READS,
   BY_PROCESS,
@@ -29,6 +30,7 @@ import {
   GraphBuilder,
   ONWARD,
   type Order,
+  onlyCommon,
   RW,
   WR,
   WW,
@@ -36,7 +38,7 @@ import {
 import { COMMITTED, type Transactions } from '../transactions.ts';
 import { eachNext, type Lifetimes, NEVER } from './next-versions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
-import { firstOf, Groups, lastOf, type Touch, touchesOf } from './touches.ts';
+import { firstOf, lastOf, type Touch, touchesOf } from './touches.ts';
 
 /** How an order is used: `asserted` for every model, `inferred` for models that guarantee it, or not at all. */
 export type Source = 'asserted' | 'inferred' | undefined;
@@ -172,8 +174,8 @@ class Build {
   keys(): void {
     const { transactions, versions, sources } = this;
     const { microOps, keys } = transactions;
-    const microOpsByKey = new Groups(microOps.key, keys.length);
-    const versionsByKey = new Groups(versions.key, keys.length);
+    const microOpsByKey = groupsBy(microOps.key, keys.length);
+    const versionsByKey = groupsBy(versions.key, keys.length);
     for (let k = 0; k < keys.length; k++) {
       const ofKey = versionsByKey.of(k);
       const touches = touchesOf(transactions, versions, microOpsByKey.of(k));
@@ -391,15 +393,3 @@ class Build {
 }
 
 type Pairs = Map<number, number[]>;
-
-/**
- * Returns the only transaction that is both a reader and a writer, or -1. A junction would give it a false self-loop.
- * If there are several such transactions, they form a real cycle anyway.
- */
-function onlyCommon(transaction: Int32Array, readers: Int32Array, writers: readonly number[]): number {
-  const writing = new Set(writers);
-  const common = new Set<number>();
-  for (const reader of readers) if (writing.has(transaction[reader]!)) common.add(transaction[reader]!);
-  const [first] = common;
-  return common.size === 1 ? first! : -1;
-}

@@ -1,5 +1,3 @@
-/** Each transaction's externally visible effect on one key. */
-import { int32Column } from '../../columns.ts';
 import { ABORTED, READ, type Transactions } from '../transactions.ts';
 import { NO_VERSION, type RegisterVersions } from './register-versions.ts';
 
@@ -46,22 +44,3 @@ export const firstOf = ({ read, written }: Touch, initial: number): number =>
 
 /** Returns the version that the transaction wrote, or else the one it read. */
 export const lastOf = ({ read, written }: Touch): number => (written === NO_VERSION ? read : written);
-
-/** Groups indexes by id. Group g consists of items[start[g]] to items[start[g + 1] - 1], in ascending order. */
-export class Groups {
-  private readonly start: Int32Array;
-  private readonly items: Int32Array;
-
-  constructor(groupOf: Int32Array, groups: number) {
-    this.start = int32Column(groups + 1);
-    for (const group of groupOf) this.start[group + 1]!++;
-    for (let group = 0; group < groups; group++) this.start[group + 1]! += this.start[group]!;
-    this.items = int32Column(groupOf.length);
-    const free = this.start.slice();
-    for (let i = 0; i < groupOf.length; i++) this.items[free[groupOf[i]!]!++] = i;
-  }
-
-  of(group: number): Int32Array {
-    return this.items.subarray(this.start[group]!, this.start[group + 1]!);
-  }
-}
