@@ -5,10 +5,11 @@
  */
 import { type Gap, Gaps } from './gaps.ts';
 import { HistoryError } from './malformed.ts';
+import { Numbering } from './numbering.ts';
 import type { Op, OpType, Process } from './op.ts';
 import { OpenCalls } from './open-calls.ts';
 import { type PackedTransactions, unpackLine } from './packed-transactions.ts';
-import { exactInteger, Keyword, type Value, valueKey } from './value.ts';
+import { exactInteger, Keyword, type Value } from './value.ts';
 
 /** `History.types` holds indexes into this list. */
 export const opTypes: readonly OpType[] = ['invoke', 'ok', 'fail', 'info'];
@@ -504,44 +505,7 @@ export function validatePairing(history: History, file = 'history'): void {
   }
 }
 
-/** Assigns ids to values in order of first appearance. */
-class Table {
-  readonly items: Value[] = [];
-  readonly #scalarIds = new Map<Value, number>();
-  readonly #otherIds = new Map<string, number>();
-
-  /** For each small non-negative integer, its id plus 1, or 0 if it has none. */
-  #dense = new Int32Array(1024);
-
-  idOf(given: Value): number {
-    const value = exactInteger(given);
-    if (typeof value === 'number' && value >= 0 && value < denseMax && Number.isInteger(value)) {
-      return this.#denseIdOf(value);
-    }
-    const scalar = typeof value === 'number' || typeof value === 'string';
-    const id = scalar ? this.#scalarIds.get(value) : this.#otherIds.get(valueKey(value));
-    if (id !== undefined) return id;
-    const fresh = this.items.push(value) - 1;
-    if (scalar) this.#scalarIds.set(value, fresh);
-    else this.#otherIds.set(valueKey(value), fresh);
-    return fresh;
-  }
-
-  #denseIdOf(number: number): number {
-    if (number >= this.#dense.length) {
-      const dense = new Int32Array(Math.min(denseMax, 2 * number + 1024));
-      dense.set(this.#dense);
-      this.#dense = dense;
-    }
-    const known = this.#dense[number]!;
-    if (known > 0) return known - 1;
-    const id = this.items.push(number) - 1;
-    this.#dense[number] = id + 1;
-    return id;
-  }
-}
-
-/** Integers below this are looked up in an array instead of a map. */
+/** Keys and errors that are integers below this are looked up in an array instead of a map. */
 const denseMax = 1 << 20;
 
 /** The maximum number of scalar values to intern. Further ones are stored without deduplication. */
@@ -572,14 +536,14 @@ export class HistoryBuilder {
   #lines: Int32Array | undefined;
   readonly #fNames: string[] = [];
   readonly #fIdsByName = new Map<string, number>();
-  readonly #keys = new Table();
+  readonly #keys = new Numbering(denseMax);
   readonly #values: Value[] = [null, true, false];
   readonly #valueIds = new Map<Value, number>([
     [null, 0],
     [true, 1],
     [false, 2],
   ]);
-  readonly #errors = new Table();
+  readonly #errors = new Numbering(denseMax);
   readonly #nodes: string[] = [];
   readonly #nodeIdsByName = new Map<string, number>();
   readonly #processNames: string[] = ['nemesis'];
@@ -615,11 +579,11 @@ export class HistoryBuilder {
     this.#processes[i] = typeof op.process === 'number' ? clientCode(op.process) : this.#processCode(op.process);
     this.#types[i] = typeCode(op.type);
     this.#fIds[i] = this.#fIdsByName.get(op.f) ?? this.#addF(op.f);
-    this.#keyIds[i] = op.key === undefined ? -1 : this.#keys.idOf(op.key);
+    this.#keyIds[i] = op.key === undefined ? -1 : this.#keys.of(exactInteger(op.key));
     this.#valueCodes[i] = this.#valueCode(op.value);
     if (op.error !== undefined) {
       this.#errorIds ??= new Int32Array(this.#capacity);
-      this.#errorIds[i] = this.#errors.idOf(op.error) + 1;
+      this.#errorIds[i] = this.#errors.of(exactInteger(op.error)) + 1;
     }
     if (op.node !== undefined) {
       this.#nodeIds ??= new Int32Array(this.#capacity);
@@ -658,7 +622,7 @@ export class HistoryBuilder {
   }
 
   keyIdOf(key: number | string): number {
-    return this.#keys.idOf(key);
+    return this.#keys.of(key);
   }
 
   valueCodeOf(value: number | string): number {
@@ -704,9 +668,9 @@ export class HistoryBuilder {
       nodeIds: this.#nodeIds?.subarray(0, length),
       lines: this.#lines?.subarray(0, length),
       fNames: this.#fNames,
-      keys: this.#keys.items,
+      keys: this.#keys.values,
       values: this.#values,
-      errors: this.#errors.items,
+      errors: this.#errors.values,
       nodes: this.#nodes,
       processNames: this.#processNames,
       extraIds: this.#extraIds?.subarray(0, length),

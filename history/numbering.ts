@@ -1,22 +1,25 @@
 /** Interns values as small integers, in order of first appearance. Values that are equal in EDN share an id. */
 import { exactInteger, Keyword, type Value, valueKey } from './value.ts';
 
-/** Integers below this limit use an array instead of a map, because most keys and elements are small integers. */
-const smallMax = 1 << 24;
-
 export class Numbering {
   /** The values, indexed by id. */
   readonly values: Value[] = [];
-  private small = new Int32Array(64);
+  private readonly smallMax: number;
+  private small = new Int32Array(16);
   private readonly atoms = new Map<Value, number>();
   private readonly others = new Map<string, number>();
+
+  /** Integers below `smallMax` index an array instead of a map, which is faster but takes up to `4 * smallMax` bytes. */
+  constructor(smallMax = 1 << 24) {
+    this.smallMax = smallMax;
+  }
 
   /** Returns the value's id, assigning a new one if necessary. */
   of(value: Value): number {
     const known = this.find(value);
     if (known >= 0) return known;
     const number = this.values.push(value) - 1;
-    if (isSmall(value)) this.setSmall(value, number);
+    if (isSmall(value, this.smallMax)) this.setSmall(value, number);
     else if (isAtom(value)) this.atoms.set(exactInteger(value), number);
     else this.others.set(valueKey(value), number);
     return number;
@@ -24,7 +27,7 @@ export class Numbering {
 
   /** Returns the value's id, or -1 if it has none. */
   find(value: Value): number {
-    if (isSmall(value)) return value < this.small.length ? this.small[value]! - 1 : -1;
+    if (isSmall(value, this.smallMax)) return value < this.small.length ? this.small[value]! - 1 : -1;
     return (isAtom(value) ? this.atoms.get(exactInteger(value)) : this.others.get(valueKey(value))) ?? -1;
   }
 
@@ -38,7 +41,7 @@ export class Numbering {
   }
 }
 
-const isSmall = (value: Value): value is number =>
+const isSmall = (value: Value, smallMax: number): value is number =>
   typeof value === 'number' && (value | 0) === value && value >= 0 && value < smallMax;
 
 /** Whether a Map compares the value as EDN does. Keywords qualify because they are interned. */

@@ -1,36 +1,29 @@
-/** Interns values as small integers, using EDN equality. */
-import { formatValue, type Value, valueKey } from '../../history/value.ts';
+/** A numbering of values that can also number placeholders. */
+import { Numbering } from '../../history/numbering.ts';
+import { formatValue } from '../../history/value.ts';
 
-/** A placeholder that has a number but no concrete value. */
-interface Anonymous {
-  readonly description: string;
-}
+/** A history may have one numbering for each of a million objects, so each must stay small. */
+const smallMax = 16;
 
-export class ValueNumbers {
-  private readonly atoms = new Map<Value, number>();
-  private readonly others = new Map<string, number>();
-  private readonly names: ({ readonly value: Value } | Anonymous)[] = [];
+export class ValueNumbers extends Numbering {
+  private descriptions: Record<number, string> | undefined;
+
+  constructor() {
+    super(smallMax);
+  }
 
   get count(): number {
-    return this.names.length;
+    return this.values.length;
   }
 
-  of(value: Value): number {
-    const isAtom = Number.isSafeInteger(value) || typeof value === 'string' || value === null;
-    const known = isAtom ? this.atoms.get(value) : this.others.get(valueKey(value));
-    if (known !== undefined) return known;
-    const number = this.names.push({ value }) - 1;
-    if (isAtom) this.atoms.set(value, number);
-    else this.others.set(valueKey(value), number);
-    return number;
-  }
-
+  /** Returns a new number that stands for no concrete value. */
   anonymous(description: string): number {
-    return this.names.push({ description }) - 1;
+    this.descriptions ??= {};
+    this.descriptions[this.count] = description;
+    return this.values.push(null) - 1;
   }
 
   describe(number: number): string {
-    const name = this.names[number]!;
-    return 'value' in name ? formatValue(name.value) : name.description;
+    return this.descriptions?.[number] ?? formatValue(this.values[number]!);
   }
 }

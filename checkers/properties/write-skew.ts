@@ -50,15 +50,14 @@ const illegalMax = 100;
 
 function check(history: History): WriteSkewVerdict {
   const numbers = new ValueNumbers();
-  const keys: Value[] = [];
+  const keys = numbers.values;
   const inserts: number[] = [];
   const firstOf: number[] = [];
   const findings = new Findings<typeof headlines>();
   for (const line of history.clientInvocations()) {
     const key = keyOf(history, line);
     const number = numbers.of(key);
-    if (number === keys.length) {
-      keys.push(key);
+    if (number === inserts.length) {
       inserts.push(0);
       firstOf.push(line);
     }
