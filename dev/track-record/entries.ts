@@ -125,9 +125,9 @@ export const entries: readonly Entry[] = [
       Clients get "no responders" and "stream not found" from then on, and the next start restores nothing. Jepsen reported
       these symptoms as [issue 6888](https://github.com/nats-io/nats-server/issues/6888), and
       [names 2.10.23](https://jepsen.io/analyses/nats-2.12.1) as the fix. A first search missed the bug in ten minutes. The
-      scenario that kills all nodes at once was added to \`explore\` after that.`,
+      preset that kills all nodes at once was added to \`explore\` after that.`,
     command: 'explore nats --runtime namespace --for 10m',
-    foundBy: '`explore`, with a scenario that was added for it',
+    foundBy: '`explore`, with a preset that was added for it',
     affected: nats('2.10.22'),
     onAffected: 'found in the second run of one search, within 150 s.',
     fixed: nats('2.10.23'),

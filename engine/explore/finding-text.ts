@@ -4,7 +4,7 @@ import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { shellWord } from '../../harness/diagnostics/shell-word.ts';
 import { describeError, errorsChecker } from '../../harness/errors-without-faults.ts';
-import { diskModelOf } from '../../harness/options/spec-options.ts';
+import { diskModelOf, specOptions } from '../../harness/options/spec-options.ts';
 import type { Results } from '../../harness/results.ts';
 import { maskSecrets } from '../../harness/secrets.ts';
 import { displayText, plural } from '../../history/display.ts';
@@ -68,7 +68,8 @@ function describeRealFinding(
 ): string {
   const { spec, isSmallest, isInterrupted } = small;
   const faults = spec.schedule?.faults ?? [];
-  const client = spec.options.client === undefined ? '' : ` --client ${shellWord(maskSecrets(spec.options.client))}`;
+  const command = specOptions(spec).client;
+  const client = command === undefined ? '' : ` --client ${shellWord(maskSecrets(command))}`;
   const more = `to continue, run ${asTyped(`ftest shrink ${outcome?.results.store} --for 20m${client}`)}`;
   const commands = [
     `  replay    ${asTyped(`ftest replay ${schedule}${client}`)}`,

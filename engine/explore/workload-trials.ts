@@ -11,6 +11,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { orList } from '../../harness/diagnostics/did-you-mean.ts';
 import { isDefinitionFailure } from '../../harness/diagnostics/failures.ts';
 import { describeError } from '../../harness/errors-without-faults.ts';
+import { specOptions, withDefaultOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { pauseBetweenRoundsMs } from '../../harness/recovery-phases.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { reproduceCommand } from '../../harness/results.ts';
@@ -44,7 +45,7 @@ export async function skippedWorkloads(
 ): Promise<readonly SkippedWorkload[]> {
   const { spec, registry, given, test } = prepared;
   // These tests never change their workload.
-  if (given.workload !== undefined || spec.program !== undefined || spec.options.client !== undefined) return [];
+  if (given.workload !== undefined || spec.program !== undefined || specOptions(spec).client !== undefined) return [];
   const { system } = test;
   const undeclared = [...registry.workloads.values()].filter(
     (each) => system.services.includes(each.service) && each.service !== testCommands && !declares(system, each),
@@ -79,9 +80,8 @@ function trialOf(
   workload: string,
 ): TestSpec {
   const waits = !capabilitiesOf(spec.runtime).virtualTime && pauseBetweenRoundsMs(spec, test.system) !== undefined;
-  const { strict: _strict, ...options } = spec.options;
-  const settings = { ...trialLoad, workload, nemesis: [], options: { ...(waits && { settle: '2' }), ...options } };
-  return withoutUnusedOptions({ ...spec, ...settings });
+  const trial = withOptions({ ...spec, ...trialLoad, workload, nemesis: [] }, { strict: false });
+  return withoutUnusedOptions(withDefaultOptions(trial, { settleMs: waits ? 2000 : undefined }));
 }
 
 /** A client's gap shows with every seed, so a simulated trial gets a second one. */

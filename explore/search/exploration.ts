@@ -9,6 +9,7 @@
  *
  * Runs in real time follow the same scheme, but their results and therefore the later rounds vary.
  */
+
 import { errorsChecker } from '../../harness/errors-without-faults.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import type { TestSpec } from '../../harness/spec.ts';
@@ -25,8 +26,9 @@ import {
   type JobReport,
   type RunError,
 } from './job.ts';
-import { drawProgramRun, scenarioOf } from './program-settings.ts';
-import { drawRealRun, type RealSpace, realRunsPerRound } from './real-settings.ts';
+import { realTimeRotation, simulatedRotation } from './presets.ts';
+import { drawProgramRun } from './program-settings.ts';
+import { drawRealRun, type RealSpace } from './real-settings.ts';
 import { crossover, drawLongRun, drawShortRun, type SearchSpace } from './settings.ts';
 
 const longRunsPerRound = 12;
@@ -109,9 +111,9 @@ export class Exploration {
     return 'base' in this.#space && this.#space.base.simulator !== undefined;
   }
 
-  /** The number of runs below which finding nothing means nothing. It is enough to try each scenario once. */
+  /** The number of runs below which finding nothing means nothing. It is enough to try each preset once. */
   get runsMin(): number {
-    if ('test' in this.#space) return realRunsPerRound;
+    if ('test' in this.#space) return realTimeRotation.length;
     return includesShortRuns(this.#space) ? runsMinWithShort : longRunsPerRound;
   }
 
@@ -139,9 +141,9 @@ export class Exploration {
 
   /** Only the runs with random faults may be derived from earlier ones. */
   #programJob(space: SearchSpace): Job {
-    const scenario = scenarioOf(this.#planned);
-    const draw = (): TestSpec => drawProgramRun(this.#random, space, scenario);
-    if (scenario.faults === undefined) return this.#job(draw, false);
+    const preset = simulatedRotation[this.#planned % simulatedRotation.length]!;
+    const draw = (): TestSpec => drawProgramRun(this.#random, space, preset);
+    if (preset.faults === undefined) return this.#job(draw, false);
     return { spec: { ...draw(), seed: this.#random.below(2 ** 31) }, runs: 1, before: this.#planned++ };
   }
 
@@ -150,8 +152,8 @@ export class Exploration {
     const logged = [...this.#features].filter((feature) => feature.startsWith(phrasePrefix));
     const phrases = logged.map((feature) => feature.slice(phrasePrefix.length));
     // Early runs are novel only because they are early.
-    const recent = this.#corpus.slice(-realRunsPerRound);
-    return Array.from({ length: this.#planned === 0 ? 1 : this.#breadth * realRunsPerRound }, () => {
+    const recent = this.#corpus.slice(-realTimeRotation.length);
+    return Array.from({ length: this.#planned === 0 ? 1 : this.#breadth * realTimeRotation.length }, () => {
       const novel = recent.length === 0 ? undefined : this.#random.pick(recent);
       const before = this.#planned++;
       return { spec: drawRealRun(this.#random, space, before, { novel, phrases }), runs: 1, before };

@@ -2,17 +2,25 @@
  * Chooses random settings for each run of `explore`: cluster size, load, faults, and tuning parameters. This is swarm
  * testing (Groce et al., ISSTA 2012). Settings that the user gave are never changed.
  */
-import { beginsFault } from '../../harness/fault.ts';
+import {
+  fieldOf,
+  type OptionField,
+  type OptionValues,
+  specOptions,
+  withDefaultOptions,
+  withOptions,
+} from '../../harness/options/spec-options.ts';
 import type { Random } from '../../harness/random.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../../harness/spec.ts';
 import { operationsOf } from '../../harness/systems/container-system.ts';
-import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { processesOf } from '../../harness/systems/validate-target.ts';
 import { versionOf } from '../../harness/systems/versions.ts';
 import type { Nemesis, Setting, Workload } from '../../harness/test-parts.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf } from '../../node-contract/system.ts';
+import { everyRestart } from './presets.ts';
+import { isServerNemesis, tolerates } from './tolerance.ts';
 
 /** The settings that an exploration can choose from. */
 export interface SearchSpace {
@@ -42,15 +50,6 @@ export interface SearchSpace {
   readonly marks: readonly string[];
 }
 
-/** Faults that any server should survive, besides the default ones. A kill alone cannot reveal a missing fsync. */
-export const serverNemeses: ReadonlySet<string> = new Set([
-  'lose-unfsynced',
-  'torn-write',
-  'lost-response',
-  'reset',
-  'operation',
-]);
-
 /** Returns the search space: every workload and fault that the target tolerates and the simulator supports. */
 export function spaceOf(
   base: TestSpec,
@@ -63,13 +62,8 @@ export function spaceOf(
   const stateMachine = system.kind === 'state-machine' ? system : undefined;
   const moments = stateMachine?.moments ?? [];
   const { promises } = versionOf(system, base, workloads.get(base.workload)?.service ?? '');
-  const isServerFault = ({ name }: Nemesis): boolean => system.kind !== 'state-machine' && serverNemeses.has(name);
-  const isTolerated = (nemesis: Nemesis): boolean => {
-    const begun = nemesis.faults.filter(beginsFault);
-    // A target that declares no guarantees is tested under the default faults.
-    if (promises.length === 0) return nemesis.usual === true || nemesis.alone === true || isServerFault(nemesis);
-    return promises.every(({ property, under }) => under === 'never' || !isKnownLimitation(promises, property, begun));
-  };
+  // A run may combine any workload with any of the faults, so every guarantee must hold.
+  const properties = promises.map(({ property }) => property);
   const processes =
     system.kind === 'server' ? { processes: processesOf(system, base), operations: operationsOf(system, base) } : {};
   const setting = {
@@ -85,10 +79,10 @@ export function spaceOf(
   const hasEnoughNodes = ({ nodesMin = 1 }: Nemesis): boolean => nodesMax >= nodesMin;
   const tolerated = [...nemeses.values()].filter(
     (nemesis) =>
-      (!nemesis.onRequest || isServerFault(nemesis)) &&
+      (!nemesis.onRequest || (system.kind !== 'state-machine' && isServerNemesis(nemesis))) &&
       !refuses(nemesis) &&
       hasEnoughNodes(nemesis) &&
-      isTolerated(nemesis) &&
+      tolerates({ system, promises }, [nemesis], properties) &&
       appliesToTarget(nemesis, setting),
   );
   const offered = [...workloads.values()].filter(({ service }) => services.includes(service));
@@ -184,8 +178,8 @@ export function drawShortRun(random: Random, space: SearchSpace): TestSpec {
     nemesis: ['any-order'],
   });
   // A stale read shows only if another client has written the same register. Small values would make the check slow.
-  const hasOneKey = spec.workload === 'register' && spec.options.values === undefined && random.chance(1, 2);
-  return hasOneKey ? { ...spec, options: { 'key-count': '1', ...spec.options } } : spec;
+  const hasOneKey = spec.workload === 'register' && specOptions(spec).values === undefined && random.chance(1, 2);
+  return hasOneKey ? withDefaultOptions(spec, { keyCount: 1 }) : spec;
 }
 
 export function drawNodes(random: Random, { base, fixed, sizes }: SearchSpace, preferred: readonly number[]): number {
@@ -211,46 +205,46 @@ export function drawFaults(random: Random, { nemeses, defaultNemeses }: SearchSp
 /** Gives half of a server's runs with power failures the disk model of XFS, which keeps less than the default. */
 export function withDiskModel(random: Random, spec: TestSpec): TestSpec {
   const losesPower = spec.nemesis.some((name) => name === 'lose-unfsynced' || name === 'torn-write');
-  if (!losesPower || spec.options['disk-model'] !== undefined || random.chance(1, 2)) return spec;
-  return { ...spec, options: { ...spec.options, 'disk-model': 'xfs' } };
+  if (!losesPower || specOptions(spec).diskModel !== undefined || random.chance(1, 2)) return spec;
+  return withOptions(spec, { diskModel: 'xfs' });
 }
 
 /** Maps each option that targets or times faults to the nemesis that reads it. */
-const nemesisByOption: Readonly<Record<string, string>> = {
+export const nemesisByOption: Readonly<Partial<Record<OptionField, string>>> = {
   partition: 'partition',
   direction: 'partition',
   kill: 'kill',
-  'lose-unfsynced': 'lose-unfsynced',
+  loseUnfsynced: 'lose-unfsynced',
   restart: 'kill',
   pause: 'pause',
   operation: 'operation',
 };
 
 /** Chooses triggers, one-way partitions, and restart storms. Each option is set in at least half of the runs. */
-function drawFaultOptions(random: Random, { moments, hasPrimaries }: SearchSpace): Readonly<Record<string, string>> {
+function drawFaultOptions(random: Random, { moments, hasPrimaries }: SearchSpace): OptionValues {
   // The fewer the selectors, the more faults wait for a trigger. One remains, because the triggers may never fire.
-  const among = (others: string): string => {
-    if (moments.length === 0) return others;
+  const among = (...selectors: readonly string[]): readonly string[] => {
+    if (moments.length === 0) return selectors;
     const triggers = random.chance(1, 2) ? moments : [random.pick(moments)];
-    return `${triggers},${random.pick(['one', 'primaries', others])}`;
+    return [...triggers, ...random.pick([['one'], ['primaries'], selectors])];
   };
-  const options = {
-    partition: random.chance(1, moments.length === 0 ? 2 : 3) ? 'primaries' : among('one,halves,primaries,swizzle'),
+  const usable = (names: readonly string[]) => names.filter((name) => hasPrimaries || name !== 'primaries');
+  const isolatesPrimaries = random.chance(1, moments.length === 0 ? 2 : 3);
+  const options: OptionValues = {
+    partition: usable(isolatesPrimaries ? ['primaries'] : among('one', 'halves', 'primaries', 'swizzle')),
     direction: 'random',
-    kill: among('one,primaries,all'),
-    restart: 'together,one-by-one,storm',
-    pause: among('one,primaries'),
+    kill: usable(among('one', 'primaries', 'all')),
+    restart: everyRestart,
+    pause: usable(among('one', 'primaries')),
   };
-  const chosen = Object.entries(options).filter(() => random.chance(moments.length === 0 ? 2 : 3, 4));
-  if (hasPrimaries) return Object.fromEntries(chosen);
-  const others = chosen.map(([name, text]) => [name, text.replace(/,?primaries/, '')] as const);
-  return Object.fromEntries(others.filter(([, text]) => text !== ''));
+  return Object.fromEntries(Object.entries(options).filter(() => random.chance(moments.length === 0 ? 2 : 3, 4)));
 }
 
 /** Removes the options of nemeses that the spec does not use. */
 export function withoutUnusedOptions(spec: TestSpec): TestSpec {
   const isUsed = (name: string): boolean => {
-    const nemesis = nemesisByOption[name];
+    const field = fieldOf(name);
+    const nemesis = field && nemesisByOption[field];
     return nemesis === undefined || spec.nemesis.includes(nemesis);
   };
   const options = Object.entries(spec.options).filter(([name]) => isUsed(name));
@@ -266,57 +260,54 @@ type Drawn = Pick<
 export function drawn(random: Random, space: SearchSpace, fields: Drawn): TestSpec {
   const { base, fixed, workloads } = space;
   const workload = random.chance(1, 2) ? base.workload : random.pick(workloads);
-  const own = drawOptions(random, space, fixed.has('workload') ? base.workload : workload);
-  const options = withGivenOptions({ ...own, ...drawFaultOptions(random, space) }, base.options);
-  const free = Object.entries({ workload, ...fields }).filter(([name]) => !fixed.has(name));
-  return withoutUnusedOptions({ ...base, ...Object.fromEntries(free), options });
+  const options = drawOptions(random, space, fixed.has('workload') ? base.workload : workload);
+  const spec = { ...base, ...unlessFixed({ workload, ...fields }, fixed), options: {} };
+  return withoutUnusedOptions(withDrawnOptions(spec, { ...options, ...drawFaultOptions(random, space) }, base));
 }
 
-/** The user's options take precedence. Target options are merged by name. */
-export function withGivenOptions(drawn: TestSpec['options'], options: TestSpec['options']): TestSpec['options'] {
-  const [given, low] = [options['target-option'], drawn['target-option']];
-  if (given === undefined || low === undefined) return { ...drawn, ...options };
+export const unlessFixed = (fields: Partial<TestSpec>, fixed: ReadonlySet<string>): Partial<TestSpec> =>
+  Object.fromEntries(Object.entries(fields).filter(([name]) => !fixed.has(name)));
+
+/** Sets options, except those that the user gave in `given`. Target options are merged by name. */
+export function withDrawnOptions(spec: TestSpec, values: OptionValues, given: TestSpec): TestSpec {
+  const drawn = withOptions(spec, values);
   const nameOf = (choice: string): string | undefined => choice.split('=')[0]?.trim();
-  const named = given.split(',').map(nameOf);
-  const others = low.split(',').filter((choice) => !named.includes(nameOf(choice)));
-  return { ...drawn, ...options, 'target-option': [given, ...others].join(',') };
+  const kept = targetOptionsOf(given);
+  const others = targetOptionsOf(drawn).filter((choice) => !kept.map(nameOf).includes(nameOf(choice)));
+  const merged = { ...drawn, options: { ...drawn.options, ...given.options } };
+  return withOptions(merged, { targetOption: [...kept, ...others].join(',') });
 }
+
+/** Returns the `name=value` pairs of `--target-option`. */
+export const targetOptionsOf = (spec: TestSpec): readonly string[] => specOptions(spec).targetOption?.split(',') ?? [];
 
 /**
  * Half of the runs lower the tuning parameters so that rare code paths, such as snapshots, run often. Half of those set
  * every parameter very low. With `isEager`, both are more frequent, because short runs reach few paths otherwise.
+ * Returns `name=value` pairs.
  */
-export function drawTuning(
-  random: Random,
-  parameters: readonly TuningParameter[],
-  isEager = false,
-): TestSpec['options'] {
+export function drawTuning(random: Random, parameters: readonly TuningParameter[], isEager = false): readonly string[] {
   const percent = isEager ? 65 : 50;
   const isLow = random.chance(percent, 100);
   const isLowest = isLow && random.chance(percent, 100);
-  const low = parameters.flatMap(({ name, min, default: highest }) => {
+  return parameters.flatMap(({ name, min, default: highest }) => {
     const value = Math.min(highest, Math.max(min, random.pick(isLowest ? [0, 0, 2] : [0, 1, 2, 4, 8, 16])));
     return isLowest || (isLow && random.chance(2, 3)) ? [`${name}=${value}`] : [];
   });
-  return low.length === 0 ? {} : { 'target-option': low.join(',') };
 }
 
 const transactional: ReadonlySet<string> = new Set(['list-append', 'rw-register']);
 
 /** Chooses workload and target options. */
-function drawOptions(
-  random: Random,
-  { tuningParameters, base }: SearchSpace,
-  workload: string,
-): Readonly<Record<string, string>> {
+function drawOptions(random: Random, { tuningParameters, base }: SearchSpace, workload: string): OptionValues {
   const tuning = drawTuning(random, tuningParameters, base.simulator === undefined);
   return {
     ...(workload === 'register' && random.chance(1, 8) ? { values: 'small' } : {}),
     // Cached values matter only if a register is read more often than it is written.
-    ...(workload === 'register' && random.chance(1, 4) ? { reads: '80' } : {}),
+    ...(workload === 'register' && random.chance(1, 4) ? { reads: 80 } : {}),
     // Transaction bugs need contention on a few keys.
-    ...(transactional.has(workload) && random.chance(1, 2) ? { 'key-count': `${random.between(1, 3)}` } : {}),
-    ...tuning,
+    ...(transactional.has(workload) && random.chance(1, 2) ? { keyCount: random.between(1, 3) } : {}),
+    targetOption: tuning.join(','),
   };
 }
 

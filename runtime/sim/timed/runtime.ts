@@ -8,6 +8,7 @@ import { observeStep } from '../../../harness/broken-invariant.ts';
 import { NodeThrew } from '../../../harness/diagnostics/failures.ts';
 import { isFaultOp } from '../../../harness/fault.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
+import { specOptions } from '../../../harness/options/spec-options.ts';
 import type { Completion, Decider, Decision, Execution, Quiescence, Runtime, Session } from '../../../harness/ports.ts';
 import { randomStream } from '../../../harness/random.ts';
 import { nodeSystemOf } from '../../../harness/resolved-test.ts';
@@ -86,7 +87,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
     this.#session = session;
     const { test } = session;
     this.trace = session.journal.trace;
-    const { seed, options } = test.spec;
+    const { seed } = test.spec;
     this.#indexOf = new Map(test.nodeIds.map((id, index) => [id, index]));
     this.observations = new Observations(session, () => this.now);
     this.#messages = new NodeMessages(this, session);
@@ -113,7 +114,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
             test.moments === undefined || test.moments.length === 0
               ? undefined
               : new TriggerWatch(test.moments, () => randomStream(seed, `moments-${id}`)),
-          paranoid: options.paranoid === 'true',
+          paranoid: specOptions(test.spec).paranoid === true,
         }),
     );
     const { trace } = this;

@@ -1,0 +1,18 @@
+import { expect, test } from 'vitest';
+import { tolerates } from './tolerance.ts';
+
+const kill = { name: 'kill', faults: ['kill', 'start'], usual: true };
+const power = { name: 'lose-unfsynced', faults: ['lose-unfsynced', 'start'] };
+const underKills = { property: 'a', under: ['kill'] };
+
+test.each([
+  ['a fault that the guarantee covers', 'server', [underKills], kill, true],
+  ['no fault that voids the guarantee', 'server', [underKills], power, false],
+  ['a fault that voids only an unchecked guarantee', 'server', [{ property: 'b', under: [] }], kill, true],
+  ['any fault if the property never holds', 'server', [{ property: 'a', under: 'never' }], power, true],
+  ['no fault that voids a weaker form', 'server', [{ property: 'a', under: 'never', still: underKills }], power, false],
+  ['power failures by default', 'server', [], power, true],
+  ['no power failures by default', 'state-machine', [], power, false],
+])('allows %s (%s)', (_, kind, promises, nemesis, expected) => {
+  expect(tolerates({ system: { kind }, promises }, [nemesis], ['a'])).toBe(expected);
+});

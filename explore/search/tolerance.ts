@@ -1,0 +1,30 @@
+/** Decides which faults a search may inject, so that a violation is a bug and not a known limitation. */
+import { beginsFault } from '../../harness/fault.ts';
+import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
+import type { TestedSystem } from '../../harness/systems/target-kind.ts';
+import type { Nemesis } from '../../harness/test-parts.ts';
+import type { Guarantee } from '../../node-contract/system.ts';
+
+/** Faults that any server should survive, besides the default ones. A kill alone cannot reveal a missing fsync. */
+const serverNemeses = new Set(['lose-unfsynced', 'torn-write', 'lost-response', 'reset', 'operation']);
+
+export const isServerNemesis = ({ name }: Nemesis): boolean => serverNemeses.has(name);
+
+/**
+ * Whether the nemeses void none of the target's guarantees for the given properties. A guarantee with a weaker form
+ * counts as that form. A target that declares no guarantees tolerates the faults that are standard for its kind.
+ */
+export function tolerates(
+  { system, promises }: { readonly system: TestedSystem; readonly promises: readonly Guarantee[] },
+  nemeses: readonly Nemesis[],
+  properties: readonly string[],
+): boolean {
+  if (promises.length === 0) {
+    return nemeses.every(
+      (each) => each.usual || each.alone || (system.kind !== 'state-machine' && isServerNemesis(each)),
+    );
+  }
+  const weakest = promises.map((each) => ({ ...each, under: each.still?.under ?? each.under }));
+  const faults = nemeses.flatMap((each) => each.faults).filter(beginsFault);
+  return properties.every((name) => isKnownLimitation(weakest, name, []) || !isKnownLimitation(weakest, name, faults));
+}
