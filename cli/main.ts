@@ -40,7 +40,6 @@ async function load([command, ...args]: readonly string[]): Promise<Program> {
       './commands/check/check.js': () => import('./commands/check/check.ts'),
       './commands/run.js': () => import('./commands/run.ts'),
       '../reports/terminal/live.js': () => import('../reports/terminal/live.tsx'),
-      '@viz-js/viz': () => import('@viz-js/viz'),
     });
     process.on('exit', script.save);
     return script.exports;

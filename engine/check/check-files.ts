@@ -55,7 +55,7 @@ export async function checkFiles(input: CheckFilesOptions): Promise<CheckedHisto
   if (files.length === 0) throw new BadInput(`no histories found in ${paths.join(', ')}`, { code: 'invalid-history' });
   if (options.html !== undefined) {
     const { historyReport } = await import('../../reports/html/history-report.ts');
-    writeFileSync(options.html, await historyReport(reported));
+    writeFileSync(options.html, historyReport(reported));
   }
   return sources.length === 1 ? (files[0] as CheckedHistory) : { valid: worst(files.map(({ valid }) => valid)), files };
 }

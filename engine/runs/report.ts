@@ -40,7 +40,7 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
   const [history, { renderHtml }] = await Promise.all([readHistory(historyPath), import('../../reports/html/html.ts')]);
   signal.throwIfAborted();
   const results = withHeadline(stored, history);
-  const html = await renderHtml({ results, spec, history, messages, logs: readNodeLogs(run.path) });
+  const html = renderHtml({ results, spec, history, messages, logs: readNodeLogs(run.path) });
   return {
     report: rewriteReports(run, { html, junit: renderJunit([{ results, spec }]) }),
     junit: join(run.path, 'junit.xml'),

@@ -1,5 +1,4 @@
 /** Stores a run: its history while it runs, and then its results and reports. */
-
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { MemoryJournal, unrecorded } from '../../harness/memory-journal.ts';
 import type { Journal } from '../../harness/ports.ts';
@@ -120,7 +119,7 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
     const messages =
       outcome.messages === undefined ? undefined : messagesAround(outcome.messages, momentOfInterest(input));
     if (messages !== undefined) run.writeMessages(messages);
-    run.writeHtml(await renderHtml({ ...input, messages, logs: readNodeLogs(run.path) }));
+    run.writeHtml(renderHtml({ ...input, messages, logs: readNodeLogs(run.path) }));
   }
   return { ...outcome, results };
 }

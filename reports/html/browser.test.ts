@@ -50,7 +50,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
   });
 
   const open = async ({ results, spec, history, logs }: Sample & Pick<ReportInput, 'logs'>, link = '') =>
-    openPage(await renderHtml({ results, spec, history, ...(logs === undefined ? {} : { logs }) }, assets), link);
+    openPage(renderHtml({ results, spec, history, ...(logs === undefined ? {} : { logs }) }, assets), link);
 
   /** Opens a page and collects its console errors, warnings, exceptions, and dialogs in `complaints`. */
   async function openPage(html: string, link = ''): Promise<{ page: Page; complaints: string[] }> {
@@ -123,7 +123,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
       process: [-1, -1, -1],
       total: 3,
     };
-    const { page, complaints } = await openPage(await renderHtml({ ...sampleRun({}), messages }, assets), '#timeline');
+    const { page, complaints } = await openPage(renderHtml({ ...sampleRun({}), messages }, assets), '#timeline');
     // Hover over the whole canvas and collect the tooltips.
     const texts = await page.evaluate<string>(`{
       const canvas = document.querySelector('#ops > canvas');
@@ -184,7 +184,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
 
   test('an invalid history shows the counterexample and its faults', async () => {
     const { page, complaints } = await openPage(
-      await historyReport([checked(longHistory({ stale: true }))], assets),
+      historyReport([checked(longHistory({ stale: true }))], assets),
       '#violation-1-1',
     );
     await page.locator('.drawing').scrollIntoViewIfNeeded();
@@ -215,10 +215,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
   });
 
   test('a valid history shows its linearization', async () => {
-    const { page, complaints } = await openPage(
-      await historyReport([checked(longHistory({}), true)], assets),
-      '#file-1',
-    );
+    const { page, complaints } = await openPage(historyReport([checked(longHistory({}), true)], assets), '#file-1');
     await page.waitForSelector('.frame svg .op');
     expect(await page.locator('.frame .op').count()).toBe(1000);
     expect(await page.locator('.frame .point').count()).toBe(1000);
@@ -242,7 +239,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
   }
 
   test('transactional anomalies are drawn without overflow', async () => {
-    const { page, complaints } = await openPage(await historyReport([anomalous()], assets));
+    const { page, complaints } = await openPage(historyReport([anomalous()], assets));
     await page.evaluate('document.querySelectorAll("details").forEach((one) => { one.open = true; })');
     expect(await page.locator('svg.graph .node').count()).toBeGreaterThan(3);
     expect(await page.locator('.differs').count()).toBeGreaterThan(1);
@@ -358,7 +355,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
   test('the counterexample is readable without JavaScript', async () => {
     const sample = sampleRun({ valid: false });
     const page = await (await browser.newContext({ javaScriptEnabled: false })).newPage();
-    await page.setContent(await renderHtml(sample, assets));
+    await page.setContent(renderHtml(sample, assets));
     expect(await page.locator('.story').textContent()).toContain('no order of these ops explains it');
     for (const id of ['#headline', '#violations', '#faults', '#statistics', '#test'])
       expect(await page.locator(id).isVisible(), id).toBe(true);
@@ -370,7 +367,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const history = History.from(sample.history.ops);
     const line = { timeNs: 0, node: 'n1', text: 'starts' };
     const logs = { near: (timeNs: number) => ({ lines: [{ ...line, timeNs }], isAll: false }) };
-    const html = await renderHtml({ ...sample, history, logs }, assets);
+    const html = renderHtml({ ...sample, history, logs }, assets);
     const { page, complaints } = await openPage(html, '#over-time');
     const held = /([\d,]+) of 200,000 ops/.exec((await page.locator('#setup').textContent())!)![1]!;
     expect(Number(held.replaceAll(',', ''))).toBeLessThan(100_000);
@@ -443,7 +440,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const stored = fileURLToPath(new URL('../../cli/testdata/runs-of-format-1/invalid', import.meta.url));
     const { results, spec, historyPath } = readRun(stored);
     const history = await readHistory(historyPath);
-    const html = await renderHtml({ results: results!, spec, history, logs: readNodeLogs(stored) }, assets);
+    const html = renderHtml({ results: results!, spec, history, logs: readNodeLogs(stored) }, assets);
     const { page, complaints } = await openPage(html, '#timeline');
     expect(await page.locator('#ops-tools button').first().textContent()).toMatch(/^Counterexample/);
     expect(await colours(page, '#ops > canvas')).toBeGreaterThan(10);

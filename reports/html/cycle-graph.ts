@@ -3,8 +3,8 @@ import type { Evidence, StepEvidence, StepKind } from '../../checkers/transactio
 import { cut } from '../../history/display.ts';
 import type { Lines, Span } from '../explain/spans.ts';
 import { displayJson, keyText, microOpsOf } from '../explain/transaction-text.ts';
-import { type GraphEdge, type GraphLayout, layOut, type Point, type Size } from './graphviz.ts';
 import { type Markup, markup, type Part } from './markup.ts';
+import { type Arrow, type Box, layOutRing, type Size } from './ring-layout.ts';
 
 /** Larger cycles are not drawn, because their list of steps is easier to read. */
 export const drawnTransactionsMax = 60;
@@ -47,31 +47,16 @@ interface Node extends Size {
  * @param id A prefix for element IDs.
  * @param spans The cycle's transactions, by invocation index.
  */
-export async function renderCycle(
+export function renderCycle(
   id: string,
   anomaly: string,
   steps: readonly StepEvidence[],
   spans: ReadonlyMap<number, Span>,
   lines: Lines,
-): Promise<Markup> {
-  const all = steps.map((step, place) => nodeOf(place, step, steps.at(place - 1)!, spans, lines, steps.length));
-  const labels = steps.map((step): Size => ({ width: labelOf(step).length * letterWidth + 14, height: labelHeight }));
-  // In a two-node cycle, equal widths with room for a label on each half keep both arrows straight.
-  const together = Math.max(...all.map(({ width }) => width), ...labels.map(({ width }) => 2 * width + 60));
-  const nodes = all.length > 2 ? all : all.map((node) => ({ ...node, width: together }));
-  // Lay out half of the cycle downward and half upward, so that it forms a ring without one long back edge.
-  const lowest = Math.ceil(steps.length / 2);
-  const edges = labels.map(
-    (label, place): GraphEdge => ({ from: place, to: (place + 1) % steps.length, label, upwards: place >= lowest }),
-  );
-  const layout = await layOut(nodes, edges);
-  return markup`<div class="scroll" tabindex="0" role="group" aria-label="${anomaly} cycle">${draw(
-    id,
-    anomaly,
-    steps,
-    nodes,
-    layout,
-  )}</div>${legend(steps)}`;
+): Markup {
+  const nodes = steps.map((step, place) => nodeOf(place, step, steps.at(place - 1)!, spans, lines, steps.length));
+  const graph = draw(id, anomaly, steps, nodes);
+  return markup`<div class="scroll" tabindex="0" role="group" aria-label="${anomaly} cycle">${graph}</div>${legend(steps)}`;
 }
 
 function nodeOf(
@@ -113,22 +98,16 @@ function labelOf({ kind, key, restsOn }: StepEvidence): string {
   return `${kinds[kind].name}${about}${by}`;
 }
 
-function draw(
-  id: string,
-  anomaly: string,
-  steps: readonly StepEvidence[],
-  nodes: readonly Node[],
-  layout: GraphLayout,
-): Markup {
+const labelWidthOf = (step: StepEvidence): number => labelOf(step).length * letterWidth + 10;
+
+function draw(id: string, anomaly: string, steps: readonly StepEvidence[], nodes: readonly Node[]): Markup {
+  const layout = layOutRing(nodes, Math.max(...steps.map(labelWidthOf)));
   const [width, height] = [Math.ceil(layout.width) + 2, Math.ceil(layout.height) + 2];
   const relevant = steps.map((step, i) => `T${i + 1} to T${((i + 1) % steps.length) + 1}: ${labelOf(step)}`).join('; ');
-  return markup`<svg class="figure graph" width="${width}" height="${height}" viewBox="-1 -1 ${width} ${height}" role="img" aria-labelledby="${id}-title ${id}-description"><title id="${id}-title">${anomaly} cycle: ${steps.length} transactions</title><desc id="${id}-description">${relevant}.</desc>${layout.edges.map(
-    ({ points, label }, i) => drawEdge(steps[i]!, points, label),
-  )}${layout.nodes.map((middle, i) => drawNode(nodes[i]!, middle))}</svg>`;
+  return markup`<svg class="figure graph" width="${width}" height="${height}" viewBox="-1 -1 ${width} ${height}" role="img" aria-labelledby="${id}-title ${id}-description"><title id="${id}-title">${anomaly} cycle: ${steps.length} transactions</title><desc id="${id}-description">${relevant}.</desc>${layout.arrows.map((arrow, i) => drawEdge(steps[i]!, arrow))}${layout.boxes.map((box, i) => drawNode(nodes[i]!, box))}</svg>`;
 }
 
-function drawNode({ lines, width, height }: Node, middle: Point): Markup {
-  const [left, top] = [middle.x - width / 2, middle.y - height / 2];
+function drawNode({ lines }: Node, { x: left, y: top, width, height }: Box): Markup {
   const [heading = '', ...rest] = lines;
   const [name = '', ...where] = heading.split('  ');
   const text = (y: number, part: Part): Markup =>
@@ -140,18 +119,14 @@ function drawNode({ lines, width, height }: Node, middle: Point): Markup {
   )}${rest.map((line, i) => text(first + (i + 1) * lineHeight, line))}</g>`;
 }
 
-function drawEdge(step: StepEvidence, points: readonly Point[], label: Point): Markup {
-  const tip = points.at(-1)!;
-  const before = [...points].reverse().find(({ x, y }) => Math.hypot(tip.x - x, tip.y - y) > 1) ?? tip;
-  const length = Math.hypot(tip.x - before.x, tip.y - before.y) || 1;
-  const along = { x: (tip.x - before.x) / length, y: (tip.y - before.y) / length };
+function drawEdge(step: StepEvidence, { x, fromY, toY }: Arrow): Markup {
   const at = (back: number, aside: number): string =>
-    `${round(tip.x - along.x * back - along.y * aside)} ${round(tip.y - along.y * back + along.x * aside)}`;
-  const [start, ...rest] = points.map(({ x, y }) => `${round(x)} ${round(y)}`);
+    `${round(x + aside)} ${round(toY - Math.sign(toY - fromY) * back)}`;
   // End the line inside the arrowhead so that it does not blunt the tip.
-  const path = `M${start}C${[...rest.slice(0, -1), at(arrowLength - 2, 0)].join(' ')}`;
+  const path = `M${round(x)} ${round(fromY)}L${at(arrowLength - 2, 0)}`;
+  const label = { x, y: (fromY + toY) / 2 };
   const text = labelOf(step);
-  const width = text.length * letterWidth + 10;
+  const width = labelWidthOf(step);
   const { name } = kinds[step.kind];
   return markup`<g class="edge ${step.kind}"><path d="${path}"/><polygon points="${at(0, 0)} ${at(arrowLength, arrowLength / 2.2)} ${at(arrowLength, -arrowLength / 2.2)}"/><rect class="ground" x="${round(label.x - width / 2)}" y="${round(label.y - labelHeight / 2)}" width="${round(width)}" height="${labelHeight}" rx="4"/><text x="${round(label.x - width / 2 + 5)}" y="${round(label.y + 4)}" xml:space="preserve"><tspan class="name">${name}</tspan>${text.slice(name.length)}</text></g>`;
 }

@@ -35,7 +35,7 @@ async function pictured(lines: readonly Line[], check: (history: History) => obj
   const history = historyOf(lines);
   const checkers = { checker: check(history) as Verdict };
   const headline = headlineOf({ checkers }, history);
-  const { text } = markup`${await renderEvidence('a', { checkers, headline }, bareBackdrop(history))}`;
+  const { text } = markup`${renderEvidence('a', { checkers, headline }, bareBackdrop(history))}`;
   return {
     ops: all(text, /<code>(.*?)<\/code>/g),
     marks: all(text, /<mark>(.*?)<\/mark>/g),

@@ -30,12 +30,12 @@ import { hasMessages, type Timeline, timelineLink } from './timeline-view.ts';
 import { ByteBudget, renderTransactional } from './transactional.ts';
 
 /** @param drawn The drawing for each of the run's counterexamples, if it fits on the page. */
-export async function findingsView(
+export function findingsView(
   results: Results,
   spec: TestSpec,
   timeline: Timeline,
   drawn: readonly (Drawn | undefined)[],
-): Promise<Pane> {
+): Pane {
   const budget = new ByteBudget();
   const details = new Map<string, Pane>();
   const names = Object.keys(results.checkers);
@@ -43,7 +43,7 @@ export async function findingsView(
     const number = names.indexOf(name) + 1;
     const content =
       counterexamples(name, results, timeline, drawn) ??
-      (await checkerDetails(`findings-${number}`, name, results, timeline, budget));
+      checkerDetails(`findings-${number}`, name, results, timeline, budget);
     if (content !== null) details.set(name, { id: `check-${number}`, label: signed(verdict.valid, name), content });
   }
   const broken = invariants(results, timeline);
@@ -54,7 +54,7 @@ export async function findingsView(
     id: 'findings',
     label: failed === 0 ? 'Findings' : counted('Findings', displayCount(failed)),
     content: panes('Findings', 'side', [
-      { id: 'summary', label: 'Summary', content: await summary(results, spec, timeline, details) },
+      { id: 'summary', label: 'Summary', content: summary(results, spec, timeline, details) },
       ...[...details].sort(([a], [b]) => rankOf(a, results) - rankOf(b, results)).map(([, pane]) => pane),
     ]),
   };
@@ -69,12 +69,7 @@ function rankOf(name: string, { checkers, headline }: Results): number {
 const worstCheckersFirst = (results: Results): [string, Verdict][] =>
   Object.entries(results.checkers).sort(([a], [b]) => rankOf(a, results) - rankOf(b, results));
 
-async function summary(
-  results: Results,
-  spec: TestSpec,
-  timeline: Timeline,
-  details: ReadonlyMap<string, Pane>,
-): Promise<Markup> {
+function summary(results: Results, spec: TestSpec, timeline: Timeline, details: ReadonlyMap<string, Pane>): Markup {
   const { valid, warnings = [] } = results;
   const held = valid === true ? describeValidRun(results, timeline.lines) : undefined;
   const expected = describeExpected(results);
@@ -88,7 +83,7 @@ async function summary(
     untested.length === 0
       ? null
       : markup`<div class="untested"><h3>Limits of this verdict</h3><ul>${untested.map((gap) => markup`<li>${displayText(gap)}</li>`)}</ul></div>`
-  }${valid === false ? await renderEvidence('summary', results, timeline) : null}${actions([
+  }${valid === false ? renderEvidence('summary', results, timeline) : null}${actions([
     [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
     ['op-timeline', isLocated ? 'Show in the timeline' : 'Open the timeline'],
     [isLocated && hasMessages(timeline) && 'message-diagram', 'Show the messages'],
@@ -164,16 +159,16 @@ const shownElsewhere: ReadonlySet<string> = new Set(['stats', 'faults', 'invaria
 
 const tooLarge = markup`<p class="hint">The details are too large for this page. See results.json.</p>`;
 
-async function checkerDetails(
+function checkerDetails(
   id: string,
   name: string,
   { checkers, headline }: Results,
   timeline: Timeline,
   budget: ByteBudget,
-): Promise<Markup | null> {
+): Markup | null {
   const verdict = checkers[name]!;
   if (isTransactional(verdict)) {
-    const anomalies = await renderTransactional(id, verdict, timeline.lines, budget, headline?.code);
+    const anomalies = renderTransactional(id, verdict, timeline.lines, budget, headline?.code);
     return section(id, `Transactions: ${name}`, anomalies);
   }
   if (shownElsewhere.has(name) || !hasDetails(verdict)) return null;

@@ -42,7 +42,7 @@ const staleRead = `
 describe('historyReport', () => {
   test('explains a counterexample in static HTML', async () => {
     const file = checked(historyOf(staleRead));
-    const html = await historyReport([file], assets);
+    const html = historyReport([file], assets);
     const [{ story, configurations }] = file.verdict.failures;
     expect(textOf(html)).toContain('Invalid');
     expect(textOf(html)).toContain('Conflicting ops');
@@ -51,7 +51,7 @@ describe('historyReport', () => {
   });
 
   test('draws the surrounding ops and the dead end of each order', async () => {
-    const [drawing] = drawingsOf(await historyReport([checked(historyOf(staleRead))], assets));
+    const [drawing] = drawingsOf(historyReport([checked(historyOf(staleRead))], assets));
     expect(drawing?.ops.map(({ label, told, impossible }) => [label, told, impossible])).toEqual([
       ['write 4', true, false],
       ['write 5', true, false],
@@ -69,7 +69,7 @@ describe('historyReport', () => {
 
   test("places each point within its op's bar and after the previous point", async () => {
     const files = [checked(longHistory({ stale: true })), checked(longHistory({ ops: 500 }), { linearization: true })];
-    for (const { ops, orders } of drawingsOf(await historyReport(files, assets))) {
+    for (const { ops, orders } of drawingsOf(historyReport(files, assets))) {
       expect(orders.length).toBeGreaterThan(0);
       for (const { steps } of orders) {
         let last = 0;
@@ -85,7 +85,7 @@ describe('historyReport', () => {
   });
 
   test("draws the start of a valid history's linearization", async () => {
-    const html = await historyReport([checked(longHistory({}), { linearization: true })], assets);
+    const html = historyReport([checked(longHistory({}), { linearization: true })], assets);
     expect(textOf(html)).toContain('Valid order');
     expect(textOf(html)).toMatch(/1,000 of [23],\d\d\d ops/);
     expect(drawingsOf(html)[0]?.ops).toHaveLength(1000);
@@ -97,7 +97,7 @@ describe('historyReport', () => {
       checked(historyOf(staleRead), { name: 'bad.edn' }),
       checked(historyOf('0 invoke write 1\n0 ok write 1'), { name: 'good.edn' }),
     ];
-    const text = textOf(await historyReport(files, assets));
+    const text = textOf(historyReport(files, assets));
     expect(text).toContain('2 histories: 1 valid, 1 invalid, 0 unknown');
     expect(text).toContain('good.edn');
     expect(text.indexOf('Invalid')).toBeLessThan(text.indexOf('good.edn'));
@@ -105,16 +105,16 @@ describe('historyReport', () => {
 
   test('counts the invalid histories that are not drawn', async () => {
     const files = Array.from({ length: 11 }, () => checked(historyOf(staleRead)));
-    const text = textOf(await historyReport(files, assets));
+    const text = textOf(historyReport(files, assets));
     expect(text).toMatch(/are drawn.* 3 more/);
-    expect(textOf(await historyReport(files.slice(0, 8), assets))).not.toContain('are drawn');
+    expect(textOf(historyReport(files.slice(0, 8), assets))).not.toContain('are drawn');
   });
 
   test('shows a counterexample from another checker that has a story', async () => {
     const history = historyOf(staleRead.replaceAll('4\n', '4 1\n').replaceAll('5\n', '5 2\n'));
     const failure = { minimal: [0, 4], conflict: [0, 2, 4], story: ['First this.', 'Then that.'] };
     const verdict: Verdict = { valid: false, reason: 'not sequential', failure };
-    const html = await historyReport(
+    const html = historyReport(
       [{ name: 'a', history, verdict, model: 'sequential', workload: 'register', checkMs: 1 }],
       assets,
     );
@@ -125,7 +125,7 @@ describe('historyReport', () => {
 
   test('lists undecided keys', async () => {
     const verdict: Verdict = { valid: 'unknown', failures: [], undecided: [{ key: 7, reason: 'too many' }], keys: 1 };
-    const text = textOf(await historyReport([{ ...checked(historyOf(staleRead)), verdict }], assets));
+    const text = textOf(historyReport([{ ...checked(historyOf(staleRead)), verdict }], assets));
     expect(text).toContain('too many');
   });
 
@@ -138,7 +138,7 @@ describe('historyReport', () => {
   }
 
   test('shows transactional anomalies', async () => {
-    const html = await historyReport([checkedTransactions(skewed)], assets);
+    const html = historyReport([checkedTransactions(skewed)], assets);
     const text = textOf(html);
     expect(text).toContain('Not strict-serializable: G2-item, G-single-item-realtime, and G2-item-realtime');
     expect(text).toMatch(/ops 3 transactions? 3|3 transactions|transactions 3/);
@@ -148,7 +148,7 @@ describe('historyReport', () => {
 
   test('limits the number of anomalies drawn across many histories', async () => {
     const files = Array.from({ length: 100 }, (_, i) => checkedTransactions(skewed, `${i}.edn`));
-    const html = await historyReport(files, assets);
+    const html = historyReport(files, assets);
     expect(html.match(/<svg class="figure graph"/g)).toHaveLength(60);
     expect(html.length).toBeLessThan(1_000_000);
     expect(new Set(html.match(/ id="[^"]*"/g)).size).toBe(html.match(/ id="[^"]*"/g)!.length);
@@ -159,7 +159,7 @@ describe('historyReport', () => {
     const findings = [{ kind: 'lost', lines: [0, 3], sentence: '1 was lost.' }];
     const verdict: Verdict = { valid: false, reason: 'lost (1)', lostCount: 1, lost: [1], findings };
     const file = { name: 'a', history, verdict, model: 'set', workload: 'set', checkMs: 1 };
-    const text = textOf(await historyReport([file], assets));
+    const text = textOf(historyReport([file], assets));
     expect(text).toContain('lost 1: 1');
     expect(text).toContain('1 was lost.');
   });
@@ -175,7 +175,7 @@ describe('historyReport', () => {
       workload: '',
       checkMs: 1,
     };
-    const text = textOf(await historyReport([file], assets));
+    const text = textOf(historyReport([file], assets));
     expect(text).toContain('list-append: run Requested models');
     expect(text).toContain('set: run lost 1: 7');
   });
@@ -183,7 +183,7 @@ describe('historyReport', () => {
   test('escapes values, names, and explanations', async () => {
     const hostile = `</script><img src=x onerror="alert(1)">\u202e`;
     const history = longHistory({ stale: true, valued: (n) => `${hostile}${n}` });
-    const html = await historyReport([checked(history, { name: hostile }), checked(history)], assets);
+    const html = historyReport([checked(history, { name: hostile }), checked(history)], assets);
     expect(html).not.toContain('<img');
     expect(html.match(/<\/script>/g)).toHaveLength(2);
     expect(html).not.toContain('\u202e');
@@ -203,7 +203,7 @@ describe('historyReport', () => {
     const distinct = [true, false, true, false].map((stale) => checked(noisy(stale), { linearization: true }));
     const files = Array.from({ length: 20 }, (_, i) => distinct[i % distinct.length]!);
     const many = Array.from({ length: 3000 }, () => ({ ...files[0]!, name: noise() }));
-    const html = await historyReport([...files, ...many], { script: 'x'.repeat(90_000), style: 'y'.repeat(20_000) });
+    const html = historyReport([...files, ...many], { script: 'x'.repeat(90_000), style: 'y'.repeat(20_000) });
     expect(Buffer.byteLength(html)).toBeLessThan(2_000_000);
     expect(drawingsOf(html).length).toBeGreaterThan(1);
   });

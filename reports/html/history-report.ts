@@ -2,7 +2,6 @@
  * The HTML report for checked history files. It shows each counterexample with a drawing, each transactional anomaly
  * with its cycle, and the linearization of a valid history. The page stays under about 2 MB for any input.
  */
-
 import { type Verdict, worst } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict, Linearization } from '../../checkers/linearizable/evidence.ts';
 import type { Headline } from '../../harness/results.ts';
@@ -66,10 +65,7 @@ interface Shown {
 }
 
 /** Renders the report, by default with the built assets. Linear in the total length of the histories. */
-export async function historyReport(
-  files: readonly CheckedFile[],
-  assets: PageAssets = builtAssets(),
-): Promise<string> {
+export function historyReport(files: readonly CheckedFile[], assets: PageAssets = builtAssets()): string {
   const only = files.length === 1 ? files[0] : undefined;
   const timeline = only && timelineOf(only.history, explained(only));
   let examplesLeft = counterexamplesMax;
@@ -107,7 +103,7 @@ export async function historyReport(
     }
     const undecided = undecidedLeft > 0 ? undecidedOf(file.verdict) : [];
     if (undecided.length > 0) undecidedLeft--;
-    const findings = findingsLeft > 0 ? await findingsOf(number + 1, file, backdrop, budget) : noFindings;
+    const findings = findingsLeft > 0 ? findingsOf(number + 1, file, backdrop, budget) : noFindings;
     if (findings.found !== null || findings.sections.length > 0) findingsLeft--;
     shown.push({ file, backdrop, failures, examples, linearizations, orders, undecided, findings });
   }
@@ -120,7 +116,7 @@ export async function historyReport(
     const content = renderFile(one, number + 1, only !== undefined);
     if (content === null) continue;
     const isExplained = only === undefined && file.headline !== undefined;
-    const top = isExplained ? budget.fit(await renderTop(id, file, backdrop)) : null;
+    const top = isExplained ? budget.fit(renderTop(id, file, backdrop)) : null;
     const label = signed(file.verdict.valid, only === undefined ? nameOf(file) : 'Details');
     details.set(file, { id, label, content: [top, content] });
   }
@@ -128,7 +124,7 @@ export async function historyReport(
     only === undefined
       ? [renderHeadline('headline', countVerdicts(files), {}), totals(files), fileList(files, details, undrawn)]
       : [
-          await renderTop('summary', only, shown[0]!.backdrop),
+          renderTop('summary', only, shown[0]!.backdrop),
           actions([
             [details.get(only)?.id, valid === true ? 'Details' : 'Full explanation'],
             [timeline && 'op-timeline', valid === false ? 'Show in the timeline' : 'Open the timeline'],
@@ -176,11 +172,11 @@ const backdropOf = ({ history, verdict }: CheckedFile): Backdrop => ({
 });
 
 /** Renders a file's headline and the picture of its evidence. */
-async function renderTop(id: string, file: CheckedFile, backdrop: Backdrop): Promise<Markup> {
+function renderTop(id: string, file: CheckedFile, backdrop: Backdrop): Markup {
   const { headline, verdict } = file;
   const why = summarizeVerdict(verdict);
   const line = headline?.line ?? (verdict.valid === true ? `No violation found${why && `: ${why}`}` : why);
-  const picture = headline === undefined ? null : await renderEvidence(id, explained(file), backdrop);
+  const picture = headline === undefined ? null : renderEvidence(id, explained(file), backdrop);
   return markup`${renderHeadline(`${id}-headline`, line, file)}${picture}`;
 }
 
@@ -340,15 +336,15 @@ function renderOrder(name: string, { key, order }: Linearization, drawn: Drawn |
  * Renders the findings of a transactional or property checker for the file's section. A stored run that was checked
  * with its own checkers gets one section per checker instead.
  */
-async function findingsOf(
+function findingsOf(
   number: number,
   { name, verdict, history, headline }: CheckedFile,
   backdrop: Backdrop,
   budget: ByteBudget,
-): Promise<Findings> {
+): Findings {
   const id = `found-${number}`;
   if (isTransactional(verdict)) {
-    return { found: await renderTransactional(id, verdict, history, budget, headline?.code), sections: [] };
+    return { found: renderTransactional(id, verdict, history, budget, headline?.code), sections: [] };
   }
   if (hasFindings(verdict)) return { found: budget.fit(renderDetails(id, verdict, backdrop)), sections: [] };
   const sections: Markup[] = [];
@@ -356,7 +352,7 @@ async function findingsOf(
     const part = `${id}-${place + 1}`;
     const title = `${displayText(checker)}: ${nameOf({ name })}`;
     if (isTransactional(one)) {
-      sections.push(section(part, title, await renderTransactional(part, one, history, budget, headline?.code)));
+      sections.push(section(part, title, renderTransactional(part, one, history, budget, headline?.code)));
     } else if (hasDetails(one)) {
       const fits = budget.fit(section(part, title, renderDetails(part, one, backdrop)));
       if (fits !== null) sections.push(fits);

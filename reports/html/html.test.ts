@@ -12,7 +12,7 @@ import { type Sample, sampleRun } from '../testing/sample.ts';
 import { renderHtml } from './html.ts';
 
 const assets = { script: 'document.title', style: 'body{}' };
-const render = ({ results, spec, history }: Sample): Promise<string> => renderHtml({ results, spec, history }, assets);
+const render = ({ results, spec, history }: Sample): string => renderHtml({ results, spec, history }, assets);
 
 function unpack(html: string): ReturnType<typeof decodePage> {
   const base64 = /<script type="application\/octet-stream" id="data">([^<]*)<\/script>/.exec(html)?.[1] ?? '';
@@ -28,7 +28,7 @@ const textOf = (html: string): string =>
 
 describe('the run report', () => {
   test('starts with the verdict, the reason, and the reproduce command', async () => {
-    const text = textOf(await render(sampleRun({ valid: false })));
+    const text = textOf(render(sampleRun({ valid: false })));
     const places = ['Invalid', '1 of 5 keys is not linearizable', 'write 42', 'Reproduce', 'Checkers', 'Charts'];
     expect(places.map((place) => text.indexOf(place))).toEqual(
       places.map((place) => text.indexOf(place)).sort((a, b) => a - b),
@@ -38,17 +38,17 @@ describe('the run report', () => {
   });
 
   test('gives the reason for an unknown verdict', async () => {
-    expect(textOf(await render(sampleRun({ valid: 'unknown' })))).toContain(
+    expect(textOf(render(sampleRun({ valid: 'unknown' })))).toContain(
       'key 3 is undecided: the budget of 1,000,000 configurations was used up',
     );
   });
 
   test('a valid run has no counterexample', async () => {
-    expect(await render(sampleRun())).not.toContain('id="violations"');
+    expect(render(sampleRun())).not.toContain('id="violations"');
   });
 
   test('draws the conflicting ops and marks the impossible one', async () => {
-    const html = await render(sampleRun({ valid: false }));
+    const html = render(sampleRun({ valid: false }));
     const [picture = ''] = html.match(/<figure.*?<\/figure>/) ?? [];
     expect(picture.match(/class="call [^"]*/g)?.map((look) => look.endsWith('wrong'))).toEqual([false, false, true]);
     expect(html).toContain('write 42');
@@ -59,7 +59,7 @@ describe('the run report', () => {
     const sample = sampleRun({ valid: false });
     const results = withHeadline(sample.results, sample.history);
     const { line, ops, window } = results.headline!;
-    const html = await render({ ...sample, results });
+    const html = render({ ...sample, results });
     expect(textOf(html).split(line)).toHaveLength(2);
     expect(unpack(html).head.problems[0]).toMatchObject({
       ops: expect.arrayContaining([...ops!]),
@@ -68,7 +68,7 @@ describe('the run report', () => {
   });
 
   test('every link leads to an element, and the anchors of earlier versions remain', async () => {
-    const html = await render(sampleRun({ valid: false }));
+    const html = render(sampleRun({ valid: false }));
     const ids = [...html.matchAll(/ id="([^"]*)"/g)].map(([, id]) => id);
     const links = [...html.matchAll(/ href="#([^"?]*)/g)].map(([, id]) => id);
     const earlier = [
@@ -92,7 +92,7 @@ describe('the run report', () => {
       '0 invoke ax1 ry\n1 invoke ay1 rx\n0 ok ax1 ry=\n1 ok ay1 rx=\n2 invoke rx\n2 ok rx=',
     );
     const checkers = { 'list-append': checkListAppend(history) };
-    const html = await render({
+    const html = render({
       ...sample,
       history: { length: history.length, ops: [], op: (index) => history.op(index) },
       results: { ...sample.results, valid: false, checkers },
@@ -129,7 +129,7 @@ describe('the run report', () => {
       bank: broken,
       stats: { valid: true as const, byF: { read: {} } },
     };
-    const text = textOf(await render({ ...sample, results: { ...sample.results, valid: false, checkers } }));
+    const text = textOf(render({ ...sample, results: { ...sample.results, valid: false, checkers } }));
     const places = ['Details: bank', 'Details: other'];
     expect(places.map((place) => text.indexOf(place))).toEqual(
       places.map((place) => text.indexOf(place)).sort((a, b) => a - b),
@@ -139,7 +139,7 @@ describe('the run report', () => {
   });
 
   test('allows only its own script and style, by hash', async () => {
-    const html = await render(sampleRun());
+    const html = render(sampleRun());
     const policy = /Content-Security-Policy" content="([^"]*)"/.exec(html)?.[1] ?? '';
     expect(policy).toMatch(/^default-src 'none'; script-src 'sha256-[^ ]+'; style-src 'sha256-[^ ]+';/);
     expect(policy).not.toContain('unsafe');
@@ -150,7 +150,7 @@ describe('the run report', () => {
     const hostile = `</script><img src=x onerror="alert(1)">'"&\u202e`;
     const sample = sampleRun({ valid: false, hostile });
     const { results } = sample;
-    const html = await renderHtml(
+    const html = renderHtml(
       {
         ...sample,
         results: {
@@ -171,26 +171,26 @@ describe('the run report', () => {
   });
 
   test('escapes </script> in the inline script', async () => {
-    const html = await renderHtml(sampleRun(), { ...assets, script: 'x="</script><!--"' });
+    const html = renderHtml(sampleRun(), { ...assets, script: 'x="</script><!--"' });
     expect(html.match(/<\/script>/g)).toHaveLength(3);
     expect(html).not.toContain('<!--');
   });
 
   test('is deterministic', async () => {
-    expect(await render(sampleRun({ valid: false }))).toBe(await render(sampleRun({ valid: false })));
+    expect(render(sampleRun({ valid: false }))).toBe(render(sampleRun({ valid: false })));
   });
 
   test('renders an empty history', async () => {
     const sample = sampleRun();
     const empty = { length: 0, op: () => expect.unreachable() };
-    expect(textOf(await renderHtml({ ...sample, history: empty }, assets))).toContain('No faults');
+    expect(textOf(renderHtml({ ...sample, history: empty }, assets))).toContain('No faults');
   });
 });
 
 describe('the embedded op columns', () => {
   test('contain every op of the history', async () => {
     const sample = sampleRun({ ops: 500, valid: false });
-    const { head, columns } = unpack(await render(sample));
+    const { head, columns } = unpack(render(sample));
     const spans = readSpans(sample.history);
     expect([...columns.index]).toEqual(spans.map(({ index }) => index));
     expect([...columns.process]).toEqual(spans.map(({ process }) => process));
@@ -205,7 +205,7 @@ describe('the embedded op columns', () => {
 
   test('count every completion in the throughput', async () => {
     const { results, ...sample } = sampleRun({ ops: 500 });
-    const { throughput } = unpack(await render({ results, ...sample })).head;
+    const { throughput } = unpack(render({ results, ...sample })).head;
     const sum = (counts: readonly number[]): number => counts.reduce((total, count) => total + count, 0);
     expect([sum(throughput.ok), sum(throughput.fail) + sum(throughput.refused), sum(throughput.info)]).toEqual([
       results.stats.ok,
@@ -215,7 +215,7 @@ describe('the embedded op columns', () => {
   });
 
   test.runIf(isThorough)('keep a page of 100,000 ops under 3 MB, including script and style', async () => {
-    const html = await renderHtml(sampleRun({ ops: 100_000 }), {
+    const html = renderHtml(sampleRun({ ops: 100_000 }), {
       script: 'x'.repeat(90_000),
       style: 'y'.repeat(10_000),
     });
@@ -226,7 +226,7 @@ describe('the embedded op columns', () => {
     const few = sampleRun({ ops: 3000, valid: false });
     const stats = { ...few.results.stats, invoke: 1_000_000 };
     const sample = { ...few, results: { ...few.results, stats } };
-    const html = await render(sample);
+    const html = render(sample);
     const { head, columns } = unpack(html);
     expect(columns.index.length).toBeLessThan(700);
     const held = new Set(columns.index);

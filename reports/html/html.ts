@@ -40,7 +40,7 @@ const focusTimeOf = ([problem]: readonly PageProblem[], [fault]: readonly FaultW
   problem?.atMs ?? (fault?.startNs ?? 0) / 1e6;
 
 /** Renders the report, by default with the built assets. Linear in the length of the history. */
-export async function renderHtml(input: ReportInput, assets: PageAssets = builtAssets()): Promise<string> {
+export function renderHtml(input: ReportInput, assets: PageAssets = builtAssets()): string {
   const { results, spec, history, messages } = input;
   const { valid, target, workload, seed, bug } = results;
   const nodes = nodeIdsOf(spec);
@@ -64,7 +64,7 @@ export async function renderHtml(input: ReportInput, assets: PageAssets = builtA
   const drawn = withinBudget(drawAll(history, subjects, faults));
   const logs = input.logs?.near(focusTimeOf(timeline.problems, faults) * 1e6);
   const views = [
-    await findingsView(results, spec, timeline, drawn),
+    findingsView(results, spec, timeline, drawn),
     timelineView(timeline, isSampled),
     nodesView(timeline, { named: results.headline?.nodes ?? [], spans: isSampled ? undefined : spans, logs }),
     coverageView(results, timeline),

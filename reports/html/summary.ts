@@ -24,7 +24,7 @@ export function renderHeadline(id: string, line: string, { headline }: Pick<Expl
 }
 
 /** Draws the headline's evidence, and the cycle of the anomaly that it names. `id` is a prefix for element IDs. */
-export async function renderEvidence(id: string, results: Explained, backdrop: Backdrop): Promise<Part> {
+export function renderEvidence(id: string, results: Explained, backdrop: Backdrop): Part {
   const { headline, checkers } = results;
   const { code, checker = '', window, nodes = [] } = headline ?? {};
   const spans = evidenceOps(results, backdrop.lines);
@@ -37,7 +37,7 @@ export async function renderEvidence(id: string, results: Explained, backdrop: B
   const [example] = verdict !== undefined && isTransactional(verdict) ? casesOf(verdict, code ?? '') : [];
   if (code === undefined || example?.steps === undefined || !canBeDrawn(example)) return picture;
   const cycle = new Map(spansOf(backdrop.lines, example.ops).map((span) => [span.index, span]));
-  return markup`${picture}<div class="case">${await renderCycle(`${id}-cycle`, code, example.steps, cycle, backdrop.lines)}</div>`;
+  return markup`${picture}<div class="case">${renderCycle(`${id}-cycle`, code, example.steps, cycle, backdrop.lines)}</div>`;
 }
 
 /** How many entries before a read are searched for concurrent ops, and how many such ops are drawn. */

@@ -20,7 +20,7 @@ const longFork = `
   3 ok rx= ry=1`;
 
 const render = async (history: History, verdict = checkListAppend(history), room = new ByteBudget()): Promise<string> =>
-  (await renderTransactional('a', verdict, history, room)).text;
+  renderTransactional('a', verdict, history, room).text;
 
 const textOf = (html: string): string => html.replace(/<[^>]*>/g, ' ').replace(/\s+/g, ' ');
 
@@ -137,13 +137,7 @@ describe('renderTransactional', () => {
     const [only] = verdict.evidence['G-nonadjacent-item']!;
     const anomalies = ['G-single', 'G0', 'G1a', 'G2'];
     const evidence = Object.fromEntries(anomalies.map((name) => [name, [only!]]));
-    const { text } = await renderTransactional(
-      'a',
-      { ...verdict, anomalies, evidence },
-      history,
-      new ByteBudget(),
-      'G2',
-    );
+    const { text } = renderTransactional('a', { ...verdict, anomalies, evidence }, history, new ByteBudget(), 'G2');
     expect([...text.matchAll(/<h3 [^>]*>([^<]*)/g)].map(([, name]) => name)).toEqual(['G2', 'G0', 'G1a', 'G-single']);
   });
 

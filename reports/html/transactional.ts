@@ -57,13 +57,13 @@ interface Case {
  *
  * @param named The anomaly to show first. By default that is the worst one.
  */
-export async function renderTransactional(
+export function renderTransactional(
   id: string,
   verdict: TransactionalVerdict,
   lines: Lines,
   budget: ByteBudget,
   named?: string,
-): Promise<Markup> {
+): Markup {
   const prohibited = worstFirst(verdict.anomalies)
     .filter((anomaly) => casesOf(verdict, anomaly).length > 0)
     .sort((a, b) => Number(b === named) - Number(a === named));
@@ -81,7 +81,7 @@ export async function renderTransactional(
   for (let place = 0; place < casesMax; place++) {
     for (const [number, ofOne] of cases.entries()) {
       const one = ofOne[place];
-      if (one !== undefined) rendered[number]!.push(budget.fit(await renderCase(one, spans, lines)));
+      if (one !== undefined) rendered[number]!.push(budget.fit(renderCase(one, spans, lines)));
     }
   }
   const anomalies = [...prohibited, ...allowed].map((anomaly, number) => ({
@@ -139,12 +139,8 @@ function renderAnomaly(
   }${left > 0 ? markup`<p class="hint">${plural(left, 'more example')} omitted.</p>` : null}</article>`;
 }
 
-async function renderCase(
-  { id, anomaly, evidence }: Case,
-  spans: ReadonlyMap<number, Span>,
-  lines: Lines,
-): Promise<Markup> {
-  const graph = canBeDrawn(evidence) ? await renderCycle(id, anomaly, evidence.steps!, spans, lines) : null;
+function renderCase({ id, anomaly, evidence }: Case, spans: ReadonlyMap<number, Span>, lines: Lines): Markup {
+  const graph = canBeDrawn(evidence) ? renderCycle(id, anomaly, evidence.steps!, spans, lines) : null;
   return markup`<div class="case">${renderStory(evidence)}${graph ?? describeCycle(evidence)}${
     evidence.reads === undefined ? null : renderReads(evidence.reads, evidence.ops)
   }${renderMinimal(evidence, spans, lines)}</div>`;
