@@ -41,12 +41,11 @@ export {
 } from './engine/config/define-target.ts';
 export { extendTarget, type TargetExtension } from './engine/config/extend-target.ts';
 export {
-  type ExploreFinding,
   type ExploreOptions,
-  type ExploreResults,
   explore,
   type ProgramExploreOptions,
 } from './engine/explore/explore.ts';
+export type { ExploreFinding, ExploreResults } from './engine/explore/explore-results.ts';
 export { type ShrinkOptions, type ShrinkResults, shrink } from './engine/explore/shrink.ts';
 export type { Controls, ProgressEvent } from './engine/progress.ts';
 export { type ReplayOptions, type ReplayResults, replay } from './engine/replay/replay.ts';

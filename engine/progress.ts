@@ -10,7 +10,7 @@ import type { SearchSnapshot } from '../reports/terminal/search-progress.ts';
 import type { Summary } from '../reports/terminal/terminal.ts';
 import type { JudgedHistory } from './check/check-source.ts';
 import type { RefusedHistory } from './check/checked-history.ts';
-import type { ExploreFinding } from './explore/explore.ts';
+import type { ExploreFinding } from './explore/explore-results.ts';
 import type { ShrunkFinding } from './explore/shrink-finding.ts';
 import type { ReplayedSchedule } from './replay/replay-schedules.ts';
 

@@ -2,7 +2,8 @@
 
 import { availableParallelism } from 'node:os';
 import { relative } from 'node:path';
-import { type ExploreFinding, type ExploreResults, explore } from '../../engine/explore/explore.ts';
+import { explore } from '../../engine/explore/explore.ts';
+import type { ExploreFinding, ExploreResults } from '../../engine/explore/explore-results.ts';
 import { describeFinding } from '../../engine/explore/finding-text.ts';
 import { type GivenOptions, libraryOptions } from '../../engine/options/table.ts';
 import type { ProgressEvent } from '../../engine/progress.ts';

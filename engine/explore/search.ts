@@ -7,16 +7,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { SearchSnapshot } from '../../reports/terminal/search-progress.ts';
 import type { Options } from '../options/table.ts';
 import type { Session } from '../progress.ts';
-import { stepLimitS } from '../runs/step-watchdog.ts';
 import { StallDetector } from './stall-detector.ts';
-
-/** The grace period for runs after the search ends. It is capped at half the search's duration. */
-const lateMs = 10_000;
-
-/** The grace period in real time. A run that fails to recover takes minutes, and must not be lost. */
-const realLateMs = 600_000;
-/** Most queued runs have not started by the end of the search, so they get less time and are dropped silently. */
-const queuedRealLateMs = 120_000;
 
 /** A job is abandoned if it computes this much longer than the time that it simulates. */
 const stuckMs = 300_000;
@@ -28,6 +19,18 @@ export interface Searchers {
   /** Resolves when the machine has capacity for another job. Default: at once. */
   ready?(): Promise<void>;
   close(): Promise<void>;
+}
+
+/** The rules for ending a search. */
+export interface SearchPolicy {
+  /** The time limit for starting jobs, unless the user gave a number of rounds. */
+  readonly forMs: number;
+  /** How much longer the jobs in flight may run. */
+  readonly graceMs: number;
+  /** Whether a job that exceeds the grace period makes the search inconclusive. */
+  readonly reportsLateJobs: boolean;
+  /** The rest of a round may find a shorter example, but is not worth its time if runs are slow. */
+  readonly afterFinding: 'finish-round' | 'finish-jobs' | 'cancel-jobs';
 }
 
 interface Round {
@@ -44,83 +47,75 @@ function throwIfNoneStarted({ progress, doubts, findings }: Exploration): void {
     throw new BadInput(failed.reason, { code: 'invalid-definition' });
 }
 
+/** Jobs start until a limit is reached. Ending the search early lowers the limits, and may cancel the jobs in flight. */
 export class Search {
   readonly exploration: Exploration;
-  readonly #workers: Searchers;
-  readonly #options: Options<'explore'>;
-  readonly #onFinding: (finding: Finding) => void;
-  readonly #signal: AbortSignal;
-  /** Aborts the jobs in flight. */
-  readonly #late: AbortSignal;
-  readonly #stallDetector = new StallDetector();
-  /** Only one of the two limits is finite. */
-  #rounds: number;
-  #forMs: number;
-  #isExtended = false;
-  /** Set if the rest of the round is not worth its time, because runs of programs and real systems are slow. */
-  #isSatisfied = false;
-  /** Stops the other runs in real time once the search has a finding or an error. */
-  readonly #stop = new AbortController();
-  readonly #isRealTime: boolean;
-  readonly #beganMs = performance.now();
-  #inFlight: Round = noRound;
   /** The time at which each finding was made. */
   readonly foundAfterMs = new Map<Finding, number>();
   /** The jobs that were abandoned because they did not end. */
   readonly abandoned: Job[] = [];
+  readonly #workers: Searchers;
+  readonly #policy: SearchPolicy;
+  readonly #options: Options<'explore'>;
+  readonly #session: Session;
+  readonly #beganMs = performance.now();
+  /** At first, only one of the two limits is finite. */
+  readonly #limits: { rounds: number; ms: number };
+  readonly #cancel = new AbortController();
+  /** Aborts the jobs in flight, after an interrupt, a cancellation, or the grace period. */
+  readonly #signal: AbortSignal;
+  readonly #stallDetector = new StallDetector(() => this.#cancel.abort('stalled'));
+  #inFlight: Round = noRound;
 
-  constructor(exploration: Exploration, workers: Searchers, options: Options<'explore'>, { signal, emit }: Session) {
-    this.#onFinding = (finding) => emit({ type: 'found', finding });
+  constructor(
+    exploration: Exploration,
+    workers: Searchers,
+    policy: SearchPolicy,
+    options: Options<'explore'>,
+    session: Session,
+  ) {
     this.exploration = exploration;
     this.#workers = workers;
+    this.#policy = policy;
     this.#options = options;
-    this.#signal = signal;
-    this.#rounds = options.rounds ?? Number.POSITIVE_INFINITY;
-    this.#forMs = options.rounds === undefined ? options.forMs : Number.POSITIVE_INFINITY;
-    this.#isRealTime = exploration.progress.realTime === true;
-    const ended = AbortSignal.any([signal, this.#stallDetector.signal, this.#stop.signal]);
-    // One run of a program can take many seconds, and its own watchdog ends an endless loop.
-    const graceMs = exploration.isOfPrograms ? 2000 * stepLimitS : Math.min(lateMs, this.#forMs / 2);
-    const realGraceMs = options.queue === undefined ? realLateMs : queuedRealLateMs;
-    this.#late = withDeadline(ended, this.#forMs + (this.#isRealTime ? realGraceMs : graceMs));
+    this.#session = session;
+    const { rounds } = options;
+    const unlimited = Number.POSITIVE_INFINITY;
+    this.#limits = rounds === undefined ? { rounds: unlimited, ms: policy.forMs } : { rounds, ms: unlimited };
+    this.#signal = withDeadline(
+      AbortSignal.any([session.signal, this.#cancel.signal]),
+      this.#limits.ms + policy.graceMs,
+    );
   }
 
   async run(): Promise<void> {
-    while (this.exploration.progress.rounds < this.#rounds && !this.#isOver()) {
+    while (this.#mayStartJob()) {
       const jobs = this.exploration.plan();
       const reports = await this.#round(jobs);
       this.#inFlight = noRound;
       this.exploration.take(jobs, reports);
       throwIfNoneStarted(this.exploration);
-      const elapsedMs = performance.now() - this.#beganMs;
-      for (const finding of this.exploration.findings) {
-        if (!this.foundAfterMs.has(finding)) this.foundAfterMs.set(finding, elapsedMs);
-      }
       const [finding] = this.exploration.findings;
       if (finding === undefined || this.#options.keepGoing) continue;
       if (finding.violation.isVisible) return;
-      this.#extendOnce(elapsedMs);
+      // A violation that clients can observe is more informative than a broken invariant, so look a little longer.
+      this.#limits.rounds = Math.min(this.#limits.rounds, 2 * this.exploration.progress.rounds + 2);
+      this.#endSoon();
     }
   }
 
-  /**
-   * Extends the search once, by slightly more than its length so far, because a violation that clients can observe is
-   * more informative than a failed invariant.
-   */
-  #extendOnce(elapsedMs: number): void {
-    if (this.#isExtended) return;
-    this.#isExtended = true;
-    this.#rounds = Math.min(this.#rounds, 2 * this.exploration.progress.rounds + 2);
-    this.#endSoon(elapsedMs);
+  get #elapsedMs(): number {
+    return performance.now() - this.#beganMs;
   }
 
-  #endSoon(elapsedMs: number): void {
-    if (Number.isFinite(this.#forMs)) this.#forMs = Math.min(this.#forMs, 2 * elapsedMs + 5000);
+  #mayStartJob(): boolean {
+    const { rounds, ms } = this.#limits;
+    return !this.#signal.aborted && this.exploration.progress.rounds < rounds && this.#elapsedMs < ms;
   }
 
-  #isOver(): boolean {
-    if (this.#signal.aborted || this.abandoned.length > 0 || this.#isSatisfied) return true;
-    return performance.now() - this.#beganMs >= this.#forMs;
+  /** Limits the rest of the search to slightly more than its length so far. Later calls have no effect. */
+  #endSoon(): void {
+    if (Number.isFinite(this.#limits.ms)) this.#limits.ms = Math.min(this.#limits.ms, 2 * this.#elapsedMs + 5000);
   }
 
   /** Runs one round. A job's report is undefined if the job did not start or finish in time. */
@@ -130,48 +125,58 @@ export class Search {
     const timeoutMs = jobs.reduce((most, { spec }) => Math.max(most, spec.timeLimitMs), 0) + stuckMs;
     let next = 0;
     const work = async (): Promise<void> => {
-      while (next < jobs.length && !this.#isOver()) {
+      while (next < jobs.length && this.#mayStartJob()) {
         if (this.#workers.ready !== undefined) await this.#workers.ready();
-        if (next >= jobs.length || this.#isOver()) return;
+        if (next >= jobs.length || !this.#mayStartJob()) return;
         const i = next++;
-        const job = jobs[i] as Job;
         // A queued job may just be waiting for a worker.
         if (this.#options.queue === undefined) this.#stallDetector.expectWithin(timeoutMs);
-        const done = await this.#workers.run({ job }, this.#late).catch((error: unknown) => {
-          if (!this.#late.aborted) {
-            if (this.#isRealTime) this.#stop.abort();
-            throw error;
-          }
-          const isDropped = this.#stop.signal.aborted || (this.#isRealTime && this.#options.queue !== undefined);
-          if (!this.#signal.aborted && !isDropped) this.abandoned.push(job);
-        });
-        if (done === undefined) return;
-        reports[i] = done as JobReport;
-        for (const finding of reports[i].findings) {
-          this.foundAfterMs.set(finding, performance.now() - this.#beganMs);
-          this.#onFinding({ spec: finding.spec, violation: finding.violation });
-          const { keepGoing, rounds } = this.#options;
-          // The rest of the round may find a shorter example, but runs that fail to recover can make it very slow.
-          if (!keepGoing && finding.violation.isVisible) this.#endSoon(performance.now() - this.#beganMs);
-          this.#isSatisfied ||=
-            !keepGoing && (this.#isRealTime || (job.spec.simulator !== undefined && rounds === undefined));
-          if (this.#isSatisfied && this.#isRealTime) this.#stop.abort();
-        }
+        reports[i] = await this.#runJob(jobs[i] as Job);
+        for (const finding of reports[i]?.findings ?? []) this.#noteFinding(finding);
       }
     };
-    await Promise.all(Array.from({ length: this.#workers.width }, work)).finally(() => this.#stallDetector.release());
+    // An error cancels the other jobs, which must end before the workers are closed.
+    const ends = await Promise.allSettled(Array.from({ length: this.#workers.width }, work));
+    this.#stallDetector.release();
+    for (const end of ends) if (end.status === 'rejected') throw end.reason;
     return reports;
+  }
+
+  async #runJob(job: Job): Promise<JobReport | undefined> {
+    try {
+      return (await this.#workers.run({ job }, this.#signal)) as JobReport;
+    } catch (error) {
+      if (!this.#signal.aborted) {
+        this.#cancel.abort('unneeded');
+        throw error;
+      }
+      const isLate = !this.#session.signal.aborted && this.#cancel.signal.reason !== 'unneeded';
+      if (isLate && this.#policy.reportsLateJobs) this.abandoned.push(job);
+      return undefined;
+    }
+  }
+
+  #noteFinding(finding: Finding): void {
+    const { spec, violation } = finding;
+    this.foundAfterMs.set(finding, this.#elapsedMs);
+    this.#session.emit({ type: 'found', finding: { spec, violation } });
+    if (this.#options.keepGoing) return;
+    const { afterFinding } = this.#policy;
+    if (afterFinding === 'cancel-jobs') this.#cancel.abort('unneeded');
+    else if (afterFinding === 'finish-jobs') this.#limits.ms = this.#elapsedMs;
+    // Runs that fail to recover can make the rest of the round very slow.
+    else if (violation.isVisible) this.#endSoon();
   }
 
   snapshot(): SearchSnapshot {
     const { exploration } = this;
     const progress = exploration.progressWith(this.#inFlight.jobs, this.#inFlight.reports);
-    const elapsedMs = performance.now() - this.#beganMs;
+    const elapsedMs = this.#elapsedMs;
     return {
       ...progress,
       rounds: exploration.progress.rounds,
       elapsedMs,
-      done: Math.max(elapsedMs / this.#forMs, exploration.progress.rounds / this.#rounds),
+      done: Math.max(elapsedMs / this.#limits.ms, exploration.progress.rounds / this.#limits.rounds),
       unreached: exploration.unreached,
       findings: exploration.findings.map(({ violation }) => `${violation.checker}: ${violation.reason}`),
     };

@@ -12,23 +12,25 @@ afterEach(() => {
 });
 
 test.each([
-  ['aborts if one thread computes past the limit', 10_000, 10_000, true],
+  ['reports a stall if one thread computes past the limit', 10_000, 10_000, true],
   ['keeps waiting if other processes occupy the CPU', 600_000, 9000, false],
   ['keeps waiting if many threads compute briefly', 2000, 64_000, false],
-])('%s', (_, wallMs, workedMs, isAborted) => {
-  const detector = new StallDetector();
+])('%s', (_, wallMs, workedMs, isStalled) => {
+  const onStall = vi.fn();
+  const detector = new StallDetector(onStall);
   detector.expectWithin(10_000);
   cpuMs += workedMs;
   vi.advanceTimersByTime(wallMs);
-  expect(detector.signal.aborted).toBe(isAborted);
+  expect(onStall.mock.calls.length > 0).toBe(isStalled);
 });
 
 test('progress resets the limit', () => {
-  const detector = new StallDetector();
+  const onStall = vi.fn();
+  const detector = new StallDetector(onStall);
   for (let i = 0; i < 3; i++) {
     detector.expectWithin(10_000);
     cpuMs += 9000;
     vi.advanceTimersByTime(9000);
   }
-  expect(detector.signal.aborted).toBe(false);
+  expect(onStall.mock.calls.length > 0).toBe(false);
 });

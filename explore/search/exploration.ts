@@ -107,7 +107,7 @@ export class Exploration {
   }
 
   /** Whether the nodes are Node.js programs. */
-  get isOfPrograms(): boolean {
+  get #isOfPrograms(): boolean {
     return 'base' in this.#space && this.#space.base.simulator !== undefined;
   }
 
@@ -123,7 +123,7 @@ export class Exploration {
     if ('test' in space) return this.#realJobs(space);
     const random = this.#random;
     return Array.from({ length: this.#breadth * longRunsPerRound }).flatMap(() => [
-      this.isOfPrograms ? this.#programJob(space) : this.#job(() => drawLongRun(random, space), false),
+      this.#isOfPrograms ? this.#programJob(space) : this.#job(() => drawLongRun(random, space), false),
       ...Array.from({ length: includesShortRuns(space) ? shortJobsPerLongRun : 0 }, () =>
         this.#job(() => drawShortRun(random, space), true),
       ),

@@ -1,0 +1,102 @@
+/** The result of `explore`, and the conditions under which finding nothing is inconclusive. */
+import type { Validity } from '../../checkers/checker.ts';
+import type { UnreachedCode } from '../../explore/search/code-coverage.ts';
+import type { Progress } from '../../explore/search/exploration.ts';
+import type { InconclusiveRun } from '../../explore/search/job.ts';
+import { runError } from '../../explore/search/real-job.ts';
+import type { Violation } from '../../explore/search/violation.ts';
+import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
+import type { ErrorWithoutFault } from '../../harness/errors-without-faults.ts';
+import { type Results, reproduceCommand } from '../../harness/results.ts';
+import type { TestSpec } from '../../harness/spec.ts';
+import type { PreparedTest } from '../spec/prepare-test.ts';
+import type { Search } from './search.ts';
+import type { SkippedWorkload } from './workload-trials.ts';
+
+/** A violation that `explore` found and shrank. */
+export interface ExploreFinding {
+  /** The checker that failed, and its reason. */
+  readonly violation: Violation;
+  /** Seconds since the search began. */
+  readonly foundAfterS: number;
+  /** The command for the run in which the violation was found. */
+  readonly reproduce: string;
+  /** The results of the minimized run, which is stored. Null if that run ends in an error. */
+  readonly shrunk: Results | null;
+  /** The path of the minimized run's schedule file. */
+  readonly schedule: string;
+  /** How often the schedule showed the violation when it was repeated. Present only for runs in real time. */
+  readonly hitRate?: HitRate;
+}
+
+/** The result of `explore`. */
+export interface ExploreResults {
+  /** False if there is a finding, and unknown if the search was inconclusive. */
+  readonly valid: Validity;
+  /** Why the verdict is unknown. */
+  readonly reason?: string;
+  readonly target: string;
+  /** The seed of the search. With the same number of rounds, it gives the same findings in the simulator. */
+  readonly seed: number;
+  /** The number of runs. */
+  readonly runs: number;
+  /** The number of runs whose verdict was unknown. */
+  readonly unknown: number;
+  /** Statistics of the search. */
+  readonly progress: Progress;
+  /** The target's coverage points that no run reached. */
+  readonly unreached: readonly string[];
+  /** For each of the user's files, the lines that no run executed. Present only for Node.js programs. */
+  readonly unreachedCode?: readonly UnreachedCode[];
+  /** For each checker, the first run that was unknown or showed a known limitation. */
+  readonly doubts: readonly (Omit<InconclusiveRun, 'spec'> & { readonly reproduce: string })[];
+  /** For each kind of error that a client threw before any fault, the first run that had it. Absent if there is none. */
+  readonly errorsWithoutFaults?: readonly (ErrorWithoutFault & { readonly reproduce: string })[];
+  /** The workloads of the target's services that the search left out. Absent if there is none. */
+  readonly skippedWorkloads?: readonly SkippedWorkload[];
+  /** The first violation, followed by a broken invariant if there is one. With `keepGoing`, one of each kind. */
+  readonly findings: readonly ExploreFinding[];
+  /** Whether the search was aborted. */
+  readonly interrupted: boolean;
+}
+
+export function resultsOf(
+  { exploration, abandoned }: Search,
+  findings: readonly ExploreFinding[],
+  { spec, options }: PreparedTest<'explore'>,
+  signal: AbortSignal,
+): ExploreResults {
+  const { progress, unreached, unreachedCode, runsMin } = exploration;
+  const runs = progress.shortRuns + progress.longRuns;
+  // A user who gives the number of rounds has decided how many runs are enough.
+  const isTooShort = options.rounds === undefined && runs < runsMin;
+  const tooShort = `the search completed only ${runs} of the ${runsMin} runs that it needs; give it more time with --for`;
+  const [reason] = [
+    ...(signal.aborted ? ['interrupted'] : []),
+    // A very short search also gives its last run too little time to end.
+    ...(abandoned.length > 0 ? [isTooShort ? `a run did not end, and ${tooShort}` : 'a run did not end'] : []),
+    ...(isTooShort ? [tooShort] : []),
+    ...(progress.validWhole === 0 ? ['no complete run was valid'] : []),
+    ...(exploration.doubts.some(({ checker }) => checker === runError) ? ['a run ended in an error'] : []),
+    ...(progress.realTime && 2 * progress.unknown > progress.longRuns ? ['most runs were inconclusive'] : []),
+  ];
+  return {
+    ...(findings.length > 0 ? { valid: false } : reason === undefined ? { valid: true } : { valid: 'unknown', reason }),
+    target: spec.target,
+    seed: spec.seed,
+    runs,
+    unknown: progress.unknown,
+    progress,
+    unreached,
+    ...(unreachedCode.length === 0 ? {} : { unreachedCode }),
+    doubts: exploration.doubts.map(withCommand),
+    ...(exploration.errors.length > 0 && { errorsWithoutFaults: exploration.errors.map(withCommand) }),
+    findings,
+    interrupted: signal.aborted,
+  };
+}
+
+const withCommand = <Run extends { readonly spec: TestSpec }>({ spec, ...run }: Run) => ({
+  ...run,
+  reproduce: reproduceCommand(spec),
+});

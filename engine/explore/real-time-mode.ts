@@ -1,0 +1,67 @@
+/** `explore` in real time. */
+import { availableParallelism } from 'node:os';
+import type { RealSpace } from '../../explore/search/real-settings.ts';
+import { checkFaults } from '../../harness/run.ts';
+import { SpecError } from '../../harness/spec.ts';
+import type { Session } from '../progress.ts';
+import { createRegistry } from '../registry.ts';
+import type { PreparedTest } from '../spec/prepare-test.ts';
+import { realShrinkMs, shrinkRealRun, storeRecording } from './real-finding.ts';
+import { RealRuns } from './real-runs.ts';
+import type { SearchMode } from './search-mode.ts';
+
+/** The default duration of a search, which is enough for a few dozen runs. */
+const searchMs = 600_000;
+
+/** The grace period for runs after the search ends. A run that fails to recover takes minutes, and must not be lost. */
+const graceMs = 600_000;
+/** Most queued runs have not started by the end of the search, so they get less time and are dropped silently. */
+const queuedGraceMs = 120_000;
+
+export async function realTimeMode(prepared: PreparedTest<'explore'>, session: Session): Promise<SearchMode> {
+  const { spec, registry, isLocal, options, given, test } = prepared;
+  const isQueued = options.queue !== undefined;
+  const unsendable = isQueued && (await import('../fleet/block.ts')).unqueueable(spec);
+  if (unsendable) throw new SpecError(unsendable, { code: 'conflict' });
+  const space = await realSpaceOf(prepared);
+  const workers = new RealRuns(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
+  const noDisks = test.system.kind === 'server' && space.runtime.refuses('lose-unfsynced', test.system);
+  return {
+    spaceWithout(names) {
+      const workloads = new Map([...space.registry.workloads].filter(([name]) => !names.includes(name)));
+      return { ...space, registry: { ...space.registry, workloads } };
+    },
+    notice: noDisks && !space.fixed.has('nemesis') ? `skipping power failures: ${noDisks}` : undefined,
+    policy: {
+      forMs: given.forMs ?? searchMs,
+      graceMs: isQueued ? queuedGraceMs : graceMs,
+      reportsLateJobs: !isQueued,
+      afterFinding: 'cancel-jobs',
+    },
+    queued: { breadth: 4, jobsPerBlock: 1 },
+    workers,
+    async shrink(finding) {
+      const run = await storeRecording(finding, options, session);
+      const message = `found a violation of ${finding.violation.checker}, and stored the run in ${run.results.store}`;
+      if (!options.quiet) session.emit({ type: 'notice', message });
+      return shrinkRealRun(run, finding.violation, workers, options.shrinkForMs ?? realShrinkMs, options, session);
+    },
+  };
+}
+
+async function realSpaceOf({ spec, registry, isLocal, given, test }: PreparedTest<'explore'>): Promise<RealSpace> {
+  if (test.system.kind === 'existing-cluster') {
+    throw new SpecError(
+      `explore needs a target that ftest starts, but ${spec.target} is an existing cluster: use --runs or --for instead`,
+      { code: 'unsupported' },
+    );
+  }
+  const runtime = await registry.runtimes.get(spec.runtime)!();
+  checkFaults(test, runtime);
+  // The runs load a config file only if the test names one of its parts.
+  const known =
+    isLocal || spec.config !== undefined
+      ? registry
+      : { ...createRegistry({ ofProgram: spec.program !== undefined }), targets: registry.targets };
+  return { test, fixed: new Set(Object.keys(given)), registry: known, runtime };
+}

@@ -1,0 +1,20 @@
+/** The parts of `explore` that differ between the simulator and real time. */
+import type { Finding } from '../../explore/search/job.ts';
+import type { RealSpace } from '../../explore/search/real-settings.ts';
+import type { SearchSpace } from '../../explore/search/settings.ts';
+import type { Searchers, SearchPolicy } from './search.ts';
+import type { ShrunkFinding } from './shrink-finding.ts';
+
+export interface SearchMode {
+  /** Returns the settings to choose from. */
+  spaceWithout(workloads: readonly string[]): SearchSpace | RealSpace;
+  /** Says which faults the search has to leave out, if any. */
+  readonly notice: string | undefined;
+  readonly policy: SearchPolicy;
+  /** With a queue, the default factor for the runs of a round, and the number of jobs that a worker takes at once. */
+  readonly queued: { readonly breadth: number; readonly jobsPerBlock: number };
+  /** The workers on this machine. The caller must close them. */
+  readonly workers: Searchers;
+  /** @param isFirst whether no other finding has been shown yet */
+  shrink(finding: Finding, isFirst: boolean): Promise<ShrunkFinding>;
+}

@@ -1,0 +1,62 @@
+/** `explore` in the simulator. */
+import { availableParallelism } from 'node:os';
+import { type SearchSpace, spaceOf } from '../../explore/search/settings.ts';
+import type { Session } from '../progress.ts';
+import { stepLimitS } from '../runs/step-watchdog.ts';
+import type { PreparedTest } from '../spec/prepare-test.ts';
+import type { SearchMode } from './search-mode.ts';
+import { shrinkFinding, startWorkers, storeFinding } from './shrink-finding.ts';
+
+/** The grace period for runs after the search ends. It is capped at half the search's duration. */
+const graceMsMax = 10_000;
+
+export async function simulatedMode(prepared: PreparedTest<'explore'>, session: Session): Promise<SearchMode> {
+  const { spec, registry, isLocal, options, test } = prepared;
+  const space = await simulatedSpaceOf(prepared);
+  const workers = startWorkers(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
+  // A run of Node.js programs costs far more than one of state machines.
+  const isOfPrograms = spec.simulator !== undefined;
+  const isTimeLimited = options.rounds === undefined;
+  const shrinkForMs =
+    options.shrinkForMs ?? (!isTimeLimited ? Number.POSITIVE_INFINITY : isOfPrograms ? 120_000 : 30_000);
+  const skipsAnyOrder = test.system.kind === 'state-machine' && !space.anyOrder && !space.fixed.has('nemesis');
+  return {
+    spaceWithout: (names) => withoutWorkloads(space, names),
+    notice: skipsAnyOrder ? `skipping any-order, which ${spec.target} does not claim to tolerate` : undefined,
+    policy: {
+      forMs: options.forMs,
+      // One run of a program can take many seconds, and its own watchdog ends an endless loop.
+      graceMs: isOfPrograms ? 2000 * stepLimitS : Math.min(graceMsMax, options.forMs / 2),
+      reportsLateJobs: true,
+      afterFinding: isOfPrograms && isTimeLimited ? 'finish-jobs' : 'finish-round',
+    },
+    // A round keeps a few dozen threads busy, and a block is a few seconds of work.
+    queued: { breadth: 16, jobsPerBlock: 8 },
+    workers,
+    async shrink(finding, isFirst) {
+      const small = await shrinkFinding(finding, workers, registry, shrinkForMs, session.signal);
+      const followsInvariant = !options.keepGoing && !isFirst;
+      return { small, stored: await storeFinding({ ...small, followsInvariant }, registry, options, session) };
+    },
+  };
+}
+
+async function simulatedSpaceOf({ spec, registry, given, test }: PreparedTest<'explore'>): Promise<SearchSpace> {
+  const sim = await registry.runtimes.get('sim')?.();
+  // A program implements one workload, and its nodes may have been named.
+  const ofProgram = spec.program === undefined ? [] : ['workload', ...(spec.nodeNames === undefined ? [] : ['nodes'])];
+  return spaceOf(spec, new Set([...Object.keys(given), ...ofProgram]), test.system, registry, ({ faults }) =>
+    faults.some((fault) => sim?.refuses(fault, test.system) !== undefined),
+  );
+}
+
+function withoutWorkloads(space: SearchSpace, names: readonly string[]): SearchSpace {
+  const kept = (workloads: readonly string[]): readonly string[] => workloads.filter((name) => !names.includes(name));
+  const services = space.services.map(kept).filter(({ length }) => length > 0);
+  const fallback = [space.base.workload];
+  return {
+    ...space,
+    workloads: services.length > 0 ? kept(space.workloads) : fallback,
+    services: services.length > 0 ? services : [fallback],
+  };
+}
