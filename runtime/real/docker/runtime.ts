@@ -14,7 +14,7 @@ import { unlessAborted } from '../../interruption.ts';
 import { type Disks, disksFor } from '../fuse-disk/disks.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
 import { onFatalSignal } from '../os/signals.ts';
-import { Cluster, type Hosting } from '../pods/cluster.ts';
+import { type Hosting, PodCluster } from '../pods/cluster.ts';
 import { refusalOf } from '../pods/refusals.ts';
 import { runOn } from '../pods/run.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
@@ -80,10 +80,10 @@ async function execute(session: Session, engine: Engine, options: DockerOptions)
   const abandon = (): void => options.abandon?.(run);
   if (options.kept === undefined) process.on('exit', abandon);
   const release = options.kept === undefined ? onFatalSignal(abandon) : undefined;
-  let cluster: Cluster | undefined;
+  let cluster: PodCluster | undefined;
   try {
     const { containers, hosting } = await prepare(session, engine, labels, observer, options, disks);
-    cluster = new Cluster(test, containers, hosting, observer);
+    cluster = new PodCluster(test, containers, hosting, observer);
     return await runOn(cluster, session, hosting, observer);
   } catch (error) {
     const advice = (test.system as { readonly [startAdvice]?: string })[startAdvice];
@@ -109,7 +109,7 @@ interface Prepared {
 
 /** Removes a run's resources. A failure is only a warning, so that the run keeps its verdict. */
 async function clear(
-  cluster: Cluster | undefined,
+  cluster: PodCluster | undefined,
   run: string,
   { docker }: Engine,
   { announce = () => {} }: DockerOptions,

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import type { Execution, Session } from '../../../harness/ports.ts';
 import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
 import { Reaper } from '../os/reaper.ts';
-import { Cluster } from '../pods/cluster.ts';
+import { PodCluster } from '../pods/cluster.ts';
 import { runOn } from '../pods/run.ts';
 import { Observer } from '../real-time/observer.ts';
 import { SystemNodes } from '../third-party/system-nodes.ts';
@@ -23,7 +23,7 @@ export async function executeOnLoopback(session: Session, system: ContainerSyste
   const fail = (error: Error): void => cluster.fail(error);
   const machine = new LoopbackMachine({ system, nodeIds, folder, reaper, fail });
   const hosting = new SystemNodes(system, test, machine);
-  const cluster: Cluster = new Cluster(test, machine, hosting, observer);
+  const cluster: PodCluster = new PodCluster(test, machine, hosting, observer);
   try {
     return await runOn(cluster, session, hosting, observer);
   } catch (error) {

@@ -15,7 +15,7 @@ import { disksFor } from '../fuse-disk/disks.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
 import { type Command, isRoot, soleUser } from '../os/root.ts';
 import { onFatalSignal } from '../os/signals.ts';
-import { Cluster, type Hosting } from '../pods/cluster.ts';
+import { type Hosting, PodCluster } from '../pods/cluster.ts';
 import { type Kernel, kernelScript, readKernel } from '../pods/kernel.ts';
 import { refusalOf } from '../pods/refusals.ts';
 import { runOn } from '../pods/run.ts';
@@ -90,7 +90,7 @@ async function execute(session: Session, options: NamespaceOptions): Promise<Exe
   const disks = await disksFor(test, diskProgram, labels);
   const processes = new Processes({ labels, proxyProgram, disks });
   const hosting = host(test, processes, observer, options);
-  const cluster = new Cluster(test, processes, hosting, observer);
+  const cluster = new PodCluster(test, processes, hosting, observer);
   const leave = (): void => abandon(run);
   process.on('exit', leave);
   const release = onFatalSignal(leave);

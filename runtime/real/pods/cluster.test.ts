@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import type { Test } from '../../../harness/resolved-test.ts';
 import { Observer } from '../real-time/observer.ts';
-import { Cluster, type Hosting } from './cluster.ts';
+import { type Hosting, PodCluster } from './cluster.ts';
 import type { PodNode } from './node.ts';
 
 const maker = { makeNetwork: async () => {}, makePod: () => Promise.reject(new Error('there are no pods')) };
@@ -22,7 +22,7 @@ class Steps {
   }
 }
 
-function clusterOf(nodes: readonly Partial<PodNode>[]): Cluster {
+function clusterOf(nodes: readonly Partial<PodNode>[]): PodCluster {
   const hosting: Hosting = {
     network: { ports: [] },
     hostNames: () => [],
@@ -35,7 +35,7 @@ function clusterOf(nodes: readonly Partial<PodNode>[]): Cluster {
     endedByItself() {},
     close() {},
   };
-  return new Cluster(
+  return new PodCluster(
     { nodeIds: [] } as unknown as Test,
     maker,
     hosting,

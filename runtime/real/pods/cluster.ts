@@ -99,7 +99,7 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   close(error: Error | undefined): void;
 }
 
-export class Cluster implements ClusterView, ClusterCallbacks {
+export class PodCluster implements ClusterView, ClusterCallbacks {
   readonly nodeIds: readonly string[];
   /** Rejects when the run cannot continue, and never resolves. */
   readonly failure: Promise<never>;

@@ -4,14 +4,14 @@ import { driveRealTime } from '../../../harness/real-time-driver.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { machineNs, type Observer } from '../real-time/observer.ts';
-import type { Cluster, Hosting } from './cluster.ts';
+import type { Hosting, PodCluster } from './cluster.ts';
 
 /**
  * Starts the cluster and drives the test. The caller must stop the cluster. Rejects with the signal's reason if it is
  * aborted before all nodes are ready.
  */
 export async function runOn(
-  cluster: Cluster,
+  cluster: PodCluster,
   { journal, signal, begin }: Session,
   hosting: Hosting,
   observer: Observer,

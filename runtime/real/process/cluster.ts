@@ -35,7 +35,7 @@ import { machineNs } from '../real-time/observer.ts';
 import { nodeIn, primariesIn, stateIn } from '../real-time/real-nodes.ts';
 import { RealOperator } from '../real-time/real-operator.ts';
 import { envelopeSchemaError, replySchemaError } from './maelstrom-schemas.ts';
-import { type ClusterCallbacks, ClusterNode } from './node.ts';
+import { type ClusterCallbacks, PipeNode } from './node.ts';
 import type { Platform } from './platform.ts';
 import { type ProgramNetwork, programNetwork } from './program.ts';
 import { plainLine, typeOf } from './program-messages.ts';
@@ -46,7 +46,7 @@ import { TrafficCount } from './traffic.ts';
 /** The callbacks through which a cluster reports to its run. */
 export interface ClusterEvents {
   log(node: string, line: string): void;
-  changed(node: ClusterNode): void;
+  changed(node: PipeNode): void;
   mark(name: string): void;
 }
 
@@ -87,16 +87,16 @@ function logOf({ logNetSend, logNetRecv, logStderr }: SpecOptions, announce: Clu
   };
 }
 
-export class Cluster implements ClusterView, ClusterCallbacks {
+export class PipeCluster implements ClusterView, ClusterCallbacks {
   readonly nodeIds: readonly string[];
   /** Rejects when the run cannot continue, and never resolves. */
   readonly failure: Promise<never>;
   readonly #events: ClusterEvents;
   readonly #platform: Platform;
   readonly #versions: Versions;
-  readonly #operator: RealOperator<ClusterNode>;
+  readonly #operator: RealOperator<PipeNode>;
   readonly #commandOf: (test: Test, id: string) => Command;
-  readonly #nodes: ReadonlyMap<string, ClusterNode>;
+  readonly #nodes: ReadonlyMap<string, PipeNode>;
   readonly #clients: Clients;
   readonly #network: Network<Envelope>;
   readonly #damaged = new Set<string>();
@@ -144,7 +144,7 @@ export class Cluster implements ClusterView, ClusterCallbacks {
         const start = { command: this.#commandOf(test, id), isProgram: ofProgram, greeting, initTimeoutMs };
         return [
           id,
-          new ClusterNode(
+          new PipeNode(
             { id, nodeIds: test.nodeIds, machineOf: (node) => platform.machineOf(node, env), ...start },
             this,
           ),
@@ -246,7 +246,7 @@ export class Cluster implements ClusterView, ClusterCallbacks {
 
   // Callbacks from the nodes.
 
-  said(node: ClusterNode, written: string, message: Message): void {
+  said(node: PipeNode, written: string, message: Message): void {
     const { dest } = message;
     const receiver = this.#nodes.get(dest);
     if (dest === harnessId) {
@@ -269,7 +269,7 @@ export class Cluster implements ClusterView, ClusterCallbacks {
       );
   }
 
-  greeted({ id }: ClusterNode, reply: Body): void {
+  greeted({ id }: PipeNode, reply: Body): void {
     this.#violations?.malformed(
       id,
       reply.type === 'error' ? 'an error in reply to topology' : replySchemaError(this.#workload, reply),
@@ -281,7 +281,7 @@ export class Cluster implements ClusterView, ClusterCallbacks {
   }
 
   /** Delivers a request to a service and its reply to the node, both subject to latency and loss. */
-  #serve(node: ClusterNode, message: Message, line: string): void {
+  #serve(node: PipeNode, message: Message, line: string): void {
     const { dest, body } = message;
     this.#traffic.add(typeOf(message), line.length);
     const row = this.#messages.sent(node.id, dest, typeOf(message));
@@ -299,27 +299,27 @@ export class Cluster implements ClusterView, ClusterCallbacks {
     });
   }
 
-  misbehaved(node: ClusterNode, deed: string): void {
+  misbehaved(node: PipeNode, deed: string): void {
     const { id, lastLines } = node;
     if (this.#violations?.misbehaved(id, deed)) return;
     const words = lastLines.length === 0 ? 'Its stderr is empty.' : `Its stderr ends with:\n${lastLines.join('\n')}`;
     this.#fail(new Error(`${id} ${deed}. ${words}`));
   }
 
-  isDamaged({ id }: ClusterNode): boolean {
+  isDamaged({ id }: PipeNode): boolean {
     return this.#damaged.has(id);
   }
 
-  log(node: ClusterNode, line: string): void {
+  log(node: PipeNode, line: string): void {
     if (!isAssertionLine(line)) this.#log.stderr?.(node.id, line);
     this.#events.log(node.id, line);
   }
 
-  changed(node: ClusterNode): void {
+  changed(node: PipeNode): void {
     this.#events.changed(node);
   }
 
-  died(node: ClusterNode): void {
+  died(node: PipeNode): void {
     this.#clients.reset(node.id);
   }
 
@@ -330,7 +330,7 @@ export class Cluster implements ClusterView, ClusterCallbacks {
     this.#clients.fail(error);
   }
 
-  #route(from: ClusterNode, to: ClusterNode, message: Message, line: string): void {
+  #route(from: PipeNode, to: PipeNode, message: Message, line: string): void {
     const [sender, receiver] = [from.index, to.index];
     const isReply = (message.body.in_reply_to ?? null) !== null;
     const letter = { line, row: this.#messages.sent(from.id, to.id, typeOf(message)), isReply };
@@ -359,14 +359,14 @@ export class Cluster implements ClusterView, ClusterCallbacks {
     this.#deliver(nodeIn(this.#nodes, this.nodeIds[to] as string), letter);
   }
 
-  #deliver(receiver: ClusterNode, { line, row, isReply }: Envelope): void {
+  #deliver(receiver: PipeNode, { line, row, isReply }: Envelope): void {
     if (!receiver.isStarted) return;
     this.#messages.arrived(row);
     this.#log.received?.(line);
     receiver.receive(line, isReply);
   }
 
-  #hear(node: ClusterNode, body: DescribeBody | MarkBody): void {
+  #hear(node: PipeNode, body: DescribeBody | MarkBody): void {
     if (body.type === 'mark') {
       this.#events.mark(body.name);
       return;

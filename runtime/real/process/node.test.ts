@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { localPlatform } from './local-platform.ts';
-import { type ClusterCallbacks, ClusterNode } from './node.ts';
+import { type ClusterCallbacks, PipeNode } from './node.ts';
 
 /** A program that answers `init` and exits on the next input. */
 const mortal = `
@@ -34,7 +34,7 @@ async function mortalNode(script = mortal, options = {}, said: ClusterCallbacks[
   };
   const machineOf = (node) => localPlatform('', reaper, false).machineOf(node, {});
   const command = [process.execPath, '-e', script] as const;
-  const node = new ClusterNode(
+  const node = new PipeNode(
     { id: 'n1', nodeIds: ['n1'], machineOf, command, isProgram: false, ...options },
     surroundings,
   );

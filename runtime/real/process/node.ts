@@ -29,24 +29,24 @@ const greetingMsgId = 2;
 /** The callbacks through which a node reports to its cluster. */
 export interface ClusterCallbacks {
   /** Called for each message that the node sends. */
-  said(node: ClusterNode, line: string, message: Message): void;
+  said(node: PipeNode, line: string, message: Message): void;
   /** Called when the node answers the greeting. */
-  greeted(node: ClusterNode, reply: Body): void;
+  greeted(node: PipeNode, reply: Body): void;
   /** Returns the `id` for the envelope of the next message to a program. */
   nextMessageId(): number;
-  log(node: ClusterNode, line: string): void;
+  log(node: PipeNode, line: string): void;
   /** Called when the node's role changes. */
-  changed(node: ClusterNode): void;
+  changed(node: PipeNode): void;
   /** Called after an incarnation has ended and its messages are no longer read. */
-  died(node: ClusterNode): void;
+  died(node: PipeNode): void;
   /** Whether the node's files have been damaged, in which case it may crash and stay down. */
-  isDamaged(node: ClusterNode): boolean;
+  isDamaged(node: PipeNode): boolean;
   /**
    * Reports a protocol violation. The node has already exited or been killed.
    *
    * @param deed The predicate of a sentence whose subject is the node.
    */
-  misbehaved(node: ClusterNode, deed: string): void;
+  misbehaved(node: PipeNode, deed: string): void;
   /** Rejects when the run cannot continue. */
   readonly failure: Promise<never>;
 }
@@ -63,7 +63,7 @@ export interface NodeOptions {
   readonly initTimeoutMs?: number | undefined;
 }
 
-export class ClusterNode {
+export class PipeNode {
   readonly id: string;
   /** The node's position in `nodeIds`. */
   readonly index: number;

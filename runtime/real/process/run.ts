@@ -3,13 +3,13 @@ import type { Execution, Session } from '../../../harness/ports.ts';
 import { driveRealTime } from '../../../harness/real-time-driver.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { Observer } from '../real-time/observer.ts';
-import { Cluster, type ClusterOptions } from './cluster.ts';
+import { type ClusterOptions, PipeCluster } from './cluster.ts';
 import type { Platform } from './platform.ts';
 
 export async function runCluster(session: Session, options: ClusterOptions, platform: Platform): Promise<Execution> {
   const { test, journal, signal } = session;
   const observer = new Observer(journal);
-  const cluster = new Cluster(test, options, platform, observer);
+  const cluster = new PipeCluster(test, options, platform, observer);
   let execution: Execution;
   try {
     await unlessAborted(cluster.start(), signal);

@@ -5,7 +5,7 @@ import { diskModelOf } from '../../../../harness/options/spec-options.ts';
 import type { Execution, Session } from '../../../../harness/ports.ts';
 import { driveRealTime } from '../../../../harness/real-time-driver.ts';
 import { type ContainerSystem, mainPortOf } from '../../../../harness/systems/container-system.ts';
-import { Cluster } from '../../../real/pods/cluster.ts';
+import { PodCluster } from '../../../real/pods/cluster.ts';
 import { Observer } from '../../../real/real-time/observer.ts';
 import { SystemNodes } from '../../../real/third-party/system-nodes.ts';
 import { driverTimeOf } from '../driver-time.ts';
@@ -19,7 +19,7 @@ export async function runServers(session: Session, system: ContainerSystem, worl
   const observer = new Observer(journal);
   const machines = new SimulatedMachines(world, diskModelOf(test.spec));
   const hosting = new SystemNodes(system, test, machines);
-  const cluster = new Cluster(test, machines, hosting, observer);
+  const cluster = new PodCluster(test, machines, hosting, observer);
   const traffic = world.stateOf(trafficOf);
   try {
     await cluster.start().catch((error: Error) => {
