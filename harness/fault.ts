@@ -28,8 +28,6 @@ export const faultOpsOf = (history: History): readonly FaultOp[] =>
 
 export type OperateFault = FaultOf<'operate'>;
 
-export type StrobeFault = FaultOf<'strobe'>;
-
 export type ConnectionFault = FaultOf<'lose-response' | 'reset-connection'>;
 
 /** The number of connections that each kind of injected `ConnectionFault` has affected. */

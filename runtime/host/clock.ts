@@ -2,10 +2,18 @@
  * A node's wall clock and monotonic clock in real time. The wall clock is offset from the machine's by a skew and may
  * strobe. Both clocks drift at the same rate. The monotonic clock, which drives timers, never jumps.
  */
+
 import { performance } from 'node:perf_hooks';
+import type { FaultOf } from '../../harness/fault.ts';
 import { type Strobe, strobeAhead } from '../strobe.ts';
 
 const million = 1_000_000;
+
+/** A clock fault as it applies to one node. */
+export type ClockChange =
+  | { readonly f: 'bump'; readonly deltaMs: number }
+  | { readonly f: 'drift'; readonly partsPerMillion: number }
+  | FaultOf<'strobe' | 'reset-clock'>;
 
 export class NodeClock {
   readonly #machineMs: () => number;
@@ -34,19 +42,16 @@ export class NodeClock {
     this.#driftPpm = driftPpm;
   }
 
-  bump(deltaMs: number): void {
-    this.set(this.skewMs() + deltaMs, this.#driftPpm);
-  }
-
-  /** Changes the rate without changing the current time. */
-  drift(partsPerMillion: number): void {
-    this.set(this.skewMs(), partsPerMillion);
-  }
-
-  /** Synchronizes the wall clock with the machine's and ends any drift or strobe. */
-  reset(): void {
-    this.set(0, 0);
-    this.strobe(undefined);
+  /** Applies a fault. A drift changes the rate but not the current time, and a reset also ends any strobe. */
+  change(change: ClockChange): void {
+    if (change.f === 'bump') this.set(this.skewMs() + change.deltaMs, this.#driftPpm);
+    else if (change.f === 'drift') this.set(this.skewMs(), change.partsPerMillion);
+    else if (change.f === 'strobe')
+      this.strobe({ delta: change.deltaMs, period: change.periodMs, duration: change.durationMs });
+    else {
+      this.set(0, 0);
+      this.strobe(undefined);
+    }
   }
 
   /** Starts a strobe, with times in milliseconds, as if it had begun `elapsedMs` ago. Undefined stops it. */

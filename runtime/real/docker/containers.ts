@@ -208,9 +208,7 @@ export class Containers implements PodMaker, SystemMaker {
 }
 
 const clockOf = ({ clock }: MountedClock, container: () => Docker.Container, id: string): SystemClock => ({
-  bump: (deltaMs) => clock.bump(deltaMs),
-  drift: (partsPerMillion) => clock.drift(partsPerMillion),
-  reset: () => clock.reset(),
+  change: (change) => clock.change(change),
   starting: () => clock.started(Date.now()),
   async started() {
     const { State } = await dockerRequest('inspect a container', container().inspect());

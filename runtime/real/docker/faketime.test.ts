@@ -91,19 +91,19 @@ describe.skipIf(missing !== undefined)('the clock of a third-party program', () 
     await expectAhead(0);
     const began = performance.now();
     const { monotonicMs: before } = await look();
-    await clock.bump(3_600_000);
+    await clock.change({ f: 'bump', deltaMs: 3_600_000 });
     await expectAhead(3_600_000);
-    await clock.bump(-7_200_250);
+    await clock.change({ f: 'bump', deltaMs: -7_200_250 });
     await expectAhead(-3_600_250);
     const { monotonicMs: after } = await look();
     expect(after).toBeGreaterThan(before);
     expect(after - before).toBeLessThanOrEqual(performance.now() - began + 2);
-    await clock.reset();
+    await clock.change({ f: 'reset-clock' });
     await expectAhead(0);
   });
 
   test('drifts until it is reset', async () => {
-    await clock.drift(1_000_000);
+    await clock.change({ f: 'drift', partsPerMillion: 1_000_000 });
     const before = await look();
     const began = performance.now();
     await new Promise((resolve) => setTimeout(resolve, 400));
@@ -111,17 +111,17 @@ describe.skipIf(missing !== undefined)('the clock of a third-party program', () 
     const after = await look();
     expect(after.most - before.least).toBeGreaterThan(gainedMs);
     await clock.verify(programOf(container, 'n1'));
-    await clock.reset();
+    await clock.change({ f: 'reset-clock' });
     await expectAhead(0);
   });
 
   test('keeps its offset after a restart', async () => {
-    await clock.bump(60_000);
+    await clock.change({ f: 'bump', deltaMs: 60_000 });
     await container.kill({ signal: 'SIGKILL' });
     await container.wait();
     await start();
     await expectAhead(60_000);
-    await clock.reset();
+    await clock.change({ f: 'reset-clock' });
   });
 
   test('fails verification if it differs from its setting', async () => {
@@ -131,7 +131,7 @@ describe.skipIf(missing !== undefined)('the clock of a third-party program', () 
       name: `ftest-${labels[runLabel]}-other-clock`,
       labels,
     });
-    await other.bump(5000);
+    await other.change({ f: 'bump', deltaMs: 5000 });
     await expect(other.verify(programOf(container, 'n1'))).rejects.toThrow(/n1.*5000 ms.* -?\d+ ms/);
   });
 
@@ -145,8 +145,8 @@ describe.skipIf(missing !== undefined)('the clock of a third-party program', () 
     });
     await attach(docker, plain, () => {});
     await plain.start();
-    await clock.bump(5000);
+    await clock.change({ f: 'bump', deltaMs: 5000 });
     await expect(clock.verify(programOf(plain, 'n1'))).rejects.toThrow(/libfaketime|5000 ms/);
-    await clock.reset();
+    await clock.change({ f: 'reset-clock' });
   });
 });

@@ -64,9 +64,7 @@ export class ProcessClock {
     };
     const started = (): Promise<void> => clock.started(Date.now());
     return {
-      bump: (deltaMs) => clock.bump(deltaMs),
-      drift: (partsPerMillion) => clock.drift(partsPerMillion),
-      reset: () => clock.reset(),
+      change: (change) => clock.change(change),
       starting: started,
       started,
       verify: () => clock.verify(program),

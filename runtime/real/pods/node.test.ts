@@ -6,10 +6,7 @@ import type { Sandbox } from './sandbox.ts';
 
 class TestNode extends PodNode {
   deaths = 0;
-  bump(): void {}
-  drift(): void {}
-  strobe(): void {}
-  resetClock(): void {}
+  changeClock(): void {}
   protected serves(): Promise<boolean> {
     return Promise.resolve(true);
   }

@@ -1,6 +1,8 @@
 /** A node across its incarnations. Its program is restarted in the same sandbox, in its pod's network. */
+
 import { isAssertionLine } from '../../../harness/assertions.ts';
-import type { DamagedFile, FileDamage, StrobeFault } from '../../../harness/fault.ts';
+import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
+import type { ClockChange } from '../../host/clock.ts';
 import { withTimeout } from '../../with-timeout.ts';
 import type { Pod } from './pod.ts';
 import { expectState, type Sandbox } from './sandbox.ts';
@@ -198,10 +200,7 @@ export abstract class PodNode {
     return this.#incarnation === undefined ? this.#sandbox.damage(fault) : undefined;
   }
 
-  abstract bump(deltaMs: number): void | Promise<void>;
-  abstract drift(partsPerMillion: number): void | Promise<void>;
-  abstract strobe(fault: StrobeFault): void | Promise<void>;
-  abstract resetClock(): void | Promise<void>;
+  abstract changeClock(change: ClockChange): void | Promise<void>;
 
   log(line: string): void {
     if (!isAssertionLine(line)) this.#lastLines.push(line);

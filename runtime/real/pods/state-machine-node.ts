@@ -1,10 +1,10 @@
 /** A state-machine node in a pod. Its host listens on the pod's port and accepts commands for its clock and links. */
-import type { StrobeFault } from '../../../harness/fault.ts';
+
 import type { Body, Message } from '../../../node-contract/message.ts';
-import { NodeClock } from '../../host/clock.ts';
-import { DiskFaultMessages } from '../../host/disk-fault-messages.ts';
+import type { ClockChange } from '../../host/clock.ts';
 import type { DiskFault } from '../../host/disk-faults.ts';
-import { clockBody, harnessId, initClientId, parseMessage } from '../../host/wire.ts';
+import { HostFaults } from '../../host/host-faults.ts';
+import { harnessId, initClientId, parseMessage } from '../../host/wire.ts';
 import { greet, type LineSocket } from './line-socket.ts';
 import { type ClusterCallbacks, type Incarnation, type NodeOptions, PodNode } from './node.ts';
 import type { Delay } from './peer-link.ts';
@@ -36,9 +36,7 @@ export interface StateMachineNodeOptions extends NodeOptions {
 export class StateMachineNode extends PodNode {
   readonly #addresses: Readonly<Record<string, string>>;
   readonly #callbacks: StateMachineCallbacks;
-  /** The harness's copy of the host's clock, which must persist across restarts. */
-  readonly #clock = new NodeClock();
-  readonly #diskOrders = new DiskFaultMessages();
+  readonly #faults = new HostFaults((body) => this.#send(harnessId, body));
   #delays: Readonly<Record<string, Delay>> = {};
   #link: LineSocket | undefined;
 
@@ -49,28 +47,12 @@ export class StateMachineNode extends PodNode {
   }
 
   failDisk(fault: DiskFault): boolean {
-    this.#send(harnessId, this.#diskOrders.order(fault));
+    this.#faults.failDisk(fault);
     return this.up;
   }
 
-  bump(deltaMs: number): void {
-    this.#clock.bump(deltaMs);
-    this.#sendClock();
-  }
-
-  drift(partsPerMillion: number): void {
-    this.#clock.drift(partsPerMillion);
-    this.#sendClock();
-  }
-
-  strobe({ deltaMs, periodMs, durationMs }: StrobeFault): void {
-    this.#clock.strobe({ delta: deltaMs, period: periodMs, duration: durationMs });
-    this.#sendClock();
-  }
-
-  resetClock(): void {
-    this.#clock.reset();
-    this.#sendClock();
+  changeClock(change: ClockChange): void {
+    this.#faults.changeClock(change);
   }
 
   /** Sets the delays for messages to these peers, and clears all others. */
@@ -131,8 +113,7 @@ export class StateMachineNode extends PodNode {
       addresses: this.#addresses,
     };
     return [
-      this.#line(harnessId, clockBody(this.#clock)),
-      ...this.#diskOrders.active.map((order) => this.#line(harnessId, order)),
+      ...this.#faults.active.map((order) => this.#line(harnessId, order)),
       this.#line(initClientId, init),
       this.#line(harnessId, this.#delaysBody()),
     ].join('\n');
@@ -153,10 +134,6 @@ export class StateMachineNode extends PodNode {
   async #cutOff(incarnation: Incarnation): Promise<void> {
     await Promise.race([incarnation.ended, new Promise((resolve) => setTimeout(resolve, 5000))]);
     if (this.isNow(incarnation)) this.#fail(`${this.id} closed its connection to the harness`);
-  }
-
-  #sendClock(): void {
-    this.#send(harnessId, clockBody(this.#clock));
   }
 
   #delaysBody(): DelaysBody {

@@ -1,11 +1,11 @@
 /** Runs a cluster's nodes as processes of this machine. The hosts of state machines apply clock and disk faults. */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DamagedFile, FileDamage, StrobeFault } from '../../../harness/fault.ts';
+import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
-import { NodeClock } from '../../host/clock.ts';
-import { DiskFaultMessages } from '../../host/disk-fault-messages.ts';
-import { clockBody } from '../../host/wire.ts';
+import type { ClockChange } from '../../host/clock.ts';
+import { HostFaults } from '../../host/host-faults.ts';
 import type { DiskFault } from '../fuse-disk/faulty-disk.ts';
 import { damageFileIn } from '../os/damage.ts';
 import { type Command, NodeProcess, type NodeProcessEvents, type SpawnOptions } from '../os/node-process.ts';
@@ -40,9 +40,7 @@ class LocalMachine implements NodeMachine {
   readonly #folder: string;
   readonly #reaper: Watcher;
   readonly #options: SpawnOptions;
-  /** The harness's copy of the host's clock, which must persist across restarts. */
-  readonly #clock = new NodeClock();
-  readonly #diskOrders = new DiskFaultMessages();
+  readonly #faults = new HostFaults((body) => this.#node.order(body));
   readonly #throttle = new Throttle(() => this.#node.running());
 
   constructor(node: MachineNode, folder: string, reaper: Watcher, options: SpawnOptions) {
@@ -63,32 +61,15 @@ class LocalMachine implements NodeMachine {
   }
 
   started(): void {
-    if (!this.#clock.isSynchronized) this.#sendClock();
-    for (const order of this.#diskOrders.active) this.#node.order(order);
+    for (const order of this.#faults.active) this.#node.order(order);
   }
 
   setSpeed(percent: number): void {
     this.#throttle.set(percent);
   }
 
-  bump(deltaMs: number): void {
-    this.#clock.bump(deltaMs);
-    this.#sendClock();
-  }
-
-  drift(partsPerMillion: number): void {
-    this.#clock.drift(partsPerMillion);
-    this.#sendClock();
-  }
-
-  strobe({ deltaMs, periodMs, durationMs }: StrobeFault): void {
-    this.#clock.strobe({ delta: deltaMs, period: periodMs, duration: durationMs });
-    this.#sendClock();
-  }
-
-  resetClock(): void {
-    this.#clock.reset();
-    this.#sendClock();
+  changeClock(change: ClockChange): void {
+    this.#faults.changeClock(change);
   }
 
   damage(fault: FileDamage): Promise<DamagedFile | undefined> {
@@ -98,10 +79,6 @@ class LocalMachine implements NodeMachine {
 
   failDisk(fault: DiskFault): void {
     if (fault.f === 'ignored-fsync') throw new Error(`cannot inject ${fault.f} into processes: ${refusals[fault.f]}`);
-    this.#node.order(this.#diskOrders.order(fault));
-  }
-
-  #sendClock(): void {
-    this.#node.order(clockBody(this.#clock));
+    this.#faults.failDisk(fault);
   }
 }

@@ -2,9 +2,10 @@
 
 import { isAssertionLine } from '../../../harness/assertions.ts';
 import { LogTail } from '../../../harness/diagnostics/log-tail.ts';
-import type { DamagedFile, FileDamage, StrobeFault } from '../../../harness/fault.ts';
+import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import { type Body, errorCodes, isClientId, type Message } from '../../../node-contract/message.ts';
 import { errorCode } from '../../../node-contract/services/errors.ts';
+import type { ClockChange } from '../../host/clock.ts';
 import { type DescribeBody, harnessId, type InitBody, initClientId, parseMessage } from '../../host/wire.ts';
 import type { DiskFault } from '../fuse-disk/faulty-disk.ts';
 import { type Command, type Ended, messageLengthMax } from '../os/node-process.ts';
@@ -218,20 +219,8 @@ export class PipeNode {
     return this.isStarted;
   }
 
-  bump(deltaMs: number): void {
-    this.#machine.bump(deltaMs);
-  }
-
-  drift(partsPerMillion: number): void {
-    this.#machine.drift(partsPerMillion);
-  }
-
-  strobe(fault: StrobeFault): void {
-    this.#machine.strobe(fault);
-  }
-
-  resetClock(): void {
-    this.#machine.resetClock();
+  changeClock(change: ClockChange): void {
+    this.#machine.changeClock(change);
   }
 
   /**

@@ -1,7 +1,9 @@
 /** The machines and the network under a cluster of processes. They are either this machine's or simulated. */
-import type { DamagedFile, FileDamage, StrobeFault } from '../../../harness/fault.ts';
+
+import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import type { RealTime } from '../../../harness/real-time-driver.ts';
 import type { Body } from '../../../node-contract/message.ts';
+import type { ClockChange } from '../../host/clock.ts';
 import type { DiskFault } from '../fuse-disk/faulty-disk.ts';
 import type { Command, NodeProcess, NodeProcessEvents } from '../os/node-process.ts';
 
@@ -24,10 +26,7 @@ export interface NodeMachine {
   started?(): void;
   /** 100 is full speed. */
   setSpeed(percent: number): void;
-  bump(deltaMs: number): void;
-  drift(partsPerMillion: number): void;
-  strobe(fault: StrobeFault): void;
-  resetClock(): void;
+  changeClock(change: ClockChange): void;
   /** Returns undefined if there is no eligible file. */
   damage(fault: FileDamage): Promise<DamagedFile | undefined>;
   failDisk(fault: DiskFault): void;

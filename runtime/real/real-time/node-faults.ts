@@ -1,14 +1,9 @@
 /** Injects node faults in real time, for both processes and containers. */
+
 import { setTimeout as wait } from 'node:timers/promises';
-import {
-  type DamagedFile,
-  type Fault,
-  type FaultName,
-  type FileDamage,
-  faultsWhere,
-  type StrobeFault,
-} from '../../../harness/fault.ts';
+import { type DamagedFile, type Fault, type FaultName, type FileDamage, faultsWhere } from '../../../harness/fault.ts';
 import { damageRecord } from '../../file-damage.ts';
+import type { ClockChange } from '../../host/clock.ts';
 import type { DiskFault } from '../fuse-disk/faulty-disk.ts';
 import { nodeIn } from './real-nodes.ts';
 
@@ -36,10 +31,7 @@ interface FaultyNode {
   start(): boolean | Promise<boolean>;
   pause(): boolean | Promise<boolean>;
   resume(): boolean | Promise<boolean>;
-  bump(deltaMs: number): void | Promise<void>;
-  drift(partsPerMillion: number): void | Promise<void>;
-  strobe(fault: StrobeFault): void | Promise<void>;
-  resetClock(): void | Promise<void>;
+  changeClock(change: ClockChange): void | Promise<void>;
   /** 100 is full speed. */
   setSpeed(percent: number): void | Promise<void>;
   /** Whether the node has crashed and has not been restarted. */
@@ -73,6 +65,12 @@ export async function injectIntoNodes(
     const answers = await Promise.all(ids.map((id) => act(nodeIn(nodes, id))));
     return ids.filter((_, index) => answers[index]);
   };
+  const all = [...nodes.keys()];
+  /** Applies `act` to each node and resolves with the unchanged fault. */
+  const applied = async (ids: readonly string[], act: (node: FaultyNode, id: string) => unknown): Promise<Fault> => {
+    await Promise.all(ids.map((id) => act(nodeIn(nodes, id), id)));
+    return fault;
+  };
   switch (fault.f) {
     case 'kill':
     case 'start':
@@ -84,11 +82,9 @@ export async function injectIntoNodes(
     case 'pause-process':
       return { ...fault, nodes: await concerned(fault.nodes, (node) => node.pauseProcess?.(fault.process)) };
     case 'start-process':
-      await Promise.all([...nodes.values()].map((node) => node.startProcesses?.()));
-      return fault;
+      return applied(all, (node) => node.startProcesses?.());
     case 'resume-process':
-      await Promise.all([...nodes.values()].map((node) => node.resumeProcesses?.()));
-      return fault;
+      return applied(all, (node) => node.resumeProcesses?.());
     case 'lose-unfsynced':
       return { ...fault, nodes: await concerned(fault.nodes, failPower) };
     case 'torn-write': {
@@ -103,39 +99,32 @@ export async function injectIntoNodes(
     case 'failed-fsync':
     case 'slow-disk':
     case 'misdirect':
-      await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).failDisk?.(fault)));
-      return fault;
+      return applied(fault.nodes, (node) => node.failDisk?.(fault));
     case 'ignored-fsync':
       // The hosts of state machines do not support this fault.
       if (fault.nodes.some((id) => nodeIn(nodes, id).failPower === undefined)) return undefined;
-      await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).failDisk?.(fault)));
-      return fault;
+      return applied(fault.nodes, (node) => node.failDisk?.(fault));
     case 'restore-disks':
-      await Promise.all(
-        [...nodes.values()].map(async (node) => {
-          await node.failDisk?.(fault);
-          return node.hasEndedByItself && node.start();
-        }),
-      );
-      return fault;
+      return applied(all, async (node) => {
+        await node.failDisk?.(fault);
+        return node.hasEndedByItself && node.start();
+      });
     case 'bump':
-      await Promise.all(Object.entries(fault.deltaMs).map(([id, deltaMs]) => nodeIn(nodes, id).bump(deltaMs)));
-      return fault;
+      return applied(Object.keys(fault.deltaMs), (node, id) =>
+        node.changeClock({ f: 'bump', deltaMs: fault.deltaMs[id]! }),
+      );
     case 'drift':
-      await Promise.all(Object.entries(fault.partsPerMillion).map(([id, ppm]) => nodeIn(nodes, id).drift(ppm)));
-      return fault;
+      return applied(Object.keys(fault.partsPerMillion), (node, id) =>
+        node.changeClock({ f: 'drift', partsPerMillion: fault.partsPerMillion[id]! }),
+      );
     case 'strobe':
-      await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).strobe(fault)));
-      return fault;
-    case 'slow':
-      await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).setSpeed(fault.percent)));
-      return fault;
-    case 'restore-speed':
-      await Promise.all([...nodes.values()].map((node) => node.setSpeed(100)));
-      return fault;
+      return applied(fault.nodes, (node) => node.changeClock(fault));
     case 'reset-clock':
-      await Promise.all([...nodes.values()].map((node) => node.resetClock()));
-      return fault;
+      return applied(all, (node) => node.changeClock(fault));
+    case 'slow':
+      return applied(fault.nodes, (node) => node.setSpeed(fault.percent));
+    case 'restore-speed':
+      return applied(all, (node) => node.setSpeed(100));
     case 'truncate':
     case 'bitflip': {
       const files = await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).damage(fault)));

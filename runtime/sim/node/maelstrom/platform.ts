@@ -3,16 +3,17 @@
  * decides the order of messages from different senders. A link keeps its own messages in order, as between real
  * processes. Each machine has its own clock, and the disk of fs/machine-disk.ts. A kill alone loses no writes.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { randomStream } from '../../../../harness/random.ts';
 import type { Command } from '../../../real/os/node-process.ts';
 import type { NodeMachine, Platform } from '../../../real/process/platform.ts';
 import { clientLatency } from '../../timed/latency.ts';
+import { changeClock } from '../clock-faults.ts';
 import { driverTimeOf } from '../driver-time.ts';
 import { diskOf } from '../fs/machine-disk.ts';
 import { Machine } from '../incarnation.ts';
 import { linksOf } from '../network/links.ts';
-import { changeClockRate } from '../private/timers.ts';
 import { settingsOf } from '../programs/node-options.ts';
 import type { Launch } from '../programs/program.ts';
 import { runAs } from '../running.ts';
@@ -63,7 +64,6 @@ export function simulatedPlatform(world: World): Platform {
 }
 
 function nodeMachineOf(machine: Machine, startFor: (command: Command) => Start): NodeMachine {
-  const { clock, world } = machine;
   const disk = diskOf(machine);
   let latest: SimulatedProcess | undefined;
   disk.addVolume(folder);
@@ -79,10 +79,7 @@ function nodeMachineOf(machine: Machine, startFor: (command: Command) => Start):
     setSpeed(percent) {
       machine.speedPercent = percent;
     },
-    bump: (deltaMs) => clock.bump(deltaMs),
-    drift: (partsPerMillion) => changeClockRate(machine, () => clock.drift(partsPerMillion, world.now)),
-    strobe: ({ deltaMs, periodMs, durationMs }) => clock.strobe(deltaMs, periodMs, durationMs, world.now),
-    resetClock: () => changeClockRate(machine, () => clock.reset(world.now)),
+    changeClock: (change) => changeClock(machine, change),
     damage: async (fault) => disk.damage(fault),
     failDisk: (fault) => void disk.inject(fault),
     failPower: () => void disk.failPower(),

@@ -1,4 +1,5 @@
 /** Provides simulated machines in place of pods, so that the cluster code of the real runtimes runs unchanged. */
+
 import type { DiskModel } from '../../../../harness/options/spec-options.ts';
 import type { ContainerPlan } from '../../../../harness/systems/container-system.ts';
 import { LineSplitter } from '../../../host/wire.ts';
@@ -8,10 +9,10 @@ import { sandboxForPlan } from '../../../real/third-party/several-programs.ts';
 import type { SystemClock, SystemSandbox } from '../../../real/third-party/system-node.ts';
 import type { SystemMaker } from '../../../real/third-party/system-nodes.ts';
 import { offload } from '../apis/thread-pool.ts';
+import { changeClock } from '../clock-faults.ts';
 import { diskOf } from '../fs/machine-disk.ts';
 import { Machine } from '../incarnation.ts';
 import { type Links, linksOf } from '../network/links.ts';
-import { changeClockRate } from '../private/timers.ts';
 import { runAs } from '../running.ts';
 import type { World } from '../world.ts';
 import { SimulatedSandbox } from './sandbox.ts';
@@ -21,13 +22,9 @@ const noPod = (): never => {
 };
 
 function clockOf(machine: Machine): SystemClock {
-  const { clock, world } = machine;
   const nothing = async (): Promise<void> => {};
   return {
-    bump: async (deltaMs) => clock.bump(deltaMs),
-    drift: async (partsPerMillion) => changeClockRate(machine, () => clock.drift(partsPerMillion, world.now)),
-    strobe: ({ deltaMs, periodMs, durationMs }) => clock.strobe(deltaMs, periodMs, durationMs, world.now),
-    reset: async () => changeClockRate(machine, () => clock.reset(world.now)),
+    change: async (change) => changeClock(machine, change),
     starting: nothing,
     started: nothing,
     verify: nothing,
