@@ -20,7 +20,7 @@ import { followOutput } from '../docker/attached.ts';
 import { Containers, type ContainersOptions } from '../docker/containers.ts';
 import { ExistingContainer } from '../docker/sandbox.ts';
 import type { Attached } from '../os/shell.ts';
-import type { ClusterParts } from '../pods/cluster.ts';
+import type { ClusterParts } from '../pods/hosting.ts';
 import type { PodNode } from '../pods/node.ts';
 import type { Observer } from '../real-time/observer.ts';
 import type { SystemNode, SystemSandbox } from '../third-party/system-node.ts';

@@ -13,8 +13,9 @@ import { startAdvice } from '../../../harness/systems/stack.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { type Disks, disksFor } from '../fuse-disk/disks.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
-import { onFatalSignal } from '../os/signals.ts';
-import { type Hosting, PodCluster } from '../pods/cluster.ts';
+import { onExit } from '../os/signals.ts';
+import { PodCluster } from '../pods/cluster.ts';
+import type { Hosting } from '../pods/hosting.ts';
 import { refusalOf } from '../pods/refusals.ts';
 import { runOn } from '../pods/run.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
@@ -77,9 +78,7 @@ async function execute(session: Session, engine: Engine, options: DockerOptions)
   const labels = newRunLabels(options.kept !== undefined);
   const run = labels[runLabel];
   const disks = await disksFor(test, options.diskProgram ?? '', labels);
-  const abandon = (): void => options.abandon?.(run);
-  if (options.kept === undefined) process.on('exit', abandon);
-  const release = options.kept === undefined ? onFatalSignal(abandon) : undefined;
+  const release = options.kept === undefined ? onExit(() => options.abandon?.(run)) : undefined;
   let cluster: PodCluster | undefined;
   try {
     const { containers, hosting } = await prepare(session, engine, labels, observer, options, disks);
@@ -96,7 +95,6 @@ async function execute(session: Session, engine: Engine, options: DockerOptions)
     // If Docker is down, the error reports that, and the next run removes the leftovers.
     if (options.kept !== undefined) options.kept(howToLookInside(run, test));
     else if (await isResponsive(engine)) await clear(cluster, run, engine, options);
-    process.off('exit', abandon);
     release?.();
     await disks?.close();
   }

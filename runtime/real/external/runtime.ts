@@ -8,7 +8,7 @@ import { canBeInjected, type ExternalCluster } from '../../../harness/systems/ex
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
-import { onFatalSignal } from '../os/signals.ts';
+import { onExit } from '../os/signals.ts';
 import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { triggerRefusal } from '../real-time/node-faults.ts';
 import { machineNs, Observer } from '../real-time/observer.ts';
@@ -65,9 +65,7 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
   });
   const inUse = new ClusterInUse(cluster, test, run, faults, observer);
   writeRecord(left);
-  const leave = (): void => abandon(run);
-  process.on('exit', leave);
-  const release = onFatalSignal(leave);
+  const release = onExit(() => abandon(run));
   try {
     await unlessAborted(inUse.ready(signal), signal);
     await unlessAborted(setUp(cluster, cluster.nodes, test.targetOptions), signal);
@@ -86,16 +84,13 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
       servers: serversOf(versions),
     };
   } catch (error) {
-    if (signal === undefined || error !== signal.reason) throw error;
-    // The run was interrupted during startup.
-    return { duration: 0, ...observer.observed() };
+    return observer.interrupted(error, signal);
   } finally {
     // Wait for the fault in flight. Otherwise it could take effect after the undo and remain unnoticed.
     await inUse.close();
     await undoRun(left, cluster).catch((error: Error) =>
       announce(`could not undo all changes: run ${asTyped('ftest clean')} to retry (${error.message})\n`),
     );
-    process.off('exit', leave);
     release();
   }
 }

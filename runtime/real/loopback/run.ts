@@ -27,9 +27,7 @@ export async function executeOnLoopback(session: Session, system: ContainerSyste
   try {
     return await runOn(cluster, session, hosting, observer);
   } catch (error) {
-    if (signal === undefined || error !== signal.reason) throw error;
-    // The run was interrupted during startup.
-    return { duration: 0, ...observer.observed() };
+    return observer.interrupted(error, signal);
   } finally {
     cluster.stop();
     await machine.close();

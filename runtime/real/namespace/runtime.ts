@@ -14,8 +14,9 @@ import { needsProxy } from '../../connection-faults.ts';
 import { disksFor } from '../fuse-disk/disks.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
 import { type Command, isRoot, soleUser } from '../os/root.ts';
-import { onFatalSignal } from '../os/signals.ts';
-import { type Hosting, PodCluster } from '../pods/cluster.ts';
+import { onExit } from '../os/signals.ts';
+import { PodCluster } from '../pods/cluster.ts';
+import type { Hosting } from '../pods/hosting.ts';
 import { type Kernel, kernelScript, readKernel } from '../pods/kernel.ts';
 import { refusalOf } from '../pods/refusals.ts';
 import { runOn } from '../pods/run.ts';
@@ -91,22 +92,17 @@ async function execute(session: Session, options: NamespaceOptions): Promise<Exe
   const processes = new Processes({ labels, proxyProgram, disks });
   const hosting = host(test, processes, observer, options);
   const cluster = new PodCluster(test, processes, hosting, observer);
-  const leave = (): void => abandon(run);
-  process.on('exit', leave);
-  const release = onFatalSignal(leave);
+  const release = onExit(() => abandon(run));
   try {
     return await runOn(cluster, session, hosting, observer);
   } catch (error) {
-    if (signal === undefined || error !== signal.reason) throw error;
-    // The run was interrupted during startup.
-    return { duration: 0, ...observer.observed() };
+    return observer.interrupted(error, signal);
   } finally {
     cluster.stop();
     await processes.close();
     await cluster.startEnded;
     await disks?.close();
     await removeRun(run).catch(complain);
-    process.off('exit', leave);
     release();
   }
 }

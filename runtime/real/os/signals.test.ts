@@ -5,7 +5,7 @@ import { type Bundle, bundle } from '../../testing/bundle.ts';
 
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-describe('onFatalSignal', () => {
+describe('onExit', () => {
   let module: Bundle;
   beforeAll(async () => {
     module = await bundle('runtime/real/os/signals.ts');
@@ -16,7 +16,7 @@ describe('onFatalSignal', () => {
   async function ended(lines: string, signal: NodeJS.Signals) {
     const program = `
       import { writeSync } from 'node:fs';
-      import { onFatalSignal } from ${JSON.stringify(module.path)};
+      import { onExit } from ${JSON.stringify(module.path)};
       const say = (words) => writeSync(1, words + ' ');
       ${lines}
       setInterval(() => {}, 1000);
@@ -34,25 +34,25 @@ describe('onFatalSignal', () => {
   }
 
   test.each(signals)('cleans up on %s and then lets the signal terminate the process', async (signal) => {
-    const lines = `onFatalSignal(() => say('abandoned')); process.on('exit', () => say('exit'));`;
+    const lines = `onExit(() => say('abandoned')); process.on('exit', () => say('exit'));`;
     expect(await ended(lines, signal)).toEqual({ said: 'ready abandoned', code: null, by: signal });
   });
 
   test('cleans up every active run', async () => {
-    const lines = `onFatalSignal(() => say('first')); onFatalSignal(() => say('second'));`;
+    const lines = `onExit(() => say('first')); onExit(() => say('second'));`;
     expect(await ended(lines, 'SIGINT')).toEqual({ said: 'ready first second', code: null, by: 'SIGINT' });
   });
 
   test('does nothing after it is released', async () => {
-    const lines = `onFatalSignal(() => say('abandoned'))();`;
+    const lines = `onExit(() => say('abandoned'))();`;
     expect(await ended(lines, 'SIGTERM')).toEqual({ said: 'ready', code: null, by: 'SIGTERM' });
   });
 
   test.each(['before', 'after'])('defers to a listener that the program added %s the run started', async (when) => {
     const listen = `process.on('SIGINT', () => process.exit(7));`;
-    const run = `onFatalSignal(() => say('abandoned'));`;
+    const run = `onExit(() => say('abandoned'));`;
     const lines = when === 'before' ? listen + run : run + listen;
-    expect(await ended(lines, 'SIGINT')).toEqual({ said: 'ready', code: 7, by: null });
+    expect(await ended(lines, 'SIGINT')).toEqual({ said: 'ready abandoned', code: 7, by: null });
     expect((await ended(lines, 'SIGHUP')).said).toBe('ready abandoned');
   });
 });

@@ -12,16 +12,17 @@ const hasOnlyOurListeners = (signal: NodeJS.Signals): boolean =>
   process.listeners(signal).every((listener) => own.has(listener));
 
 /**
- * Calls `abandon`, which must be synchronous, before a signal terminates this process. Does nothing for a signal that
- * the embedding program listens for, since the program then decides what happens.
+ * Calls `abandon`, which must be synchronous, before this process exits or a signal terminates it. Does nothing for a
+ * signal that the embedding program listens for, since the program then decides what happens.
  *
  * @returns A function that removes the listeners.
  */
-export function onFatalSignal(abandon: () => void): () => void {
+export function onExit(abandon: () => void): () => void {
+  process.on('exit', abandon);
   const listeners = fatal.filter(hasOnlyOurListeners).map((signal) => {
     const listener = (): void => {
       const isFatal = hasOnlyOurListeners(signal);
-      release();
+      stopListening();
       if (!isFatal) return;
       abandon();
       // Raise the signal again. Other runs may be listening too, and it becomes fatal after the last one has stopped.
@@ -31,11 +32,14 @@ export function onFatalSignal(abandon: () => void): () => void {
     process.once(signal, listener);
     return { signal, listener };
   });
-  const release = (): void => {
+  const stopListening = (): void => {
     for (const { signal, listener } of listeners) {
       process.off(signal, listener);
       own.delete(listener);
     }
   };
-  return release;
+  return () => {
+    process.off('exit', abandon);
+    stopListening();
+  };
 }

@@ -2,7 +2,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Test } from '../../../harness/resolved-test.ts';
 import { Observer } from '../real-time/observer.ts';
-import { type Hosting, PodCluster } from './cluster.ts';
+import { PodCluster } from './cluster.ts';
+import type { Hosting } from './hosting.ts';
 import type { PodNode } from './node.ts';
 
 const maker = { makeNetwork: async () => {}, makePod: () => Promise.reject(new Error('there are no pods')) };

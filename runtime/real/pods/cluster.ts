@@ -11,124 +11,39 @@
  */
 
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import type {
-  ConnectionFault,
-  ConnectionHits,
-  Fault,
-  Link,
-  OperateFault,
-  OperationCalls,
-} from '../../../harness/fault.ts';
+import type { Fault } from '../../../harness/fault.ts';
 import { isFaultOp } from '../../../harness/fault.ts';
-import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
-import type { Completion, Execution, NodeExit, Server } from '../../../harness/ports.ts';
+import type { ClusterView } from '../../../harness/generators/generator.ts';
+import type { Completion } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Op } from '../../../history/op.ts';
 import { settleAll } from '../../interruption.ts';
-import type { MembershipFault } from '../../operator.ts';
-import { Versions } from '../../rollout.ts';
-import { injectIntoNodes, nodesAllowedToCrash } from '../real-time/node-faults.ts';
 import type { Observer } from '../real-time/observer.ts';
-import { nodeIn, primariesIn, stateIn } from '../real-time/real-nodes.ts';
+import { RealCluster } from '../real-time/real-cluster.ts';
+import { nodeIn } from '../real-time/real-nodes.ts';
 import { settle } from '../real-time/settle.ts';
 import { Triggers } from '../real-time/triggers.ts';
-import { impossibleFaults } from './impossible-faults.ts';
+import type { Hosting } from './hosting.ts';
 import { Network } from './network.ts';
 import type { ClusterCallbacks, PodNode } from './node.ts';
-import type { Delay } from './peer-link.ts';
-import type { Pod, PodMaker, PodNetwork, PodSpec } from './pod.ts';
+import type { Pod, PodMaker, PodNetwork } from './pod.ts';
 
-/** The inputs for creating the nodes. */
-export interface ClusterParts {
-  /** The pods by node id, in node order. */
-  readonly pods: ReadonlyMap<string, Pod>;
-  readonly callbacks: ClusterCallbacks;
-  /** Creates an extra pod on the same network, which faults do not affect. */
-  podBeside(id: string, ports: readonly number[], hostNames?: readonly string[]): Promise<Pod>;
-  /** Whether a link is free of partitions and packet loss. */
-  passes(from: string, to: string): boolean;
-}
-
-/** The kind of nodes that a cluster runs: state machines or a third-party system. */
-export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> {
-  /** The ports that clients use and the TCP settings that the nodes need. */
-  readonly network: Pick<PodSpec, 'ports' | 'tcpRetries'>;
-  /** Returns a node's host names other than its id. */
-  hostNames(id: string): readonly string[];
-  /** Creates the nodes. Called once. */
-  create(building: ClusterParts): Promise<readonly PodNode[]>;
-  /** Switches a node to the version in `test`. If the node was running, resolves when it is ready again. */
-  upgrade(node: PodNode, test: Test): Promise<void>;
-  /** Called once, when all nodes are ready for the first time. */
-  setUp(): Promise<void>;
-  /** A load balancer in front of the nodes, which ops can address like a node. */
-  readonly balancer?: PodNode | undefined;
-  /** Whether ops for a node that is down are still sent, because the client can fail over to another node. */
-  readonly sendsToDownNodes?: boolean;
-  /** Starts a membership change. Absent if membership is fixed. */
-  changeMembers?(fault: MembershipFault): void;
-  /** Runs the target's own operations. Absent unless the nodes are servers. */
-  readonly operations?:
-    | { start(fault: OperateFault): OperateFault; end(): Promise<readonly OperationCalls[]> }
-    | undefined;
-  /** Sends an op to a node and resolves with its completion. May never settle. */
-  ask(op: Op, node: PodNode): Promise<Completion>;
-  /** Called before each fault is injected or undone. */
-  faultBegins?(): void;
-  /** Delays the traffic on these links. Other links keep their delays. */
-  delay(links: readonly Link[], delay: Delay): Promise<void>;
-  /** Injects a fault into the TCP connections between nodes. Absent if the nodes have no proxies. */
-  disrupt?(fault: ConnectionFault): Promise<void>;
-  /** Undoes `delay` and `disrupt`. */
-  restoreLinks(): Promise<ConnectionHits>;
-  /** Asks the system whether it has converged. Absent if the system cannot report that. */
-  readonly settled?: (() => Promise<boolean>) | undefined;
-  /** Handles an exit that is normal for this node, and returns whether it was one. Called during startup too. */
-  toleratesExit?(node: PodNode, code: number): boolean;
-  /** Returns further observations, once the run has ended. */
-  observed?(): Promise<Partial<Execution>>;
-  /** Handles a node that exits during the run without being killed. */
-  endedByItself(node: PodNode, code: number): void;
-  /** The crashes that did not end the run. */
-  readonly exits?: readonly NodeExit[];
-  /** The software that the nodes of a third-party system have run so far. */
-  readonly servers?: readonly Server[];
-  /** The errors that the clients have thrown. */
-  readonly thrownErrors?: readonly string[];
-  /** Abandons all pending ops, either because of `error` or because the run has ended. */
-  close(error: Error | undefined): void;
-}
-
-export class PodCluster implements ClusterView, ClusterCallbacks {
-  readonly nodeIds: readonly string[];
-  /** Rejects when the run cannot continue, and never resolves. */
-  readonly failure: Promise<never>;
+export class PodCluster extends RealCluster<PodNode> implements ClusterView, ClusterCallbacks {
   readonly triggers: Triggers;
-  readonly #versions: Versions;
   readonly #maker: PodMaker;
   readonly #hosting: Hosting;
   readonly #observer: Observer;
-  #nodes: ReadonlyMap<string, PodNode> = new Map();
   #network: PodNetwork = new Network(new Map());
   #begun = false;
   #startEnded = Promise.resolve();
-  readonly #damaged = new Set<string>();
-  #failed: Error | undefined;
   #stopped = false;
-  #rejectFailure: (error: Error) => void = () => {};
 
   constructor(test: Test, maker: PodMaker, hosting: Hosting, observer: Observer) {
-    this.nodeIds = test.nodeIds;
+    super(test);
     this.triggers = new Triggers((test.moments ?? []).map(({ name }) => name));
-    this.#versions = new Versions(test);
     this.#maker = maker;
     this.#hosting = hosting;
     this.#observer = observer;
-    this.failure = new Promise((_, reject) => {
-      this.#rejectFailure = reject;
-    });
-    // Avoid an unhandled rejection. Later callers get the error from `check`.
-    this.failure.catch(() => {});
   }
 
   /** Whether startup has completed. */
@@ -159,10 +74,6 @@ export class PodCluster implements ClusterView, ClusterCallbacks {
     this.#hosting.close(undefined);
   }
 
-  stateOf(id: string): NodeState {
-    return stateIn(this.#nodes, id);
-  }
-
   get testCommands(): ClusterView['testCommands'] {
     return this.#hosting.testCommands;
   }
@@ -176,11 +87,7 @@ export class PodCluster implements ClusterView, ClusterCallbacks {
   }
 
   awaitTrigger(name: string): void {
-    this.triggers.await(name, this.#nodes.values());
-  }
-
-  primaries(): readonly string[] {
-    return primariesIn(this.#nodes);
+    this.triggers.await(name, this.nodes.values());
   }
 
   /** Always false, because the `settle` op polls the target's `settled` callback once the faults are healed. */
@@ -206,26 +113,17 @@ export class PodCluster implements ClusterView, ClusterCallbacks {
       return { process, type: 'info', value: { ...done, ...triggers } };
     }
     const { balancer } = this.#hosting;
-    const node = balancer !== undefined && op.node === balancer.id ? balancer : nodeIn(this.#nodes, op.node as string);
+    const node = balancer !== undefined && op.node === balancer.id ? balancer : nodeIn(this.nodes, op.node as string);
     if (!node.up && !this.#hosting.sendsToDownNodes)
       return { process, type: 'fail', value, error: 'connection-refused' };
     return this.#hosting.ask(op, node);
   }
 
-  /** Throws if the run cannot continue. */
-  check(): void {
-    if (this.#failed !== undefined) throw this.#failed;
-  }
-
   // Callbacks from the nodes.
-
-  isDamaged({ id }: PodNode): boolean {
-    return this.#damaged.has(id);
-  }
 
   log(node: Pick<PodNode, 'id'>, line: string): void {
     if (!this.#stopped) this.#observer.log(node.id, line);
-    if (this.#nodes.has(node.id)) this.triggers.logged(node.id, line);
+    if (this.nodes.has(node.id)) this.triggers.logged(node.id, line);
   }
 
   changed(node: PodNode): void {
@@ -240,11 +138,16 @@ export class PodCluster implements ClusterView, ClusterCallbacks {
     else this.fail(new RuntimeFailed(`${node.id} exited with code ${code} before it was ready. ${node.logTailText}`));
   }
 
-  fail(error: Error): void {
-    if (this.#failed !== undefined || this.#stopped) return;
-    this.#failed = error;
-    this.#rejectFailure(error);
+  override fail(error: Error): void {
+    if (!this.#stopped) super.fail(error);
+  }
+
+  protected abandonOps(error: Error): void {
     this.#hosting.close(error);
+  }
+
+  protected upgrade(node: PodNode, test: Test): Promise<void> {
+    return this.#hosting.upgrade(node, test);
   }
 
   async #start(): Promise<void> {
@@ -261,7 +164,7 @@ export class PodCluster implements ClusterView, ClusterCallbacks {
     });
     this.#throwIfStopped();
     await settleAll(nodes.map((node) => node.create()));
-    this.#nodes = new Map(nodes.map((node) => [node.id, node]));
+    this.nodes = new Map(nodes.map((node) => [node.id, node]));
     this.#throwIfStopped();
     const works: readonly Promise<unknown>[] = [this.#network.apply(), ...nodes.map((node) => node.start())];
     // Report a failure immediately, because the other nodes may take a minute to become ready.
@@ -293,7 +196,6 @@ export class PodCluster implements ClusterView, ClusterCallbacks {
 
   // Faults.
 
-  /** Injects a fault and returns what took effect. For example, a kill omits the nodes that were already down. */
   async #inject(fault: Fault): Promise<Fault> {
     switch (fault.f) {
       case 'partition':
@@ -330,19 +232,8 @@ export class PodCluster implements ClusterView, ClusterCallbacks {
         return this.#hosting.operations.start(fault);
       case 'end-operations':
         return { ...fault, calls: (await this.#hosting.operations?.end()) ?? [] };
-      case 'upgrade':
-      case 'finish-upgrade': {
-        const { nodes, test } = this.#versions.rollOut(fault);
-        for (const id of nodes) await this.#hosting.upgrade(nodeIn(this.#nodes, id), test);
-        return fault.f === 'upgrade' ? { ...fault, nodes } : fault;
-      }
-      default: {
-        for (const id of nodesAllowedToCrash(fault)) this.#damaged.add(id);
-        const done = await injectIntoNodes(fault, this.#nodes);
-        if (done === undefined)
-          throw new Error(`cannot inject ${fault.f} into these nodes: ${impossibleFaults[fault.f]}`);
-        return done;
-      }
+      default:
+        return this.injectIntoNodes(fault);
     }
   }
 }

@@ -4,6 +4,7 @@ import { isAssertionLine } from '../../../harness/assertions.ts';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import type { ClockChange } from '../../host/clock.ts';
 import { withTimeout } from '../../with-timeout.ts';
+import { RealNode } from '../real-time/real-nodes.ts';
 import type { Pod } from './pod.ts';
 import { expectState, type Sandbox } from './sandbox.ts';
 
@@ -15,15 +16,6 @@ const killedCode = 137;
 
 /** How long to wait for the remaining output of a killed node. */
 const drainTimeoutMs = 30_000;
-
-/** A node's self-reported status. */
-export interface Description {
-  readonly role: string;
-  readonly term: number;
-  readonly primary: boolean;
-  /** The node's view of the membership. Absent if membership is fixed. */
-  readonly members?: readonly string[] | undefined;
-}
 
 /** The callbacks through which a node reports to its cluster. */
 export interface ClusterCallbacks {
@@ -52,12 +44,10 @@ export interface Incarnation {
   over: boolean;
 }
 
-export abstract class PodNode {
-  readonly id: string;
+export abstract class PodNode extends RealNode<Incarnation> {
   readonly pod: Pod;
   #sandbox: Sandbox;
   readonly #callbacks: ClusterCallbacks;
-  #incarnation: Incarnation | undefined;
   /** Prevents a double start when a heal and a planned restart coincide. */
   #isAttaching = false;
   #lastLines: string[] = [];
@@ -65,15 +55,8 @@ export abstract class PodNode {
   #speedPercent = 100;
   #limitPercent = 100;
 
-  /** Whether the node has become ready and has not been killed since. */
-  up = false;
-  paused = false;
-  hasEndedByItself = false;
-  /** The status that this incarnation last reported. */
-  description: Description | undefined;
-
   constructor({ id, pod, sandbox }: NodeOptions, callbacks: ClusterCallbacks) {
-    this.id = id;
+    super(id);
     this.pod = pod;
     this.#sandbox = sandbox;
     this.#callbacks = callbacks;
@@ -86,9 +69,9 @@ export abstract class PodNode {
 
   /** Starts an incarnation and waits until it is ready. Returns false if it was already running or never got ready. */
   async start(): Promise<boolean> {
-    if (this.#incarnation !== undefined || this.#isAttaching) return false;
+    if (this.incarnation !== undefined || this.#isAttaching) return false;
     this.#lastLines = [];
-    this.hasEndedByItself = false;
+    this.hasCrashed = false;
     this.#isAttaching = true;
     const attached = await this.#sandbox
       .attach((line) => this.log(line))
@@ -96,7 +79,7 @@ export abstract class PodNode {
         this.#isAttaching = false;
       });
     const incarnation: Incarnation = { ended: attached.ended, over: false };
-    this.#incarnation = incarnation;
+    this.incarnation = incarnation;
     const settled = attached.ended.then(() => this.#ended(incarnation)).catch((error) => this.#callbacks.fail(error));
     await this.starting();
     if (this.#limitPercent !== 100) await this.#limitCpu(100);
@@ -105,7 +88,7 @@ export abstract class PodNode {
     const serves = await this.serves(incarnation);
     // If it crashed, wait until that is recorded, so that the next caller sees it as down.
     if (!serves && incarnation.over) await settled;
-    this.up = serves && this.#incarnation === incarnation;
+    this.up = serves && this.incarnation === incarnation;
     if (this.up && this.#speedPercent !== 100) await this.#limitCpu(this.#speedPercent);
     if (this.up) this.changed();
     return this.up;
@@ -113,18 +96,16 @@ export abstract class PodNode {
 
   /** Kills the node and waits for its remaining output. Returns false if it was already down or had just crashed. */
   async kill(): Promise<boolean> {
-    const incarnation = this.#incarnation;
+    const incarnation = this.incarnation;
     if (incarnation === undefined) return false;
-    this.#incarnation = undefined;
+    this.endIncarnation();
     incarnation.over = true;
-    this.up = false;
-    this.paused = false;
     await this.#sandbox.kill();
     const code = await this.#sandbox.wait();
     await withTimeout(drainTimeoutMs, () => Promise.all([incarnation.ended, this.lastHeard()]));
     await expectState(this.#sandbox, this.id, (state) => !state.running, 'killed');
     if (!this.wasKilled(code)) {
-      this.#hasEndedByItself(code);
+      this.#handleCrash(code);
       return false;
     }
     this.description = undefined;
@@ -145,7 +126,7 @@ export abstract class PodNode {
 
   /** Pauses the node. Returns false if it is down, is already paused, or has just exited. */
   async pause(): Promise<boolean> {
-    if (this.#incarnation === undefined || this.paused) return false;
+    if (this.incarnation === undefined || this.paused) return false;
     this.paused = true;
     this.changed();
     await this.#sandbox.pause();
@@ -156,7 +137,7 @@ export abstract class PodNode {
 
   /** Resumes the node. Returns false if it was not paused. */
   async resume(): Promise<boolean> {
-    if (this.#incarnation === undefined || !this.paused) return false;
+    if (this.incarnation === undefined || !this.paused) return false;
     await this.#sandbox.resume();
     await expectState(this.#sandbox, this.id, (state) => !state.paused, 'resumed');
     this.paused = false;
@@ -176,14 +157,14 @@ export abstract class PodNode {
 
   /** Restarts the processes that were killed individually, and waits for the node to recover. */
   async startProcesses(): Promise<void> {
-    const incarnation = this.#incarnation;
+    const incarnation = this.incarnation;
     if (incarnation === undefined || this.#sandbox.processes === undefined) return;
     await this.#sandbox.processes.startAll();
     await this.comesBack(incarnation);
   }
 
   async resumeProcesses(): Promise<void> {
-    if (this.#incarnation !== undefined) await this.#sandbox.processes?.resumeAll();
+    if (this.incarnation !== undefined) await this.#sandbox.processes?.resumeAll();
   }
 
   /**
@@ -197,7 +178,7 @@ export abstract class PodNode {
 
   /** Damages one of the node's files. Returns undefined if the node is running or has no eligible file. */
   async damage(fault: FileDamage): Promise<DamagedFile | undefined> {
-    return this.#incarnation === undefined ? this.#sandbox.damage(fault) : undefined;
+    return this.incarnation === undefined ? this.#sandbox.damage(fault) : undefined;
   }
 
   abstract changeClock(change: ClockChange): void | Promise<void>;
@@ -206,12 +187,6 @@ export abstract class PodNode {
     if (!isAssertionLine(line)) this.#lastLines.push(line);
     if (this.#lastLines.length > lastLinesMax) this.#lastLines.shift();
     this.#callbacks.log(this, line);
-  }
-
-  /** `down`, `paused`, or the role that the node reports. */
-  get role(): string {
-    if (this.#incarnation === undefined) return 'down';
-    return this.paused ? 'paused' : (this.description?.role ?? 'up');
   }
 
   /** The last lines of the node's log. */
@@ -244,7 +219,7 @@ export abstract class PodNode {
   protected abstract serves(incarnation: Incarnation): Promise<boolean>;
 
   /** Resolves when the node is ready again after one of its processes restarted, or after a timeout. */
-  protected comesBack(_life: Incarnation): Promise<unknown> {
+  protected comesBack(_incarnation: Incarnation): Promise<unknown> {
     return Promise.resolve();
   }
 
@@ -258,12 +233,12 @@ export abstract class PodNode {
 
   /** Whether `incarnation` is the current, running incarnation. */
   protected isNow(incarnation: Incarnation): boolean {
-    return this.#incarnation === incarnation && !incarnation.over;
+    return this.incarnation === incarnation && !incarnation.over;
   }
 
   /** Whether the node is running and not paused. */
   protected get runs(): boolean {
-    return this.#incarnation !== undefined && !this.#incarnation.over && !this.paused;
+    return this.incarnation !== undefined && !this.incarnation.over && !this.paused;
   }
 
   protected changed(): void {
@@ -273,17 +248,15 @@ export abstract class PodNode {
   /** Handles the program's exit, whether it was killed or crashed. */
   async #ended(incarnation: Incarnation): Promise<void> {
     incarnation.over = true;
-    if (this.#incarnation !== incarnation) return;
+    if (this.incarnation !== incarnation) return;
     const code = await this.#sandbox.wait();
-    if (this.#incarnation !== incarnation) return;
-    this.#incarnation = undefined;
-    this.up = false;
-    this.paused = false;
-    this.#hasEndedByItself(code);
+    if (this.incarnation !== incarnation) return;
+    this.endIncarnation();
+    this.#handleCrash(code);
   }
 
-  #hasEndedByItself(code: number): void {
-    this.hasEndedByItself = true;
+  #handleCrash(code: number): void {
+    this.hasCrashed = true;
     this.description = undefined;
     this.#callbacks.log(this, `${this.id} exited with code ${code}`);
     this.changed();

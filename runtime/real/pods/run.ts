@@ -4,7 +4,8 @@ import { driveRealTime } from '../../../harness/real-time-driver.ts';
 import { unlessAborted } from '../../interruption.ts';
 import { EventLoopWatch } from '../real-time/event-loop-stalls.ts';
 import { machineNs, type Observer } from '../real-time/observer.ts';
-import type { Hosting, PodCluster } from './cluster.ts';
+import type { PodCluster } from './cluster.ts';
+import type { Hosting } from './hosting.ts';
 
 /**
  * Starts the cluster and drives the test. The caller must stop the cluster. Rejects with the signal's reason if it is

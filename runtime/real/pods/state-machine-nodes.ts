@@ -10,7 +10,7 @@ import { Clients } from '../real-time/clients.ts';
 import type { Observer } from '../real-time/observer.ts';
 import { nodeIn } from '../real-time/real-nodes.ts';
 import { RealOperator } from '../real-time/real-operator.ts';
-import type { ClusterParts, Hosting } from './cluster.ts';
+import type { ClusterParts, Hosting } from './hosting.ts';
 import type { ClusterCallbacks, PodNode } from './node.ts';
 import type { Delay } from './peer-link.ts';
 import { stateMachineTcpRetries } from './pod.ts';

@@ -13,7 +13,6 @@
 import { assertionsToStderr, isAssertionLine } from '../../../harness/assertions.ts';
 import type { Fault } from '../../../harness/fault.ts';
 import { isFaultOp } from '../../../harness/fault.ts';
-import type { ClusterView, NodeState } from '../../../harness/generators/generator.ts';
 import { allClients, MessageLog } from '../../../harness/message-log.ts';
 import { type SpecOptions, specOptions } from '../../../harness/options/spec-options.ts';
 import type { Completion, Execution } from '../../../harness/ports.ts';
@@ -26,13 +25,12 @@ import { serviceVariable } from '../../host/stdio.ts';
 import { type DescribeBody, harnessId, type MarkBody } from '../../host/wire.ts';
 import { providedServices } from '../../maelstrom-services/index.ts';
 import { isMembershipFault } from '../../operator.ts';
-import { isUpgrade, type UpgradeFault, Versions } from '../../rollout.ts';
 import { headerBytes, Network } from '../../sim/timed/network.ts';
 import type { Command } from '../os/node-process.ts';
 import { Clients } from '../real-time/clients.ts';
-import { injectIntoNodes, nodesAllowedToCrash } from '../real-time/node-faults.ts';
 import { machineNs } from '../real-time/observer.ts';
-import { nodeIn, primariesIn, stateIn } from '../real-time/real-nodes.ts';
+import { RealCluster } from '../real-time/real-cluster.ts';
+import { nodeIn } from '../real-time/real-nodes.ts';
 import { RealOperator } from '../real-time/real-operator.ts';
 import { envelopeSchemaError, replySchemaError } from './maelstrom-schemas.ts';
 import { type ClusterCallbacks, PipeNode } from './node.ts';
@@ -40,7 +38,6 @@ import type { Platform } from './platform.ts';
 import { type ProgramNetwork, programNetwork } from './program.ts';
 import { plainLine, typeOf } from './program-messages.ts';
 import { ProtocolViolations } from './protocol-violations.ts';
-import { refusals } from './refusals.ts';
 import { TrafficCount } from './traffic.ts';
 
 /** The callbacks through which a cluster reports to its run. */
@@ -87,19 +84,13 @@ function logOf({ logNetSend, logNetRecv, logStderr }: SpecOptions, announce: Clu
   };
 }
 
-export class PipeCluster implements ClusterView, ClusterCallbacks {
-  readonly nodeIds: readonly string[];
-  /** Rejects when the run cannot continue, and never resolves. */
-  readonly failure: Promise<never>;
+export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbacks {
   readonly #events: ClusterEvents;
   readonly #platform: Platform;
-  readonly #versions: Versions;
   readonly #operator: RealOperator<PipeNode>;
   readonly #commandOf: (test: Test, id: string) => Command;
-  readonly #nodes: ReadonlyMap<string, PipeNode>;
   readonly #clients: Clients;
   readonly #network: Network<Envelope>;
-  readonly #damaged = new Set<string>();
   readonly #provided = providedServices();
   readonly #random: Random;
   readonly #log: LiveLogs;
@@ -111,8 +102,6 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
   #begunNs = machineNs();
   /** Set only for user programs, whose protocol violations give a verdict. Those of a hosted node fail the run. */
   readonly #violations: ProtocolViolations | undefined;
-  #failed: Error | undefined;
-  #rejectFailure: (error: Error) => void = () => {};
 
   constructor(
     test: Test,
@@ -120,24 +109,23 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
     platform: Platform,
     events: ClusterEvents,
   ) {
-    this.nodeIds = test.nodeIds;
+    super(test);
     this.#events = events;
     this.#platform = platform;
-    this.#versions = new Versions(test);
     this.#operator = new RealOperator(
       test,
-      () => this.#nodes.values(),
+      () => this.nodes.values(),
       (node, message) => node.receive(JSON.stringify(message)),
     );
     this.#commandOf = (each, id) => command(each, platform.folderOf(id));
     this.#random = randomStream(test.spec.seed, 'services');
     this.#programNetwork = programNetwork(test.spec, randomStream(test.spec.seed, 'latency'));
     const ofProgram = test.system.kind === 'program';
-    this.#violations = ofProgram ? new ProtocolViolations((id) => this.#nodes.get(id)?.lastLines ?? []) : undefined;
+    this.#violations = ofProgram ? new ProtocolViolations((id) => this.nodes.get(id)?.lastLines ?? []) : undefined;
     this.#workload = test.spec.workload;
     this.#clients = new Clients(test.service, (answer) => this.#violations?.answered(answer));
     this.#log = logOf(specOptions(test.spec), announce);
-    this.#nodes = new Map(
+    this.nodes = new Map(
       test.nodeIds.map((id) => {
         const greeting = test.greeting?.(id);
         const env = { [serviceVariable]: test.service.name, ...(ofProgram && assertionsToStderr) };
@@ -163,18 +151,13 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
         );
       },
     });
-    this.failure = new Promise((_, reject) => {
-      this.#rejectFailure = reject;
-    });
-    // Avoid an unhandled rejection. Later callers get the error from `check`.
-    this.failure.catch(() => {});
   }
 
   /** Starts all nodes concurrently and waits until each has answered `init` and the greeting. */
   async start(): Promise<void> {
-    await Promise.all([...this.#nodes.values()].map((node) => node.start()));
+    await Promise.all([...this.nodes.values()].map((node) => node.start()));
     this.check();
-    await Promise.all([...this.#nodes.values()].map((node) => node.greet()));
+    await Promise.all([...this.nodes.values()].map((node) => node.greet()));
     this.check();
   }
 
@@ -191,7 +174,7 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
 
   observed(): Pick<Execution, 'traffic' | 'messages' | 'misdeeds' | 'remarks' | 'lastLines'> {
     const { misdeeds, remarks } = this.#violations ?? {};
-    const lastLines = Object.fromEntries([...this.#nodes.values()].map(({ id, lastLines: lines }) => [id, lines]));
+    const lastLines = Object.fromEntries([...this.nodes.values()].map(({ id, lastLines: lines }) => [id, lines]));
     return {
       traffic: this.#traffic.counted(),
       messages: this.#messages,
@@ -203,19 +186,11 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
   async stop(): Promise<void> {
     this.#operator.end();
     await Promise.all(
-      [...this.#nodes.values()].map((node) => {
+      [...this.nodes.values()].map((node) => {
         node.setSpeed(100);
         return node.kill();
       }),
     );
-  }
-
-  stateOf(id: string): NodeState {
-    return stateIn(this.#nodes, id);
-  }
-
-  primaries(): readonly string[] {
-    return primariesIn(this.#nodes);
   }
 
   /** Executes an op and resolves with its completion, which may never happen. Rejects if the run cannot continue. */
@@ -226,7 +201,7 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
       const done = await this.#inject(op.value);
       return { process, type: 'info', value: done };
     }
-    const node = nodeIn(this.#nodes, op.node as string);
+    const node = nodeIn(this.nodes, op.node as string);
     if (!node.up) return { process, type: 'fail', value, error: 'connection-refused' };
     return this.#clients.ask(op, node.id, (message) => {
       const line = stringifyExact(message);
@@ -239,16 +214,11 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
     });
   }
 
-  /** Throws if the run cannot continue. */
-  check(): void {
-    if (this.#failed !== undefined) throw this.#failed;
-  }
-
   // Callbacks from the nodes.
 
   said(node: PipeNode, written: string, message: Message): void {
     const { dest } = message;
-    const receiver = this.#nodes.get(dest);
+    const receiver = this.nodes.get(dest);
     if (dest === harnessId) {
       this.#hear(node, message.body as DescribeBody | MarkBody);
       return;
@@ -303,11 +273,7 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
     const { id, lastLines } = node;
     if (this.#violations?.misbehaved(id, deed)) return;
     const words = lastLines.length === 0 ? 'Its stderr is empty.' : `Its stderr ends with:\n${lastLines.join('\n')}`;
-    this.#fail(new Error(`${id} ${deed}. ${words}`));
-  }
-
-  isDamaged({ id }: PipeNode): boolean {
-    return this.#damaged.has(id);
+    this.fail(new Error(`${id} ${deed}. ${words}`));
   }
 
   log(node: PipeNode, line: string): void {
@@ -323,10 +289,7 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
     this.#clients.reset(node.id);
   }
 
-  #fail(error: Error): void {
-    if (this.#failed !== undefined) return;
-    this.#failed = error;
-    this.#rejectFailure(error);
+  protected abandonOps(error: Error): void {
     this.#clients.fail(error);
   }
 
@@ -356,7 +319,7 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
       return;
     }
     this.#events.mark('messages');
-    this.#deliver(nodeIn(this.#nodes, this.nodeIds[to] as string), letter);
+    this.#deliver(nodeIn(this.nodes, this.nodeIds[to] as string), letter);
   }
 
   #deliver(receiver: PipeNode, { line, row, isReply }: Envelope): void {
@@ -372,35 +335,31 @@ export class PipeCluster implements ClusterView, ClusterCallbacks {
       return;
     }
     if (body.type !== 'describe') return;
-    const { type, role, term, primary, members } = body;
-    const said = { type, role: String(role), term: Number.isInteger(term) ? term : 0, primary: primary === true };
-    node.description = { ...said, members };
+    const { role, term, primary, members } = body;
+    node.description = {
+      role: String(role),
+      term: Number.isInteger(term) ? term : 0,
+      primary: primary === true,
+      members,
+    };
     // The message predates the pause, so the change is recorded when the node resumes.
     if (!node.paused) this.#events.changed(node);
   }
 
   // Faults.
 
-  /** Injects a fault and returns what took effect. For example, a kill omits the nodes that were already down. */
   async #inject(fault: Fault): Promise<Fault> {
     if (this.#network.inject(fault)) return fault;
     // Do not restart nodes after a protocol violation has ended the run.
     if (fault.f === 'start' && this.ended?.aborted) return { ...fault, nodes: [] };
-    if (isUpgrade(fault)) return this.#upgrade(fault);
     if (isMembershipFault(fault)) {
       this.#operator.carryOut(fault);
       return fault;
     }
-    for (const id of nodesAllowedToCrash(fault)) this.#damaged.add(id);
-    const done = await injectIntoNodes(fault, this.#nodes);
-    if (done === undefined) throw new Error(`cannot inject ${fault.f} into processes: ${refusals[fault.f]}`);
-    return done;
+    return this.injectIntoNodes(fault);
   }
 
-  /** Upgrades the nodes one at a time, waiting for each to answer `init`. */
-  async #upgrade(fault: UpgradeFault): Promise<Fault> {
-    const { nodes, test } = this.#versions.rollOut(fault);
-    for (const id of nodes) await nodeIn(this.#nodes, id).upgrade(this.#commandOf(test, id));
-    return fault.f === 'upgrade' ? { ...fault, nodes } : fault;
+  protected upgrade(node: PipeNode, test: Test): Promise<void> {
+    return node.upgrade(this.#commandOf(test, node.id));
   }
 }

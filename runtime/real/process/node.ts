@@ -6,9 +6,10 @@ import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import { type Body, errorCodes, isClientId, type Message } from '../../../node-contract/message.ts';
 import { errorCode } from '../../../node-contract/services/errors.ts';
 import type { ClockChange } from '../../host/clock.ts';
-import { type DescribeBody, harnessId, type InitBody, initClientId, parseMessage } from '../../host/wire.ts';
+import { harnessId, type InitBody, initClientId, parseMessage } from '../../host/wire.ts';
 import type { DiskFault } from '../fuse-disk/faulty-disk.ts';
 import { type Command, type Ended, messageLengthMax } from '../os/node-process.ts';
+import { RealNode } from '../real-time/real-nodes.ts';
 import type { MachineNode, NodeMachine, RunningProcess } from './platform.ts';
 import { parseProgramMessage, withId } from './program-messages.ts';
 
@@ -64,24 +65,18 @@ export interface NodeOptions {
   readonly initTimeoutMs?: number | undefined;
 }
 
-export class PipeNode {
-  readonly id: string;
+export class PipeNode extends RealNode<RunningProcess> {
   /** The node's position in `nodeIds`. */
   readonly index: number;
   readonly #options: NodeOptions;
   #command: Command;
-  readonly #surroundings: ClusterCallbacks;
+  readonly #callbacks: ClusterCallbacks;
   readonly #machine: NodeMachine;
-  #incarnation: RunningProcess | undefined;
   /** The resolvers of the harness's pending requests, by msg_id. */
   readonly #awaited = new Map<number, () => void>();
   #logLength = 0;
   readonly #logTail = new LogTail();
 
-  /** Whether the node has answered `init` and has not been killed since. */
-  up = false;
-  paused = false;
-  hasEndedByItself = false;
   #hasBeenGreeted = false;
   /** Messages that are queued until the node has answered `init` and, after a restart, the greeting. */
   #early: string[] | undefined;
@@ -89,19 +84,17 @@ export class PipeNode {
   #hasSent = false;
   /** The incarnation that was killed for a protocol violation. */
   #dismissed: RunningProcess | undefined;
-  /** The status that this incarnation last reported. */
-  description: DescribeBody | undefined;
 
-  constructor(options: NodeOptions, surroundings: ClusterCallbacks) {
-    this.id = options.id;
+  constructor(options: NodeOptions, callbacks: ClusterCallbacks) {
+    super(options.id);
     this.index = options.nodeIds.indexOf(options.id);
     this.#options = options;
     this.#command = options.command;
-    this.#surroundings = surroundings;
+    this.#callbacks = callbacks;
     this.#machine = options.machineOf({
       id: this.id,
       order: (body) => this.#send(harnessId, body),
-      running: () => (this.up && !this.paused ? this.#incarnation : undefined),
+      running: () => (this.up && !this.paused ? this.incarnation : undefined),
     });
   }
 
@@ -110,30 +103,30 @@ export class PipeNode {
    * come up. Rejects if the cluster fails.
    */
   async start(): Promise<boolean> {
-    if (this.#incarnation !== undefined) return false;
+    if (this.incarnation !== undefined) return false;
     this.#hasSent = false;
-    this.hasEndedByItself = false;
+    this.hasCrashed = false;
     const incarnation = this.#spawn();
-    this.#incarnation = incarnation;
+    this.incarnation = incarnation;
     this.#machine.started?.();
     const init: InitBody = { type: 'init', msg_id: initMsgId, node_id: this.id, node_ids: this.#options.nodeIds };
     const early: string[] = [];
     this.#early = early;
     await this.#ask(incarnation, init);
-    if (this.#hasBeenGreeted && this.#incarnation === incarnation) await this.greet();
+    if (this.#hasBeenGreeted && this.incarnation === incarnation) await this.greet();
     if (this.#early === early) this.#early = undefined;
-    if (this.#incarnation === incarnation) for (const line of early) this.deliver(line);
-    this.up = this.#incarnation === incarnation;
-    if (this.up) this.#surroundings.changed(this);
+    if (this.incarnation === incarnation) for (const line of early) this.deliver(line);
+    this.up = this.incarnation === incarnation;
+    if (this.up) this.#callbacks.changed(this);
     return this.up;
   }
 
   /** Sends the workload's greeting. After a restart, `start` does this itself. */
   async greet(): Promise<void> {
     const { greeting } = this.#options;
-    if (greeting === undefined || this.#incarnation === undefined) return;
+    if (greeting === undefined || this.incarnation === undefined) return;
     this.#hasBeenGreeted = true;
-    await this.#ask(this.#incarnation, { ...greeting, msg_id: greetingMsgId });
+    await this.#ask(this.incarnation, { ...greeting, msg_id: greetingMsgId });
   }
 
   /** Sends a request and resolves when the node answers or exits. Rejects if the cluster fails. */
@@ -145,7 +138,7 @@ export class PipeNode {
     const timeout = setTimeout(() => this.#isLate(incarnation, body.type, initTimeoutMs), initTimeoutMs);
     this.#send(initClientId, body);
     try {
-      await Promise.race([answered, incarnation.ended, this.#surroundings.failure]);
+      await Promise.race([answered, incarnation.ended, this.#callbacks.failure]);
     } finally {
       clearTimeout(timeout);
     }
@@ -154,14 +147,12 @@ export class PipeNode {
   /** Kills the node and waits for its remaining output. Returns false if it was already down or had just crashed. */
   async kill(): Promise<boolean> {
     if (this.#machine.hasLostWrites) this.#machine.failPower?.();
-    const incarnation = this.#incarnation;
+    const incarnation = this.incarnation;
     if (incarnation === undefined) {
       await this.#dismissed?.ended;
       return false;
     }
-    this.#incarnation = undefined;
-    this.up = false;
-    this.paused = false;
+    this.endIncarnation();
     incarnation.signal('SIGKILL');
     const { how, killed } = await incarnation.ended;
     if (!killed) {
@@ -169,8 +160,8 @@ export class PipeNode {
       return false;
     }
     this.description = undefined;
-    this.#surroundings.died(this);
-    this.#surroundings.changed(this);
+    this.#callbacks.died(this);
+    this.#callbacks.changed(this);
     return true;
   }
 
@@ -188,18 +179,18 @@ export class PipeNode {
   }
 
   pause(): boolean {
-    if (this.#incarnation === undefined || this.paused) return false;
+    if (this.incarnation === undefined || this.paused) return false;
     this.paused = true;
-    this.#incarnation.signal('SIGSTOP');
-    this.#surroundings.changed(this);
+    this.incarnation.signal('SIGSTOP');
+    this.#callbacks.changed(this);
     return true;
   }
 
   resume(): boolean {
-    if (this.#incarnation === undefined || !this.paused) return false;
+    if (this.incarnation === undefined || !this.paused) return false;
     this.paused = false;
-    this.#incarnation.signal('SIGCONT');
-    this.#surroundings.changed(this);
+    this.incarnation.signal('SIGCONT');
+    this.#callbacks.changed(this);
     return true;
   }
 
@@ -210,7 +201,7 @@ export class PipeNode {
 
   /** Damages one of the node's files. Returns undefined if the node is running or has no eligible file. */
   async damage(fault: FileDamage): Promise<DamagedFile | undefined> {
-    return this.#incarnation === undefined ? this.#machine.damage(fault) : undefined;
+    return this.incarnation === undefined ? this.#machine.damage(fault) : undefined;
   }
 
   failDisk(fault: DiskFault): boolean {
@@ -236,9 +227,9 @@ export class PipeNode {
 
   /** Writes an encoded message to the node immediately. */
   deliver(line: string): void {
-    const incarnation = this.#incarnation;
+    const incarnation = this.incarnation;
     if (incarnation === undefined) return;
-    incarnation.write(this.#options.isProgram ? withId(line, this.#surroundings.nextMessageId()) : line);
+    incarnation.write(this.#options.isProgram ? withId(line, this.#callbacks.nextMessageId()) : line);
     if (incarnation.waitingLength <= waitingLengthMax) return;
     this.misbehave(`fell behind: more than ${waitingLengthMax / 1024 / 1024} MiB of its input is unread`);
   }
@@ -249,13 +240,7 @@ export class PipeNode {
 
   /** Whether the process is running, even if it has not answered `init` yet. */
   get isStarted(): boolean {
-    return this.#incarnation !== undefined;
-  }
-
-  /** `down`, `paused`, or the role that the node reports. A program that reports none is `up`. */
-  get role(): string {
-    if (this.#incarnation === undefined) return 'down';
-    return this.paused ? 'paused' : (this.description?.role ?? 'up');
+    return this.incarnation !== undefined;
   }
 
   #spawn(): RunningProcess {
@@ -267,10 +252,8 @@ export class PipeNode {
       log: (line: string) => this.#log(line),
       exited: ({ how }: Ended) => {
         // If the incarnation is being killed, `kill` handles the exit.
-        if (this.#incarnation !== incarnation) return;
-        this.#incarnation = undefined;
-        this.up = false;
-        this.paused = false;
+        if (this.incarnation !== incarnation) return;
+        this.endIncarnation();
         this.#handleCrash(how);
       },
     };
@@ -281,30 +264,30 @@ export class PipeNode {
   #log(line: string): void {
     this.#logTail.push(line);
     if (this.#logLength > logLengthMax) {
-      if (isAssertionLine(line)) this.#surroundings.log(this, line);
+      if (isAssertionLine(line)) this.#callbacks.log(this, line);
       return;
     }
     this.#logLength += line.length;
-    this.#surroundings.log(this, this.#logLength > logLengthMax ? 'The rest of this log is omitted.' : line);
+    this.#callbacks.log(this, this.#logLength > logLengthMax ? 'The rest of this log is omitted.' : line);
   }
 
   #handleCrash(how: string): void {
-    this.hasEndedByItself = true;
+    this.hasCrashed = true;
     this.description = undefined;
-    this.#surroundings.log(this, `${this.id} ${how}`);
+    this.#callbacks.log(this, `${this.id} ${how}`);
     // End the run before notifying the clients, which would otherwise continue.
-    if (!this.#surroundings.isDamaged(this)) {
-      this.#surroundings.misbehaved(this, `${how}, although ftest did not kill it`);
+    if (!this.#callbacks.isDamaged(this)) {
+      this.#callbacks.misbehaved(this, `${how}, although ftest did not kill it`);
     }
-    this.#surroundings.died(this);
-    this.#surroundings.changed(this);
+    this.#callbacks.died(this);
+    this.#callbacks.changed(this);
   }
 
   /** Handles a request that timed out. */
   #isLate(incarnation: RunningProcess, question: string, timeoutMs: number): void {
-    if (!this.#surroundings.isDamaged(this)) {
+    if (!this.#callbacks.isDamaged(this)) {
       this.misbehave(`did not answer ${question} within ${timeoutMs / 1000} s`);
-    } else if (this.#incarnation === incarnation) incarnation.signal('SIGKILL');
+    } else if (this.incarnation === incarnation) incarnation.signal('SIGKILL');
   }
 
   #hear(line: string): void {
@@ -319,7 +302,7 @@ export class PipeNode {
       this.#hearAnswer(message.body, line);
     } else {
       if (message.dest !== harnessId) this.#hasSent = true;
-      this.#surroundings.said(this, line, message);
+      this.#callbacks.said(this, line, message);
     }
   }
 
@@ -336,7 +319,7 @@ export class PipeNode {
     if (resolve === undefined) return;
     // A program may reject the greeting as unsupported, but it must accept `init`.
     const may = msgId === greetingMsgId && errorCode(body) === errorCodes.notSupported.code;
-    if (msgId === greetingMsgId) this.#surroundings.greeted(this, body);
+    if (msgId === greetingMsgId) this.#callbacks.greeted(this, body);
     if (type === `${asked}_ok` || may) resolve();
     else this.misbehave(`must answer ${asked} with ${asked}_ok, but answered: ${shortened(line)}`);
   }
@@ -347,17 +330,15 @@ export class PipeNode {
 
   /** Kills this incarnation for a protocol violation and ignores its further output. */
   misbehave(deed: string): void {
-    const incarnation = this.#incarnation;
+    const incarnation = this.incarnation;
     if (incarnation === undefined) return;
-    this.#incarnation = undefined;
+    this.endIncarnation();
     this.#dismissed = incarnation;
-    this.up = false;
-    this.paused = false;
     this.description = undefined;
     incarnation.signal('SIGKILL');
-    this.#surroundings.misbehaved(this, deed);
-    this.#surroundings.died(this);
-    this.#surroundings.changed(this);
+    this.#callbacks.misbehaved(this, deed);
+    this.#callbacks.died(this);
+    this.#callbacks.changed(this);
   }
 }
 

@@ -26,9 +26,7 @@ export async function runCluster(session: Session, options: ClusterOptions, plat
     cluster.check();
     execution = { duration, ...observer.observed(), ...cluster.observed() };
   } catch (error) {
-    if (signal === undefined || error !== signal.reason) throw error;
-    // The run was interrupted during startup.
-    execution = { duration: 0, ...observer.observed() };
+    execution = observer.interrupted(error, signal);
   } finally {
     await cluster.stop();
   }

@@ -1,7 +1,7 @@
 /** Injects node faults in real time, for both processes and containers. */
 
 import { setTimeout as wait } from 'node:timers/promises';
-import { type DamagedFile, type Fault, type FaultName, type FileDamage, faultsWhere } from '../../../harness/fault.ts';
+import type { DamagedFile, Fault, FileDamage } from '../../../harness/fault.ts';
 import { damageRecord } from '../../file-damage.ts';
 import type { ClockChange } from '../../host/clock.ts';
 import type { DiskFault } from '../fuse-disk/faulty-disk.ts';
@@ -13,20 +13,8 @@ export const triggerRefusal = 'real nodes keep running while a fault is being in
 /** How long to wait for a node's next write to be torn. After that the node is killed. */
 const tearingMs = 200;
 
-/** The faults that make a node's reads or writes fail. Ignored syncs fail nothing. */
-const crashing: ReadonlySet<FaultName> = new Set<FaultName>([
-  ...faultsWhere(({ family, loses }) => family === 'disk' && loses !== undefined).filter((f) => f !== 'ignored-fsync'),
-  'torn-write',
-]);
-
-/**
- * Returns the nodes that are allowed to crash after this fault, because it damages their files or fails their disks.
- */
-export const nodesAllowedToCrash = (fault: Fault): readonly string[] =>
-  'nodes' in fault && crashing.has(fault.f) ? fault.nodes : [];
-
 /** The fault operations of a node. Those that return a boolean return false if they had no effect. */
-interface FaultyNode {
+export interface FaultyNode {
   kill(): boolean | Promise<boolean>;
   start(): boolean | Promise<boolean>;
   pause(): boolean | Promise<boolean>;
@@ -35,7 +23,7 @@ interface FaultyNode {
   /** 100 is full speed. */
   setSpeed(percent: number): void | Promise<void>;
   /** Whether the node has crashed and has not been restarted. */
-  readonly hasEndedByItself: boolean;
+  readonly hasCrashed: boolean;
   /** Injects a disk fault. Returns false if the node is down. */
   failDisk?(fault: DiskFault): boolean | Promise<boolean>;
   /** Kills the node and discards its unsynced writes. Absent if `kill` already does that. */
@@ -107,7 +95,7 @@ export async function injectIntoNodes(
     case 'restore-disks':
       return applied(all, async (node) => {
         await node.failDisk?.(fault);
-        return node.hasEndedByItself && node.start();
+        return node.hasCrashed && node.start();
       });
     case 'bump':
       return applied(Object.keys(fault.deltaMs), (node, id) =>

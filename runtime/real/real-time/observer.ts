@@ -63,6 +63,12 @@ export class Observer {
     };
   }
 
+  /** Returns the execution of a run that `signal` interrupted during startup. Rethrows any other error. */
+  interrupted(error: unknown, signal: AbortSignal | undefined): Execution {
+    if (signal === undefined || error !== signal.reason) throw error;
+    return { duration: 0, ...this.observed() };
+  }
+
   /** Returns nothing if the system has reported no assertions, so that the run gets no verdict on them. */
   asserted(): Pick<Execution, 'assertions' | 'coverage'> {
     const { assertions } = this.assertions;

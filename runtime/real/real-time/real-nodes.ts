@@ -1,13 +1,43 @@
-/** The nemesis's view of the nodes in a real-time cluster, for both processes and containers. */
+/** The state of the nodes in a real-time cluster, as the nemesis and the reports see it. */
 import type { NodeState } from '../../../harness/generators/generator.ts';
 import type { Description } from '../../../node-contract/node.ts';
 
-interface SeenNode {
-  readonly id: string;
-  readonly up: boolean;
-  readonly paused: boolean;
-  readonly description?: Pick<Description, 'primary' | 'term'> | undefined;
+/** A node's self-reported status. */
+export interface NodeStatus extends Pick<Description, 'role' | 'term' | 'primary'> {
+  /** The node's view of the membership. Absent if membership is fixed. */
+  readonly members?: readonly string[] | undefined;
 }
+
+/** The state of a node that ftest starts, across its incarnations. */
+export abstract class RealNode<Incarnation> {
+  readonly id: string;
+  protected incarnation: Incarnation | undefined;
+  /** Whether the node has become ready and has not stopped since. */
+  up = false;
+  paused = false;
+  /** Whether the node has crashed and has not been restarted. */
+  hasCrashed = false;
+  /** The status that this incarnation last reported. */
+  description: NodeStatus | undefined;
+
+  constructor(id: string) {
+    this.id = id;
+  }
+
+  /** `down`, `paused`, or the role that the node reports. A node that reports none is `up`. */
+  get role(): string {
+    if (this.incarnation === undefined) return 'down';
+    return this.paused ? 'paused' : (this.description?.role ?? 'up');
+  }
+
+  protected endIncarnation(): void {
+    this.incarnation = undefined;
+    this.up = false;
+    this.paused = false;
+  }
+}
+
+export type SeenNode = Readonly<Pick<RealNode<unknown>, 'id' | 'up' | 'paused' | 'description'>>;
 
 /** Returns the node with this id, or throws if there is none. */
 export function nodeIn<Node>(nodes: ReadonlyMap<string, Node>, id: string): Node {
