@@ -79,3 +79,15 @@ export const hostDefaults = (): Docker.HostConfig => ({
   ReadonlyRootfs: true,
   LogConfig: { Type: 'none', Config: {} },
 });
+
+/** Creates a named container without privileges whose stdin the harness holds. By default it has no network. */
+export function createHelper(
+  docker: Docker,
+  name: string,
+  labels: Labels,
+  { HostConfig, ...options }: Docker.ContainerCreateOptions,
+): Promise<Docker.Container> {
+  const host = { ...hostDefaults(), NetworkMode: 'none', ...HostConfig };
+  const configuration = { ...stdinOf(labels), name, Labels: labels, ...options, HostConfig: host };
+  return dockerRequest(`create the container ${name}`, docker.createContainer(configuration));
+}

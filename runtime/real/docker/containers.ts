@@ -16,7 +16,7 @@ import { filesOutsideVolumes } from '../third-party/planned-files.ts';
 import { sandboxForPlan } from '../third-party/several-programs.ts';
 import type { SystemClock, SystemSandbox } from '../third-party/system-node.ts';
 import type { SystemMaker } from '../third-party/system-nodes.ts';
-import { attach, hostDefaults, stdinOf } from './attached.ts';
+import { attach, createHelper, hostDefaults, stdinOf } from './attached.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
 import { environmentWithClock, type MountedClock, mountClock, programOf } from './faketime.ts';
 import { type Announce, ensureImageOf, type PreparedImage } from './image-sources.ts';
@@ -160,18 +160,12 @@ export class Containers implements PodMaker, SystemMaker {
       this.#proxyImage ??= ensureNodeImage(docker).then((base) => ensureProgramImage(docker, proxyProgram, base));
       const image = await this.#proxyImage;
       const name = this.#name(`${id}-proxy`);
-      const container = await dockerRequest(
-        `create the container ${name}`,
-        docker.createContainer({
-          ...stdinOf(labels),
-          name,
-          Image: image,
-          Cmd: [nodeBinary, await programInImage(proxyProgram)],
-          User: `${proxyGroupId}:${proxyGroupId}`,
-          Labels: labels,
-          HostConfig: { ...hostDefaults(), NetworkMode: `container:${this.podOf(id)}` },
-        }),
-      );
+      const container = await createHelper(docker, name, labels, {
+        Image: image,
+        Cmd: [nodeBinary, await programInImage(proxyProgram)],
+        User: `${proxyGroupId}:${proxyGroupId}`,
+        HostConfig: { NetworkMode: `container:${this.podOf(id)}` },
+      });
       const attached = await attach(docker, container, line);
       await dockerRequest(`start the container ${name}`, container.start());
       return attached;

@@ -19,9 +19,9 @@ import {
   settingFile,
   settingText,
 } from '../third-party/fake-clock.ts';
-import { attach, hostDefaults, stdinOf } from './attached.ts';
+import { attach, createHelper } from './attached.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
-import { podProgramFolder } from './images.ts';
+import { bashIn } from './images.ts';
 import { tarOf } from './tar.ts';
 
 export interface FakeClockOptions {
@@ -40,10 +40,12 @@ export interface MountedClock {
 }
 
 /** Creates the clock's volume and helper container. Throws a DockerFailed if libfaketime is not installed. */
-export async function mountClock(options: FakeClockOptions): Promise<MountedClock> {
-  const { docker, name, labels } = options;
+export async function mountClock({ docker, image, name, labels }: FakeClockOptions): Promise<MountedClock> {
   await dockerRequest(`create the volume ${name}`, docker.createVolume({ Name: name, Labels: labels }));
-  const container = await dockerRequest(`create the container ${name}`, docker.createContainer(configuration(options)));
+  const container = await createHelper(docker, name, labels, {
+    ...bashIn(image, '-c', script),
+    HostConfig: { Mounts: [{ Type: 'volume', Source: name, Target: clockFolder }] },
+  });
   await dockerRequest(`copy libfaketime to ${name}`, container.putArchive(await archive(), { path: clockFolder }));
   const waiting: (() => void)[] = [];
   const writer = await attach(docker, container, () => waiting.shift()?.());
@@ -105,17 +107,3 @@ async function archive(): Promise<Buffer> {
 
 /** `1<>` opens the file for reading and writing, which does not truncate it. */
 const script = `while IFS= read -r setting; do echo "$setting" 1<> ${clockFolder}/${settingFile} && echo; done`;
-
-const configuration = ({ image, name, labels }: FakeClockOptions): Docker.ContainerCreateOptions => ({
-  ...stdinOf(labels),
-  name,
-  Image: image,
-  Cmd: [`${podProgramFolder}/bash`, '-c', script],
-  Env: [`PATH=${podProgramFolder}`],
-  Labels: labels,
-  HostConfig: {
-    ...hostDefaults(),
-    NetworkMode: 'none',
-    Mounts: [{ Type: 'volume', Source: name, Target: clockFolder }],
-  },
-});

@@ -35,6 +35,13 @@ const largeImageTimeoutMs = 600_000;
 
 /** The folder that holds the programs in the pod image. */
 export const podProgramFolder = '/bin';
+
+/** Returns the options that run bash in the pod image. */
+export const bashIn = (image: string, ...args: readonly string[]): Docker.ContainerCreateOptions => ({
+  Image: image,
+  Cmd: [`${podProgramFolder}/bash`, ...args],
+  Env: [`PATH=${podProgramFolder}`],
+});
 /** The path of the node binary in a node's image. */
 export const nodeBinary = '/bin/node';
 export const programFolder = '/program';

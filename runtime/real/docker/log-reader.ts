@@ -5,9 +5,9 @@
 import { relative } from 'node:path/posix';
 import type Docker from 'dockerode';
 import type { Labels } from '../os/labels.ts';
-import { attach, hostDefaults, stdinOf } from './attached.ts';
+import { attach, createHelper } from './attached.ts';
 import { dockerRequest } from './engine.ts';
-import { podProgramFolder } from './images.ts';
+import { bashIn } from './images.ts';
 import type { Volume } from './sandbox.ts';
 
 export interface LogReaderOptions {
@@ -33,28 +33,13 @@ export async function followLogs(
     return `'${`${target}/${relative(folder, file)}`.replaceAll("'", "'\\''")}'`;
   });
   const script = `tail -q -n +1 -F -- ${paths.join(' ')} 2> /dev/null &\nwhile read -r _; do :; done`;
-  const container = await dockerRequest(
-    `create the container ${name}`,
-    docker.createContainer({
-      ...stdinOf(labels),
-      name,
-      Image: image,
-      Cmd: [`${podProgramFolder}/bash`, '-c', script],
-      Env: [`PATH=${podProgramFolder}`],
-      Labels: labels,
-      HostConfig: {
-        ...hostDefaults(),
-        CapAdd: ['DAC_READ_SEARCH'],
-        NetworkMode: 'none',
-        Mounts: placed.map((volume) => ({
-          Type: 'volume',
-          Source: volume.name,
-          Target: volume.target,
-          ReadOnly: true,
-        })),
-      },
-    }),
-  );
+  const container = await createHelper(docker, name, labels, {
+    ...bashIn(image, '-c', script),
+    HostConfig: {
+      CapAdd: ['DAC_READ_SEARCH'],
+      Mounts: placed.map((volume) => ({ Type: 'volume', Source: volume.name, Target: volume.target, ReadOnly: true })),
+    },
+  });
   await attach(docker, container, line);
   await dockerRequest(`start the container ${name}`, container.start());
 }

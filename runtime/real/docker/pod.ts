@@ -6,9 +6,9 @@ import type Docker from 'dockerode';
 import type { Labels } from '../os/labels.ts';
 import { Shell } from '../os/shell.ts';
 import type { Pod, PodSpec } from '../pods/pod.ts';
-import { attach, hostDefaults, stdinOf } from './attached.ts';
+import { attach, createHelper, hostDefaults } from './attached.ts';
 import { DockerFailed, dockerRequest } from './engine.ts';
-import { podProgramFolder } from './images.ts';
+import { bashIn } from './images.ts';
 
 export interface PodOptions {
   readonly image: string;
@@ -29,10 +29,7 @@ export interface ContainerPod extends Pod {
 /** Starts a pod and publishes each of its ports on 127.0.0.1. */
 export async function startPod(docker: Docker, needs: PodSpec, options: PodOptions): Promise<ContainerPod> {
   const { name, network } = options;
-  const container = await dockerRequest(
-    `create the container ${name}`,
-    docker.createContainer(configuration(needs, options)),
-  );
+  const container = await createHelper(docker, name, options.labels, configuration(needs, options));
   const shell = await Shell.open((line) => attach(docker, container, line));
   await dockerRequest(`start the container ${name}`, container.start());
   const { NetworkSettings } = await dockerRequest(`inspect the container ${name}`, container.inspect());
@@ -54,18 +51,13 @@ export async function startPod(docker: Docker, needs: PodSpec, options: PodOptio
 
 const configuration = (
   { id, hostNames, ports, tcpRetries }: PodSpec,
-  { image, name, network, labels, settings }: PodOptions,
+  { image, network, settings }: PodOptions,
 ): Docker.ContainerCreateOptions => {
   const tcp = <Value>(value: Value): Record<string, Value> =>
     Object.fromEntries(ports.map((port) => [`${port}/tcp`, value]));
   return {
-    ...stdinOf(labels),
-    name,
-    Image: image,
+    ...bashIn(image),
     Hostname: id,
-    Cmd: [`${podProgramFolder}/bash`],
-    Env: [`PATH=${podProgramFolder}`],
-    Labels: labels,
     ExposedPorts: tcp({}),
     ...settings,
     HostConfig: {
