@@ -4,14 +4,13 @@
  * links of some random nodes, whichever end opened the connection.
  */
 
-import type { Fault, FaultName, Link } from '../harness/fault.ts';
-import { nothing } from '../harness/generators/combinators.ts';
+import type { DisruptionName, Fault, Link } from '../harness/fault.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { type Pair, pairsBetween, readLinkAims } from './aims.ts';
+import { alternating } from './alternating.ts';
 import { readFaultTargets } from './fault-targets.ts';
-import { inject, schedule } from './fault-times.ts';
 
 const commonTimeoutsMs = [500, 1000, 2000, 5000];
 
@@ -28,42 +27,30 @@ const bothWays = (pairs: readonly Pair[]): readonly Link[] =>
 const drawPercent = (random: Random): number => random.between(5, 25);
 
 interface Kind extends Pick<Nemesis, 'name' | 'summary'> {
-  readonly begins: FaultName;
+  readonly begins: DisruptionName;
   /** @param lateMs A time just above the caller's timeout. */
   draw(random: Random, pairs: readonly Pair[], lateMs: number): Extract<Fault, { readonly links: readonly Link[] }>;
 }
 
-const connectionNemesis = ({ name, summary, begins, draw }: Kind): Nemesis => ({
-  name,
-  summary,
-  faults: [begins, 'restore-packets'],
-  nodesMin: 2,
-  onRequest: true,
-  create(setting) {
+const connectionNemesis = ({ name, summary, begins, draw }: Kind): Nemesis =>
+  alternating(begins, { name, summary, nodesMin: 2, onRequest: true }, (setting) => {
     const { spec, nodeIds } = setting;
     const aims = readLinkAims(setting, 'between');
     const anyNodes = readFaultTargets(setting, undefined);
     const { callerTimeoutMs } = specOptions(spec);
     const timeoutsMs = callerTimeoutMs === undefined ? commonTimeoutsMs : [callerTimeoutMs];
-    const generator = schedule<boolean>({
-      spec,
-      name,
-      initial: false,
-      isOver: (isActive) => !isActive,
+    return {
       canBegin: () => true,
-      draw(isActive, random, { view }) {
-        if (isActive) return { fault: { f: 'restore-packets' }, next: false };
+      draw(random, view) {
         const { pairs, ...label } =
           aims.length > 0 ? random.pick(aims) : { pairs: pairsBetween(anyNodes.draw(random, view), nodeIds) };
         const lateMs = Math.ceil((random.pick(timeoutsMs) * random.between(105, 125)) / 100);
         const fault = { ...draw(random, pairs, lateMs), ...label };
         const silenceMs = fault.f === 'lose-response' ? fault.silenceMs : 0;
-        return { fault, next: true, lastsMsMin: fault.f === 'delay' ? roundTripsMin * lateMs : silenceMs };
+        return { fault, lastsMsMin: fault.f === 'delay' ? roundTripsMin * lateMs : silenceMs };
       },
-    });
-    return { generator: nodeIds.length > 1 ? generator : nothing, heal: inject({ f: 'restore-packets' }) };
-  },
-});
+    };
+  });
 
 export const lostResponseNemesis = connectionNemesis({
   name: 'lost-response',

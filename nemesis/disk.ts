@@ -8,59 +8,37 @@
  * With `none`, any disk may be damaged in any way.
  */
 
-import type { Fault, FaultName } from '../harness/fault.ts';
+import type { DisruptionName, Fault } from '../harness/fault.ts';
 import { sequence } from '../harness/generators/combinators.ts';
 import type { ClusterView } from '../harness/generators/generator.ts';
 import { budgetOf } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
+import { alternating } from './alternating.ts';
 import { inject, schedule } from './fault-times.ts';
 import { processNemesis } from './kill-and-pause.ts';
-import { drawMagnitude } from './magnitude.ts';
+import { drawMagnitude, drawSoonMs } from './magnitude.ts';
 import { damageable, randomNonEmptySubset, running, selectAtRandom, withinGroup } from './node-selectors.ts';
 
 export const loseUnfsyncedNemesis = processNemesis({
   begin: 'lose-unfsynced',
-  end: 'start',
-  hits: ['running', 'paused'],
   summary: 'Cuts the power to nodes and restarts them. All unsynced writes are lost.',
 });
 
 export const tornWriteNemesis = processNemesis({
   begin: 'torn-write',
-  end: 'start',
-  hits: ['running', 'paused'],
   summary: 'Cuts the power to nodes in the middle of a write and restarts them.',
 });
 
 /** Creates a nemesis for a disk fault that lasts until `restore-disks`. */
 const lastingNemesis = (
-  f: FaultName,
+  f: DisruptionName,
   summary: string,
   drawFault: (nodes: readonly string[], random: Random) => Fault,
-): Nemesis => ({
-  name: f,
-  summary,
-  faults: [f, 'restore-disks'],
-  create(setting) {
-    const { spec } = setting;
-    const generator = schedule<'whole' | 'faulty'>({
-      spec,
-      name: f,
-      initial: 'whole',
-      isOver: (disks) => disks === 'whole',
-      canBegin: (view) => running(view).length > 0,
-      draw(disks, random, { view }) {
-        if (disks === 'faulty') return { fault: { f: 'restore-disks' }, next: 'whole' };
-        return {
-          fault: drawFault(selectAtRandom(random, withinGroup(random, view, setting.roles)), random),
-          next: 'faulty',
-        };
-      },
-    });
-    return { generator, heal: inject({ f: 'restore-disks' }) };
-  },
-});
+): Nemesis =>
+  alternating(f, { name: f, summary }, ({ roles }) => ({
+    draw: (random, view) => ({ fault: drawFault(selectAtRandom(random, withinGroup(random, view, roles)), random) }),
+  }));
 
 export const eioNemesis = lastingNemesis(
   'eio',
@@ -116,8 +94,8 @@ const damageNemesis = (
       isOver: ({ next }) => next === 'damage',
       canBegin: (view) => running(view).length > 0,
       draw({ next, nodes }, random, { view }) {
-        // 0 to 1023 ms on a logarithmic scale, so that the node may or may not write before the next step.
-        const soonMs = (1 << random.below(11)) - 1;
+        // The node may or may not write before the next step.
+        const soonMs = drawSoonMs(random);
         if (next === 'restore-disks') return { fault: { f: next }, next: { next: 'damage', nodes: [] } };
         if (next === 'start') return { fault: { f: next, nodes }, next: { next: 'restore-disks', nodes } };
         if (next === 'kill') return { fault: { f: 'kill', nodes }, next: { next: 'start', nodes }, soonMs };

@@ -8,7 +8,7 @@ import type { FileDamage } from '../harness/fault.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
-import { drawMagnitude } from './magnitude.ts';
+import { drawMagnitude, drawSoonMs } from './magnitude.ts';
 import { damageable, randomNonEmptySubset } from './node-selectors.ts';
 
 /** The next step in the cycle of kill, damage, and start. */
@@ -19,9 +19,6 @@ type State =
 
 /** The fraction of bits to flip: from just under Jepsen's default of 1% down to one in a million. */
 const drawProbability = (random: Random): number => 1 / (1 << random.between(7, 20));
-
-/** 0 to 1023 ms on a logarithmic scale. */
-const drawSoonMs = (random: Random): number => (1 << random.below(11)) - 1;
 
 function fileNemesis(
   f: FileDamage['f'],

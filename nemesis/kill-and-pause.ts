@@ -3,20 +3,18 @@
  * nodes may be hit, even all of them, because durable data survives. They return soon, often immediately. Nodes that
  * are already down are neither killed nor paused. Nodes that the cluster spares are hit only if they are named.
  */
+
 import type { ClusterView, NodeState } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { type Drawn, inject, schedule } from './fault-times.ts';
+import { drawSoonMs } from './magnitude.ts';
 import { selectors } from './node-selectors.ts';
 import { type Restart, readChoices, restarts } from './options.ts';
 
-/** A fault and its inverse. */
 interface Kind {
   readonly begin: 'kill' | 'lose-unfsynced' | 'torn-write' | 'pause';
-  readonly end: 'start' | 'resume';
-  /** The states in which a node can be hit. */
-  readonly hits: readonly NodeState[];
   readonly summary: string;
 }
 
@@ -45,13 +43,9 @@ const allUp: Down = { nodes: [], hits: 0 };
 
 const stormsMax = 8;
 
-/**
- * 0 to 1023 ms on a logarithmic scale. A node that restarts within an election timeout still receives messages meant
- * for its previous incarnation.
- */
-const drawSoonMs = (random: Random): number => (1 << random.below(11)) - 1;
-
-export function processNemesis({ begin, end, hits, summary }: Kind): Nemesis {
+export function processNemesis({ begin, summary }: Kind): Nemesis {
+  const end = begin === 'pause' ? 'resume' : 'start';
+  const hits: readonly NodeState[] = begin === 'pause' ? ['running'] : ['running', 'paused'];
   const targets = (view: ClusterView): readonly string[] =>
     view.nodeIds.filter((node) => hits.includes(view.stateOf(node)));
   return {
@@ -125,14 +119,10 @@ export function processNemesis({ begin, end, hits, summary }: Kind): Nemesis {
 
 export const killNemesis = processNemesis({
   begin: 'kill',
-  end: 'start',
-  hits: ['running', 'paused'],
   summary: 'Kills nodes and restarts them. Unsynced writes may be lost.',
 });
 
 export const pauseNemesis = processNemesis({
   begin: 'pause',
-  end: 'resume',
-  hits: ['running'],
   summary: 'Freezes nodes and later resumes them.',
 });

@@ -3,17 +3,18 @@
  * and clock faults work this way.
  */
 
-import type { Fault, FaultName } from '../harness/fault.ts';
+import { type DisruptionName, type Fault, inverseOf } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
+import { inverseOn } from '../harness/generators/undo-all.ts';
 import type { ListOption } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { inject, schedule } from './fault-times.ts';
 
-interface Layered extends Pick<Nemesis, 'name' | 'summary' | 'usual' | 'nodesMin'> {
-  readonly begins: readonly FaultName[];
-  readonly ends: 'restore-packets' | 'release' | 'restore-speed' | 'reset-clock';
+export interface Layered extends Pick<Nemesis, 'name' | 'summary' | 'usual' | 'nodesMin'> {
+  /** The faults, which must have the same inverse. */
+  readonly begins: readonly [DisruptionName, ...DisruptionName[]];
   /** Once a fault is active, each op is the inverse with probability 1 / `lasting`. */
   readonly lasting: number;
   /** The maximum number of faults before the inverse. */
@@ -23,19 +24,12 @@ interface Layered extends Pick<Nemesis, 'name' | 'summary' | 'usual' | 'nodesMin
   draw(random: Random, nodes: readonly string[], nodeIds: readonly string[]): Fault;
 }
 
-export const layered = ({
-  begins,
-  ends,
-  lasting,
-  faultsMax,
-  option,
-  draw: drawFault,
-  ...described
-}: Layered): Nemesis => ({
+export const layered = ({ begins, lasting, faultsMax, option, draw: drawFault, ...described }: Layered): Nemesis => ({
   ...described,
-  faults: [...begins, ends],
+  faults: [...begins, inverseOf(begins[0])],
   create(setting) {
     const { spec, nodeIds } = setting;
+    const inverse = inverseOn(inverseOf(begins[0]), nodeIds);
     const aims = readFaultTargets(setting, option);
     const generator = schedule<number>({
       spec,
@@ -48,14 +42,14 @@ export const layered = ({
         if (atMoment !== undefined) return { fault: drawFault(random, [atMoment], nodeIds), next: faults + 1 };
         const isEnough =
           faults > 0 && (mustYield || faults === faultsMax || random.chance(1, lasting) || !aims.hasMatch(view));
-        if (isEnough) return { fault: { f: ends }, next: 0 };
+        if (isEnough) return { fault: inverse, next: 0 };
         return { fault: drawFault(random, aims.draw(random, view), nodeIds), next: faults + 1 };
       },
     });
     const hasNodes = nodeIds.length >= (described.nodesMin ?? 1);
     return {
       generator: hasNodes ? generator : nothing,
-      heal: inject({ f: ends }),
+      heal: inject(inverse),
       moments: aims.moments,
       onlyAtMoments: aims.others === 0,
     };

@@ -7,3 +7,9 @@ export function drawMagnitude(random: Random, log2Max: number): number {
   const magnitude = 1 << random.below(log2Max);
   return random.between(magnitude, 2 * magnitude - 1);
 }
+
+/**
+ * Returns 0 to 1023 ms on a logarithmic scale. A node that restarts within an election timeout still receives messages
+ * meant for its previous incarnation.
+ */
+export const drawSoonMs = (random: Random): number => (1 << random.below(11)) - 1;

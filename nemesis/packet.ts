@@ -3,10 +3,10 @@
  * nodes in one or both directions, and replaces any earlier fault of the same kind on those links. `packet` injects
  * delay and loss. The other faults have separate nemeses, because TCP hides most of them.
  */
-import type { Direction, Fault, FaultName, Link } from '../harness/fault.ts';
+import type { Direction, Fault, Link } from '../harness/fault.ts';
 import type { Random } from '../harness/random.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
-import { layered } from './layered.ts';
+import { type Layered, layered } from './layered.ts';
 import { drawMagnitude } from './magnitude.ts';
 
 const directions: readonly Direction[] = ['to', 'from', 'both'];
@@ -19,9 +19,7 @@ function linksOf(nodes: readonly string[], nodeIds: readonly string[], direction
   return all.filter(isMeant);
 }
 
-interface LinkFaults extends Pick<Nemesis, 'name' | 'summary' | 'usual'> {
-  readonly begins: readonly FaultName[];
-  readonly ends: 'restore-packets' | 'release';
+interface LinkFaults extends Pick<Layered, 'name' | 'summary' | 'usual' | 'begins'> {
   draw(random: Random, links: readonly Link[]): Fault;
 }
 
@@ -39,7 +37,6 @@ export const packetNemesis = linkNemesis({
   usual: true,
   summary: 'Delays packets between nodes by 1 ms to 1 s, or drops 1% to 63% of them.',
   begins: ['delay', 'loss'],
-  ends: 'restore-packets',
   draw(random, links) {
     if (random.chance(1, 3)) return { f: 'loss', links, percent: drawMagnitude(random, 6) };
     const timeMs = drawMagnitude(random, 10);
@@ -53,7 +50,6 @@ const partialNemesis = (name: 'duplicate' | 'reorder' | 'corrupt', summary: stri
     name,
     summary,
     begins: [name],
-    ends: 'restore-packets',
     draw: (random, links) => ({ f: name, links, percent: Math.min(100, drawMagnitude(random, 7)) }),
   });
 
@@ -76,7 +72,6 @@ export const rateNemesis = linkNemesis({
   summary:
     'Limits the bandwidth between nodes to between 8 kbit/s and 2 Mbit/s. Messages that queue for over a second are dropped.',
   begins: ['rate'],
-  ends: 'restore-packets',
   draw: (random, links) => ({ f: 'rate', links, bitsPerSecond: bitsPerSecondMin * drawMagnitude(random, 8) }),
 });
 
@@ -84,6 +79,5 @@ export const holdNemesis = linkNemesis({
   name: 'hold',
   summary: 'Holds all messages on some links, and then delivers them in a burst.',
   begins: ['hold'],
-  ends: 'release',
   draw: (_random, links) => ({ f: 'hold', links }),
 });

@@ -5,7 +5,6 @@ export const slowNemesis = layered({
   name: 'slow',
   summary: 'Slows nodes to between 1% and 50% of their normal speed.',
   begins: ['slow'],
-  ends: 'restore-speed',
   lasting: 2,
   faultsMax: 3,
   draw: (random, nodes) => ({

@@ -408,6 +408,8 @@ export const faultDescriptors: ReadonlyMap<string, FaultDescriptor> = new Map(Ob
 /** The syntax and effect of every fault and inverse. */
 export const faultWording: Readonly<Record<FaultName, Wording<string>>> = { ...faultTable, ...inverseTable };
 
+export const inverseOf = (fault: DisruptionName): InverseName => faultTable[fault].inverse;
+
 /** Returns the faults whose descriptors match, without inverses. */
 export const faultsWhere = (matches: (fault: FaultDescriptor) => boolean | undefined): readonly DisruptionName[] =>
   (Object.keys(faultTable) as DisruptionName[]).filter((name) => matches(faultTable[name]));
