@@ -581,15 +581,9 @@ export class HistoryBuilder {
     this.#fIds[i] = this.#fIdsByName.get(op.f) ?? this.#addF(op.f);
     this.#keyIds[i] = op.key === undefined ? -1 : this.#keys.of(exactInteger(op.key));
     this.#valueCodes[i] = this.#valueCode(op.value);
-    if (op.error !== undefined) {
-      this.#errorIds ??= new Int32Array(this.#capacity);
-      this.#errorIds[i] = this.#errors.of(exactInteger(op.error)) + 1;
-    }
-    if (op.node !== undefined) {
-      this.#nodeIds ??= new Int32Array(this.#capacity);
-      this.#nodeIds[i] = this.#nodeId(op.node) + 1;
-    }
     this.#length = i + 1;
+    if (op.error !== undefined) this.setError(op.error);
+    if (op.node !== undefined) this.setNode(op.node);
   }
 
   /** Appends line `i` of a history with its file line number and extra fields. `op` overrides its other fields. */
@@ -642,6 +636,18 @@ export class HistoryBuilder {
     if (first === begin + 1 && this.#lines === undefined) return;
     this.#lines ??= new Int32Array(this.#capacity);
     for (let i = 0; i < count; i++) this.#lines[begin + i] = first + i;
+  }
+
+  /** Sets the error of the line pushed last. */
+  setError(error: Value): void {
+    this.#errorIds ??= new Int32Array(this.#capacity);
+    this.#errorIds[this.#length - 1] = this.#errors.of(exactInteger(error)) + 1;
+  }
+
+  /** Sets the node of the line pushed last. */
+  setNode(node: string): void {
+    this.#nodeIds ??= new Int32Array(this.#capacity);
+    this.#nodeIds[this.#length - 1] = this.#nodeId(node) + 1;
   }
 
   /** Adds unknown fields to the line pushed last. */

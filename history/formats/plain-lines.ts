@@ -4,25 +4,20 @@
  * objects. All other lines, including malformed ones, go to the JSON reader.
  */
 import { Buffer } from 'node:buffer';
-import { type Atoms, emptyHash, nextHash } from '../atoms.ts';
+import { type Atoms, emptyHash, fieldOfName, fields, nextHash } from '../atoms.ts';
 import { type HistoryBuilder, nullValueCode, opTypes } from '../history.ts';
 
-const PROCESS = 0;
-const TYPE = 1;
-const F = 2;
-const KEY = 3;
-const VALUE = 4;
-const TIME = 5;
-const INDEX = 6;
-const kindsByName: ReadonlyMap<string, number> = new Map([
-  ['process', PROCESS],
-  ['type', TYPE],
-  ['f', F],
-  ['key', KEY],
-  ['value', VALUE],
-  ['time', TIME],
-  ['index', INDEX],
-]);
+const {
+  process: PROCESS,
+  type: TYPE,
+  f: F,
+  key: KEY,
+  value: VALUE,
+  time: TIME,
+  index: INDEX,
+  error: ERROR,
+  node: NODE,
+} = fields;
 
 /** Literal text that is compared four bytes at a time. The last word may overlap the previous one. */
 class Pattern {
@@ -55,7 +50,10 @@ class Pattern {
 /** A line's layout: the literal text before each value, and the field that each value belongs to. */
 interface Shape {
   readonly before: readonly Pattern[];
-  readonly kinds: Uint8Array;
+  /** Bits of `fields`. */
+  readonly kinds: Uint16Array;
+  /** The literal texts, joined. */
+  readonly text: string;
 }
 
 /** A file has only a few shapes, such as invocations without a value and completions with an extra field. */
@@ -69,6 +67,10 @@ const digitsMax = 15;
 
 const quote = 0x22;
 const newline = 0x0a;
+const openBracket = 0x5b;
+
+/** The result for a line that no shape can match. */
+const hasList = -2;
 
 /** A line is tried only if this many bytes are buffered, so that patterns can be compared without bounds checks. */
 const margin = 4096;
@@ -83,7 +85,8 @@ export class PlainLines {
   readonly #shapes: Shape[] = [];
   /** The quoted operation names, indexed by id. */
   readonly #fs: Pattern[] = [];
-  #vain = 0;
+  #viewed: { readonly bytes: Uint8Array; readonly view: DataView } | undefined;
+  #failedAttempts = 0;
   /** The epoch of large timestamps, split into seconds and nanoseconds to stay exact. */
   #epoch: readonly [seconds: number, ns: number] | undefined;
   /** The number of lines that the last call to `read` consumed. */
@@ -96,29 +99,36 @@ export class PlainLines {
 
   /** Learns the shape of a line if it contains exactly one simple op. `epoch` is subtracted from all times. */
   learn(line: Buffer, epoch: bigint): void {
-    if (this.#shapes.length >= shapesMax || this.#vain > failedAttemptsMax) return;
-    this.#vain++;
+    if (this.#shapes.length >= shapesMax || this.#failedAttempts > failedAttemptsMax) return;
+    this.#failedAttempts++;
     if (epoch > 0n) this.#epoch = [Number(epoch / 1_000_000_000n), Number(epoch % 1_000_000_000n)];
-    const before: Pattern[] = [];
+    const before: string[] = [];
     const kinds: number[] = [];
     const text = line.toString('latin1');
     let at = 0;
     for (const match of text.matchAll(/([{,] ?"(\w+)" ?: ?)(?:"[^"\\]*"|-?\d+|null|true|false)(?=[,}])/g)) {
-      const kind = kindsByName.get(match[2]!);
-      if (kind === undefined || match.index !== at) return;
-      before.push(new Pattern(match[1]!));
+      const kind = fieldOfName(match[2]!);
+      if (kind === 0 || match.index !== at) return;
+      before.push(match[1]!);
       kinds.push(kind);
       at += match[0].length;
     }
     if (text.slice(at) !== '}' || ![PROCESS, TYPE, F].every((kind) => kinds.includes(kind))) return;
-    if (line.length > margin / 2) return;
-    this.#shapes.push({ before, kinds: Uint8Array.from(kinds) });
-    this.#vain = 0;
+    const joined = before.join('');
+    if (line.length > margin / 2 || this.#shapes.some((shape) => shape.text === joined)) return;
+    this.#shapes.push({
+      before: before.map((each) => new Pattern(each)),
+      kinds: Uint16Array.from(kinds),
+      text: joined,
+    });
+    this.#failedAttempts = 0;
   }
 
   /** Reads up to `most` lines from `pos` and sets `count`. Returns the offset of the first line that was not read. */
   read(bytes: Uint8Array, pos: number, end: number, most: number): number {
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+    if (this.#viewed?.bytes !== bytes)
+      this.#viewed = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+    const { view } = this.#viewed;
     const lastBegin = end - margin;
     let at = pos;
     let shape = 0;
@@ -126,6 +136,7 @@ export class PlainLines {
     this.count = 0;
     for (let tried = 0; tried < shapes.length && this.count < most && at <= lastBegin; ) {
       const next = this.#readLine(shapes[shape]!, bytes, view, at);
+      if (next === hasList) break;
       if (next < 0) {
         shape = shape + 1 === shapes.length ? 0 : shape + 1;
         tried++;
@@ -138,7 +149,7 @@ export class PlainLines {
     return at;
   }
 
-  /** Returns the offset after the newline, or -1 if the line does not match the shape. */
+  /** Returns the offset after the newline, or a negative number if the line does not match the shape. */
   #readLine({ before, kinds }: Shape, bytes: Uint8Array, view: DataView, begin: number): number {
     const end = begin + margin;
     const builder = this.#builder;
@@ -149,6 +160,8 @@ export class PlainLines {
     let f = -1;
     let key = -1;
     let value = nullValueCode;
+    let error: string | undefined;
+    let node: string | undefined;
     for (let i = 0; i < kinds.length; i++) {
       const expected = before[i]!;
       if (!expected.matchesAt(view, at)) return -1;
@@ -194,17 +207,21 @@ export class PlainLines {
         at++;
         if (kind === KEY) key = builder.keyIdOf(name);
         else if (kind === VALUE) value = builder.valueCodeOf(name);
+        else if (kind === NODE) node = name;
+        else if (kind === ERROR) error = name;
         else return -1;
       } else if (kind === VALUE && nothing.matchesAt(view, at)) {
         value = nullValueCode;
         at += nothing.length;
-      } else return -1;
+      } else return first === openBracket ? hasList : -1;
     }
     if (bytes[at] !== 0x7d) return -1;
     if (bytes[++at] === 0x0d) at++;
     // The last line may lack a newline. The JSON reader decides whether it is complete.
     if (at >= end || bytes[at] !== newline || process > 0x7fffffff) return -1;
     builder.pushCodes(time, process, type, f, key, value);
+    if (error !== undefined) builder.setError(error);
+    if (node !== undefined) builder.setNode(node);
     return at + 1;
   }
 
