@@ -9,7 +9,7 @@ import type { Context, Emission, Generator, OpDraft } from '../harness/generator
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { runMemory, stream } from './run-memory.ts';
+import { observed, runMemory, stream } from './run-memory.ts';
 
 /** The number of recent transactions that are inspected during the load. */
 const recentMax = 10;
@@ -59,22 +59,7 @@ function inspect(context: Context, nodeIds: readonly string[]): OpDraft {
 }
 
 /** Tracks the transactions that the final reads must inspect. */
-function tracking(generator: Generator): Generator {
-  return {
-    op(context) {
-      const emission = generator.op(context);
-      if (emission === null) return null;
-      const [op, rest] = emission;
-      return [op, tracking(rest)] as Emission;
-    },
-    update(context, op) {
-      note(context, op);
-      return this;
-    },
-  };
-}
-
-function note(context: Context, op: Op): void {
+function track(context: Context, op: Op): void {
   const { pending, doubtful, undecided } = transactionsOf(context);
   const { type, f, key, value, node, process, time } = op;
   if (type === 'invoke') {
@@ -174,11 +159,12 @@ export const atomicCommitWorkload: Workload = {
   keepsToNode: true,
   judgesAnyOps: true,
   create: ({ nodeIds, spec }) => ({
-    generator: tracking(
+    generator: observed(
       each((context) => {
         const begins = transactionsOf(context).count === 0 || context.stream(stream).chance(1, 3);
         return begins ? transact(context, nodeIds) : inspect(context, nodeIds);
       }),
+      track,
     ),
     probes: [
       {

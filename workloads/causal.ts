@@ -6,6 +6,7 @@ import { causal } from '../checkers/properties/causal/causal.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/test-parts.ts';
+import { probeKey } from './independent-objects.ts';
 import { integerOption } from './integer-option.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 
@@ -13,9 +14,6 @@ const freshValue = freshNumbers();
 
 const read = (key: number | string): OpDraft => ({ f: 'read', key, value: null });
 const write = (key: number | string, context: Context): OpDraft => ({ f: 'write', key, value: freshValue(context) });
-
-/** A key that only the probes use. */
-const probeKey = 'recovery';
 
 export const causalWorkload: Workload = {
   name: 'causal',

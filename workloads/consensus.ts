@@ -5,10 +5,10 @@
  */
 import { consensus } from '../checkers/properties/consensus.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
-import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
+import { freshNumbers, observed, runMemory, stream } from './run-memory.ts';
 
 /** Each key gets at least this many concurrent proposals, plus a random number below twice the cluster size. */
 const proposalsMin = 2;
@@ -81,25 +81,14 @@ const ops: Generator = each((context) => ({
 }));
 
 /** Tracks the keys with an unanswered proposal, which may have left a partial decision. */
-function tracking(generator: Generator): Generator {
-  return {
-    op(context) {
-      const emission = generator.op(context);
-      if (emission === null) return null;
-      const [op, rest] = emission;
-      return [op, tracking(rest)] as Emission;
-    },
-    update(context, { type, f, key, process }: Op) {
-      if (f !== 'propose' || typeof key !== 'number') return this;
-      const memory = decisionsOf(context);
-      if (type === 'invoke') memory.proposed.set(process, key);
-      else memory.proposed.delete(process);
-      if (type !== 'info') return this;
-      memory.doubtful.add(key);
-      memory.broken = [...memory.broken.slice(1 - brokenMax), key];
-      return this;
-    },
-  };
+function track(context: Context, { type, f, key, process }: Op): void {
+  if (f !== 'propose' || typeof key !== 'number') return;
+  const memory = decisionsOf(context);
+  if (type === 'invoke') memory.proposed.set(process, key);
+  else memory.proposed.delete(process);
+  if (type !== 'info') return;
+  memory.doubtful.add(key);
+  memory.broken = [...memory.broken.slice(1 - brokenMax), key];
 }
 
 /** Returns the keys for the final reads. */
@@ -136,7 +125,7 @@ export const consensusWorkload: Workload = {
   keepsToNode: true,
   judgesAnyOps: true,
   create: () => ({
-    generator: tracking(ops),
+    generator: observed(ops, track),
     probes: [
       {
         f: 'propose',

@@ -2,12 +2,13 @@
  * Workloads on independent objects, like jepsen.independent. A group of clients on different nodes works on one key for
  * a while and then moves to the next. The final reads cover the latest keys.
  */
-import { concurrent, eachThread, limit, map } from '../harness/generators/combinators.ts';
-import type { Generator, OpDraft } from '../harness/generators/generator.ts';
+import { concurrent, each, eachThread, limit, map } from '../harness/generators/combinators.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { TestSpec } from '../harness/spec.ts';
+import type { WorkloadParts } from '../harness/test-parts.ts';
 import type { Value } from '../history/value.ts';
 import { retried } from './final-reads.ts';
-import { runMemory } from './run-memory.ts';
+import { runMemory, stream } from './run-memory.ts';
 
 /** The maximum number of ops per key, which bounds the cost of checking it. */
 const opsPerKey = 200;
@@ -33,6 +34,27 @@ export function independentObjects({ spec, ops, read }: IndependentObjects): {
     generator: keyByKey(spec, (key) => recordingKey(key, ops)),
     // Thread i talks to node i mod n, so these readers are on different nodes.
     finalReads: eachThread(retried(finalReadsFrom(0, Math.min(spec.concurrency, spec.nodes), read))),
+  };
+}
+
+/** A key that only the probes use. */
+export const probeKey = 'recovery';
+
+/** Like `independentObjects`, with probes. Half of the ops are reads, and half are updates `f` of a value from `next`. */
+export function updatesAndReads(
+  spec: TestSpec,
+  f: string,
+  next: (context: Context) => Value,
+): Omit<WorkloadParts, 'checkers'> {
+  const update = (context: Context): OpDraft => ({ f, value: next(context) });
+  const read: OpDraft = { f: 'read', value: null };
+  const ops = each((context) => (context.stream(stream).chance(1, 2) ? update(context) : read));
+  return {
+    ...independentObjects({ spec, ops, read }),
+    probes: [
+      { f, generator: each((context) => ({ ...update(context), key: probeKey })) },
+      { f: 'read', generator: each(() => ({ ...read, key: probeKey })) },
+    ],
   };
 }
 

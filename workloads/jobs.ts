@@ -4,11 +4,11 @@
  */
 import { exactlyOnceResult } from '../checkers/properties/exactly-once-result.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
-import type { Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
+import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { freshNumbers, runMemory, stream } from './run-memory.ts';
+import { freshNumbers, observed, runMemory, stream } from './run-memory.ts';
 
 const functions = ['word-count', 'inverted-index', 'histogram'];
 const words = ['a', 'b', 'c', 'd', 'e', 'f'];
@@ -47,21 +47,9 @@ const hasEnded = ({ f, type, value }: Op): boolean =>
   f === 'result' && type === 'ok' && (value as { readonly state?: Value }).state !== 'running';
 
 /** Tracks the jobs that are known to have ended. */
-function tracking(generator: Generator): Generator {
-  return {
-    op(context) {
-      const emission = generator.op(context);
-      if (emission === null) return null;
-      const [op, rest] = emission;
-      return [op, tracking(rest)] as Emission;
-    },
-    update(context, op) {
-      if (hasEnded(op) && (op.value as { readonly state?: Value }).state !== 'none') {
-        jobsOf(context).ended.add(op.key as Value);
-      }
-      return this;
-    },
-  };
+function track(context: Context, op: Op): void {
+  if (hasEnded(op) && (op.value as { readonly state?: Value }).state !== 'none')
+    jobsOf(context).ended.add(op.key as Value);
 }
 
 /** Returns one client's share of the jobs for the final reads. */
@@ -101,7 +89,7 @@ export const jobsWorkload: Workload = {
   service: 'jobs',
   judgesAnyOps: true,
   create: ({ spec }) => ({
-    generator: tracking(each(draft)),
+    generator: observed(each(draft), track),
     probes: [
       { f: 'submit', generator: each((context) => ({ f: 'submit', key: probeKey(context), value: job(context) })) },
       { f: 'result', generator: each((context) => ({ f: 'result', key: probeKey(context), value: null })) },

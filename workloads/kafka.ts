@@ -13,6 +13,7 @@ import type { TestSpec } from '../harness/spec.ts';
 import type { Workload, WorkloadParts } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { entriesOf, isArray, type Value } from '../history/value.ts';
+import { probeKey } from './independent-objects.ts';
 import { integerOption } from './integer-option.ts';
 import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
@@ -218,9 +219,6 @@ export function withPositions(scheduled: Generator): Generator {
 }
 
 export const readersOf = ({ concurrency, nodes }: TestSpec): number => Math.min(finalReadersMax, concurrency, nodes);
-
-/** A log that only the probes use. */
-const probeKey = 'recovery';
 
 const sizeOf = (spec: TestSpec): Size => ({
   logsInUse: integerOption(spec, 'keyCount', logsInUse, 1, 1000),

@@ -3,7 +3,6 @@
  * Some keys are more likely than others, and half of the micro-ops are writes. A key is replaced after a fixed number
  * of writes, which keeps each key's history short.
  */
-
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import { specOptions } from '../harness/options/spec-options.ts';
@@ -12,6 +11,7 @@ import { SpecError, type TestSpec } from '../harness/spec.ts';
 import type { WorkloadParts } from '../harness/test-parts.ts';
 import type { Value } from '../history/value.ts';
 import { finalReads } from './final-reads.ts';
+import { probeKey } from './independent-objects.ts';
 import { integerOption } from './integer-option.ts';
 import { freshNumbers, runMemory, stream } from './run-memory.ts';
 
@@ -149,8 +149,6 @@ function placeIn(cumulativeWeights: readonly number[], random: Random): number {
   return place;
 }
 
-/** A key that only the probes use. */
-const probeKey = 'recovery';
 const valueOfProbe = freshNumbers();
 
 /**

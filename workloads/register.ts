@@ -6,7 +6,6 @@
  * An op that a node reports as unsupported is not sent to it again. A store without cas gets writes instead, and a
  * read-only replica gets reads.
  */
-
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import { casRegister } from '../checkers/models/register.ts';
 import { each } from '../harness/generators/combinators.ts';
@@ -18,7 +17,7 @@ import type { Probe, Workload } from '../harness/test-parts.ts';
 import type { Op, Process } from '../history/op.ts';
 import { isUnsupported } from '../history/refusal.ts';
 import type { Value } from '../history/value.ts';
-import { independentObjects, oneObject, onlyKey } from './independent-objects.ts';
+import { independentObjects, oneObject, onlyKey, probeKey } from './independent-objects.ts';
 import { runMemory, stream } from './run-memory.ts';
 
 const smallValues = 5;
@@ -115,9 +114,6 @@ function hasOneKey(spec: TestSpec): boolean {
     { code: 'invalid-value' },
   );
 }
-
-/** A key that only the probes use. */
-const probeKey = 'recovery';
 
 /** @param first the lowest value that the probes write */
 const probesOf = (key: Value, first: number): readonly Probe[] => [

@@ -3,8 +3,9 @@
  * earlier events, so the state is kept outside them. It is keyed by one of the run's random streams, which no other run
  * shares.
  */
-import type { Context } from '../harness/generators/generator.ts';
+import type { Context, Emission, Generator } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
+import type { Op } from '../history/op.ts';
 
 /** The name of the random stream for workloads. */
 export const stream = 'workload';
@@ -29,4 +30,20 @@ export function runMemory<Memory>(create: () => Memory): (context: Context) => M
 export function freshNumbers(): (context: Context) => number {
   const memory = runMemory(() => ({ last: 0 }));
   return (context) => ++memory(context).last;
+}
+
+/** Passes every event to `observe`, which may add to the run's state. The generator itself receives no events. */
+export function observed(generator: Generator, observe: (context: Context, event: Op) => void): Generator {
+  return {
+    op(context) {
+      const emission = generator.op(context);
+      if (emission === null) return null;
+      const [op, rest] = emission;
+      return [op, observed(rest, observe)] as Emission;
+    },
+    update(context, event) {
+      observe(context, event);
+      return this;
+    },
+  };
 }

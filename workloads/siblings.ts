@@ -8,7 +8,7 @@ import type { Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Process } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { independentObjects } from './independent-objects.ts';
+import { independentObjects, probeKey } from './independent-objects.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 
 const read: OpDraft = { f: 'read', value: null };
@@ -44,9 +44,6 @@ const ops = (seen: readonly (Observation | undefined)[]): Generator => ({
     return ops(next);
   },
 });
-
-/** A key that only the probes use. */
-const probeKey = 'recovery';
 
 export const siblingsWorkload: Workload = {
   name: 'siblings',
