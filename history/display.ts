@@ -26,6 +26,9 @@ export function plural(count: number, noun: string): string {
   return `${displayCount(count)} ${noun}${ending}`;
 }
 
+/** Converts the first letter to upper case. */
+export const capitalize = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
+
 /** `an add`, `a put`, `an rw-register`. */
 export const withArticle = (noun: string): string =>
   `${/^([aei]|o(?!ne\b)|u(?!ni|s)|rw\b)/.test(noun) ? 'an' : 'a'} ${noun}`;

@@ -28,7 +28,7 @@ export class LastReturns {
     if (this.last[thing]! < returnedAt) this.last[thing] = returnedAt;
   }
 
-  /** Returns an event position, ALWAYS, or NEVER_LOOKED_AT. */
+  /** Returns an event position, ALWAYS, or NEVER_OBSERVED. */
   of(thing: number): number {
     return this.last[thing]!;
   }

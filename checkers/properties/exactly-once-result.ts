@@ -13,6 +13,7 @@
  * accepted, so it can account for a job with a matching input if no submission was acknowledged. The verdict is unknown
  * if no job from the load phase finished, or if every job submitted after the heal failed.
  */
+import { capitalize } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
@@ -305,7 +306,7 @@ class Explainer {
   }
 
   #upper(text: string): string {
-    return `${text[0]!.toUpperCase()}${text.slice(1)}`;
+    return capitalize(text);
   }
 
   #ended(call: number): string {

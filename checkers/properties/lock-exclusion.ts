@@ -14,6 +14,7 @@
  * - `use` takes a `sequencer` and succeeds if the client may act.
  * - `release` releases the lock.
  */
+import { capitalize } from '../../history/display.ts';
 import { failCode, type History, okCode } from '../../history/history.ts';
 import { isUnsupported } from '../../history/refusal.ts';
 import { fieldOf, formatValue, nameOf, type Value, valueKey } from '../../history/value.ts';
@@ -172,12 +173,12 @@ function checkAcquire(
   if (first !== undefined && !sameClient(history, first, line)) {
     findings.add('sequencer-twice', () => ({
       lines: [first, line],
-      sentence: `${capital(clientAt(history, first))} acquired ${lockAt(history, line)} with sequencer ${sequencer} ${formatWhen(history, first)}, and ${clientAt(history, line)} acquired it with the same sequencer ${formatWhen(history, line)}.`,
+      sentence: `${capitalize(clientAt(history, first))} acquired ${lockAt(history, line)} with sequencer ${sequencer} ${formatWhen(history, first)}, and ${clientAt(history, line)} acquired it with the same sequencer ${formatWhen(history, line)}.`,
     }));
   } else if (sequencer < before.sequencer) {
     findings.add('lesser-sequencer', () => ({
       lines: [before.line, history.invocationOf(line), line],
-      sentence: `${capital(clientAt(history, line))} acquired ${lockAt(history, line)} with sequencer ${sequencer} ${formatWhen(history, line)}, although ${before.sequencer} had been issued ${formatWhen(history, before.line)}.`,
+      sentence: `${capitalize(clientAt(history, line))} acquired ${lockAt(history, line)} with sequencer ${sequencer} ${formatWhen(history, line)}, although ${before.sequencer} had been issued ${formatWhen(history, before.line)}.`,
     }));
   }
   if (first === undefined) lock.acquires.set(sequencer, line);
@@ -263,7 +264,7 @@ function checkLeases(history: History): LeaseVerdict {
       const answered = history.completionOf(line);
       findings.add('former-holder', () => ({
         lines: [acquired, line, answered],
-        sentence: `${capital(clientAt(history, line))} was allowed to use ${lockAt(history, line)} with sequencer ${own} ${formatWhen(history, answered)}, although ${clientAt(history, acquired)} had acquired it with sequencer ${sequencer} ${formatWhen(history, acquired)}.`,
+        sentence: `${capitalize(clientAt(history, line))} was allowed to use ${lockAt(history, line)} with sequencer ${own} ${formatWhen(history, answered)}, although ${clientAt(history, acquired)} had acquired it with sequencer ${sequencer} ${formatWhen(history, acquired)}.`,
       }));
     },
     returned(lock, line, f) {
@@ -315,8 +316,6 @@ const sameClient = (history: History, one: number, other: number): boolean =>
   valueKey(clientIn(history, one)) === valueKey(clientIn(history, other));
 
 const clientAt = (history: History, line: number): string => `client ${formatValue(clientIn(history, line))}`;
-
-const capital = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}`;
 
 function lockAt(history: History, line: number): string {
   const key = history.key(line);

@@ -10,6 +10,7 @@
  * fencing token must exceed the tokens of all acquires that completed before its invocation (Kleppmann, How to do
  * distributed locking, 2016). The exception is a reentrant lock, whose possible holder may get its own token again.
  */
+import { capitalize } from '../../history/display.ts';
 import { failCode, type History, infoCode, invokeCode, okCode } from '../../history/history.ts';
 import { fieldOf, formatValue, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
@@ -178,7 +179,7 @@ function check(
       }
       findings.add('two-holders', () => ({
         lines: [begun, since, invocation, line],
-        sentence: `${capital(clients.name(client))} acquired ${nameOfLock(history, line)} ${formatWhen(history, line)}, but ${clients.name(other)} had acquired it ${formatWhen(history, since)} and had not released it.`,
+        sentence: `${capitalize(clients.name(client))} acquired ${nameOfLock(history, line)} ${formatWhen(history, line)}, but ${clients.name(other)} had acquired it ${formatWhen(history, since)} and had not released it.`,
       }));
       break;
     }
@@ -204,7 +205,7 @@ function check(
       findings.add('stale-token', () => ({
         ...(token === least ? { variant: 'repeated-token' } : {}),
         lines: [history.invocationOf(earlier), earlier, invocation, line],
-        sentence: `${capital(clients.name(client))} acquired ${nameOfLock(history, line)} with token ${token} ${formatWhen(history, line)}, but token ${least} had been issued ${formatWhen(history, earlier)}.`,
+        sentence: `${capitalize(clients.name(client))} acquired ${nameOfLock(history, line)} with token ${token} ${formatWhen(history, line)}, but token ${least} had been issued ${formatWhen(history, earlier)}.`,
       }));
     }
     lock.tokens = withToken(lock.tokens, token, client, line);
@@ -275,5 +276,3 @@ function nameOfLock(history: History, line: number): string {
   const key = history.key(line);
   return key === undefined ? 'the lock' : `lock ${nameOf(key) ?? formatValue(key)}`;
 }
-
-const capital = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}`;

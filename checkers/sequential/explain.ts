@@ -1,4 +1,5 @@
 /** Explains why a history is not sequentially consistent. */
+import { capitalize } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { formatValue, type Value } from '../../history/value.ts';
 import { formatWhen } from '../event-times.ts';
@@ -222,5 +223,3 @@ class Explanation {
     return formatWhen(this.history, calls.fate[call] === RETURNED ? calls.completion[call]! : this.program.line[op]!);
   }
 }
-
-const capitalize = (text: string): string => `${text[0]!.toUpperCase()}${text.slice(1)}`;

@@ -4,7 +4,7 @@ import { properties } from '../../checkers/properties/index.ts';
 import type { Property } from '../../checkers/properties/property.ts';
 import { inverses } from '../../harness/fault.ts';
 import type { Results } from '../../harness/results.ts';
-import { displayList, displayText, plural } from '../../history/display.ts';
+import { capitalize, displayList, displayText, plural } from '../../history/display.ts';
 import { readFaults } from './fault-windows.ts';
 import type { Lines } from './spans.ts';
 import { faultCounts, isTransactional } from './verdict.ts';
@@ -46,7 +46,7 @@ export function describeValidRun(results: Results, lines: Lines): ValidRun {
   const held = displayText(describeProperties(results.checkers));
   const under = events.length === 0 ? 'without faults' : `across ${displayList(events)}`;
   return {
-    line: `${held.charAt(0).toUpperCase()}${held.slice(1)} ${under}, ${plural(results.stats.invoke, 'op')}`,
+    line: `${capitalize(held)} ${under}, ${plural(results.stats.invoke, 'op')}`,
     untested: untestedBy(results),
   };
 }

@@ -8,6 +8,7 @@ import { properties } from '../../checkers/properties/index.ts';
 import { interleavingHeadlines } from '../../checkers/properties/interleaved-writes.ts';
 import { headlines as watchHeadlines } from '../../checkers/properties/watch/headlines.ts';
 import type { StepEvidence } from '../../checkers/transactional/evidence.ts';
+import { capitalize } from '../../history/display.ts';
 
 export const { lost: lostWrite, stale: staleRead, unexpected: phantomRead, revived: failedWriteSeen } = commonHeadlines;
 
@@ -46,8 +47,7 @@ export function violationKindOf(checker: string, kind: string): ViolationKind {
     Object.hasOwn(own, kind) ? own[kind]! : [],
   );
   if (only !== undefined && others.every(({ name }) => name === only.name)) return only;
-  const words = kind.replaceAll('-', ' ');
-  return { name: `${words.charAt(0).toUpperCase()}${words.slice(1)}` };
+  return { name: capitalize(kind.replaceAll('-', ' ')) };
 }
 
 const phantom: ViolationKind = { name: 'Phantom', at: 'all' };

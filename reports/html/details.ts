@@ -6,7 +6,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
-import { cut, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
+import { capitalize, cut, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
 import { fromJson, type Json } from '../../history/value.ts';
 import { isScalar, labelOf, lineFields, type Scalar, scalarText } from '../explain/field-text.ts';
 import { hasTrace, traceOfFinding } from '../explain/finding-trace.ts';
@@ -159,7 +159,7 @@ function renderField(name: string, field: unknown, lines: Lines): Part {
     ? field.map((row) => [null, row])
     : Object.entries(field).map(([key, row]) => [key, row]);
   if (rows.length === 0) return null;
-  const title = cut(displayText(capital(labelOf(name))), longestElement);
+  const title = cut(displayText(capitalize(labelOf(name))), longestElement);
   const shown = rows.slice(0, rowsMax);
   const isNamed = !Array.isArray(field);
   const fields = new Set(shown.flatMap(([, row]) => (isRecord(row) ? Object.keys(row) : [''])));
@@ -171,7 +171,9 @@ function renderField(name: string, field: unknown, lines: Lines): Part {
     });
   const head = [
     isNamed ? 'Name' : '#',
-    ...columns.map((column) => (column === '' ? 'Value' : cut(displayText(capital(labelOf(column))), longestElement))),
+    ...columns.map((column) =>
+      column === '' ? 'Value' : cut(displayText(capitalize(labelOf(column))), longestElement),
+    ),
   ];
   return markup`<h3>${title}</h3>${table(
     title,
@@ -288,5 +290,3 @@ function plainText(field: unknown): string {
     return '…';
   }
 }
-
-const capital = (text: string): string => `${text.charAt(0).toUpperCase()}${text.slice(1)}`;

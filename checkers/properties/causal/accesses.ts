@@ -49,12 +49,14 @@ export class Accesses {
   readonly #lastWrite = new PairTable();
   readonly #earlierWrite: number[] = [];
   readonly #initial: (readonly number[])[] = [];
+  readonly #sources = new Map<number, number[]>();
+  /** For each key that has any, the last access of the latest op at each `position`, or NONE if there is no access. */
+  readonly #positions = new Map<number, Map<number, number>>();
 
-  /** Takes linear time. Throws Unjudgeable for an op that is not a register op. */
+  /** Takes linear time. Throws UncheckableOp for an op that is not a register op. */
   constructor(history: History, options: CausalOptions) {
     this.history = history;
     const processes = new Map<number, { last: number; reads: number[] }>();
-    const positions = new PairTable();
     for (const line of history.clientInvocations()) {
       const completion = history.completionOf(line);
       const isOk = history.types[completion] === okCode;
@@ -78,7 +80,7 @@ export class Accesses {
       if (written !== undefined) last = this.#add(line, true, written, last);
       if (!isOk) continue;
       process.last = last;
-      if (history.hasExtras) this.#link(line, completion, first, last, positions);
+      if (history.hasExtras) this.#link(line, completion, first, last);
     }
     this.#findInitialValues(options.initial);
   }
@@ -118,8 +120,6 @@ export class Accesses {
     return sources;
   }
 
-  readonly #sources = new Map<number, number[]>();
-
   #latestWrite(access: number): number {
     const write = this.#lastWrite.get(this.key[access]!, this.#values.of(this.value[access]!));
     return write === ABSENT ? NONE : write;
@@ -142,20 +142,17 @@ export class Accesses {
   }
 
   /** Applies Jepsen's `link` and `position` fields of an op whose accesses are `first` to `last`. */
-  #link(line: number, completion: number, first: number, last: number, positions: PairTable): void {
+  #link(line: number, completion: number, first: number, last: number): void {
     const { history } = this;
     const { link = null, position = null } = history.extra(completion) ?? history.extra(line) ?? {};
     const key = history.keyIds[line]! + 1;
-    if (link !== null && nameOf(link) !== 'init' && positions.get(key, 0) !== ABSENT) {
-      const target = positions.get(key, 1 + this.#values.of(link));
-      if (target === ABSENT) this.brokenLinks.push(completion);
-      else if (first < this.length && target > 0 && !this.#isAt(this.previous[first]!, link)) {
-        this.linked[first] = target - 1;
-      }
+    const positions = this.#positions.get(key);
+    if (link !== null && nameOf(link) !== 'init' && positions !== undefined) {
+      const target = positions.get(this.#values.of(link));
+      if (target === undefined) this.brokenLinks.push(completion);
+      else if (first < this.length && !this.#isAt(this.previous[first]!, link)) this.linked[first] = target;
     }
-    if (position === null) return;
-    positions.set(key, 0, 0);
-    positions.set(key, 1 + this.#values.of(position), last + 1);
+    if (position !== null) this.#positions.set(key, (positions ?? new Map()).set(this.#values.of(position), last));
   }
 
   /** Several ops can share a position. If the process's previous op is one of them, the link refers to it. */

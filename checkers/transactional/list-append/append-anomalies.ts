@@ -4,47 +4,38 @@
  */
 import { formatValue, type Json, toJson, type Value, valueKey, valuesEqual } from '../../../history/value.ts';
 import { int32Column, uint8Column } from '../../columns.ts';
-import { linesOf } from '../cycle-evidence.ts';
+import { AnomalySearch, type Found } from '../anomaly-search.ts';
 import type { Evidence } from '../evidence.ts';
 import { ABORTED, APPEND, COMMITTED, INDETERMINATE, listRead, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
 import { UNPLACED, type VersionOrders } from './version-orders.ts';
 
-/** The maximum number of examples kept for each anomaly. */
-const casesMax = 8;
-
 /** The maximum number of elements shown from each of two incompatible reads, around the first difference. */
 const elementsMax = 100;
 
-type Found = Map<string, Evidence[]>;
-
 /** Finds the non-cycle anomalies. Linear in the total length of all reads, with extra string work if reads diverge. */
 export function appendAnomalies(transactions: Transactions, appends: AppendIndex, orders: VersionOrders): Found {
-  const found: Found = new Map();
-  const search = new Search(transactions, appends, orders, found);
+  const search = new Search(transactions, appends, orders);
   search.reads();
   search.withinTransactions();
   search.ownOrders();
   search.dirtyUpdates();
   search.lostUpdates();
-  return found;
+  return search.found;
 }
 
-class Search {
-  private readonly transactions: Transactions;
+class Search extends AnomalySearch {
   private readonly appends: AppendIndex;
   private readonly orders: VersionOrders;
-  private readonly found: Found;
   /** Each micro-op's predecessor on the same key in the same transaction, or -1. */
   private readonly previous: Int32Array;
   /** For each append, whether its transaction appended to the key again. */
   private readonly isIntermediate: Uint8Array;
 
-  constructor(transactions: Transactions, appends: AppendIndex, orders: VersionOrders, found: Found) {
-    this.transactions = transactions;
+  constructor(transactions: Transactions, appends: AppendIndex, orders: VersionOrders) {
+    super(transactions);
     this.appends = appends;
     this.orders = orders;
-    this.found = found;
     const { length, kind, key, transaction } = transactions.microOps;
     this.previous = int32Column(length).fill(-1);
     this.isIntermediate = uint8Column(length);
@@ -272,49 +263,6 @@ class Search {
     return first;
   }
 
-  private note(anomaly: string, evidence: () => Evidence): void {
-    const cases = this.found.get(anomaly);
-    if (cases === undefined) this.found.set(anomaly, [evidence()]);
-    else if (cases.length < casesMax) cases.push(evidence());
-  }
-
-  private fateOf(microOp: number): number {
-    return this.transactions.fate[this.transactions.microOps.transaction[microOp]!]!;
-  }
-
-  private isOwn(one: number, other: number): boolean {
-    const { transaction } = this.transactions.microOps;
-    return transaction[one] === transaction[other];
-  }
-
-  private evidence(
-    microOps: readonly number[],
-    story: readonly string[],
-    more: Partial<Evidence> = {},
-    witnesses: readonly number[] = [],
-  ): Evidence {
-    const { transactions } = this;
-    const { transaction, key } = transactions.microOps;
-    return {
-      ops: microOps.map((m) => transactions.invocation[transaction[m]!]!),
-      minimal: linesOf(
-        transactions,
-        [...microOps, ...witnesses].map((m) => transaction[m]!),
-      ),
-      story,
-      key: toJson(transactions.keys[key[microOps[0]!]!]!),
-      ...more,
-    };
-  }
-
-  private keyName(microOp: number): string {
-    return `key ${formatValue(this.transactions.keys[this.transactions.microOps.key[microOp]!]!, 40)}`;
-  }
-
-  private element(append: number): string {
-    return formatValue(this.transactions.values[this.transactions.microOps.value[append]!]!, 40);
-  }
-
   private list(read: number): string {
     return formatValue(listRead(this.transactions, read), 120);
   }
@@ -325,7 +273,7 @@ class Search {
       [writer, read],
       [
         'T1 failed, so its appends must not be visible.',
-        `T2 read ${this.list(read)} from ${this.keyName(read)}, which contains T1's ${this.element(writer)}.`,
+        `T2 read ${this.list(read)} from ${this.keyName(read)}, which contains T1's ${this.value(writer)}.`,
       ],
     );
   }
@@ -334,8 +282,8 @@ class Search {
     return this.evidence(
       [writer, read],
       [
-        `T1 appended ${this.element(writer)} to ${this.keyName(read)}, and then appended to it again.`,
-        `T2 read ${this.list(read)}, which ends with ${this.element(writer)}: an intermediate state of T1.`,
+        `T1 appended ${this.value(writer)} to ${this.keyName(read)}, and then appended to it again.`,
+        `T2 read ${this.list(read)}, which ends with ${this.value(writer)}: an intermediate state of T1.`,
       ],
     );
   }
@@ -345,8 +293,8 @@ class Search {
     return this.evidence(
       [seen, longest],
       [
-        `T1 appended ${this.element(missing)} to ${this.keyName(seen)}, and then ${this.element(seen)}.`,
-        `T2 read ${this.list(longest)}, which contains ${this.element(seen)} but not ${this.element(missing)}, so it saw only part of T1.`,
+        `T1 appended ${this.value(missing)} to ${this.keyName(seen)}, and then ${this.value(seen)}.`,
+        `T2 read ${this.list(longest)}, which contains ${this.value(seen)} but not ${this.value(missing)}, so it saw only part of T1.`,
       ],
     );
   }
@@ -371,8 +319,8 @@ class Search {
     return this.evidence(
       [writer, read],
       [
-        `T1 appended ${this.element(writer)} to ${this.keyName(read)} once.`,
-        `T2 read ${this.list(read)}, which contains ${this.element(writer)} more than once.`,
+        `T1 appended ${this.value(writer)} to ${this.keyName(read)} once.`,
+        `T2 read ${this.list(read)}, which contains ${this.value(writer)} more than once.`,
       ],
     );
   }
@@ -388,14 +336,14 @@ class Search {
       value: toJson(lists[i]!.slice(from, from + elementsMax)) as Json,
       ...(lists[i]!.length > elementsMax && { from }),
     }));
-    return this.evidence(
+    const evidence = this.evidence(
       [longest, read],
       [
         `T1 read ${this.list(longest)} from ${this.keyName(read)}, and T2 read ${this.list(read)}.`,
         'Neither is a prefix of the other, so no order of the appends explains both.',
       ],
-      { reads },
     );
+    return { ...evidence, reads };
   }
 
   private reversed(first: number, second: number): Evidence {
@@ -404,7 +352,7 @@ class Search {
     return this.evidence(
       [first, longest],
       [
-        `T1 appended ${this.element(first)} to ${this.keyName(first)} before it appended ${this.element(second)}.`,
+        `T1 appended ${this.value(first)} to ${this.keyName(first)} before it appended ${this.value(second)}.`,
         `T2 read ${this.list(longest)}, which has them in the opposite order.`,
       ],
     );
@@ -414,7 +362,7 @@ class Search {
     return this.evidence(
       [read],
       [
-        `T1 read ${this.list(read)} from ${this.keyName(read)}, which contains ${this.element(append)}, but T1 appended that element only later.`,
+        `T1 read ${this.list(read)} from ${this.keyName(read)}, which contains ${this.value(append)}, but T1 appended that element only later.`,
       ],
     );
   }
@@ -436,9 +384,8 @@ class Search {
       [aborted, committed],
       [
         'T1 failed, so its appends must not be visible.',
-        `T2 committed, and appended ${this.element(committed)} to ${this.keyName(committed)} after T1's ${this.element(aborted)}.`,
+        `T2 committed, and appended ${this.value(committed)} to ${this.keyName(committed)} after T1's ${this.value(aborted)}.`,
       ],
-      {},
       [this.orders.longest[this.transactions.microOps.key[aborted]!]!],
     );
   }
@@ -448,7 +395,7 @@ class Search {
       [first, second],
       [
         `T1 and T2 both read ${this.list(read)} from ${this.keyName(read)} before they appended to it.`,
-        `T1 then appended ${this.element(first)}, and T2 appended ${this.element(second)}.`,
+        `T1 then appended ${this.value(first)}, and T2 appended ${this.value(second)}.`,
       ],
     );
   }

@@ -2,17 +2,12 @@
  * Finds the non-cycle anomalies in an rw-register history (Alvaro and Kingsbury 2020, section 5). Only reads by
  * committed transactions count.
  */
-import { formatValue, toJson } from '../../../history/value.ts';
+import { formatValue } from '../../../history/value.ts';
 import { int32Column, uint8Column } from '../../columns.ts';
-import { linesOf } from '../cycle-evidence.ts';
+import { AnomalySearch, type Found } from '../anomaly-search.ts';
 import type { Evidence } from '../evidence.ts';
 import { ABORTED, COMMITTED, NIL, READ, type Transactions, UNKNOWN, WRITE } from '../transactions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
-
-/** The maximum number of examples kept for each anomaly. */
-const casesMax = 8;
-
-type Found = Map<string, Evidence[]>;
 
 /**
  * Finds G1a, G1b, garbage-read, internal, future-read, dirty-update, and lost-update, in linear time. Unless
@@ -41,9 +36,7 @@ export function registerAnomalies(transactions: Transactions, versions: Register
 const rankOf = (anomaly: string): number =>
   anomaly.endsWith('-update') ? 2 : ['internal', 'missed-own-write', 'future-read'].includes(anomaly) ? 1 : 0;
 
-class Search {
-  readonly found: Found = new Map();
-  private readonly transactions: Transactions;
+class Search extends AnomalySearch {
   private readonly versions: RegisterVersions;
   /** The last transaction with an internal anomaly. */
   private broken = -1;
@@ -52,7 +45,7 @@ class Search {
   private readonly shown: Uint8Array;
 
   constructor(transactions: Transactions, versions: RegisterVersions) {
-    this.transactions = transactions;
+    super(transactions);
     this.versions = versions;
     this.firstUpdate = int32Column(versions.length);
     this.shown = uint8Column(versions.length);
@@ -135,44 +128,6 @@ class Search {
       first = m;
     }
     return first;
-  }
-
-  /** Takes a method instead of a closure, because capturing `m` would allocate for every micro-op. */
-  private note<Ids extends number[]>(anomaly: string, describe: (...ids: Ids) => Evidence, ...ids: Ids): void {
-    const cases = this.found.get(anomaly);
-    if (cases === undefined) this.found.set(anomaly, [describe.apply(this, ids)]);
-    else if (cases.length < casesMax) cases.push(describe.apply(this, ids));
-  }
-
-  private fateOf(microOp: number): number {
-    return this.transactions.fate[this.transactions.microOps.transaction[microOp]!]!;
-  }
-
-  private isOwn(one: number, other: number): boolean {
-    const { transaction } = this.transactions.microOps;
-    return transaction[one] === transaction[other];
-  }
-
-  private evidence(microOps: readonly number[], story: readonly string[], witnesses: readonly number[] = []): Evidence {
-    const { transactions } = this;
-    const { transaction, key } = transactions.microOps;
-    return {
-      ops: microOps.map((m) => transactions.invocation[transaction[m]!]!),
-      minimal: linesOf(
-        transactions,
-        [...microOps, ...witnesses].map((m) => transaction[m]!),
-      ),
-      story,
-      key: toJson(transactions.keys[key[microOps[0]!]!]!),
-    };
-  }
-
-  private keyName(microOp: number): string {
-    return `key ${formatValue(this.transactions.keys[this.transactions.microOps.key[microOp]!]!, 40)}`;
-  }
-
-  private value(microOp: number): string {
-    return formatValue(this.transactions.values[this.transactions.microOps.value[microOp]!]!, 40);
   }
 
   private abortedRead(read: number, writer: number): Evidence {
