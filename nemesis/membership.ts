@@ -3,12 +3,13 @@
  * node keeps running without hearing from the others. A majority of all nodes always remains, because the budget for
  * disk damage is based on the full cluster size.
  */
+import type { FaultName } from '../harness/fault.ts';
 import { nothing } from '../harness/generators/combinators.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { inject, schedule } from './fault-times.ts';
 import { damageable, majorityOf } from './node-selectors.ts';
 
-const damaging: ReadonlySet<string> = new Set(['misdirect', 'truncate', 'bitflip']);
+const damaging: ReadonlySet<string> = new Set<FaultName>(['misdirect', 'truncate', 'bitflip']);
 
 interface Absent {
   readonly nodes: readonly string[];

@@ -1,6 +1,7 @@
 /** Reconstructs the cluster's state at any position of a tape. */
 
-import type { Fault, Link } from '../harness/fault.ts';
+import type { Link } from '../harness/fault.ts';
+import { isFaultOp } from '../harness/fault.ts';
 import type { MessageAt } from '../harness/schedule/step-syntax.ts';
 import type { Durable } from '../node-contract/node.ts';
 import { isWrite, type NodeStatus, type NodeStep } from '../reports/explain/step-log.ts';
@@ -83,8 +84,8 @@ export class ClusterReader {
     else if (event.is === 'change') {
       const { node, role } = event.change;
       this.#node(node).condition = role === 'down' || role === 'paused' ? role : 'running';
-    } else if (event.is === 'line' && event.op.process === 'nemesis') {
-      const fault = event.op.value as unknown as Fault;
+    } else if (event.is === 'line' && isFaultOp(event.op)) {
+      const fault = event.op.value;
       if (fault.f === 'partition') this.#cut = fault.cut;
       if (fault.f === 'heal') this.#cut = [];
       // The node may run for a few more milliseconds, but is shown as down immediately.

@@ -1,4 +1,5 @@
 /** Describes events in the sentences of a trace. They may contain user data, so they must never be rendered as HTML. */
+import { isFaultOp } from '../harness/fault.ts';
 import { displayText } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
 import { describeCompletion, describeInvocation } from '../reports/explain/op-text.ts';
@@ -31,7 +32,7 @@ function sentenceOf(event: TapeEvent, tape: Tape): string {
       if (op.process !== 'nemesis')
         return (op.type === 'invoke' ? describeInvocation : describeCompletion)(spanOf(op, tape));
       if (op.f === 'phase') return `Phase: ${op.value}`;
-      return op.f === 'settle' ? 'The nodes have converged' : describeFault(op, tape.test.nodeIds);
+      return isFaultOp(op) ? describeFault(op, tape.test.nodeIds) : 'The nodes have converged';
     }
   }
 }

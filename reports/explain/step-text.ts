@@ -3,11 +3,10 @@
  * multiplies the limits on length, which suit a terminal.
  */
 
-import { beginsFault, type Fault } from '../../harness/fault.ts';
+import { beginsFault, type FaultOp } from '../../harness/fault.ts';
 import { writeFault } from '../../harness/schedule/fault-syntax.ts';
 import type { Fate, Write } from '../../harness/trace.ts';
 import { cut, displayList, displayTime } from '../../history/display.ts';
-import type { Op } from '../../history/op.ts';
 import { isClientId, type Message } from '../../node-contract/message.ts';
 import type { Durable, Effect } from '../../node-contract/node.ts';
 import { describeDelivery, type Receipt } from './deliveries.ts';
@@ -132,12 +131,12 @@ function describeEffect(effect: Exclude<Effect, Send>, scale: number): string {
   return `${effect.type === 'set-timer' ? 'set' : 'clear'} timer ${effect.name}`;
 }
 
-export function describeFault({ f, value }: Op, nodeIds: readonly string[]): string {
+export function describeFault({ f, value }: FaultOp, nodeIds: readonly string[]): string {
   if (f === 'any-order')
     return 'Any-order mode starts: messages, timers, and syncs may be delayed, duplicated, or lost.';
   if (f === 'in-order') return 'Any-order mode ends.';
   if (f === 'heal') return 'The partition heals.';
-  return `${beginsFault(f) ? 'Fault' : 'Fault ends'}: ${writeFault(value as unknown as Fault, nodeIds)}.`;
+  return `${beginsFault(f) ? 'Fault' : 'Fault ends'}: ${writeFault(value, nodeIds)}.`;
 }
 
 /** Describes a message that did not arrive, as in `vote from n1 to n2 is lost`. */

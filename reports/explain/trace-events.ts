@@ -1,4 +1,5 @@
 /** Lists the events of a run that a trace may show, each with its priority. */
+import { isFaultOp } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
 import { cut } from '../../history/display.ts';
@@ -87,7 +88,7 @@ const nodesOf = ({ value }: Op): readonly string[] | undefined =>
 function faultEvents(nemesis: readonly Op[], nodeIds: readonly string[]): readonly TraceEvent[] {
   return nemesis.flatMap((begun, i) => {
     const op = nemesis[i + 1] ?? begun;
-    if (i % 2 === 1 || op.f === 'phase' || op.f === 'settle' || op.f === 'start') return [];
+    if (i % 2 === 1 || !isFaultOp(op) || op.f === 'start') return [];
     if (op.error !== undefined || nodesOf(op)?.length === 0) return [];
     return {
       position: begun.index,

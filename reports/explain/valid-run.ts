@@ -2,7 +2,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { properties } from '../../checkers/properties/index.ts';
 import type { Property } from '../../checkers/properties/property.ts';
-import { inverses } from '../../harness/fault.ts';
+import { type FaultFamily, faultDescriptors } from '../../harness/fault.ts';
 import type { Results } from '../../harness/results.ts';
 import { capitalize, displayList, displayText, plural } from '../../history/display.ts';
 import { readFaults } from './fault-windows.ts';
@@ -28,13 +28,14 @@ const phrases: Readonly<Record<string, Property['ifValid']>> = {
   'bounded-staleness': ['reads within the staleness bound'],
 };
 
-const faultFamilies: readonly (readonly [name: string, faults: readonly string[]])[] = [
-  ['partitions', ['partition', 'hold', 'any-order']],
-  ['packet faults', [...inverses['restore-packets']!, 'any-order']],
-  ['crashes', [...inverses.start!, 'kill-process']],
-  ['pauses', ['pause', 'pause-process', 'any-order']],
-  ['clock faults', [...inverses['reset-clock']!, 'any-order']],
-  ['disk faults', [...inverses['restore-disks']!, 'lose-unfsynced', 'torn-write', 'truncate', 'bitflip']],
+/** The families that the summary lists if the run did not test them. */
+const familyNames: readonly (readonly [FaultFamily, string])[] = [
+  ['partition', 'partitions'],
+  ['packet', 'packet faults'],
+  ['crash', 'crashes'],
+  ['pause', 'pauses'],
+  ['clock', 'clock faults'],
+  ['disk', 'disk faults'],
 ];
 
 const marksMax = 6;
@@ -89,11 +90,13 @@ function untestedBy({ faults: injected, nodeChanges, tested }: Results): readonl
   // The crashes of an any-order run are steps, which are not counted as faults.
   const hasCrashes = 'any-order' in injected && nodeChanges.some(({ role }) => role === 'down');
   const faults: Results['faults'] = hasCrashes ? { ...injected, kill: 1 } : injected;
-  const missed = faultFamilies.filter(([, kinds]) => !kinds.some((kind) => (faults[kind] ?? 0) > 0));
+  const happened = Object.entries(faults).flatMap(([f, count]) => (count > 0 && faultDescriptors.get(f)) || []);
+  const families = new Set(happened.flatMap(({ family, alsoTests = [] }) => [family, ...alsoTests]));
+  const missed = familyNames.filter(([family]) => !families.has(family));
   const marks = tested?.marksNotReached ?? [];
   const listed = marks.length > marksMax ? [...marks.slice(0, marksMax), `${marks.length - marksMax} more`] : marks;
   return [
-    ...(missed.length === 0 ? [] : [`Not tested: ${displayList(missed.map(([name]) => name))}.`]),
+    ...(missed.length === 0 ? [] : [`Not tested: ${displayList(missed.map(([, name]) => name))}.`]),
     ...(marks.length === 0 ? [] : [displayText(`Coverage points not reached: ${displayList(listed)}.`)]),
   ];
 }

@@ -10,7 +10,9 @@ import type { Guarantee } from '../../node-contract/system.ts';
 export type Options = Readonly<Record<string, string>>;
 
 /** The conditions under which a property holds. */
-export type Terms = Omit<Guarantee, 'property'>;
+export interface Terms extends Omit<Guarantee, 'property'> {
+  readonly under: 'all' | 'never' | readonly FaultName[];
+}
 
 export const durable: Terms = { under: 'all', except: 'faults that lose or change what was synced to disk' };
 
@@ -26,7 +28,7 @@ export const guaranteeing = (terms: Terms, ...properties: readonly string[]): re
 
 export const networkFaults = faultsWhere(({ family }) => family === 'partition' || family === 'packet');
 
-export const clockFaults: readonly string[] = faultsWhere(({ family }) => family === 'clock');
+export const clockFaults = faultsWhere(({ family }) => family === 'clock');
 
 /** Faults that preserve a server's memory. */
 export const withoutCrashes = faultsWhere(preservesMemory);

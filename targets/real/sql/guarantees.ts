@@ -1,12 +1,12 @@
 /** Helpers that derive the guarantees of other SQL servers from PostgreSQL's at the same isolation level. */
 
-import { durabilityFaults, faultNames } from '../../../harness/fault.ts';
+import { damagesSyncedData, faultsWhere } from '../../../harness/fault.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
-import { clockFaults, durable, type Terms } from '../guarantees.ts';
+import { durable, type Terms } from '../guarantees.ts';
 
 /** The conditions for servers that order transactions by their nodes' clocks. */
 export const whileClocksAgree: Terms = {
-  under: faultNames.filter((name) => !durabilityFaults.has(name) && !clockFaults.includes(name)),
+  under: faultsWhere((fault) => !damagesSyncedData(fault) && fault.family !== 'clock'),
   except: `clock skew, and ${durable.except}`,
 };
 

@@ -1,3 +1,4 @@
+import type { FaultName } from '../../../node-contract/fault.ts';
 import type { Guarantee, NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { untoleratedDamage } from '../../shared/machines/guarantees.ts';
@@ -10,7 +11,7 @@ import { LockService, type LockServiceDescription } from './lock-service.ts';
 import type { LockServiceBody } from './messages.ts';
 
 /** The faults under which leases stay safe. Clock jumps are included because they do not change a clock's rate. */
-const leaseSafeFaults = [...steadyFaults, 'bump', 'strobe', 'misdirect', 'bitflip'];
+const leaseSafeFaults: readonly FaultName[] = [...steadyFaults, 'bump', 'strobe', 'misdirect', 'bitflip'];
 
 /** The largest difference between two clock rates under `drift`, which makes a clock up to 5% fast or slow. */
 const driftPercentMax = 11;

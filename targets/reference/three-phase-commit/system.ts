@@ -1,3 +1,4 @@
+import { type FaultName, faultsWhere } from '../../../node-contract/fault.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { agreement } from '../two-phase-commit/invariants.ts';
 import { checkpointParameter } from '../two-phase-commit/record-log.ts';
@@ -7,13 +8,8 @@ import type { ThreePhaseBody } from './messages.ts';
 import { ThreePhaseCommit, type ThreePhaseDescription } from './three-phase-commit.ts';
 
 /** The faults that do not delay anything beyond the protocol's timeouts. */
-const toleratedFaults = [
-  'kill',
-  'lose-unfsynced',
-  'torn-write',
-  'eio',
-  'enospc',
-  'failed-fsync',
+const toleratedFaults: readonly FaultName[] = [
+  ...faultsWhere(({ stops, loses }) => stops && loses !== undefined),
   'bump',
   'duplicate',
   'reorder',
