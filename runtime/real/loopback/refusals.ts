@@ -1,10 +1,8 @@
 /** The faults that cannot be injected into nodes that run as plain processes. */
 
-import type { FaultName } from '../../../harness/fault.ts';
+import { type FaultName, faultsWhere } from '../../../harness/fault.ts';
 import type { OfKind } from '../../../harness/systems/target-kind.ts';
-import { firstPlan } from '../../../harness/systems/validate-target.ts';
-import { singleProcessRefusals } from '../../one-process.ts';
-import { undeclaredRefusal } from '../../undeclared-faults.ts';
+import { type Refusals, refusing, undeclaredRefusal } from '../../refusals.ts';
 import { diskFaults } from '../fuse-disk/disks.ts';
 import { impossibleFaults } from '../pods/impossible-faults.ts';
 
@@ -12,20 +10,17 @@ const instead = 'use --runtime namespace or docker';
 const sharedNetwork = `plain processes share this machine's network: ${instead}`;
 const sharedClock = `plain processes share this machine's clock: ${instead}`;
 
-const refusals: Readonly<Partial<Record<FaultName, string>>> = {
+const refusals: Refusals = {
   ...impossibleFaults,
   rate: sharedNetwork,
-  bump: sharedClock,
-  drift: sharedClock,
-  strobe: sharedClock,
+  ...refusing(
+    faultsWhere(({ family }) => family === 'clock'),
+    sharedClock,
+  ),
 };
 
 /** Returns the reason why a fault cannot be injected, or undefined if it can. */
 export function loopbackRefusalOf(fault: FaultName, system: OfKind<'server'>): string | undefined {
   if (diskFaults.has(fault)) return `plain processes share this machine's disk: ${instead}`;
-  return (
-    refusals[fault] ??
-    undeclaredRefusal(fault, system) ??
-    (firstPlan(system).processes === undefined ? singleProcessRefusals[fault] : undefined)
-  );
+  return refusals[fault] ?? undeclaredRefusal(fault, system);
 }

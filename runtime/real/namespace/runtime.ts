@@ -10,7 +10,7 @@ import type { FaultName } from '../../../harness/fault.ts';
 import type { Execution, Runtime, Session } from '../../../harness/ports.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
-import { needsProxy } from '../../connection-faults.ts';
+import { needsProxy } from '../../refusals.ts';
 import { disksFor } from '../fuse-disk/disks.ts';
 import { newRunLabels, runLabel } from '../os/labels.ts';
 import { type Command, isRoot, soleUser } from '../os/root.ts';

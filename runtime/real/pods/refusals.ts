@@ -4,10 +4,8 @@ import type { FaultName } from '../../../harness/fault.ts';
 import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { firstPlan } from '../../../harness/systems/validate-target.ts';
-import { connectionRefusals } from '../../connection-faults.ts';
 import { faketimePackage, findLibfaketime } from '../../installed.ts';
-import { singleProcessRefusals } from '../../one-process.ts';
-import { undeclaredRefusal } from '../../undeclared-faults.ts';
+import { connectionRefusals, needsProxy, undeclaredRefusal } from '../../refusals.ts';
 import { diskFaults } from '../fuse-disk/disks.ts';
 import { missingDiskPrerequisite } from '../fuse-disk/prerequisites.ts';
 import { impossibleFaults } from './impossible-faults.ts';
@@ -18,22 +16,16 @@ const thirdPartyClockReason =
 
 /** Returns the reason why a third-party system cannot get a fault that a state machine's host would inject. */
 function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: ContainerSystem): string | undefined {
-  switch (fault) {
-    case 'delay':
-    case 'lose-response':
-    case 'reset-connection':
-      if (system.peerPorts.length === 0 && system.stack === undefined)
-        return 'the target does not declare the peerPorts on which its nodes communicate';
-      return missingFeature('nftables redirects', redirect);
-    case 'strobe':
-      return "libfaketime's clock cannot be updated fast enough; only state machines support strobe";
-    case 'bump':
-    case 'drift':
-      if (firstPlan(system).clock === undefined) return thirdPartyClockReason;
-      return findLibfaketime() === undefined ? `libfaketime is missing: apt-get install ${faketimePackage}` : undefined;
-    default:
-      return undefined;
+  if (needsProxy(fault)) {
+    if (system.peerPorts.length === 0 && system.stack === undefined)
+      return 'the target does not declare the peerPorts on which its nodes communicate';
+    return missingFeature('nftables redirects', redirect);
   }
+  if (fault === 'strobe')
+    return "libfaketime's clock cannot be updated fast enough; only state machines support strobe";
+  if (fault !== 'bump' && fault !== 'drift') return undefined;
+  if (firstPlan(system).clock === undefined) return thirdPartyClockReason;
+  return findLibfaketime() === undefined ? `libfaketime is missing: apt-get install ${faketimePackage}` : undefined;
 }
 
 /** Returns the reason why a system's volumes cannot be placed on faulty disks. */
@@ -52,13 +44,5 @@ export function refusalOf(fault: FaultName, kernel: Kernel, system: TestedSystem
   }
   if (others !== undefined && diskFaults.has(fault)) return diskRefusal(others);
   const refusal = others === undefined ? connectionRefusals[fault] : thirdPartyRefusal(fault, kernel, others);
-  const hasOneProcess = others === undefined || firstPlan(others).processes === undefined;
-  const refusalOfOne = hasOneProcess ? singleProcessRefusals[fault] : undefined;
-  return (
-    impossibleFaults[fault] ??
-    undeclaredRefusal(fault, system) ??
-    refusalOfOne ??
-    refusal ??
-    kernelRefusal(fault, kernel)
-  );
+  return impossibleFaults[fault] ?? undeclaredRefusal(fault, system) ?? refusal ?? kernelRefusal(fault, kernel);
 }

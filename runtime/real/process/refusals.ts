@@ -1,10 +1,7 @@
 /** The faults that the process runtime cannot inject. */
 
 import { faultsWhere } from '../../../harness/fault.ts';
-import { connectionRefusals } from '../../connection-faults.ts';
-import { singleProcessRefusals } from '../../one-process.ts';
-import { type Refusals, refusing } from '../../refusals.ts';
-import { operationRefusals } from '../../undeclared-faults.ts';
+import { type Refusals, refusing, stateMachineRefusals } from '../../refusals.ts';
 import { diskFaults } from '../fuse-disk/disks.ts';
 
 const realDiskReason = 'a real disk does not ignore syncs; use the simulator';
@@ -15,9 +12,7 @@ export const refusals: Refusals = {
   'ignored-fsync': realDiskReason,
   'any-order': realTimeReason,
   'in-order': realTimeReason,
-  ...singleProcessRefusals,
-  ...operationRefusals,
-  ...connectionRefusals,
+  ...stateMachineRefusals,
 };
 
 const programClockReason =

@@ -2,12 +2,13 @@
  * The process runtime: runs state machines or any Maelstrom program as processes, in real time. Third-party servers are
  * delegated to loopback/.
  */
+
 import { existsSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Execution, Runtime, Session } from '../../../harness/ports.ts';
-import { undeclaredRefusal } from '../../undeclared-faults.ts';
+import { undeclaredRefusal } from '../../refusals.ts';
 import { loopbackRefusalOf } from '../loopback/refusals.ts';
 import { executeOnLoopback } from '../loopback/run.ts';
 import { Reaper } from '../os/reaper.ts';

@@ -3,7 +3,7 @@
  * disks, and clock.ts for clocks.
  */
 
-import { beginsFault, type Fault, type FaultName } from '../../../harness/fault.ts';
+import { beginsFault, type Fault } from '../../../harness/fault.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
 import type { Completion } from '../../../harness/ports.ts';
 import { type Random, randomStream } from '../../../harness/random.ts';
@@ -11,11 +11,9 @@ import type { Test } from '../../../harness/resolved-test.ts';
 import { nodeSystemOf } from '../../../harness/resolved-test.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import type { Message } from '../../../node-contract/message.ts';
-import { connectionRefusals } from '../../connection-faults.ts';
-import { singleProcessRefusals } from '../../one-process.ts';
 import { isMembershipFault, Operator } from '../../operator.ts';
+import { type Refusals, stateMachineRefusals } from '../../refusals.ts';
 import { type UpgradeFault, Versions } from '../../rollout.ts';
-import { operationRefusals } from '../../undeclared-faults.ts';
 import { eventKinds, type SimulatedCluster } from './events.ts';
 import type { Network } from './network.ts';
 import type { NodeHost } from './node-host.ts';
@@ -32,13 +30,11 @@ const operatorEveryNs = 20 * nsPerMs;
 /** The interval between restarts in a rolling upgrade. */
 const upgradeEveryNs = 1000 * nsPerMs;
 
-export const refusals: Readonly<Partial<Record<FaultName, string>>> = {
+export const refusals: Refusals = {
   truncate: 'the simulated disk has no files; use misdirect to damage its records',
   bitflip: 'the simulated disk has no files; use misdirect to damage its records',
   'any-order': 'the timed simulator cannot step nodes in any order',
-  ...singleProcessRefusals,
-  ...operationRefusals,
-  ...connectionRefusals,
+  ...stateMachineRefusals,
 };
 
 export class FaultInjector {
