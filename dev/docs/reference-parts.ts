@@ -2,6 +2,7 @@
 
 import { list } from '../../engine/list.ts';
 import { errorCodeMeanings } from '../../harness/diagnostics/bad-input.ts';
+import { type FieldSyntax, faultDescriptors, faultWording } from '../../harness/fault.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
 import type { Workload } from '../../harness/test-parts.ts';
@@ -17,6 +18,23 @@ const nemeses = (await list('nemeses')).get('nemeses')!;
 
 const codes = (names: readonly string[]): string => names.map(code).join(', ');
 
+const losses = {
+  memory: 'its memory',
+  unsynced: 'unsynced writes',
+  synced: 'synced data',
+  'synced-silently': 'synced data, undetectably',
+};
+
+function notationOf(part: FieldSyntax): string {
+  if (part.is === 'amounts') return `NODE ±N ${part.unit} …`;
+  const words =
+    part.is === 'amount'
+      ? [part.word, 'N', part.unit].filter(Boolean).join(' ')
+      : part.is.replace('?', '').toUpperCase();
+  const text = part.is.startsWith('version') ? 'to NAME=VALUE' : words;
+  return part.is.endsWith('?') || 'fallback' in part ? `[${text}]` : text;
+}
+
 const parts: Readonly<Record<string, (registry: Registry) => string>> = {
   commands: commandsPart,
   options: optionsPart,
@@ -24,6 +42,24 @@ const parts: Readonly<Record<string, (registry: Registry) => string>> = {
     markdownTable([
       ['`--nemesis`', 'effect', 'runtimes'],
       ...nemeses.map((row) => [code(String(row.name)), String(row.summary), [row.runtimes].flat().join(', ')]),
+    ]),
+  faults: () =>
+    markdownTable([
+      ['fault', 'family', 'inverse', 'a node may lose'],
+      ...[...faultDescriptors].map(([f, { family, inverse, loses }]) => [
+        code(f),
+        family,
+        code(inverse),
+        loses ? losses[loses] : '',
+      ]),
+    ]),
+  'fault-syntax': () =>
+    markdownTable([
+      ['syntax', 'effect'],
+      ...Object.entries(faultWording).map(([f, { syntax, effect }]) => [
+        code([f === 'partition' ? 'cut' : f, ...syntax.map(notationOf)].join(' ')),
+        effect,
+      ]),
     ]),
   workloads: ({ workloads }) => workloadsTable([...workloads.values()]),
   'maelstrom-workloads': () => workloadsTable([...maelstromWorkloads.values()]),
