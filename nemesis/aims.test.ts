@@ -1,10 +1,12 @@
 /** Tests faults in clusters that are shaped like Compose stacks. */
+
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../dev/testing/error-with.ts';
 import { faultObstacles } from '../harness/fault-obstacles.ts';
 import { limit, nemesis as onNemesis } from '../harness/generators/combinators.ts';
 import { availabilityOf } from '../harness/run-checkers.ts';
-import { readTimedFault, resolveSelectors, writeInjectedFault } from '../harness/schedule/fault-syntax.ts';
+import { resolveSelectors } from '../harness/schedule/fault-selectors.ts';
+import { readTimedFault, writeInjectedFault } from '../harness/schedule/fault-syntax.ts';
 import { defaultSpec } from '../harness/spec.ts';
 import { rolesOf } from '../harness/systems/roles.ts';
 import { simulate } from '../harness/testing/simulate.ts';

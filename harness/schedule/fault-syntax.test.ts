@@ -1,8 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { faultSchedules } from '../../arbitraries/fault-schedules.ts';
+import { resolveSelectors } from './fault-selectors.ts';
 import '../../dev/testing/cases.ts';
-import { readTimedFault, resolveSelectors, ScheduleSyntaxError, writeTimedFault } from './fault-syntax.ts';
+import { readTimedFault, ScheduleSyntaxError, writeTimedFault } from './fault-syntax.ts';
 
 const nodeIds = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const view = { nodeIds, primaries: () => ['n3', 'n1'] };

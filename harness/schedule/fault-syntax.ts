@@ -11,8 +11,8 @@
 import { nsPerS } from '../../history/time-units.ts';
 import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Fault, type FaultName, type FieldSyntax, faultWording, type Link, type Unit } from '../fault.ts';
-import type { ClusterView } from '../generators/generator.ts';
 import { bareName, explicitRole, namedNodesOf, type RoleNodes } from '../systems/roles.ts';
+import { isSelector, nodeSelectors } from './fault-selectors.ts';
 
 export interface TimedFault {
   /** Nanoseconds since the run began. */
@@ -34,9 +34,6 @@ export class ScheduleSyntaxError extends Error {
     this.offset = offset;
   }
 }
-
-/** The selectors that may replace a node name. `leader` is the primary with the highest term. */
-export const nodeSelectors = ['leader', 'primaries', 'all', 'triggered'] as const;
 
 /** The latest time in a schedule, in seconds. It equals the largest time limit. */
 const secondsMax = 86_400;
@@ -61,8 +58,6 @@ interface Word {
 
 /** Words that are ignored, like commas, so that entries can read naturally. */
 const fillers = new Set(['the', 'and']);
-
-const isSelector = (text: string): boolean => (nodeSelectors as readonly string[]).includes(text);
 
 /** Returns a name for a node that cannot be mistaken for a selector. */
 const escapedNode = (id: string): string => (isSelector(id) ? explicitRole + id : id);
@@ -454,46 +449,4 @@ function sideOf(cut: readonly Link[], nodeIds: readonly string[]): readonly stri
   );
   if (!isClean || side.length === nodeIds.length) return undefined;
   return side.length * 2 <= nodeIds.length ? side : nodeIds.filter((node) => !side.includes(node));
-}
-
-// Selectors.
-
-type View = Pick<ClusterView, 'nodeIds' | 'primaries' | 'atMoment'>;
-
-/** Resolves the selectors in a fault. Returns undefined if they match no node, as `leader` does during an election. */
-export function resolveSelectors(fault: Fault, view: View): Fault | undefined {
-  const fields = Object.entries(fault).map(([field, value]) => [field, resolveValue(value, view)] as const);
-  const isMissed = fields.some(([, value]) => typeof value === 'object' && Object.keys(value).length === 0);
-  return isMissed ? undefined : { ...fault, ...Object.fromEntries(fields) };
-}
-
-function resolveValue(value: Fault[keyof Fault] | object, view: View): string | number | object {
-  if (Array.isArray(value)) return resolveList(value as readonly (string | Link)[], view);
-  if (typeof value !== 'object') return value;
-  const amounts = Object.entries(value as Record<string, number>);
-  return Object.fromEntries(amounts.flatMap(([node, by]) => resolveSelector(node, view).map((each) => [each, by])));
-}
-
-function resolveList(list: readonly (string | Link)[], view: View): readonly (string | Link)[] {
-  const names = list.flatMap((each) => (typeof each === 'string' ? each : [each.from, each.to]));
-  if (!names.some((name) => isSelector(bareName(name)))) return list;
-  const [first] = list;
-  if (typeof first === 'string') {
-    const chosen = new Set((list as readonly string[]).flatMap((each) => resolveSelector(each, view)));
-    return view.nodeIds.filter((node) => chosen.has(node));
-  }
-  const chosen = new Map<string, Link>();
-  for (const link of list as readonly Link[]) {
-    for (const from of resolveSelector(link.from, view)) {
-      for (const to of resolveSelector(link.to, view)) if (from !== to) chosen.set(`${from}>${to}`, { from, to });
-    }
-  }
-  return [...chosen.values()];
-}
-
-function resolveSelector(name: string, view: View): readonly string[] {
-  if (name === 'leader') return view.primaries().slice(0, 1);
-  if (name === 'triggered') return view.atMoment === undefined ? [] : [view.atMoment.node];
-  if (name === 'primaries') return view.primaries();
-  return name === 'all' ? view.nodeIds : [bareName(name)];
 }

@@ -1,4 +1,5 @@
 /** Runs the faults of a schedule like a nemesis: each is injected at its time and undone at the heal. */
+
 import type { RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
@@ -6,7 +7,8 @@ import { nothing } from '../generators/combinators.ts';
 import type { Context, Emission, Generator, OpDraft } from '../generators/generator.ts';
 import { injection, inversesOf, undoAll } from '../generators/undo-all.ts';
 import { nodeIdsOf, SpecError, type TestSpec } from '../spec.ts';
-import { readTimedFault, resolveSelectors, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
+import { resolveSelectors } from './fault-selectors.ts';
+import { readTimedFault, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
 
 /** The retry interval for a fault whose selector matches no node. */
 const retryNs = 10_000_000;
