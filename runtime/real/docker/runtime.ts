@@ -17,7 +17,7 @@ import { onExit } from '../os/signals.ts';
 import { PodCluster } from '../pods/cluster.ts';
 import type { Hosting } from '../pods/hosting.ts';
 import { refusalOf } from '../pods/refusals.ts';
-import { runOn } from '../pods/run.ts';
+import { type PodRuntimeOptions, runOn } from '../pods/run.ts';
 import type { Sandbox } from '../pods/sandbox.ts';
 import { dataFolder, nodePort } from '../pods/state-machine-node.ts';
 import { StateMachineNodes } from '../pods/state-machine-nodes.ts';
@@ -32,13 +32,7 @@ import { ensureNodeImage, ensurePodImage, ensureProgramImage, nodeBinary, progra
 import { belongsToRun, orphaned, remove } from './leftovers.ts';
 import { probeKernel } from './probe-kernel.ts';
 
-export interface DockerOptions {
-  /** The path of a JavaScript program that hosts a node, using `parseNodeArguments` and `hostNodeOnTcp`. */
-  readonly program: string;
-  /** The path of a bundle of cli/proxy.ts. Required to delay the traffic of third-party nodes. */
-  readonly proxyProgram?: string;
-  /** The path of a bundle of cli/disks.ts. Required for disk faults on third-party nodes. */
-  readonly diskProgram?: string;
+export interface DockerOptions extends PodRuntimeOptions {
   /** Prepares the nodes of a Compose stack. Required to test one. */
   readonly prepareStack?: (
     test: Test,
@@ -46,8 +40,6 @@ export interface DockerOptions {
     observer: Observer,
     signal: AbortSignal,
   ) => Promise<Prepared>;
-  /** Called if this process exits during a run. It should start another process that removes the run's resources. */
-  readonly abandon?: (run: string) => void;
   /** If set, the containers keep running after the run, and this receives instructions for inspecting them. */
   readonly kept?: ((words: string) => void) | undefined;
   /** Receives progress on slow steps, such as pulling an image, and warnings about failed cleanup. */

@@ -4,7 +4,7 @@
  */
 
 import { type Fault, inverses, type Link } from '../../../harness/fault.ts';
-import type { ClusterFaultName } from '../../../harness/systems/external-cluster.ts';
+import { type ClusterFaultName, clusterFaultNames } from '../../../harness/systems/external-cluster.ts';
 
 /** A fault on one node or link. Stored as JSON. */
 export interface Injected {
@@ -32,56 +32,22 @@ export const isDown = (node: string, there: readonly Injected[]): boolean =>
 export const isPaused = (node: string, there: readonly Injected[]): boolean =>
   there.some((each) => each.node === node && each.f === 'pause');
 
-const atNodes = (f: ClusterFaultName, nodes: readonly string[], details: Injected['details'] = {}): Injected[] =>
-  nodes.map((node) => ({ f, node, details }));
-
-const onLinks = (f: ClusterFaultName, links: readonly Link[], details: Injected['details'] = {}): Injected[] =>
-  links.map((link) => ({ f, link, details }));
-
 /** Splits a fault into one entry per node or link. Returns undefined for healing and unsupported faults. */
 function placesOf(fault: Fault, there: readonly Injected[]): readonly Injected[] | undefined {
-  switch (fault.f) {
-    case 'kill':
-    case 'lose-unfsynced':
-    case 'enospc':
-      return atNodes(
-        fault.f,
-        fault.nodes.filter((node) => fault.f === 'enospc' || !isDown(node, there)),
-      );
-    case 'pause':
-      return atNodes(
-        'pause',
-        fault.nodes.filter((node) => !isDown(node, there) && !isPaused(node, there)),
-      );
-    case 'remove':
-      return atNodes('remove', [fault.node]);
-    case 'slow':
-    case 'eio':
-      return atNodes(fault.f, fault.nodes, { percent: fault.percent });
-    case 'slow-disk':
-      return atNodes('slow-disk', fault.nodes, { factor: fault.factor });
-    case 'bump':
-      return Object.entries(fault.deltaMs).map(([node, deltaMs]) => ({ f: 'bump', node, details: { deltaMs } }));
-    case 'drift':
-      return Object.entries(fault.partsPerMillion).map(([node, partsPerMillion]) => ({
-        f: 'drift',
-        node,
-        details: { partsPerMillion },
-      }));
-    case 'partition':
-      return onLinks('partition', fault.cut);
-    case 'delay':
-      return onLinks('delay', fault.links, { timeMs: fault.timeMs, jitterMs: fault.jitterMs });
-    case 'loss':
-    case 'duplicate':
-    case 'reorder':
-    case 'corrupt':
-      return onLinks(fault.f, fault.links, { percent: fault.percent });
-    case 'rate':
-      return onLinks('rate', fault.links, { bitsPerSecond: fault.bitsPerSecond });
-    default:
-      return undefined;
-  }
+  const f = clusterFaultNames.find((name) => name === fault.f);
+  if (f === undefined) return undefined;
+  const perNode = (field: string, amounts: Readonly<Record<string, number>>): Injected[] =>
+    Object.entries(amounts).map(([node, amount]) => ({ f, node, details: { [field]: amount } }));
+  if (fault.f === 'bump') return perNode('deltaMs', fault.deltaMs);
+  if (fault.f === 'drift') return perNode('partsPerMillion', fault.partsPerMillion);
+  const details = Object.fromEntries(Object.entries(fault).filter(([, value]) => typeof value === 'number'));
+  if (fault.f === 'remove') return [{ f, node: fault.node, details }];
+  if (fault.f === 'partition') return fault.cut.map((link) => ({ f, link, details }));
+  if ('links' in fault) return fault.links.map((link) => ({ f, link, details }));
+  const isAlreadyStopped = (node: string): boolean =>
+    f === 'pause' ? isDown(node, there) || isPaused(node, there) : stopped.includes(f) && isDown(node, there);
+  const nodes = 'nodes' in fault ? fault.nodes : [];
+  return nodes.filter((node) => !isAlreadyStopped(node)).map((node) => ({ f, node, details }));
 }
 
 /** @param there All active faults. */

@@ -19,7 +19,7 @@ import { PodCluster } from '../pods/cluster.ts';
 import type { Hosting } from '../pods/hosting.ts';
 import { type Kernel, kernelScript, readKernel } from '../pods/kernel.ts';
 import { refusalOf } from '../pods/refusals.ts';
-import { runOn } from '../pods/run.ts';
+import { type PodRuntimeOptions, runOn } from '../pods/run.ts';
 import { dataFolder, nodePort } from '../pods/state-machine-node.ts';
 import { StateMachineNodes } from '../pods/state-machine-nodes.ts';
 import { nodeArguments, writeNodeArguments } from '../real-time/command-line.ts';
@@ -31,17 +31,9 @@ import { Namespaces } from './namespaces.ts';
 import { missingNamespacePrerequisite, namespaceAlternatives } from './prerequisites.ts';
 import { Processes } from './processes.ts';
 
-export interface NamespaceOptions {
-  /** The path of a JavaScript program that hosts a node, using `parseNodeArguments` and `hostNodeOnTcp`. */
-  readonly program: string;
+export interface NamespaceOptions extends PodRuntimeOptions {
   /** Returns extra arguments for `program`. */
   readonly argumentsOf?: (test: Test) => readonly string[];
-  /** The path of a bundle of cli/proxy.ts. Required to delay the traffic of third-party nodes. */
-  readonly proxyProgram?: string;
-  /** The path of a bundle of cli/disks.ts. Required for disk faults on third-party nodes. */
-  readonly diskProgram?: string;
-  /** Called if this process exits during a run. It should start another process that removes the run's resources. */
-  readonly abandon?: (run: string) => void;
   readonly announce?: (words: string) => void;
 }
 

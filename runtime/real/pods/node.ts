@@ -47,7 +47,7 @@ export interface Incarnation {
 export abstract class PodNode extends RealNode<Incarnation> {
   readonly pod: Pod;
   #sandbox: Sandbox;
-  readonly #callbacks: ClusterCallbacks;
+  protected readonly callbacks: ClusterCallbacks;
   /** Prevents a double start when a heal and a planned restart coincide. */
   #isAttaching = false;
   #lastLines: string[] = [];
@@ -59,7 +59,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     super(id);
     this.pod = pod;
     this.#sandbox = sandbox;
-    this.#callbacks = callbacks;
+    this.callbacks = callbacks;
   }
 
   /** Creates the node's sandbox. */
@@ -80,7 +80,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
       });
     const incarnation: Incarnation = { ended: attached.ended, over: false };
     this.incarnation = incarnation;
-    const settled = attached.ended.then(() => this.#ended(incarnation)).catch((error) => this.#callbacks.fail(error));
+    const settled = attached.ended.then(() => this.#ended(incarnation)).catch((error) => this.callbacks.fail(error));
     await this.starting();
     if (this.#limitPercent !== 100) await this.#limitCpu(100);
     await this.#sandbox.start();
@@ -186,7 +186,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
   log(line: string): void {
     if (!isAssertionLine(line)) this.#lastLines.push(line);
     if (this.#lastLines.length > lastLinesMax) this.#lastLines.shift();
-    this.#callbacks.log(this, line);
+    this.callbacks.log(this, line);
   }
 
   /** The last lines of the node's log. */
@@ -242,7 +242,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
   }
 
   protected changed(): void {
-    this.#callbacks.changed(this);
+    this.callbacks.changed(this);
   }
 
   /** Handles the program's exit, whether it was killed or crashed. */
@@ -258,9 +258,9 @@ export abstract class PodNode extends RealNode<Incarnation> {
   #handleCrash(code: number): void {
     this.hasCrashed = true;
     this.description = undefined;
-    this.#callbacks.log(this, `${this.id} exited with code ${code}`);
+    this.callbacks.log(this, `${this.id} exited with code ${code}`);
     this.changed();
-    this.#callbacks.endedByItself(this, code);
+    this.callbacks.endedByItself(this, code);
     this.died();
   }
 

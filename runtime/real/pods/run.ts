@@ -7,6 +7,18 @@ import { machineNs, type Observer } from '../real-time/observer.ts';
 import type { PodCluster } from './cluster.ts';
 import type { Hosting } from './hosting.ts';
 
+/** The options that Docker and namespaces share. */
+export interface PodRuntimeOptions {
+  /** The path of a JavaScript program that hosts a node, using `parseNodeArguments` and `hostNodeOnTcp`. */
+  readonly program: string;
+  /** The path of a bundle of cli/proxy.ts. Required to delay the traffic of third-party nodes. */
+  readonly proxyProgram?: string;
+  /** The path of a bundle of cli/disks.ts. Required for disk faults on third-party nodes. */
+  readonly diskProgram?: string;
+  /** Called if this process exits during a run. It should start another process that removes the run's resources. */
+  readonly abandon?: (run: string) => void;
+}
+
 /**
  * Starts the cluster and drives the test. The caller must stop the cluster. Rejects with the signal's reason if it is
  * aborted before all nodes are ready.

@@ -20,30 +20,24 @@ export const dataFolder = '/data';
 /** The port on which each node listens inside its pod. */
 export const nodePort = 7000;
 
-/** The callbacks through which a state-machine node reports to its cluster. */
-export interface StateMachineCallbacks extends ClusterCallbacks {
+export interface StateMachineNodeOptions extends NodeOptions {
   /** Called for each message to a client or the harness. */
   said(node: StateMachineNode, message: Message): void;
   /** Called after an incarnation has ended and can send no more messages. */
   died(node: StateMachineNode): void;
-}
-
-export interface StateMachineNodeOptions extends NodeOptions {
   /** Every node's address by id, such as `172.18.0.2:7000`. */
   readonly addresses: Readonly<Record<string, string>>;
 }
 
 export class StateMachineNode extends PodNode {
-  readonly #addresses: Readonly<Record<string, string>>;
-  readonly #callbacks: StateMachineCallbacks;
+  readonly #options: StateMachineNodeOptions;
   readonly #faults = new HostFaults((body) => this.#send(harnessId, body));
   #delays: Readonly<Record<string, Delay>> = {};
   #link: LineSocket | undefined;
 
-  constructor(options: StateMachineNodeOptions, callbacks: StateMachineCallbacks) {
+  constructor(options: StateMachineNodeOptions, callbacks: ClusterCallbacks) {
     super(options, callbacks);
-    this.#addresses = options.addresses;
-    this.#callbacks = callbacks;
+    this.#options = options;
   }
 
   failDisk(fault: DiskFault): boolean {
@@ -70,7 +64,7 @@ export class StateMachineNode extends PodNode {
   protected async serves(incarnation: Incarnation): Promise<boolean> {
     const link = await this.#greet(incarnation);
     if (link === undefined && this.isNow(incarnation)) {
-      if (this.#callbacks.isDamaged(this)) await this.kill();
+      if (this.callbacks.isDamaged(this)) await this.kill();
       else this.#fail(`${this.id} did not answer init within 30 s`);
     }
     if (link === undefined || !this.isNow(incarnation)) return false;
@@ -86,7 +80,7 @@ export class StateMachineNode extends PodNode {
   }
 
   protected override died(): void {
-    this.#callbacks.died(this);
+    this.#options.died(this);
   }
 
   async #greet(incarnation: Incarnation): Promise<LineSocket | undefined> {
@@ -109,8 +103,8 @@ export class StateMachineNode extends PodNode {
       type: 'init',
       msg_id: initMsgId,
       node_id: this.id,
-      node_ids: Object.keys(this.#addresses),
-      addresses: this.#addresses,
+      node_ids: Object.keys(this.#options.addresses),
+      addresses: this.#options.addresses,
     };
     return [
       ...this.#faults.active.map((order) => this.#line(harnessId, order)),
@@ -126,7 +120,7 @@ export class StateMachineNode extends PodNode {
     } else if (message.dest === initClientId) {
       if (message.body.type === 'init_ok') answered();
     } else {
-      this.#callbacks.said(this, message);
+      this.#options.said(this, message);
     }
   }
 
@@ -149,6 +143,6 @@ export class StateMachineNode extends PodNode {
   }
 
   #fail(reason: string): void {
-    this.#callbacks.fail(new Error(`${reason}. ${this.logTailText}`));
+    this.callbacks.fail(new Error(`${reason}. ${this.logTailText}`));
   }
 }

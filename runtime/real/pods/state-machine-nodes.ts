@@ -15,12 +15,12 @@ import type { ClusterCallbacks, PodNode } from './node.ts';
 import type { Delay } from './peer-link.ts';
 import { stateMachineTcpRetries } from './pod.ts';
 import type { Sandbox } from './sandbox.ts';
-import { nodePort, type StateMachineCallbacks, StateMachineNode } from './state-machine-node.ts';
+import { nodePort, StateMachineNode } from './state-machine-node.ts';
 
 /** Returns a node's sandbox, whose program must host the node as `hostNodeOnTcp` does. */
 export type SandboxFactory = (id: string, test: Test) => Sandbox | Promise<Sandbox>;
 
-export class StateMachineNodes implements Hosting, StateMachineCallbacks {
+export class StateMachineNodes implements Hosting {
   readonly network = { ports: [nodePort], tcpRetries: stateMachineTcpRetries };
   readonly #clients: Clients;
   readonly #test: Test;
@@ -50,10 +50,19 @@ export class StateMachineNodes implements Hosting, StateMachineCallbacks {
   async create({ pods, callbacks }: ClusterParts): Promise<readonly PodNode[]> {
     this.#callbacks = callbacks;
     const addresses = Object.fromEntries([...pods].map(([id, { address }]) => [id, `${address}:${nodePort}`]));
+    // An exit is reported the same way during startup as later, so the cluster does not handle it.
+    const reporting: ClusterCallbacks = {
+      isDamaged: (node) => callbacks.isDamaged(node),
+      log: (node, line) => callbacks.log(node, line),
+      changed: (node) => callbacks.changed(node),
+      fail: (error) => callbacks.fail(error),
+      endedByItself: (node, code) => this.endedByItself(node, code),
+    };
+    const shared = { addresses, said: this.#said.bind(this), died: ({ id }: PodNode) => this.#clients.reset(id) };
     const nodes = await Promise.all(
       [...pods].map(
         async ([id, pod]) =>
-          new StateMachineNode({ id, pod, sandbox: await this.#sandboxOf(id, this.#test), addresses }, this),
+          new StateMachineNode({ id, pod, sandbox: await this.#sandboxOf(id, this.#test), ...shared }, reporting),
       ),
     );
     this.#nodes = new Map(nodes.map((node) => [node.id, node]));
@@ -93,8 +102,8 @@ export class StateMachineNodes implements Hosting, StateMachineCallbacks {
 
   /** Fails the run, because these nodes must run until they are killed unless their files are damaged. */
   endedByItself(node: PodNode, code: number): void {
-    if (this.isDamaged(node)) return;
-    this.fail(new Error(`${node.id} exited with code ${code} unexpectedly. ${node.logTailText}`));
+    if (this.#callbacks?.isDamaged(node)) return;
+    this.#callbacks?.fail(new Error(`${node.id} exited with code ${code} unexpectedly. ${node.logTailText}`));
   }
 
   close(error: Error | undefined): void {
@@ -102,33 +111,11 @@ export class StateMachineNodes implements Hosting, StateMachineCallbacks {
     if (error !== undefined) this.#clients.fail(error);
   }
 
-  // Callbacks from the nodes.
-
-  isDamaged(node: PodNode): boolean {
-    return this.#callbacks?.isDamaged(node) ?? false;
-  }
-
-  said(node: StateMachineNode, message: Message): void {
+  #said(node: StateMachineNode, message: Message): void {
     const { dest } = message;
     if (isClientId(dest)) this.#clients.reply(message);
     else if (dest === harnessId) this.#hear(node, message.body as DescribeBody | MarkBody);
-    else this.fail(new Error(`${node.id} sent a message to ${dest}, which is neither a node nor a client`));
-  }
-
-  died(node: StateMachineNode): void {
-    this.#clients.reset(node.id);
-  }
-
-  log(node: PodNode, line: string): void {
-    this.#callbacks?.log(node, line);
-  }
-
-  changed(node: PodNode): void {
-    this.#callbacks?.changed(node);
-  }
-
-  fail(error: Error): void {
-    this.#callbacks?.fail(error);
+    else this.#callbacks?.fail(new Error(`${node.id} sent a message to ${dest}, which is neither a node nor a client`));
   }
 
   #hear(node: StateMachineNode, body: DescribeBody | MarkBody): void {
