@@ -5,7 +5,14 @@
 import { faultConditions, inverseConditions } from '../checkers/properties/fault-conditions.ts';
 import type { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
-import type { DisruptionName, Fault, FaultOf, InverseName } from '../node-contract/fault.ts';
+import {
+  type DisruptionName,
+  type Fault,
+  type FaultName,
+  type FaultOf,
+  faultDescriptors,
+  type InverseName,
+} from '../node-contract/fault.ts';
 
 export * from '../node-contract/fault.ts';
 
@@ -25,6 +32,8 @@ export const isFaultOp = (op: Op): op is FaultOp => op.process === 'nemesis' && 
 /** Returns the invocations and completions of a run's faults, in order. */
 export const faultOpsOf = (history: History): readonly FaultOp[] =>
   [...history.nemesisLines()].map((line) => history.op(line)).filter(isFaultOp);
+
+export const isClockFault = (f: FaultName): boolean => faultDescriptors.get(f)?.family === 'clock';
 
 export type OperateFault = FaultOf<'operate'>;
 

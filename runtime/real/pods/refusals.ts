@@ -1,6 +1,6 @@
 /** Decides which faults cannot be injected into pods, in general or because of the system or the kernel. */
 
-import type { FaultName } from '../../../harness/fault.ts';
+import { type FaultName, isClockFault } from '../../../harness/fault.ts';
 import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
 import type { TestedSystem } from '../../../harness/systems/target-kind.ts';
 import { firstPlan } from '../../../harness/systems/validate-target.ts';
@@ -23,7 +23,7 @@ function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: Conta
   }
   if (fault === 'strobe')
     return "libfaketime's clock cannot be updated fast enough; only state machines support strobe";
-  if (fault !== 'bump' && fault !== 'drift') return undefined;
+  if (!isClockFault(fault)) return undefined;
   if (firstPlan(system).clock === undefined) return thirdPartyClockReason;
   return findLibfaketime() === undefined ? `libfaketime is missing: apt-get install ${faketimePackage}` : undefined;
 }
@@ -39,7 +39,7 @@ function diskRefusal(system: ContainerSystem): string | undefined {
 /** Returns the reason why a fault cannot be injected into a system's pods on this kernel, or undefined if it can. */
 export function refusalOf(fault: FaultName, kernel: Kernel, system: TestedSystem | undefined): string | undefined {
   const others = system?.kind === 'server' ? system : undefined;
-  if (others?.stack !== undefined && (diskFaults.has(fault) || ['bump', 'drift', 'upgrade'].includes(fault))) {
+  if (others?.stack !== undefined && (diskFaults.has(fault) || isClockFault(fault) || fault === 'upgrade')) {
     return "a stack's clocks, disks, and images belong to Compose; define the target with defineTarget instead";
   }
   if (others !== undefined && diskFaults.has(fault)) return diskRefusal(others);
