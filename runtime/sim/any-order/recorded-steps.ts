@@ -27,24 +27,26 @@ export class RecordedSteps {
     this.#events.forEach((event, i) => {
       if ('act' in event && event.act.does === 'deliver') lastArrivals.set(event.act.message, i);
     });
-    const underWay = new InFlight();
+    const inFlight = new InFlight();
     return this.#events.flatMap((event, i) => {
       if ('left' in event) {
-        underWay.add(event.left, event.at);
+        inFlight.add(event.left, event.at);
         return [];
       }
-      const step = stepOf(event.act, underWay, (message) => (lastArrivals.get(message) ?? -1) > i);
+      const step = stepOf(event.act, inFlight, (message) => (lastArrivals.get(message) ?? -1) > i);
       return event.isStep && step !== undefined ? [{ at: event.at, step }] : [];
     });
   }
 }
 
-function stepOf(act: Act, underWay: InFlight, comesLater: (message: Message) => boolean): Step | undefined {
+function stepOf(act: Act, inFlight: InFlight, comesLater: (message: Message) => boolean): Step | undefined {
   if (!('message' in act)) return act;
   const { does, message } = act;
-  const found = underWay.find(message);
+  const found = inFlight.find(message);
+  // A copy that is never followed by another delivery was recorded as the delivery, so nothing is left to lose.
+  if (found.place === 0) return undefined;
   if (comesLater(message)) return does === 'lose' ? undefined : { does: 'copy', message: found };
-  underWay.remove(message);
+  inFlight.remove(message);
   return { does, message: found };
 }
 
