@@ -3,7 +3,10 @@
  * if it shows the violation twice in a row, or three times in four runs. The final hit rate comes from fresh runs, because
  * the runs that selected a test overestimate it.
  */
+
+import { deltaDebugging } from '../../checkers/delta-debugging.ts';
 import { beginsFault, type FaultName, inverses } from '../../harness/fault.ts';
+import { specOptions, withOptions } from '../../harness/options/spec-options.ts';
 import { readTimedFault, secondsOf } from '../../harness/schedule/fault-syntax.ts';
 import { defaultNemesisIntervalMs, nodeIdsOf, type ScheduleSpec, type TestSpec } from '../../harness/spec.ts';
 import { nsPerMs, nsPerS } from '../../history/time-units.ts';
@@ -88,17 +91,16 @@ const marginNs = 2 * nsPerS;
 export function candidatesOf(spec: TestSpec): readonly Candidate[] {
   const entries = entriesOf(spec);
   const faults = entries.filter(({ f }) => beginsFault(f));
-  const without = (size: number): readonly Candidate[] =>
-    Array.from({ length: Math.ceil(faults.length / size) }, (_, i) => {
-      const kept = faults.toSpliced(i * size, size);
-      const name = kept.length === 0 ? 'no faults' : `${faults.length} faults without part ${i} of size ${size}`;
-      return { name, spec: withFaults(spec, entries, kept) };
-    }).reverse();
-  const sizes = [faults.length];
-  while (sizes.at(-1)! > 1) sizes.push(Math.ceil(sizes.at(-1)! / 2));
-  const [all = [], halves = [], ...finer] = faults.length === 0 ? [] : sizes.map(without);
-  const { 'disk-model': diskModel, ...options } = spec.options;
-  const onExt4 = diskModel === undefined ? [] : [{ name: 'ext4', spec: { ...spec, options } }];
+  const all = faults.length === 0 ? [] : [{ name: 'no faults', spec: withFaults(spec, entries, []) }];
+  const [halves = [], ...finer] = withoutChunks(faults).map((lists) =>
+    lists.map((kept, i) => ({
+      name: `${faults.length} faults without part ${i} of ${lists.length}`,
+      spec: withFaults(spec, entries, kept),
+    })),
+  );
+  const onExt4 = specOptions(spec).diskModel
+    ? [{ name: 'ext4', spec: withOptions(spec, { diskModel: undefined }) }]
+    : [];
   if (spec.schedule?.ops !== undefined || spec.schedule?.addedOps !== undefined) {
     return [onExt4, all, halves, ...finer].flat();
   }
@@ -116,6 +118,15 @@ export function candidatesOf(spec: TestSpec): readonly Candidate[] {
     ...(concurrency < spec.concurrency ? [{ name: 'fewer clients', spec: { ...spec, concurrency } }] : []),
     ...finer.flat(),
   ];
+}
+
+/** Returns the candidates of delta debugging if none succeeds, grouped by the size of a chunk. Later faults go first. */
+function withoutChunks(faults: readonly Entry[]): readonly (readonly Entry[][])[] {
+  if (faults.length < 2) return [];
+  const groups: (readonly Entry[][])[] = [];
+  const search = deltaDebugging(faults.toReversed(), faults.length);
+  for (let step = search.next(); !step.done; step = search.next(-1)) groups.push(step.value.lists);
+  return groups;
 }
 
 const entriesOf = (spec: TestSpec): readonly Entry[] =>

@@ -1,13 +1,14 @@
 /**
- * Shrinks a failing run by removing faults, ops, clients, nodes, and time for as long as the violation remains. It uses
- * delta debugging: it tries to remove halves, then quarters, and so on, until no single element can be removed (Zeller
- * and Hildebrandt, "Simplifying and Isolating Failure-Inducing Input", IEEE TSE 2002).
+ * Shrinks a failing run by removing faults, ops, clients, nodes, and time for as long as the violation remains.
  *
  * Removing part of a run changes its random latencies, so each candidate is tried with several seeds. Any-order runs
  * have no latencies. Their steps are recorded and removed like faults and ops.
  *
  * Unless time runs out, the last pass has tried in vain to remove each entry, and to replace it with a milder one.
  */
+
+import { deltaDebugging } from '../../checkers/delta-debugging.ts';
+import { flagOf } from '../../harness/options/spec-options.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
@@ -240,26 +241,15 @@ async function asPerformed(finding: Finding, shrinking: Shrinking): Promise<Find
 /** Removes chunks from one list of the schedule, large chunks first. */
 async function removeChunks(list: List, partsMax: number, finding: Finding, shrinking: Shrinking): Promise<Finding> {
   let smallest = finding;
-  let size = Math.ceil(itemsOf(smallest.spec, list).length / 2);
-  for (let end = itemsOf(smallest.spec, list).length; size >= 1 && !shrinking.isOver(); ) {
-    // Work backwards, so that entries after the violation are removed first.
-    const items = itemsOf(smallest.spec, list);
-    const parts = items.length / size;
-    if (parts > partsMax) break;
-    const cuts: TestSpec[] = [];
-    for (let to = end; to > 0 && cuts.length < shrinking.width; to -= size) {
-      cuts.push(withList(smallest.spec, list, items.toSpliced(Math.max(0, to - size), Math.min(size, to))));
-    }
-    const found = await shrinking.attempt(cuts, parts > 2 * fewParts ? 1 : seedsFor(smallest.spec));
+  // Work backwards, so that entries after the violation are removed first.
+  const search = deltaDebugging(itemsOf(finding.spec, list).toReversed(), shrinking.width);
+  for (let step = search.next(); !step.done && step.value.chunks <= partsMax && !shrinking.isOver(); ) {
+    const { lists, chunks } = step.value;
+    const specs = lists.map((items) => withList(smallest.spec, list, items.toReversed()));
+    const found = await shrinking.attempt(specs, chunks > 2 * fewParts ? 1 : seedsFor(smallest.spec));
     const first = found.findIndex((each) => each !== undefined);
-    if (first >= 0) {
-      smallest = found[first] as Finding;
-      end -= (first + 1) * size;
-    } else end -= cuts.length * size;
-    if (end > 0) continue;
-    end = itemsOf(smallest.spec, list).length;
-    if (size === 1) break;
-    size = Math.min(Math.ceil(size / 2), Math.max(1, Math.ceil(end / 2)));
+    smallest = found[first] ?? smallest;
+    step = search.next(first);
   }
   return smallest;
 }
@@ -339,14 +329,14 @@ const isBefore = (text: string, ms: number, spec: TestSpec): boolean =>
   readTimedFault(text, nodeIdsOf(spec), spec.roles).at < ms * 1e6;
 
 /** Without these options, a run could fail for behaviour that the user has allowed. */
-const allowances = new Set(['consistency-models', 'settle', 'settle-timeout']);
+const allowances = [flagOf('consistencyModels'), flagOf('settleMs'), flagOf('settleTimeoutMs')];
 
 /** Without these options, a run would test another release. */
-const releases = new Set(['program-dir', 'image', 'dockerfile']);
+const releases = [flagOf('programDir'), flagOf('image'), flagOf('dockerfile')];
 
 const withoutOptions = (spec: TestSpec): readonly TestSpec[] =>
   Object.keys(spec.options)
-    .filter((name) => !allowances.has(name) && !releases.has(name))
+    .filter((name) => !allowances.includes(name) && !releases.includes(name))
     .map((name) => {
       const { [name]: _, ...options } = spec.options;
       return { ...spec, options };
