@@ -9,6 +9,7 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { addTo } from '../group-by.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
+import { shortCycle } from '../short-cycle.ts';
 import { Findings } from './findings.ts';
 import {
   conclusion,
@@ -72,12 +73,21 @@ function check({ history, calls }: ObjectCalls): GrowingCountersVerdict {
 const describeObservation = (history: History, calls: Calls, call: number): string =>
   `process ${calls.process[call]} saw ${formatValue(calls.output[call] as Value)} ${formatWhen(history, calls.completion[call]!)}`;
 
+/** The number of start nodes to try in the search for a short cycle. */
+const startsMax = 100;
+
 /**
  * Finds a cycle of ops in which each observed a lower count of some key than the next, or returns undefined. An
  * auxiliary node separates the ops that observed consecutive counts, which keeps the number of edges linear.
  */
 function cycleIn(opCount: number, keys: readonly (readonly Observation[])[]): readonly number[] | undefined {
-  const next: number[][] = Array.from({ length: opCount }, () => []);
+  let nodes = opCount;
+  const from: number[] = [];
+  const to: number[] = [];
+  const addEdge = (source: number, target: number): void => {
+    from.push(source);
+    to.push(target);
+  };
   for (const sights of keys) {
     const sorted = sights.toSorted((a, b) => (a.count < b.count ? -1 : a.count > b.count ? 1 : 0));
     let [before, after] = [-1, -1];
@@ -86,72 +96,11 @@ function cycleIn(opCount: number, keys: readonly (readonly Observation[])[]): re
         before = after;
         after = -1;
       }
-      if (after < 0) after = next.push([]) - 1;
-      next[op]!.push(after);
-      if (before >= 0) next[before]!.push(op);
+      if (after < 0) after = nodes++;
+      addEdge(op, after);
+      if (before >= 0) addEdge(before, op);
     }
   }
-  const left = cycleCandidates(next);
-  const begin = left.findIndex((isLeft, node) => isLeft && node < opCount);
-  return begin < 0 ? undefined : shortestCycle(next, left, opCount);
-}
-
-/** Flags the nodes that may be on a cycle, by repeatedly removing nodes that have no incoming edge. */
-function cycleCandidates(next: readonly (readonly number[])[]): readonly boolean[] {
-  const incoming = new Int32Array(next.length);
-  for (const targets of next) for (const target of targets) incoming[target]!++;
-  const left = next.map(() => true);
-  const free = [...next.keys()].filter((node) => incoming[node] === 0);
-  for (let node = free.pop(); node !== undefined; node = free.pop()) {
-    left[node] = false;
-    for (const target of next[node]!) if (--incoming[target]! === 0) free.push(target);
-  }
-  return left;
-}
-
-/** The number of start nodes to try in the search for a short cycle. */
-const triedMax = 100;
-
-function shortestCycle(
-  next: readonly (readonly number[])[],
-  left: readonly boolean[],
-  opCount: number,
-): readonly number[] {
-  let best: readonly number[] = [];
-  let tried = 0;
-  for (let op = 0; op < opCount && (tried < triedMax || best.length === 0); op++) {
-    if (!left[op]) continue;
-    tried++;
-    const cycle = cycleThrough(op, next, left);
-    if (cycle !== undefined && (best.length === 0 || cycle.length < best.length)) best = cycle;
-  }
-  return best.filter((node) => node < opCount);
-}
-
-/** Finds the shortest cycle through `begin` by breadth-first search. */
-function cycleThrough(
-  begin: number,
-  next: readonly (readonly number[])[],
-  left: readonly boolean[],
-): readonly number[] | undefined {
-  const from = new Map<number, number>();
-  let reached = [begin];
-  while (reached.length > 0) {
-    const further: number[] = [];
-    for (const node of reached) {
-      for (const target of next[node]!) {
-        if (!left[target] || from.has(target)) continue;
-        from.set(target, node);
-        if (target !== begin) {
-          further.push(target);
-          continue;
-        }
-        const cycle = [begin];
-        for (let at = node; at !== begin; at = from.get(at)!) cycle.unshift(at);
-        return [begin, ...cycle.slice(0, -1)];
-      }
-    }
-    reached = further;
-  }
-  return undefined;
+  const edges = shortCycle({ nodes, from, to }, startsMax);
+  return edges?.map((edge) => from[edge]!).filter((node) => node < opCount);
 }

@@ -1,6 +1,5 @@
 /** The graph of ordering constraints between versions, with cycle detection. */
-import { type Groups, groupsBy } from '../columns.ts';
-import { numberComponents } from '../strong-components.ts';
+import { shortCycle } from '../short-cycle.ts';
 
 /**
  * The justification for ordering `version` before another: one process made the calls `earlier` and `later` in that
@@ -51,43 +50,8 @@ export class VersionGraph {
 
   /** Returns the steps of a short cycle, or undefined if the graph is acyclic. */
   cycle(): readonly Reason[] | undefined {
-    const { nodes, from, to } = this;
-    const out = groupsBy(from, nodes);
-    const target = out.members.map((edge) => to[edge]!);
-    const graph = { nodes, start: out.start, target, kind: new Uint8Array(to.length) };
-    const component = numberComponents(graph, Uint8Array.of(1)).of;
-    const isOnCycle = (edge: number): boolean => component[from[edge]!] === component[to[edge]!];
-    let best: number[] | undefined;
-    const starts = new Set<number>();
-    for (const edge of out.members) {
-      const start = from[edge]!;
-      if (!isOnCycle(edge) || starts.has(start)) continue;
-      const cycle = this.shortest(start, isOnCycle, out);
-      if (best === undefined || cycle.length < best.length) best = cycle;
-      if (starts.add(start).size === startsMax) break;
-    }
-    return best && this.reasons(best);
-  }
-
-  /** Returns the edges of a shortest cycle through a node that is on one. */
-  private shortest(start: number, isOnCycle: (edge: number) => boolean, out: Groups): number[] {
-    const cameBy = new Map<number, number>();
-    const queue = [start];
-    for (let at = 0; !cameBy.has(start); at++) {
-      for (const edge of out.of(queue[at]!)) {
-        const node = this.to[edge]!;
-        if (!isOnCycle(edge) || cameBy.has(node)) continue;
-        cameBy.set(node, edge);
-        queue.push(node);
-      }
-    }
-    const cycle: number[] = [];
-    for (let node = start; cycle.length === 0 || node !== start; ) {
-      const edge = cameBy.get(node)!;
-      cycle.push(edge);
-      node = this.from[edge]!;
-    }
-    return cycle.reverse();
+    const edges = shortCycle({ nodes: this.nodes, from: this.from, to: this.to }, startsMax);
+    return edges && this.reasons(edges);
   }
 
   private reasons(cycle: readonly number[]): Reason[] {
