@@ -135,6 +135,13 @@ export function exactInteger(value: Value): Value {
   return typeof value === 'number' && Number.isInteger(value) && !Number.isSafeInteger(value) ? BigInt(value) : value;
 }
 
+/** Returns the elements of a list or set, or undefined for other values. Nil is empty, as in Clojure and Go. */
+export function elementsIn(value: Value): readonly Value[] | undefined {
+  if (value === null) return [];
+  if (value instanceof ValueSet) return value.elements;
+  return isArray(value) ? value : undefined;
+}
+
 /** Returns a keyword's name or a string unchanged, so that `:append` and `"append"` can be treated alike. */
 export function nameOf(value: Value | undefined): string | undefined {
   if (typeof value === 'string') return value;

@@ -1,5 +1,5 @@
 /** Set: a collection with add, remove, membership tests, and full reads. */
-import { formatValue, isArray, type Value, ValueSet, valuesEqual } from '../../history/value.ts';
+import { elementsIn, formatValue, isArray, valuesEqual } from '../../history/value.ts';
 import { addTo } from '../group-by.ts';
 import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
@@ -108,12 +108,6 @@ export function setCallsOf(calls: Calls): SetCalls {
     else kind[call] = answer === undefined ? REMOVE : answer ? REMOVE_PRESENT : MISSING;
   }
   return { kind, element, read, elements };
-}
-
-function elementsIn(value: Value): readonly Value[] | undefined {
-  if (value === null) return [];
-  if (value instanceof ValueSet) return value.elements;
-  return isArray(value) ? value : undefined;
 }
 
 /**

@@ -1,9 +1,9 @@
-import { formatValue, type Json, toJson, type Value } from '../../history/value.ts';
+import { elementsIn, formatValue, type Json, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { elementsIn, originOf } from './elements.ts';
+import { originOf } from './elements.ts';
 import { Findings } from './findings.ts';
 import {
   conclusion,

@@ -1,5 +1,5 @@
-/** Helpers for reading and reporting the elements of sets and queues. */
-import { formatValue, isArray, type Json, toJson, type Value, ValueSet } from '../../history/value.ts';
+/** Helpers for reporting the elements of sets and queues. */
+import { formatValue, type Json, toJson, type Value } from '../../history/value.ts';
 import { formatWhen } from '../event-times.ts';
 import type { ObjectCalls } from './object-checker.ts';
 
@@ -7,13 +7,6 @@ const listedMax = 100;
 
 /** Converts the first `listedMax` elements to JSON. Verdicts report the full count in a separate field. */
 export const listed = (elements: readonly Value[]): readonly Json[] => elements.slice(0, listedMax).map(toJson);
-
-/** Returns the elements of a list or set, or undefined for other values. Nil is empty, as in Clojure and Go. */
-export function elementsIn(value: Value): readonly Value[] | undefined {
-  if (value === null) return [];
-  if (value instanceof ValueSet) return value.elements;
-  return isArray(value) ? value : undefined;
-}
 
 /**
  * Explains an element that no successful op inserted, as `no client tried to add it`, `its add failed at 2.1 s`, or

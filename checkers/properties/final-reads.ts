@@ -3,13 +3,13 @@
  * before it began and every element in another final read. The verdict is unknown if all final reads of one node
  * failed, and invalid if those of every node failed.
  */
-import { formatValue, type Json, type Value } from '../../history/value.ts';
+import { elementsIn, formatValue, type Json, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { groupBy } from '../group-by.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { elementsIn, listed } from './elements.ts';
+import { listed } from './elements.ts';
 import { checkFinalRound, describeSilentReaders, isOk, readerOf } from './final-round.ts';
 import { Findings } from './findings.ts';
 import { checkObjects, conclusion, type ObjectCalls, type ObjectVerdict } from './object-checker.ts';

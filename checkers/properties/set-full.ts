@@ -12,13 +12,13 @@
  * *unexpected* elements, which no client had tried to add before the read completed.
  */
 import type { History } from '../../history/history.ts';
-import { formatValue, type Json, toJson, type Value } from '../../history/value.ts';
+import { elementsIn, formatValue, type Json, toJson, type Value } from '../../history/value.ts';
 import { firstWhere } from '../binary-search.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { elementsIn, listed, originOf } from './elements.ts';
+import { listed, originOf } from './elements.ts';
 import { finalRound, notingSilentReaders, readerOf, withoutFinalRead } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {

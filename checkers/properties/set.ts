@@ -4,12 +4,12 @@
  */
 import { plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
-import { formatValue, type Json, type Value } from '../../history/value.ts';
+import { elementsIn, formatValue, type Json, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { elementsIn, listed, originOf } from './elements.ts';
+import { listed, originOf } from './elements.ts';
 import { checkFinalRound, notingSilentReaders, readerOf, withoutFinalRead } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {

@@ -3,6 +3,7 @@ import { isRefusal, isUnsupported } from '../../history/refusal.ts';
 import { formatValue } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { lineOfHeal } from './phases.ts';
+import type { Quantiles } from './quantiles.ts';
 
 /** Op counts by outcome. An op that never completed counts as `info`. */
 interface Counts {
@@ -15,12 +16,7 @@ interface Counts {
 }
 
 /** Nearest-rank latency quantiles of successful ops, in nanoseconds. */
-interface Latencies {
-  readonly p50: number;
-  readonly p95: number;
-  readonly p99: number;
-  readonly max: number;
-}
+type Latencies = Omit<Quantiles, 'min'>;
 
 export interface StatsVerdict extends Verdict, Counts {
   /** Counts per `f`, in order of first appearance. `latencyNs` requires a successful op and timestamps. */

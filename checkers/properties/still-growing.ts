@@ -4,8 +4,7 @@
  */
 import { plural } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
-import { valueKey } from '../../history/value.ts';
-import { elementsIn } from './elements.ts';
+import { elementsIn, valueKey } from '../../history/value.ts';
 import { isOk } from './final-round.ts';
 import { lineOfPhase } from './phases.ts';
 

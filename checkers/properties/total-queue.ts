@@ -1,10 +1,10 @@
 import { isWithin } from '../../history/invoked-fs.ts';
-import { formatValue, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
+import { elementsIn, formatValue, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { CRASHED, RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { elementsIn, listed, originOf } from './elements.ts';
+import { listed, originOf } from './elements.ts';
 import { Findings } from './findings.ts';
 import {
   conclusion,

@@ -4,7 +4,7 @@
  */
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 export interface TransactBody extends Body {
   readonly type: 'transact';
@@ -48,10 +48,7 @@ export const atomicCommit: Service = {
     return body;
   },
   outcome(op, reply) {
-    if (op.f === 'transact') {
-      if (reply.type === 'transact_ok') return { type: 'ok', value: op.value };
-      return failure(op, reply, false, 'transact_ok or an error');
-    }
+    if (op.f === 'transact') return acknowledgement(op, reply, 'transact_ok');
     const { vote, decision } = reply as { readonly vote?: Json; readonly decision?: Json };
     if (reply.type === 'inspect_ok' && vote !== undefined && decision !== undefined) {
       return { type: 'ok', value: { vote, decision } };

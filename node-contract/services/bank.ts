@@ -1,7 +1,7 @@
 /** A bank in which clients transfer money and read all balances at once, as in Jepsen's tests/bank.clj. */
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 /** The number of accounts, which are numbered from 0. */
 export const bankAccounts = 8;
@@ -40,14 +40,10 @@ export const bank: Service = {
     return body;
   },
   outcome(op, reply) {
-    if (op.f === 'transfer') {
-      if (reply.type === 'transfer_ok') return { type: 'ok', value: op.value };
-      return failure(op, reply, false, 'transfer_ok or an error');
-    }
-    if (reply.type === 'read_ok') {
-      const { value } = reply as { readonly value?: Json };
-      if (typeof value === 'object' && value !== null && !Array.isArray(value)) return { type: 'ok', value };
-    }
+    if (op.f === 'transfer') return acknowledgement(op, reply, 'transfer_ok');
+    const { value } = reply as { readonly value?: Json };
+    if (reply.type === 'read_ok' && typeof value === 'object' && value !== null && !Array.isArray(value))
+      return { type: 'ok', value };
     return failure(op, reply, true, 'read_ok with the balances by account or an error');
   },
 };

@@ -6,7 +6,7 @@
 import { isList } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 export interface BroadcastBody extends Body {
   readonly type: 'broadcast';
@@ -41,14 +41,9 @@ export const broadcast: Service = {
     return body;
   },
   outcome(op, reply) {
-    if (op.f !== 'read') {
-      if (reply.type === 'broadcast_ok') return { type: 'ok', value: op.value };
-      return failure(op, reply, false, 'broadcast_ok or an error');
-    }
-    if (reply.type === 'read_ok') {
-      const { messages } = reply as { readonly messages?: Json };
-      if (isList(messages)) return { type: 'ok', value: messages ?? [] };
-    }
+    if (op.f !== 'read') return acknowledgement(op, reply, 'broadcast_ok');
+    const { messages } = reply as { readonly messages?: Json };
+    if (reply.type === 'read_ok' && isList(messages)) return { type: 'ok', value: messages ?? [] };
     return failure(op, reply, true, 'read_ok with a list of messages or an error');
   },
 };

@@ -6,7 +6,7 @@
 import { isInteger } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 import { onKey } from './keyed.ts';
 
 export interface AddDeltaBody extends Body {
@@ -38,14 +38,9 @@ export const counter: Service = {
     return onKey(op, body);
   },
   outcome(op, reply) {
-    if (op.f === 'add') {
-      if (reply.type === 'add_ok') return { type: 'ok', value: op.value };
-      return failure(op, reply, false, 'add_ok or an error');
-    }
-    if (reply.type === 'read_ok') {
-      const { value } = reply as { readonly value?: Json };
-      if (isInteger(value)) return { type: 'ok', value };
-    }
+    if (op.f === 'add') return acknowledgement(op, reply, 'add_ok');
+    const { value } = reply as { readonly value?: Json };
+    if (reply.type === 'read_ok' && isInteger(value)) return { type: 'ok', value };
     return failure(op, reply, true, 'read_ok with a whole number or an error');
   },
 };

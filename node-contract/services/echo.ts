@@ -33,10 +33,8 @@ export const echo: Service = {
     return { type: 'echo', echo: op.value as Json, msg_id: msgId };
   },
   outcome(op, reply) {
-    if (reply.type === 'echo_ok') {
-      const { echo: value } = reply as Partial<EchoOkBody>;
-      if (value !== undefined) return { type: 'ok', value };
-    }
+    const { echo: value } = reply as Partial<EchoOkBody>;
+    if (reply.type === 'echo_ok' && value !== undefined) return { type: 'ok', value };
     return failure(op, reply, true, 'echo_ok with what was sent or an error');
   },
 };

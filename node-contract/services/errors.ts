@@ -1,4 +1,4 @@
-/** Converts unsuccessful replies into outcomes, for all services. */
+/** Converts plain acknowledgements and unsuccessful replies into outcomes, for all services. */
 import { stringifyExact } from '../exact-json.ts';
 import { type Body, describeErrorCode, type ErrorBody } from '../message.ts';
 import type { Outcome, ServiceOp } from '../service.ts';
@@ -26,6 +26,10 @@ export function failure(op: ServiceOp, reply: Body, readOnly: boolean, expected:
   const { definite, name } = describeErrorCode(code);
   return { type: definite || readOnly ? 'fail' : 'info', value: op.value, error: name };
 }
+
+/** Returns the outcome of an op whose successful reply has the given type and no result. */
+export const acknowledgement = (op: ServiceOp, reply: Body, type: string, readOnly = false): Outcome =>
+  reply.type === type ? { type: 'ok', value: op.value } : failure(op, reply, readOnly, `${type} or an error`);
 
 /** The maximum length of a quoted reply. */
 const shownMax = 500;

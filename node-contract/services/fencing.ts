@@ -5,7 +5,7 @@
 import { isInteger } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service, ServiceOp } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 export interface FencingBody extends Body {
   readonly type: 'acquire' | 'store' | 'use' | 'release';
@@ -77,7 +77,6 @@ export const fencing: Service = {
       }
       return failure(op, reply, false, 'store_ok with a version and the sequencer that was replaced, or an error');
     }
-    if (reply.type === `${op.f}_ok`) return { type: 'ok', value: op.value };
-    return failure(op, reply, op.f === 'use', `${op.f}_ok or an error`);
+    return acknowledgement(op, reply, `${op.f}_ok`, op.f === 'use');
   },
 };

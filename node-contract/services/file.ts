@@ -1,7 +1,7 @@
 /** Append-only files of records. */
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 import { onKey } from './keyed.ts';
 
 export const file: Service = {
@@ -26,10 +26,7 @@ export const file: Service = {
     return onKey(op, { type: 'append', value: op.value as Json, msg_id: msgId } as Body);
   },
   outcome(op, reply) {
-    if (op.f !== 'read') {
-      if (reply.type === 'append_ok') return { type: 'ok', value: op.value };
-      return failure(op, reply, false, 'append_ok or an error');
-    }
+    if (op.f !== 'read') return acknowledgement(op, reply, 'append_ok');
     const { values } = reply as { readonly values?: Json };
     if (reply.type === 'read_ok' && Array.isArray(values)) return { type: 'ok', value: values };
     return failure(op, reply, true, 'read_ok with a list of records or an error');

@@ -4,7 +4,7 @@
  */
 import type { Body, Json } from '../message.ts';
 import type { Outcome, Service, ServiceOp } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 /** A job's function and its input. Each split is a list of words. */
 export type JobInput = { readonly function: string; readonly splits: readonly (readonly Json[])[] };
@@ -25,11 +25,7 @@ function request({ f, key, value }: ServiceOp, msgId: number): Body {
 }
 
 function outcome(op: ServiceOp, reply: Body): Outcome {
-  if (op.f !== 'result') {
-    return reply.type === 'submit_ok'
-      ? { type: 'ok', value: op.value }
-      : failure(op, reply, false, 'submit_ok or an error');
-  }
+  if (op.f !== 'result') return acknowledgement(op, reply, 'submit_ok');
   const { state, output } = reply as Partial<JobState> & Body;
   if (reply.type === 'result_ok' && states.includes(state) && Array.isArray(output) === (state === 'done')) {
     return { type: 'ok', value: state === 'done' ? { state, output } : { state } };

@@ -2,7 +2,7 @@
 import { isInteger } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service, ServiceOp } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 export interface LockBody extends Body {
   readonly type: 'acquire' | 'release';
@@ -38,14 +38,9 @@ export const lock: Service = {
     return { type: f, key: key as Json, client: clientOf(op), msg_id: msgId };
   },
   outcome(op, reply) {
-    if (op.f === 'release') {
-      if (reply.type === 'release_ok') return { type: 'ok', value: op.value };
-      return failure(op, reply, false, 'release_ok or an error');
-    }
-    if (reply.type === 'acquire_ok') {
-      const { token } = reply as { readonly token?: Json };
-      if (isInteger(token)) return { type: 'ok', value: { client: clientOf(op), token } };
-    }
+    if (op.f === 'release') return acknowledgement(op, reply, 'release_ok');
+    const { token } = reply as { readonly token?: Json };
+    if (reply.type === 'acquire_ok' && isInteger(token)) return { type: 'ok', value: { client: clientOf(op), token } };
     return failure(op, reply, false, 'acquire_ok with a token, a whole number, or an error');
   },
 };

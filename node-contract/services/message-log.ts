@@ -6,7 +6,7 @@
 import { isInteger } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Outcome, Service, ServiceOp } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 export interface SendBody extends Body {
   readonly type: 'send';
@@ -106,10 +106,7 @@ function pollOutcome(op: ServiceOp, reply: Body): Outcome {
   return failure(op, reply, true, 'poll_ok with pairs of offset and message by key, or an error');
 }
 
-const commitOutcome = (op: ServiceOp, reply: Body): Outcome =>
-  reply.type === 'commit_offsets_ok'
-    ? { type: 'ok', value: op.value }
-    : failure(op, reply, false, 'commit_offsets_ok or an error');
+const commitOutcome = (op: ServiceOp, reply: Body): Outcome => acknowledgement(op, reply, 'commit_offsets_ok');
 
 function committedOutcome(op: ServiceOp, reply: Body): Outcome {
   const offsets = mapOf((reply as { readonly offsets?: Json }).offsets);

@@ -1,7 +1,7 @@
 /** A FIFO queue. */
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 export interface EnqueueBody extends Body {
   readonly type: 'enqueue';
@@ -31,14 +31,9 @@ export const queue: Service = {
     return body;
   },
   outcome(op, reply) {
-    if (op.f === 'enqueue') {
-      if (reply.type === 'enqueue_ok') return { type: 'ok', value: op.value };
-      return failure(op, reply, false, 'enqueue_ok or an error');
-    }
-    if (reply.type === 'dequeue_ok') {
-      const { value } = reply as { readonly value?: Json };
-      if (value !== undefined) return { type: 'ok', value };
-    }
+    if (op.f === 'enqueue') return acknowledgement(op, reply, 'enqueue_ok');
+    const { value } = reply as { readonly value?: Json };
+    if (reply.type === 'dequeue_ok' && value !== undefined) return { type: 'ok', value };
     return failure(op, reply, false, 'dequeue_ok with an element or null, or an error');
   },
 };

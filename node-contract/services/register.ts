@@ -5,7 +5,7 @@
  */
 import { type Body, errorCodes, type Json } from '../message.ts';
 import type { Outcome, Service, ServiceOp } from '../service.ts';
-import { errorCode, failure } from './errors.ts';
+import { acknowledgement, errorCode, failure } from './errors.ts';
 
 export interface ReadBody extends Body {
   readonly type: 'read';
@@ -50,16 +50,13 @@ function request(op: ServiceOp, msgId: number): RegisterRequest {
 
 function outcome(op: ServiceOp, reply: Body): Outcome {
   if (op.f === 'read') return readOutcome(op, reply);
-  const success = `${op.f}_ok`;
-  if (reply.type === success) return { type: 'ok', value: op.value };
-  return failure(op, reply, false, `${success} or an error`);
+  return acknowledgement(op, reply, `${op.f}_ok`);
 }
 
 function readOutcome(op: ServiceOp, reply: Body): Outcome {
-  if (reply.type === 'read_ok') {
-    const { value } = reply as Partial<ReadOkBody>;
-    if (value !== undefined) return { type: 'ok', value };
-  } else if (errorCode(reply) === errorCodes.keyDoesNotExist.code) {
+  const { value } = reply as Partial<ReadOkBody>;
+  if (reply.type === 'read_ok' && value !== undefined) return { type: 'ok', value };
+  if (errorCode(reply) === errorCodes.keyDoesNotExist.code) {
     // This error is a successful read of a key that was never written.
     return { type: 'ok', value: null };
   }

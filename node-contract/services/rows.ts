@@ -5,7 +5,7 @@
  */
 import type { Body, Json } from '../message.ts';
 import type { Outcome, Service, ServiceOp } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 /** The two tables that `insert` chooses between. */
 export const rowTables = ['a', 'b'] as const;
@@ -94,9 +94,7 @@ export const rows: Service = {
   outcome(op, reply) {
     if (op.f === 'add') return addOutcome(op, reply);
     if (op.f === 'read') return op.value === null ? readOutcome(op, reply) : findOutcome(op, reply);
-    const success = `${op.f}_ok`;
-    if (reply.type === success) return { type: 'ok', value: op.value };
-    return failure(op, reply, false, `${success} or an error`);
+    return acknowledgement(op, reply, `${op.f}_ok`);
   },
 };
 

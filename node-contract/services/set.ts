@@ -6,7 +6,7 @@
 import { isList } from '../exact-json.ts';
 import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 import { onKey } from './keyed.ts';
 
 export interface AddElementBody extends Body {
@@ -39,14 +39,9 @@ export const set: Service = {
     return onKey(op, body);
   },
   outcome(op, reply) {
-    if (op.f !== 'read') {
-      if (reply.type === 'add_ok') return { type: 'ok', value: op.value };
-      return failure(op, reply, false, 'add_ok or an error');
-    }
-    if (reply.type === 'read_ok') {
-      const { value } = reply as { readonly value?: Json };
-      if (isList(value)) return { type: 'ok', value: value ?? [] };
-    }
+    if (op.f !== 'read') return acknowledgement(op, reply, 'add_ok');
+    const { value } = reply as { readonly value?: Json };
+    if (reply.type === 'read_ok' && isList(value)) return { type: 'ok', value: value ?? [] };
     return failure(op, reply, true, 'read_ok with a list of elements or an error');
   },
 };

@@ -4,7 +4,7 @@
  */
 import type { Body, Json } from '../message.ts';
 import type { Outcome, Service, ServiceOp } from '../service.ts';
-import { failure } from './errors.ts';
+import { acknowledgement, failure } from './errors.ts';
 
 /** The result of a read. The context identifies the values to the nodes and is opaque to clients. */
 export type Siblings = { readonly values: readonly Json[]; readonly context: Json };
@@ -21,11 +21,7 @@ function request({ f, key, value }: ServiceOp, msgId: number): Body {
 }
 
 function outcome(op: ServiceOp, reply: Body): Outcome {
-  if (op.f !== 'read') {
-    return reply.type === 'write_ok'
-      ? { type: 'ok', value: op.value }
-      : failure(op, reply, false, 'write_ok or an error');
-  }
+  if (op.f !== 'read') return acknowledgement(op, reply, 'write_ok');
   const { values, context } = reply as Partial<Siblings> & Body;
   if (reply.type === 'read_ok' && Array.isArray(values) && context !== undefined) {
     return { type: 'ok', value: { values, context } };

@@ -23,10 +23,8 @@ export const uniqueIds: Service = {
     return { type: 'generate', msg_id: msgId };
   },
   outcome(op, reply) {
-    if (reply.type === 'generate_ok') {
-      const { id } = reply as { readonly id?: Json };
-      if (id !== undefined && id !== null) return { type: 'ok', value: id };
-    }
+    const { id } = reply as { readonly id?: Json };
+    if (reply.type === 'generate_ok' && id !== undefined && id !== null) return { type: 'ok', value: id };
     return failure(op, reply, false, 'generate_ok with an id or an error');
   },
 };
