@@ -1,4 +1,5 @@
 /** Infers a history's workload from its ops. */
+import { isBankHistory } from '../checkers/properties/bank.ts';
 import { isFinal } from '../checkers/properties/final-round.ts';
 import { properties } from '../checkers/properties/index.ts';
 import { BadInput, type BadInputCode } from '../harness/diagnostics/bad-input.ts';
@@ -25,6 +26,8 @@ export function findWorkload(history: History, models: readonly string[], file: 
 }
 
 function evidentWorkload(history: History, fs: readonly string[], judged: readonly string[]): string | undefined {
+  const property = properties.find(({ recognizes }) => recognizes?.(fs, history));
+  if (property !== undefined) return property.name;
   const holds = (...names: readonly string[]): boolean => names.some((name) => fs.includes(name));
   if (isWithin(fs, ['init', 'txn']) && holds('txn') && hasRowOps(history, holds('init'))) return 'closed-predicate';
   if (isWithin(fs, ['txn'])) return transactionWorkload(history, judged);
@@ -37,9 +40,8 @@ function evidentWorkload(history: History, fs: readonly string[], judged: readon
   if (isWithin(fs, ['push', 'pop'])) return 'stack';
   if (isWithin(fs, ['get', 'put', 'append']) && holds('put', 'append')) return 'kv';
   if (isWithin(fs, ['add', 'remove', 'contains', 'read']) && holds('remove', 'contains')) return 'set';
-  const property = properties.find(({ recognizes }) => recognizes?.(fs, history));
-  if (property !== undefined) return property.name;
   if (isWithin(fs, ['add', 'read', ...steps]) && holds(...steps)) return 'counter';
+  if (isBankHistory(history)) return 'bank';
   if (!isWithin(fs, ['add', 'read']) || !holds('add')) return undefined;
   const kind = setOrCounter(history);
   if (kind === undefined || !hasFinalReads(history)) return kind;

@@ -81,7 +81,7 @@ export const bankProperty: Property = {
   name: 'bank',
   summary: 'Transfers between accounts: every read shows the same total balance.',
   fs: ['transfer', 'read'],
-  recognizes: (fs, history) => (fs.includes('transfer') && isWithin(fs, bankProperty.fs)) || isBankHistory(history),
+  recognizes: (fs) => fs.includes('transfer') && isWithin(fs, bankProperty.fs),
   checker: bank,
   timeless: true,
   checkedFor: 'a constant total',

@@ -18,7 +18,7 @@ export interface Property {
   readonly summary: string;
   /** The supported op names, or none if any op is accepted. A history that fits only one workload is checked as that. */
   readonly fs: readonly string[];
-  /** Whether a history with the op names `fs` is of this workload, even if others support those names too. */
+  /** Whether a history with the op names `fs` is of this workload. It takes precedence over all other detection. */
   readonly recognizes?: (fs: readonly string[], history: History) => boolean;
   readonly checker: (options: PropertyOptions) => Checker;
   /** Set if the checker ignores real-time order. */

@@ -64,7 +64,7 @@ export const totalQueueProperty: Property = {
   name: 'total-queue',
   summary: 'A queue that is drained at the end: every enqueued element is dequeued, in any order.',
   fs: ['enqueue', 'dequeue', 'drain'],
-  recognizes: (fs) => isWithin(fs, totalQueueProperty.fs),
+  recognizes: (fs) => fs.includes('drain') && isWithin(fs, totalQueueProperty.fs),
   checker: () => totalQueue(),
   checkedFor: 'lost elements',
   headlines,
