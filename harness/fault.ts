@@ -44,8 +44,6 @@ export type ConnectionHits = Readonly<Record<string, number>>;
 
 export type FileDamage = FaultOf<'truncate' | 'bitflip'>;
 
-export const isFileDamage = (fault: Fault): fault is FileDamage => fault.f === 'truncate' || fault.f === 'bitflip';
-
 /** The damage done to one file. */
 export type DamagedFile = {
   readonly node: string;
