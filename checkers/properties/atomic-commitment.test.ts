@@ -6,7 +6,7 @@ import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { atomicCommitment, checkAtomicCommitment } from './atomic-commitment.ts';
+import { atomicCommitment } from './atomic-commitment.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -14,6 +14,8 @@ import {
   type SimulatedObject,
   simulatedHistories,
 } from './testing/simulated-histories.ts';
+
+const checkAtomicCommitment = (history, options = {}) => atomicCommitment(options).check(history);
 
 const check = (...lines: string[]) => checkAtomicCommitment(historyOf(lines.join('\n')));
 

@@ -28,14 +28,7 @@ import { formatWhen } from '../event-times.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { type Finding, Findings, type TraceEvent } from './findings.ts';
 import type { FindingKind } from './headlines.ts';
-import {
-  checkAllKeys,
-  conclusion,
-  type ObjectVerdict,
-  UncheckableOp,
-  type Undecided,
-  unknownCall,
-} from './object-checker.ts';
+import { allKeysChecker, conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from './object-checker.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 
@@ -79,15 +72,8 @@ export interface AtomicCommitmentVerdict extends ObjectVerdict {
  * The transaction is the op's key or the value's `txn` field. The node is the value's `node` field or the op's node.
  * Takes linear time, except for computing the quantiles.
  */
-export const checkAtomicCommitment = (
-  history: History,
-  options: AtomicCommitmentOptions = {},
-): AtomicCommitmentVerdict | Undecided => checkAllKeys(history, () => check(history, options));
-
-export const atomicCommitment = (options: AtomicCommitmentOptions = {}): Checker => ({
-  name: 'atomic-commitment',
-  check: (history) => checkAtomicCommitment(history, options),
-});
+export const atomicCommitment = (options: AtomicCommitmentOptions = {}): Checker =>
+  allKeysChecker('atomic-commitment', (history) => check(history, options));
 
 /** The workload inspects a transaction's outcome long after it was decided, so every cause may be old. */
 const headlines = {

@@ -5,7 +5,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkExclusionByLease, checkExclusionBySequencer } from './lock-exclusion.ts';
+import { exclusionByLease, exclusionBySequencer } from './lock-exclusion.ts';
 import { type PlainOp, plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -24,8 +24,8 @@ const used = (process: number, sequencer: number): string => did(process, 'use',
 const stored = (process: number, sequencer: number, version: number, replaced: number | null): string =>
   did(process, 'store', { sequencer, version, replaced });
 
-const bySequencer = (...ops: readonly string[]) => checkExclusionBySequencer(historyOf(ops.join('\n')));
-const byLease = (...ops: readonly string[]) => checkExclusionByLease(historyOf(ops.join('\n')));
+const bySequencer = (...ops: readonly string[]) => exclusionBySequencer.check(historyOf(ops.join('\n')));
+const byLease = (...ops: readonly string[]) => exclusionByLease.check(historyOf(ops.join('\n')));
 
 describe('exclusion by sequencer', () => {
   test('detects a write that follows a write by a later holder', () => {
@@ -69,7 +69,7 @@ describe('exclusion by sequencer', () => {
       ...historyOf(`${acquired(0, 1)}\n${stored(0, 1, 1, null)}`.replace('0 ok store', '0 fail store')).ops(),
     ];
     const refusedWith = (error: string) =>
-      checkExclusionBySequencer(History.from([...ops.slice(0, -1), { ...ops.at(-1)!, error }]));
+      exclusionBySequencer.check(History.from([...ops.slice(0, -1), { ...ops.at(-1)!, error }]));
     expect(refusedWith('precondition-failed')).toMatchObject({ valid: 'unknown', storeCount: 0, refusedCount: 1 });
     expect(refusedWith('temporarily-unavailable')).toMatchObject({ refusedCount: 0 });
   });
@@ -166,8 +166,8 @@ describe('on generated histories', () => {
           (one, other) => returned(one).sequencer !== returned(other).sequencer,
         );
         const unlessUntested = (f: string) => (hasChangedHands && ok.some((op) => op.f === f)) || 'unknown';
-        expect(checkExclusionBySequencer(history).valid).toBe(!isWrong && unlessUntested('store'));
-        expect(checkExclusionByLease(history).valid).toBe(!former && unlessUntested('use'));
+        expect(exclusionBySequencer.check(history).valid).toBe(!isWrong && unlessUntested('store'));
+        expect(exclusionByLease.check(history).valid).toBe(!former && unlessUntested('use'));
       }),
       { numRuns },
     );
@@ -181,9 +181,9 @@ describe('on generated histories', () => {
         simulatedHistories((draw) => new PlayedLock(draw, true), 30),
         simulatedHistories((draw) => new PlayedLock(draw, false), 30),
         (careful, careless) => {
-          expect(checkExclusionBySequencer(careful.history).valid).not.toBe(false);
-          expect(checkExclusionByLease(careful.history).valid).not.toBe(false);
-          if (checkExclusionBySequencer(careless.history).valid !== false) return;
+          expect(exclusionBySequencer.check(careful.history).valid).not.toBe(false);
+          expect(exclusionByLease.check(careful.history).valid).not.toBe(false);
+          if (exclusionBySequencer.check(careless.history).valid !== false) return;
           convicted++;
           expect(careless.object.tookStale).toBe(true);
         },

@@ -21,14 +21,7 @@ import { fieldOf, formatValue, nameOf, type Value, valueKey } from '../../histor
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { Findings } from './findings.ts';
-import {
-  checkAllKeys,
-  conclusion,
-  type ObjectVerdict,
-  UncheckableOp,
-  type Undecided,
-  unknownCall,
-} from './object-checker.ts';
+import { allKeysChecker, conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from './object-checker.ts';
 import { lineOfHeal } from './phases.ts';
 import type { Property } from './property.ts';
 
@@ -48,15 +41,10 @@ export interface LeaseVerdict extends ObjectVerdict {
 }
 
 /** Checks that sequencers are unique and increasing, and that no write follows a write by a later holder. */
-export const checkExclusionBySequencer = (history: History): SequencerVerdict | Undecided =>
-  checkAllKeys(history, checkSequencers);
+export const exclusionBySequencer: Checker = allKeysChecker('exclusion-by-sequencer', checkSequencers);
 
 /** Checks that no client's lease lets it act after another client has acquired the lock. */
-export const checkExclusionByLease = (history: History): LeaseVerdict | Undecided => checkAllKeys(history, checkLeases);
-
-export const exclusionBySequencer: Checker = { name: 'exclusion-by-sequencer', check: checkExclusionBySequencer };
-
-export const exclusionByLease: Checker = { name: 'exclusion-by-lease', check: checkExclusionByLease };
+export const exclusionByLease: Checker = allKeysChecker('exclusion-by-lease', checkLeases);
 
 const headlines = {
   'sequencer-twice': { name: 'Same sequencer issued to two holders', at: 'all' },

@@ -5,7 +5,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { historyOf } from '../testing/history-of.ts';
-import { checkLockOwnership, lockOwnership } from './lock-ownership.ts';
+import { lockOwnership } from './lock-ownership.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
 import {
   type ClientRequest,
@@ -13,6 +13,8 @@ import {
   type SimulatedObject,
   simulatedHistories,
 } from './testing/simulated-histories.ts';
+
+const checkLockOwnership = (history, options = {}) => lockOwnership(options).check(history);
 
 const check = (text: string) => checkLockOwnership(historyOf(text));
 

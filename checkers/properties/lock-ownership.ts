@@ -18,14 +18,7 @@ import { formatWhen } from '../event-times.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
-import {
-  checkAllKeys,
-  conclusion,
-  type ObjectVerdict,
-  UncheckableOp,
-  type Undecided,
-  unknownCall,
-} from './object-checker.ts';
+import { allKeysChecker, conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from './object-checker.ts';
 import type { Property } from './property.ts';
 
 export interface LockOwnershipOptions {
@@ -62,15 +55,8 @@ export interface Overlap {
  * field of the completion or invocation value, or otherwise the client that the process's other ops name. If no op
  * names a client, each process is one. Ops with an unknown client are ignored.
  */
-export const checkLockOwnership = (
-  history: History,
-  options: LockOwnershipOptions = {},
-): LockOwnershipVerdict | Undecided => checkAllKeys(history, () => check(history, options));
-
-export const lockOwnership = (options: LockOwnershipOptions = {}): Checker => ({
-  name: 'lock-ownership',
-  check: (history) => checkLockOwnership(history, options),
-});
+export const lockOwnership = (options: LockOwnershipOptions = {}): Checker =>
+  allKeysChecker('lock-ownership', (history) => check(history, options));
 
 const headlines = {
   'two-holders': { name: 'Lock held by two clients', at: 'all' },

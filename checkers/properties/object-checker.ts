@@ -152,6 +152,12 @@ export function checkAllKeys<V extends ObjectVerdict>(history: History, judge: (
   return invocations.some(isOk) ? orUndecided(history, () => judge(history)) : nothingTested(invocations.length);
 }
 
+/** Creates a checker that applies `judge` to the ops of all keys together. */
+export const allKeysChecker = (name: string, judge: (history: History) => ObjectVerdict): Checker => ({
+  name,
+  check: (history) => checkAllKeys(history, judge),
+});
+
 const nothingTested = (invoked: number): Undecided => ({
   valid: 'unknown',
   reason: `no op succeeded (${invoked} invoked), so nothing was tested`,

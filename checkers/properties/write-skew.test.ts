@@ -11,9 +11,9 @@ import {
   type SimulatedObject,
   simulatedHistories,
 } from './testing/simulated-histories.ts';
-import { checkWriteSkew, writeSkew } from './write-skew.ts';
+import { writeSkew } from './write-skew.ts';
 
-const check = (text: string) => checkWriteSkew(historyOf(text));
+const check = (text: string) => writeSkew.check(historyOf(text));
 
 describe('the write-skew checker', () => {
   test('finds keys with two successful inserts', () => {
@@ -75,7 +75,7 @@ describe('the write-skew checker', () => {
         const ops = plainOps(history);
         const counts = [0, 1, 2, 3].map((key) => ops.filter((op) => op.key === key && op.ends === 'ok').length);
         fc.pre(counts.some((count) => count > 0));
-        expect(checkWriteSkew(history)).toMatchObject({
+        expect(writeSkew.check(history)).toMatchObject({
           valid: counts.every((count) => count < 2),
           legalCount: counts.filter((count) => count === 1).length,
           illegalCount: counts.filter((count) => count > 1).length,

@@ -9,14 +9,7 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
-import {
-  checkAllKeys,
-  conclusion,
-  type ObjectVerdict,
-  UncheckableOp,
-  type Undecided,
-  unknownCall,
-} from './object-checker.ts';
+import { allKeysChecker, conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from './object-checker.ts';
 import type { Property } from './property.ts';
 
 export interface WriteSkewVerdict extends ObjectVerdict {
@@ -30,9 +23,7 @@ export interface WriteSkewVerdict extends ObjectVerdict {
 }
 
 /** Checks `insert` ops in linear time. If an op has no key, its value must be `[key [a b]]`. */
-export const checkWriteSkew = (history: History): WriteSkewVerdict | Undecided => checkAllKeys(history, check);
-
-export const writeSkew: Checker = { name: 'write-skew', check: checkWriteSkew };
+export const writeSkew: Checker = allKeysChecker('write-skew', check);
 
 const headlines = { 'write-skew': { name: 'Write skew', at: 'all' } } as const;
 

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { Verdict } from '../../checkers/checker.ts';
 import { bank } from '../../checkers/properties/bank.ts';
-import { checkKafka } from '../../checkers/properties/kafka/kafka.ts';
-import { checkLockOwnership } from '../../checkers/properties/lock-ownership.ts';
+import { kafka } from '../../checkers/properties/kafka/kafka.ts';
+import { lockOwnership } from '../../checkers/properties/lock-ownership.ts';
 import { checkSet } from '../../checkers/properties/set.ts';
 import { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
@@ -12,6 +12,10 @@ import { annotate } from './evidence-notes.ts';
 import { bareBackdrop, renderMoment, renderOps } from './evidence-picture.ts';
 import { markup } from './markup.ts';
 import { renderEvidence } from './summary.ts';
+
+const checkKafka = (history, options = {}) => kafka(options).check(history);
+
+const checkLockOwnership = (history, options = {}) => lockOwnership(options).check(history);
 
 const checkBank = (history, options = {}) => bank(options).check(history);
 

@@ -14,7 +14,9 @@ import {
   type SimulatedObject,
   simulatedHistories,
 } from '../testing/simulated-histories.ts';
-import { checkKafka, type KafkaOptions, type KafkaVerdict, kafka } from './kafka.ts';
+import { type KafkaOptions, type KafkaVerdict, kafka } from './kafka.ts';
+
+const checkKafka = (history, options = {}) => kafka(options).check(history);
 
 type Line = readonly [process: number, type: OpType, f: string, value: Value];
 

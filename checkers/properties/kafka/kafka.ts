@@ -36,7 +36,7 @@ import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
 import { addTo } from '../../group-by.ts';
 import { Findings } from '../findings.ts';
-import { checkAllKeys, conclusion, type ObjectVerdict, type Undecided } from '../object-checker.ts';
+import { allKeysChecker, conclusion, type ObjectVerdict } from '../object-checker.ts';
 import { lineOfPhase } from '../phases.ts';
 import type { Property } from '../property.ts';
 import { checkCycles } from './cycles.ts';
@@ -95,13 +95,8 @@ export interface KafkaVerdict extends ObjectVerdict {
  *
  * An op's `rebalance-log` field, a list of maps with `keys`, names the keys that were reassigned during the op.
  */
-export const checkKafka = (history: History, options: KafkaOptions = {}): KafkaVerdict | Undecided =>
-  checkAllKeys(history, () => new Judge(history).judge(options));
-
-export const kafka = (options: KafkaOptions = {}): Checker => ({
-  name: 'kafka',
-  check: (history) => checkKafka(history, options),
-});
+export const kafka = (options: KafkaOptions = {}): Checker =>
+  allKeysChecker('kafka', (history) => new Judge(history).judge(options));
 
 export const kafkaProperty: Property = {
   name: 'kafka',

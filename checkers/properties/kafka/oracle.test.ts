@@ -4,7 +4,9 @@ import { describe, expect, test } from 'vitest';
 import { numRuns } from '../../../dev/testing/cases.ts';
 import { HistoryBuilder } from '../../../history/history.ts';
 import { exactInteger } from '../../../history/value.ts';
-import { checkKafka, type KafkaVerdict } from './kafka.ts';
+import { type KafkaVerdict, kafka } from './kafka.ts';
+
+const checkKafka = (history, options = {}) => kafka(options).check(history);
 
 type Draw = (below: number) => number;
 type Dialect = 'ftest' | 'jepsen' | 'no final polls';

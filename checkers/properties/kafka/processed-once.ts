@@ -12,7 +12,7 @@ import type { History } from '../../../history/history.ts';
 import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
 import { Findings } from '../findings.ts';
-import { checkAllKeys, conclusion, type ObjectVerdict } from '../object-checker.ts';
+import { allKeysChecker, conclusion, type ObjectVerdict } from '../object-checker.ts';
 import type { Property } from '../property.ts';
 import { CRASHED, type LogOp, logOpsOf, NONE, OK } from './log-ops.ts';
 import { committedOps, logsOf } from './logs.ts';
@@ -23,10 +23,7 @@ export interface ProcessedVerdict extends ObjectVerdict {
 }
 
 /** Takes O(n log n) time. */
-export const processedOnce: Checker = {
-  name: 'processed-once',
-  check: (history) => checkAllKeys(history, () => judge(history)),
-};
+export const processedOnce: Checker = allKeysChecker('processed-once', judge);
 
 const headlines = {
   doubled: { name: 'Message processed twice', at: 'all' },

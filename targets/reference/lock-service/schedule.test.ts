@@ -5,7 +5,7 @@
 import { describe, expect, test } from 'vitest';
 import { checkLinearizable } from '../../../checkers/linearizable/linearizable.ts';
 import { register as registerModel } from '../../../checkers/models/register.ts';
-import { checkExclusionBySequencer } from '../../../checkers/properties/lock-exclusion.ts';
+import { exclusionBySequencer } from '../../../checkers/properties/lock-exclusion.ts';
 import { seeds } from '../../../dev/testing/cases.ts';
 import type { Random } from '../../../harness/random.ts';
 import type { History } from '../../../history/history.ts';
@@ -86,7 +86,7 @@ function run(seed: number, nodes: number, bug?: string): readonly string[] {
     return historyOf(service, new Map(asked.filter(([, { f }]) => serviceOf(f) === service)));
   };
   const verdicts = [
-    checkExclusionBySequencer(seenOf(fencing)),
+    exclusionBySequencer.check(seenOf(fencing)),
     checkLinearizable(seenOf(register), { model: registerModel() }),
   ];
   return [
