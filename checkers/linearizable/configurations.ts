@@ -43,7 +43,7 @@ export class ConfigurationList {
     return end;
   }
 
-  /** Removes the configurations marked GONE, preserving the order of the rest. */
+  /** Removes the configurations marked REMOVED, preserving the order of the rest. */
   compact(): void {
     const { data } = this;
     const { stride, stateAt } = this.layout;

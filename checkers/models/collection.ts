@@ -145,30 +145,30 @@ function compile(
 ): Problem {
   const { length } = calls;
   const returns = returnsOf(calls);
-  const takenOf = new LastReturns(elements.count);
-  const looks = new LastReturns(FOUND_EMPTY + 1);
+  const lastTake = new LastReturns(elements.count);
+  const lastObservation = new LastReturns(FOUND_EMPTY + 1);
   for (let call = 0; call < length; call++) {
     const returnedAt = returns[call]!;
-    if (kind[call] === TAKE) takenOf.observe(element[call]!, returnedAt);
-    if (kind[call] === TAKE || kind[call] === FOUND_EMPTY) looks.observe(TAKE, returnedAt);
-    if (kind[call] === FOUND_EMPTY) looks.observe(FOUND_EMPTY, returnedAt);
+    if (kind[call] === TAKE) lastTake.observe(element[call]!, returnedAt);
+    if (kind[call] === TAKE || kind[call] === FOUND_EMPTY) lastObservation.observe(TAKE, returnedAt);
+    if (kind[call] === FOUND_EMPTY) lastObservation.observe(FOUND_EMPTY, returnedAt);
   }
-  const takeMatters = looks.of(ordered ? TAKE : FOUND_EMPTY);
-  const anyPutMatters = ordered || looks.of(FOUND_EMPTY) !== NEVER_OBSERVED;
+  const takeMatters = lastObservation.of(ordered ? TAKE : FOUND_EMPTY);
+  const anyPutMatters = ordered || lastObservation.of(FOUND_EMPTY) !== NEVER_OBSERVED;
   const other = elements.anonymous('an element that was never taken');
 
   const ops = new OpNumbers();
   const op = new Int32Array(length).fill(UNCONSTRAINED);
   const matters: number[] = [];
   for (let call = 0; call < length; call++) {
-    const of = element[call]!;
-    const isUntaken = kind[call] === PUT && takenOf.of(of) === NEVER_OBSERVED;
-    const until = kind[call] === PUT ? takenOf.of(of) : takeMatters;
+    const item = element[call]!;
+    const isUntaken = kind[call] === PUT && lastTake.of(item) === NEVER_OBSERVED;
+    const until = kind[call] === PUT ? lastTake.of(item) : takeMatters;
     if (rules.dropUnobservable) {
       if (isUntaken && !anyPutMatters) continue;
       if (calls.fate[call] === CRASHED && until === NEVER_OBSERVED) continue;
     }
-    op[call] = ops.of(kind[call]!, isUntaken && rules.mergeUnobserved ? other : of);
+    op[call] = ops.of(kind[call]!, isUntaken && rules.mergeUnobserved ? other : item);
     matters[op[call]!] = until;
   }
   const automaton = new CollectionAutomaton(ops, states(elements.count), elements, ordered);

@@ -1,4 +1,4 @@
-/** Searches for cycles in one strongly connected component (a knot). */
+/** Searches for cycles in one strongly connected component. */
 import { lastUpTo } from '../binary-search.ts';
 import { numberComponents } from '../strong-components.ts';
 import { allow, type Subgraph } from './components.ts';
@@ -98,7 +98,7 @@ class SimpleCycleFilter {
   }
 }
 
-/** Node ids are local to the knot, but the returned steps use the ids of the whole graph. */
+/** Node ids are local to the component, but the returned steps use the ids of the whole graph. */
 export class ComponentSearch {
   private readonly graph: Graph;
   private readonly whole: Int32Array;
@@ -172,7 +172,7 @@ export class ComponentSearch {
     return candidates;
   }
 
-  /** Returns the components that confine closed walks of the class, or undefined if that is the whole knot. */
+  /** Returns the components that confine closed walks of the class, or undefined if that is the whole component. */
   private componentsFor(cycleClass: CycleClass, roles: Uint8Array, done?: Uint8Array): Int32Array | undefined {
     if (cycleClass === 'G0' || cycleClass === 'G1c') {
       const kind =
@@ -269,7 +269,7 @@ export class ComponentSearch {
 
   /**
    * Finds a shortest cycle through any candidate. `isComplete` reports whether the budget covered them all. Candidates
-   * that lie only on cycles through explored edges are pruned periodically. This pays off in knots with long cycles,
+   * that lie only on cycles through explored edges are pruned periodically. This pays off in components with long cycles,
    * where a few transactions lie on all of them.
    */
   private deep(
@@ -331,15 +331,15 @@ export class ComponentSearch {
     const roles = rolesOf('G-single-item', this.orders);
     const allowed = allow((kind) => (roles[kind]! & (FORWARD | PASSES)) !== 0);
     const { of, count } = numberComponents(graph, allowed);
-    const perhaps = candidates.filter((edge) => of[graph.target[edge]!]! >= of[this.sourceOf(edge)]!);
-    const batches = Math.ceil(perhaps.length / 32);
+    const undecided = candidates.filter((edge) => of[graph.target[edge]!]! >= of[this.sourceOf(edge)]!);
+    const batches = Math.ceil(undecided.length / 32);
     if (batches * (graph.kind.length + graph.nodes) > this.left / 2) return undefined;
     this.left -= batches * (graph.kind.length + graph.nodes);
     const byComponent = Int32Array.from({ length: graph.nodes }, (_, node) => node).sort((a, b) => of[b]! - of[a]!);
     const reached = new Int32Array(count);
     const result: number[] = [];
     for (let batch = 0; batch < batches; batch++) {
-      const edges = perhaps.slice(batch * 32, batch * 32 + 32);
+      const edges = undecided.slice(batch * 32, batch * 32 + 32);
       reached.fill(0);
       edges.forEach((edge, bit) => {
         reached[of[graph.target[edge]!]!]! |= 1 << bit;

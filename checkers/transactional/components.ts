@@ -81,17 +81,17 @@ export function cyclicComponents(graph: Graph, allowed: Allowed): Int32Array[] {
     sizes[of[node]!]!++;
     if (node < graph.transactions) transactions[of[node]!]!++;
   }
-  const knots: (Int32Array | undefined)[] = [];
+  const cyclic: (Int32Array | undefined)[] = [];
   for (let component = 0; component < count; component++) {
-    if (transactions[component]! >= 2) knots[component] = int32Column(sizes[component]!);
+    if (transactions[component]! >= 2) cyclic[component] = int32Column(sizes[component]!);
   }
   sizes.fill(0);
   for (let node = 0; node < graph.nodes; node++) {
     const component = of[node]!;
-    const knot = knots[component];
-    if (knot !== undefined) knot[sizes[component]!++] = node;
+    const members = cyclic[component];
+    if (members !== undefined) members[sizes[component]!++] = node;
   }
-  return knots.filter((knot) => knot !== undefined).sort((a, b) => a.length - b.length || a[0]! - b[0]!);
+  return cyclic.filter((members) => members !== undefined).sort((a, b) => a.length - b.length || a[0]! - b[0]!);
 }
 
 /**

@@ -1,15 +1,13 @@
 /**
  * Finds the classes of cycles in a dependency graph, with a shortest cycle of each class in each component.
  *
- * A *knot* is a strongly connected component that contains a cycle. Whether it has a cycle of a given class, or of a
- * more severe one, is decided in linear time from the components of subgraphs. The exception is G-single-item, which
- * needs a reachability test for each rw edge.
+ * Whether a strongly connected component has a cycle of a given class, or of a more severe one, is decided in linear
+ * time from the components of subgraphs. The exception is G-single-item, which needs a reachability test for each rw edge.
  *
  * The search first tries every edge to depths one, two, and three. It then runs a breadth-first search from each edge,
  * limited to the length of the best cycle so far. Both phases share a budget of edge visits. If it runs out, a reported
  * cycle may not be the shortest, and G-single-item may remain undecided.
  */
-
 import { ComponentSearch, type Cycle } from './component-search.ts';
 import { allow, cyclicComponents, nodesOnOrAfterCycles, type Subgraph, SubgraphExtractor } from './components.ts';
 import { atLeastAsSevere, type CycleClass, cycleClasses, type Orders, rolesOf } from './cycle-classes.ts';
@@ -36,19 +34,19 @@ export function findCycles(graph: Graph, budget = defaultBudget, leastShare = de
   const found = new Map<string, Cycle[]>();
   const open = new Set<string>();
   const all = allow(() => true);
-  const perhaps = nodesOnOrAfterCycles(graph);
-  if (perhaps.length === 0) return { cycles: found, undecided: [] };
-  const rest = new SubgraphExtractor(graph).extract(perhaps, all);
-  const knots = cyclicComponents(rest.graph, all);
-  const scissors = new SubgraphExtractor(rest.graph);
+  const candidateNodes = nodesOnOrAfterCycles(graph);
+  if (candidateNodes.length === 0) return { cycles: found, undecided: [] };
+  const rest = new SubgraphExtractor(graph).extract(candidateNodes, all);
+  const components = cyclicComponents(rest.graph, all);
+  const extractor = new SubgraphExtractor(rest.graph);
   const orders = ordersIn(graph);
-  const total = knots.reduce((sum, knot) => sum + knot.length, 0);
+  const total = components.reduce((sum, component) => sum + component.length, 0);
   const isWanted = (anomaly: string): boolean => (found.get(anomaly)?.length ?? 0) < examplesMax;
-  for (const knot of knots) {
+  for (const component of components) {
     const wanted = orders.flatMap((each) => cycleClasses.map((cycleClass) => cycleClass + each)).filter(isWanted);
     if (wanted.length === 0) break;
-    const part = partOf(rest, scissors.extract(knot, all));
-    const here = searchComponent(graph, part, orders, new Set(wanted), (budget / total) * knot.length, leastShare);
+    const part = partOf(rest, extractor.extract(component, all));
+    const here = searchComponent(graph, part, orders, new Set(wanted), (budget / total) * component.length, leastShare);
     for (const cycle of here.cycles.values()) {
       const others = found.get(cycle.anomaly);
       if (others === undefined) found.set(cycle.anomaly, [cycle]);
@@ -88,8 +86,8 @@ interface Unproven {
 }
 
 /**
- * Searches a knot, and the smaller knots that remain when orders are ignored. The budget is divided by class and size,
- * and any remainder goes to the searches that ran out.
+ * Searches a component, and the smaller ones that remain when orders are ignored. The budget is divided by class and
+ * size, and any remainder goes to the searches that ran out.
  */
 function searchComponent(
   graph: Graph,
@@ -111,15 +109,15 @@ function searchComponent(
     if (known === undefined || isBetter(cycle, known)) cycles.set(cycle.anomaly, cycle);
   };
 
-  const scissors = new SubgraphExtractor(part.graph);
+  const extractor = new SubgraphExtractor(part.graph);
   for (const each of orders) {
     const roles = rolesOf('G2-item', each);
     const allowed = allow((kind) => roles[kind] !== 0);
-    const knots = cyclicComponents(part.graph, allowed);
-    const total = knots.reduce((sum, knot) => sum + knot.length, 0);
-    for (const knot of knots) {
-      const share = (budget / orders.length / cycleClasses.length) * (knot.length / total);
-      const search = new ComponentSearch(partOf(part, scissors.extract(knot, allowed)), graph.order, each);
+    const components = cyclicComponents(part.graph, allowed);
+    const total = components.reduce((sum, component) => sum + component.length, 0);
+    for (const component of components) {
+      const share = (budget / orders.length / cycleClasses.length) * (component.length / total);
+      const search = new ComponentSearch(partOf(part, extractor.extract(component, allowed)), graph.order, each);
       for (const cycleClass of cycleClasses) {
         if (wanted.has(cycleClass + each)) seek({ search, cycleClass, each }, Math.max(Math.floor(share), leastShare));
       }
