@@ -1,5 +1,4 @@
 /** Collects a simulated run's role changes, broken invariants, and messages, and reports them to the journal. */
-import { brokenInvariant } from '../../harness/broken-invariant.ts';
 import { allClients, MessageLog } from '../../harness/message-log.ts';
 import type { BrokenInvariant, NodeChange, Session } from '../../harness/ports.ts';
 import { nodeSystemOf } from '../../harness/resolved-test.ts';
@@ -46,7 +45,11 @@ export class Observations {
   }
 
   noteBrokenInvariant(name: string, node: string, reason: string): void {
-    const broken = brokenInvariant(nodeSystemOf(this.#session.test), { name, time: this.#nowNs(), node, reason });
+    const { invariants } = nodeSystemOf(this.#session.test);
+    const { breach, violationTitle = breach, summary, source } = invariants.find((each) => each.name === name)!;
+    const rule = `${summary.replace(/\.$/, '')}${source ? ` (${source})` : ''}.`;
+    const title = violationTitle === undefined ? {} : { breach: violationTitle };
+    const broken = { name, time: this.#nowNs(), node, reason, ...title, rule };
     this.brokenInvariants.push(broken);
     this.#session.journal.invariantBroken?.(broken);
   }

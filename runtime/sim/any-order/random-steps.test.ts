@@ -39,7 +39,7 @@ test('a leader loses an entry in a crash after a follower has stored it', () => 
   const losesSentEntry = ({ does, node, kept }, cluster) => {
     if (does !== 'crash' || kept > 0 || !cluster.isPrimary(node)) return false;
     const { lastIndex, term } = cluster.state(node);
-    const isStoredBy = ({ logs }) => logs.get('log')?.entries[lastIndex - 1]?.term === term;
+    const isStoredBy = ({ disk }) => disk.read().logs.get('log')?.entries[lastIndex - 1]?.term === term;
     return !isStoredBy(cluster.node(node)) && cluster.nodes.some(isStoredBy);
   };
   expect(happens(losesSentEntry)).toBe(true);

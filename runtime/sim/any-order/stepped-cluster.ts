@@ -2,24 +2,21 @@
  * A cluster in which the caller chooses every step: which message arrives, which timer fires, which sync completes, and
  * how many unsynced writes survive a crash. It enforces the node contract and makes no choices itself.
  */
-import { observeStep } from '../../../harness/broken-invariant.ts';
+
 import type { MessageAt, Step } from '../../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf } from '../../../harness/spec.ts';
 import type { Write } from '../../../harness/trace.ts';
-import { type Body, isClientId, type Json, type Message } from '../../../node-contract/message.ts';
-import type { Description, Durable, Effect, Event } from '../../../node-contract/node.ts';
+import { type Body, isClientId, type Message } from '../../../node-contract/message.ts';
+import type { Description, Effect, Event } from '../../../node-contract/node.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
-import type { InvariantMonitor, NodeSystem } from '../../../node-contract/system.ts';
+import type { NodeSystem } from '../../../node-contract/system.ts';
+import { DurableImage } from '../../host/durable.ts';
+import { InvariantMonitors } from '../invariant-monitors.ts';
 
 export type Timer = Extract<Effect, { readonly type: 'set-timer' }>;
 
 /** The initial value of each node's wall clock. */
 const startMs = 1_000_000;
-
-interface DurableLog {
-  first: number;
-  entries: Json[];
-}
 
 interface Waiting<B extends Body> {
   readonly message: Message<B>;
@@ -38,8 +35,8 @@ export interface Node<State, B extends Body> {
   role: string;
   term: number;
   progress: number | undefined;
-  readonly values: Map<string, Json>;
-  readonly logs: Map<string, DurableLog>;
+  /** The durable writes. */
+  readonly disk: DurableImage;
   unsynced: Write[];
   /** For each pending sync, the number of unsynced writes that it covers. */
   syncs: number[];
@@ -107,19 +104,8 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   readonly broken = new Map<string, string>();
   observer: Observer<B> | undefined;
   readonly #system: NodeSystem<State, Config, B, D>;
-  readonly #onEffect: Options<Config, B>['onEffect'];
-  readonly #onLog: Options<Config, B>['onLog'];
-  readonly #onTimer: Options<Config, B>['onTimer'];
-  readonly #onLeave: ((message: Message<B>) => void) | undefined;
-  readonly #onArrive: ((message: Message<B>) => void) | undefined;
-  readonly #onAct: ((act: Act<B>) => void) | undefined;
-  readonly #onDecided: Options<Config, B>['onDecided'];
-  readonly #onStored: Options<Config, B>['onStored'];
-  readonly #onStep: ((index: number, description: Description) => void) | undefined;
-  readonly #onBroken: ((name: string, node: string, reason: string) => void) | undefined;
-  /** An entry is undefined while its node is down. */
-  readonly #descriptions: (D | undefined)[];
-  readonly #monitors: readonly { readonly name: string; readonly monitor: InvariantMonitor<D> }[];
+  readonly #options: Options<Config, B>;
+  readonly #invariants: InvariantMonitors<D>;
   #nextMsgId = 1;
 
   constructor(system: NodeSystem<State, Config, B, D>, options: Options<Config, B>) {
@@ -128,19 +114,13 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     if (bug !== undefined && found === undefined) throw new Error(`unknown bug ${bug}`);
     this.#system = system;
     this.config = { ...system.configure(service), ...found?.config, ...config };
-    this.#onEffect = options.onEffect;
-    this.#onLog = options.onLog;
-    this.#onTimer = options.onTimer;
-    this.#onLeave = options.onLeave;
-    this.#onArrive = options.onArrive;
-    this.#onAct = options.onAct;
-    this.#onDecided = options.onDecided;
-    this.#onStored = options.onStored;
-    this.#onStep = options.onStep;
-    this.#onBroken = options.onBroken;
+    this.#options = options;
     this.nodeIds = nodeIdsOf({ nodes });
-    this.#descriptions = this.nodeIds.map(() => undefined);
-    this.#monitors = system.invariants.map(({ name, monitor }) => ({ name, monitor: monitor(this.nodeIds) }));
+    this.#invariants = new InvariantMonitors(system.invariants, this.nodeIds, (name, node, reason) => {
+      if (this.broken.has(name)) return;
+      this.broken.set(name, reason);
+      options.onBroken?.(name, node, reason);
+    });
     this.nodes = this.nodeIds.map((id, index) => ({
       id,
       index,
@@ -150,8 +130,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
       role: '',
       term: 0,
       progress: 0,
-      values: new Map(),
-      logs: new Map(),
+      disk: new DurableImage(),
       unsynced: [],
       syncs: [],
       syncsRequested: 0,
@@ -183,21 +162,21 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   start(id: string): void {
     const node = this.node(id);
     if (node.state !== undefined) throw new Error(`${id} is already up`);
-    this.#onAct?.({ does: 'start', node: id });
+    this.#options.onAct?.({ does: 'start', node: id });
     node.state = this.#system.create({ id, nodeIds: this.nodeIds, config: this.config });
     node.incarnation++;
     const { nowMs, incarnation } = node;
-    this.#step(node, { type: 'start', nowMs, incarnation, durable: durableOf(node) });
+    this.#step(node, { type: 'start', nowMs, incarnation, durable: node.disk.read() });
   }
 
   /** Crashes a node. The first `kept` of its unsynced writes survive. */
   crash(id: string, kept = 0): void {
     const node = this.node(id);
-    this.#onAct?.({ does: 'crash', node: id, kept });
+    this.#options.onAct?.({ does: 'crash', node: id, kept });
     for (const write of node.unsynced.slice(0, kept)) this.#store(node, write);
     node.state = undefined;
     node.role = '';
-    this.#descriptions[node.index] = undefined;
+    this.#invariants.noteDown(node.index);
     node.unsynced = [];
     node.syncs = [];
     node.waiting = [];
@@ -209,7 +188,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   fire(id: string, name: string): void {
     const node = this.node(id);
     if (!node.timers.delete(name)) throw new Error(`${id} has no timer ${name}`);
-    this.#onAct?.({ does: 'fire', node: id, timer: name });
+    this.#options.onAct?.({ does: 'fire', node: id, timer: name });
     this.#step(node, { type: 'timer', nowMs: node.nowMs, name });
   }
 
@@ -225,14 +204,14 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   }
 
   #store(node: Node<State, B>, write: Write): void {
-    apply(node, write);
-    this.#onStored?.(node.id, write);
+    node.disk.apply(write);
+    this.#options.onStored?.(node.id, write);
   }
 
   #sync(node: Node<State, B>): boolean {
     if (node.syncs.length === 0) return false;
     const writes = node.syncs.shift() as number;
-    this.#onAct?.({ does: 'sync', node: node.id });
+    this.#options.onAct?.({ does: 'sync', node: node.id });
     for (let i = 0; i < writes; i++) this.#store(node, node.unsynced[i] as Write);
     node.unsynced = without(node.unsynced, writes);
     for (let i = 0; i < node.syncs.length; i++) node.syncs[i] = (node.syncs[i] as number) - writes;
@@ -255,10 +234,10 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
 
   /** Delivers a previously sent message, even if it is no longer in `network`. It is lost if its receiver is down. */
   bring(message: Message<B>): void {
-    this.#onAct?.({ does: 'deliver', message });
+    this.#options.onAct?.({ does: 'deliver', message });
     const node = this.node(message.dest);
     if (node.state === undefined) return;
-    this.#onArrive?.(message);
+    this.#options.onArrive?.(message);
     this.#step(node, { type: 'message', nowMs: node.nowMs, message });
   }
 
@@ -267,12 +246,12 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     const message = this.network[position];
     if (message === undefined) return;
     removeAt(this.network, position);
-    this.#onAct?.({ does: 'lose', message });
+    this.#options.onAct?.({ does: 'lose', message });
   }
 
   /** Shifts a node's wall clock by `ms`. */
   bump(id: string, ms: number): void {
-    this.#onAct?.({ does: 'bump', node: id, ms });
+    this.#options.onAct?.({ does: 'bump', node: id, ms });
     this.node(id).nowMs += ms;
   }
 
@@ -295,7 +274,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   change(does: 'add' | 'remove', node: string, by: string): void {
     const body = this.#system.membership?.request(does, node);
     if (body === undefined) throw new Error('this system does not support membership changes');
-    this.#onAct?.({ does, node, by });
+    this.#options.onAct?.({ does, node, by });
     this.receive({ src: 'operator', dest: by, body: body as B });
   }
 
@@ -332,14 +311,14 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   #step(node: Node<State, B>, event: Event<B>): void {
     const state = node.state ?? this.state(node.id);
     const effects = this.#system.step(state, event);
-    this.#onDecided?.(node.id, event, effects, this.#system.describe(state));
+    this.#options.onDecided?.(node.id, event, effects, this.#system.describe(state));
     this.#perform(node, effects);
   }
 
   #perform(node: Node<State, B>, effects: readonly Effect<B>[]): void {
     const inFlight = this.network.length;
     for (const effect of effects) {
-      this.#onEffect?.(node.id, effect);
+      this.#options.onEffect?.(node.id, effect);
       switch (effect.type) {
         case 'send': {
           const message = { src: node.id, dest: effect.to, body: effect.body };
@@ -352,7 +331,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
           node.syncsRequested++;
           break;
         case 'set-timer':
-          this.#onTimer?.(node.index, effect);
+          this.#options.onTimer?.(node.index, effect);
           this.observer?.timerSet(node.index, effect);
           node.timers.set(effect.name, effect);
           break;
@@ -364,7 +343,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
           this.observer?.reached(node.id, effect.name);
           break;
         case 'log':
-          this.#onLog?.(node.id, effect.text);
+          this.#options.onLog?.(node.id, effect.text);
           break;
         default:
           node.unsynced.push(effect);
@@ -377,14 +356,13 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   #leave(message: Message<B>): void {
     if (isClientId(message.dest)) this.replies.push(message);
     else {
-      this.#onLeave?.(message);
+      this.#options.onLeave?.(message);
       if (message.src !== message.dest) this.observer?.sent(message);
       this.network.push(message);
     }
   }
 
   #observe(node: Node<State, B>): void {
-    const changed = node.index;
     const description = this.#system.describe(node.state as State);
     const { role, term, primary } = description;
     const progress = primary ? description.progress : undefined;
@@ -394,15 +372,8 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     node.term = term;
     node.progress = progress;
     if (trigger !== undefined) this.observer?.reached(node.id, trigger);
-    this.#descriptions[changed] = description;
-    this.#onStep?.(changed, description);
-    for (const watched of this.#monitors) {
-      const { name } = watched;
-      const reason = observeStep(watched, changed, this.#descriptions);
-      if (reason === undefined || this.broken.has(name)) continue;
-      this.broken.set(name, reason);
-      this.#onBroken?.(name, this.nodeIds[changed] as string, reason);
-    }
+    this.#options.onStep?.(node.index, description);
+    this.#invariants.observe(node.index, description);
   }
 }
 
@@ -416,28 +387,3 @@ function removeAt<Item>(items: Item[], position: number): void {
 
 /** Returns `items` without the `first` ones, which usually are all of them. */
 const without = <Item>(items: Item[], first: number): Item[] => (first === items.length ? [] : items.slice(first));
-
-function durableOf(node: Node<unknown, Body>): Durable {
-  const durable = { values: new Map<string, Json>(), logs: new Map<string, DurableLog>() };
-  for (const [key, value] of node.values) durable.values.set(key, value);
-  for (const [name, { first, entries }] of node.logs) durable.logs.set(name, { first, entries: entries.slice() });
-  return durable;
-}
-
-function apply(node: Node<unknown, Body>, write: Write): void {
-  if (write.type === 'put') {
-    node.values.set(write.key, write.value);
-    return;
-  }
-  let log = node.logs.get(write.log);
-  if (log === undefined) {
-    log = { first: 1, entries: [] };
-    node.logs.set(write.log, log);
-  }
-  if (write.type === 'append') for (const entry of write.entries) log.entries.push(entry);
-  else if (write.type === 'truncate') log.entries.splice(Math.max(0, write.from - log.first));
-  else if (write.before > log.first) {
-    log.entries.splice(0, write.before - log.first);
-    log.first = write.before;
-  }
-}

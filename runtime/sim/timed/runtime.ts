@@ -4,7 +4,6 @@
  */
 
 import { setImmediate as eventLoopTurn } from 'node:timers/promises';
-import { observeStep } from '../../../harness/broken-invariant.ts';
 import { NodeThrew } from '../../../harness/diagnostics/failures.ts';
 import { isFaultOp } from '../../../harness/fault.ts';
 import type { TriggeredNode } from '../../../harness/generators/generator.ts';
@@ -19,10 +18,10 @@ import type { Op } from '../../../history/op.ts';
 import { nsPerMs } from '../../../history/time-units.ts';
 import { type Body, isClientId, type Message } from '../../../node-contract/message.ts';
 import type { Description } from '../../../node-contract/node.ts';
-import type { InvariantMonitor } from '../../../node-contract/system.ts';
 import { undeclaredRefusal } from '../../refusals.ts';
 import { isUpgrade } from '../../rollout.ts';
 import type { Request } from '../client-requests.ts';
+import { InvariantMonitors } from '../invariant-monitors.ts';
 import { Observations, sortedCounts } from '../observations.ts';
 import { awaitQuiescence, describeLag, highestProgress } from '../quiescence.ts';
 import { TimedClients } from './clients.ts';
@@ -46,12 +45,6 @@ const pollIntervalNs = 10 * nsPerMs;
 
 /** How long messages may keep circulating after the timers are stopped. */
 const drainNs = 2000 * nsPerMs;
-
-interface WatchedInvariant {
-  readonly name: string;
-  readonly monitor: InvariantMonitor<Description>;
-  broken: boolean;
-}
 
 export function simRuntime(): Runtime {
   return {
@@ -77,8 +70,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
   /** The nodes that are suspended at triggers. The nemesis sees them one at a time, starting with the first. */
   readonly #atTriggers: TriggeredNode[] = [];
   readonly #marks = new Map<string, number>();
-  readonly #descriptions: (Description | undefined)[];
-  readonly #invariants: readonly WatchedInvariant[];
+  readonly #invariants: InvariantMonitors<Description>;
   /** The highest progress of any node at the last nemesis op. All nodes must reach it before the final reads. */
   #goal = 0;
   #areTimersStopped = false;
@@ -121,12 +113,10 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
     if (trace?.stored !== undefined) {
       for (const { id, disk } of this.nodes) disk.onStored = (write) => trace.stored?.(this.now, id, write);
     }
-    this.#descriptions = test.nodeIds.map(() => undefined);
-    this.#invariants = system.invariants.map(({ name, monitor }) => ({
-      name,
-      monitor: monitor(test.nodeIds),
-      broken: false,
-    }));
+    this.#invariants = new InvariantMonitors(system.invariants, test.nodeIds, (name, node, reason) => {
+      this.#invariants.stopWatching(name);
+      this.observations.noteBrokenInvariant(name, node, reason);
+    });
   }
 
   async run(): Promise<Execution> {
@@ -340,26 +330,14 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
   }
 
   stepped(node: NodeHost, description: Description): void {
-    const { index } = node;
-    this.#descriptions[index] = description;
-    this.observations.noteRole(index, description);
+    this.observations.noteRole(node.index, description);
     // A replacement machine takes no part in the protocol, so the invariants treat its node as down.
-    if (node.isStandIn) {
-      this.#descriptions[index] = undefined;
-      return;
-    }
-    for (let i = 0; i < this.#invariants.length; i++) {
-      const watched = this.#invariants[i] as WatchedInvariant;
-      if (watched.broken) continue;
-      const reason = observeStep(watched, index, this.#descriptions);
-      if (reason === undefined) continue;
-      watched.broken = true;
-      this.observations.noteBrokenInvariant(watched.name, node.id, reason);
-    }
+    if (node.isStandIn) this.#invariants.noteDown(node.index);
+    else this.#invariants.observe(node.index, description);
   }
 
   died(node: NodeHost): void {
-    this.#descriptions[node.index] = undefined;
+    this.#invariants.noteDown(node.index);
     this.observations.noteStop(node.index, 'down');
     this.#clients.resetConnections(node);
   }

@@ -305,13 +305,13 @@ describe('Paxos Made Simple, §2.5: the implementation', () => {
     receive(cluster, 'n2', 'n1', { type: 'prepare', ballot, from: 1 });
     expect(cluster.network).toEqual([]);
     cluster.sync('n1');
-    expect(cluster.node('n1').values.get('promise')).toBe(ballot);
+    expect(cluster.node('n1').disk.read().values.get('promise')).toBe(ballot);
     expect(cluster.network.map(({ body }) => body.type)).toEqual(['promise']);
     cluster.network.length = 0;
     receive(cluster, 'n2', 'n1', accept(ballot, 1, [proposal(ballot, 1, 1)]));
     expect(cluster.network).toEqual([]);
     cluster.sync('n1');
-    expect(cluster.node('n1').logs.get('accepted')?.entries).toEqual([proposal(ballot, 1, 1)]);
+    expect(cluster.node('n1').disk.read().logs.get('accepted')?.entries).toEqual([proposal(ballot, 1, 1)]);
     expect(cluster.network.map(({ body }) => body.type)).toEqual(['accepted']);
   });
 
@@ -352,7 +352,7 @@ describe('Paxos Made Simple, §2.5: the implementation', () => {
     expect(replyTo(cluster, 'n2', 'n1', request)).toMatchObject({ first: 1, last: 1 });
     expect(replyTo(cluster, 'n2', 'n1', request)).toMatchObject({ first: 1, last: 1 });
     expect(replyTo(cluster, 'n2', 'n1', longer)).toMatchObject({ first: 1, last: 2 });
-    expect(cluster.node('n1').logs.get('accepted')?.entries).toEqual(longer.pvalues);
+    expect(cluster.node('n1').disk.read().logs.get('accepted')?.entries).toEqual(longer.pvalues);
   });
 
   test('recovery keeps the latest acceptance for each slot', () => {
@@ -522,6 +522,7 @@ describe('catching up', () => {
       expect(cluster.state('n1').snapshotSlot).toBe(snapshotSlot);
       const slots = cluster
         .node('n1')
+        .disk.read()
         .logs.get('accepted')
         ?.entries.map((entry) => (entry as PValue).slot);
       expect(Math.min(...(slots ?? []))).toBe(snapshotSlot + 1);

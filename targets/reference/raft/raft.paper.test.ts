@@ -102,7 +102,7 @@ describe('§3.4 leader election', () => {
     cluster.timeout('n1');
     expect(cluster.raft('n1')).toMatchObject({ role: 'candidate', term: 1 });
     cluster.sync('n1');
-    expect(cluster.node('n1').values.get('term-and-vote')).toEqual({ term: 1, votedFor: 'n1' });
+    expect(cluster.node('n1').disk.read().values.get('term-and-vote')).toEqual({ term: 1, votedFor: 'n1' });
     expect(sent<RequestVote>(cluster, 'request-vote').map(({ dest }) => dest)).toEqual(['n2', 'n3', 'n4', 'n5']);
   });
 
@@ -234,7 +234,7 @@ describe('§3.5 log replication', () => {
     receive(cluster, 'n3', 'n1', appendEntries(3, 1, 1, [noOpOf(3)]));
     while (cluster.sync('n1'));
     expect(termsOf(cluster, 'n1')).toEqual([1, 3]);
-    expect(cluster.node('n1').logs.get('log')?.entries).toEqual([noOpOf(1), noOpOf(3)]);
+    expect(cluster.node('n1').disk.read().logs.get('log')?.entries).toEqual([noOpOf(1), noOpOf(3)]);
   });
 
   test('a stale AppendEntries does not truncate the log', () => {
@@ -395,7 +395,7 @@ describe('§4.2.3 and §9.6 disruptive servers', () => {
     const ask = (from: string): RequestVoteReply => replyTo(cluster, from, 'n1', requestVote(1, 0, 0, true));
     expect([ask('n2'), ask('n3')]).toMatchObject([{ voteGranted: true }, { voteGranted: true }]);
     expect(cluster.raft('n1').term).toBe(0);
-    expect(cluster.node('n1').values.size).toBe(0);
+    expect(cluster.node('n1').disk.read().values.size).toBe(0);
   });
 });
 
@@ -414,7 +414,7 @@ describe('§5 log compaction', () => {
     cluster.elect('n1');
     written(cluster, 6, []);
     expect(cluster.raft('n1')).toMatchObject({ snapshotIndex: 5, firstIndex: 5, lastIndex: 7 });
-    expect(cluster.node('n1').logs.get('log')?.first).toBe(5);
+    expect(cluster.node('n1').disk.read().logs.get('log')?.first).toBe(5);
   });
 
   test('"The leader must occasionally send snapshots to followers that lag behind", which install them and continue', () => {
