@@ -42,6 +42,23 @@ describe('command lines', () => {
   });
 });
 
+test('the reports of a stored run show an explanation that it holds only as `story`', async () => {
+  const run = join(stored, 'invalid');
+  const [failure] = JSON.parse(readFileSync(join(run, 'results.json'), 'utf8')).checkers.linearizable.failures;
+  expect(failure).not.toHaveProperty('explanation');
+  const { report, junit } = JSON.parse((await ftestHere(['report', run, '--json'], { cwd })).stdout);
+  for (const path of [report, junit]) {
+    expect(readFileSync(path, 'utf8')).toContain(failure.story[0]);
+  }
+});
+
+test('the evidence of a new check has the explanation under both names', async () => {
+  const { stdout } = await ftestHere(['check', join(stored, 'invalid'), '--json'], { cwd });
+  const [{ explanation, story }] = JSON.parse(stdout).evidence.failures;
+  expect(explanation.length).toBeGreaterThan(0);
+  expect(story).toEqual(explanation);
+});
+
 describe.each(['valid', 'invalid'])('a stored %s run of format 1', (name) => {
   const run = join(stored, name);
 

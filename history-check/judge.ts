@@ -17,8 +17,8 @@ export interface SearchLimits {
   readonly isSynchronous?: boolean;
   /** Whether to return a legal order of the ops, if one is found. */
   readonly linearization: boolean;
-  /** Whether to explain a violation. `story` omits evidence that the explanation does not use. Default: true. */
-  readonly evidence?: boolean | 'story';
+  /** Whether to explain a violation. A string omits evidence that the explanation does not use. Default: true. */
+  readonly evidence?: boolean | 'explanation' | 'story';
   /** Called periodically with the work done and the total, in an unspecified unit. */
   readonly onProgress: (done: number, total: number) => void;
   /** Polled periodically. Once it returns true, anything undecided is reported as unknown. */

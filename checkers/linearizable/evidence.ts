@@ -1,6 +1,8 @@
 /** The evidence in a linearizability verdict. It is plain JSON, which the reports and the terminal render. */
+
 import type { Value } from '../../history/value.ts';
 import type { Verdict } from '../checker.ts';
+import type { Explained } from '../explained.ts';
 
 /** The result of a linearizability check, with a counterexample for each key that fails. */
 export interface LinearizableVerdict extends Verdict {
@@ -29,7 +31,7 @@ export interface Linearization {
 }
 
 /** The counterexample for one object that is not linearizable. Lines are zero-based indexes into the history. */
-export interface KeyFailure {
+export interface KeyFailure extends Explained {
   /** The object's key, or null if the workload has a single object. */
   readonly key: Value;
   /** The completion line of the op that could not be linearized. */
@@ -68,8 +70,6 @@ export interface KeyFailure {
   }[];
   /** The longest distinct partial linearizations, longest first. At most twenty. */
   readonly paths: readonly Path[];
-  /** The explanation as a list of sentences. The last one states the contradiction. */
-  readonly story: readonly string[];
   /**
    * A possible initial value. Present if the op observed a value that no op had written, before any write had
    * completed.

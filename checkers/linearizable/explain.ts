@@ -1,6 +1,8 @@
 /** Builds the counterexample for a non-linearizable object: the impossible op, the states before it, and the reason. */
+
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
+import { explainedBy } from '../explained.ts';
 import { type Problem, UNCONSTRAINED } from '../models/automaton.ts';
 import { type Calls, CRASHED, noCalls, selectCalls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
@@ -58,9 +60,9 @@ export interface FailingObject {
 /**
  * Builds as much evidence as the budget allows, and always identifies the impossible op. Takes linear time with a small
  * constant, except for objects other than registers that have many calls, many distinct ops, and no core. Those need a
- * search of the whole history. If `isStoryEnough` is set, `minimal` is empty unless the story depends on it.
+ * search of the whole history. If `isExplanationEnough` is set, `minimal` is empty unless the explanation depends on it.
  */
-export function explain(search: BoundedSearch, failing: FailingObject, isStoryEnough = false): KeyFailure {
+export function explain(search: BoundedSearch, failing: FailingObject, isExplanationEnough = false): KeyFailure {
   const { history, key, calls, model, core } = failing;
   const { until, known, call } = deadEnd(search, failing);
   const questions = new Queries(search, model);
@@ -74,10 +76,10 @@ export function explain(search: BoundedSearch, failing: FailingObject, isStoryEn
     (core === undefined ? undefined : traceCore(search, until, core)) ??
     traceAll(search, until, search.left);
 
-  const story = new Explanation({ history, calls, key, model, call, initial: initialOf(model) });
+  const explainer = new Explanation({ history, calls, key, model, call, initial: initialOf(model) });
   const contradicting =
-    conflict !== undefined && conflict.length <= conflictSizeMax ? withOrigins(story, conflict) : undefined;
-  const needsMinimal = !isStoryEnough || contradicting === undefined || contradicting.length === 1;
+    conflict !== undefined && conflict.length <= conflictSizeMax ? withOrigins(explainer, conflict) : undefined;
+  const needsMinimal = !isExplanationEnough || contradicting === undefined || contradicting.length === 1;
   const minimal = needsMinimal ? minimalAmong(questions, calls, until, call, contradicting ?? core) : [];
   // A single call contradicts something before the window, usually the initial value, so add the minimal subset.
   const told =
@@ -86,11 +88,11 @@ export function explain(search: BoundedSearch, failing: FailingObject, isStoryEn
   const states = configurations.map(({ state }) => state);
   const isAnyUnknown = calls.fate.subarray(0, until.length).includes(CRASHED);
   const whyDead = configurations.map(({ state, changing }) =>
-    story.whyDead(state, changing, traced!.crashed, isAnyUnknown),
+    explainer.whyDead(state, changing, traced!.crashed, isAnyUnknown),
   );
   const lineOf = (number: number): number => calls.invocation[number]!;
-  const firstValue = story.possibleInitialValue();
-  const clash = told === undefined ? undefined : story.clash(told);
+  const firstValue = explainer.possibleInitialValue();
+  const clash = told === undefined ? undefined : explainer.clash(told);
   const involved = [call, ...(conflict ?? [])];
   const first = size === undefined ? involved.reduce((least, one) => Math.min(least, one)) : until.length - size;
   const longestFirst = configurations
@@ -115,10 +117,11 @@ export function explain(search: BoundedSearch, failing: FailingObject, isStoryEn
       const isKnown = longestFirst.findIndex((other) => `${other.order}` === `${order}`) < index;
       return path === undefined || isKnown ? [] : [pathOf(path, order.map(lineOf), { op: lineOf(call), why })];
     }),
-    story:
+    ...explainedBy(
       told === undefined
-        ? story.sentencesWithoutConflict(until.calls, states, traced?.basis === 'core')
-        : story.sentences(told, states, traced?.basis === 'core'),
+        ? explainer.sentencesWithoutConflict(until.calls, states, traced?.basis === 'core')
+        : explainer.sentences(told, states, traced?.basis === 'core'),
+    ),
     ...(firstValue === undefined ? {} : { firstValue }),
     ...(clash === undefined ? {} : { clash }),
   };
@@ -128,7 +131,7 @@ export function explain(search: BoundedSearch, failing: FailingObject, isStoryEn
 export function unexplained({ history, key, calls, model, call, core = [] }: FailingObject): KeyFailure {
   const last = call ?? lastReturned(calls, core);
   const completion = calls.completion[last]!;
-  const story = new Explanation({ history, calls, key, model, call: last, initial: initialOf(model) });
+  const explainer = new Explanation({ history, calls, key, model, call: last, initial: initialOf(model) });
   return {
     key,
     completion,
@@ -138,7 +141,7 @@ export function unexplained({ history, key, calls, model, call, core = [] }: Fai
     prefix: [],
     configurations: [],
     paths: [],
-    story: story.sentences([last], [], false),
+    ...explainedBy(explainer.sentences([last], [], false)),
   };
 }
 
@@ -192,8 +195,8 @@ function conflictAmong(
 }
 
 /** Adds the calls that may have written the observed values, unless that would exceed `conflictSizeMax`. */
-function withOrigins(story: Explanation, conflict: readonly number[]): readonly number[] {
-  const told = story.withOrigins(conflict);
+function withOrigins(explainer: Explanation, conflict: readonly number[]): readonly number[] {
+  const told = explainer.withOrigins(conflict);
   return told.length <= conflictSizeMax ? told : conflict;
 }
 

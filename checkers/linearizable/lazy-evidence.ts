@@ -12,6 +12,7 @@ const fields: Readonly<Record<keyof KeyFailure, true>> = {
   prefix: true,
   configurations: true,
   paths: true,
+  explanation: true,
   story: true,
   firstValue: true,
   clash: true,

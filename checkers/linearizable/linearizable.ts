@@ -2,6 +2,7 @@ import type { History } from '../../history/history.ts';
 import { formatValue, type Value } from '../../history/value.ts';
 import type { Checker, Validity } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { explanationOf } from '../explained.ts';
 import { type Calls, splitCalls } from '../models/calls.ts';
 import { modelByKey } from '../models/initial-values.ts';
 import type { Decision, Model } from '../models/model.ts';
@@ -33,9 +34,10 @@ export interface LinearizableOptions {
   readonly linearization?: boolean;
   /**
    * Whether to search for counterexamples. If false, each failure names only the object and its impossible op. Either
-   * way, at most ten failures are listed. With `story`, a failure that has a `conflict` may have an empty `minimal`. Default: true.
+   * way, at most ten failures are listed. With `explanation`, a failure that has a `conflict` may have an empty
+   * `minimal`. `story` is a deprecated alias of `explanation`. Default: true.
    */
-  readonly evidence?: boolean | 'story';
+  readonly evidence?: boolean | 'explanation' | 'story';
   /** Called periodically with the number of events (invocations and returns) checked so far, and the total. */
   readonly onProgress?: (done: number, total: number) => void;
   /** Polled periodically. Once it returns true, searches stop and their objects are reported as undecided. */
@@ -179,7 +181,7 @@ export class Findings {
         explain(
           new BoundedSearch(search, evidenceBudget / 2 ** (index + 1), options.isOverdue),
           failing,
-          options.evidence === 'story',
+          typeof options.evidence === 'string',
         );
       // The verdict's reason quotes the first failure, so that one is computed eagerly.
       return index === 0 ? explained() : lazyFailure(explained);
@@ -223,7 +225,7 @@ function reasonOf(
     return `${undecided[0]!.reason}${more}`;
   }
   const others = failed > 1 ? ` (and ${failed - 1} more)` : '';
-  return `${nameOf(first.key)}${others} is not linearizable: ${first.story.at(-1)!}`;
+  return `${nameOf(first.key)}${others} is not linearizable: ${explanationOf(first).at(-1)!}`;
 }
 
 /** Describes what made the search hard, and when: `key 7 undecided: 14 concurrent unknown writes at 12.4 s`. */

@@ -5,6 +5,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
+import { explainedBy } from '../explained.ts';
 import { historyOf } from '../testing/history-of.ts';
 import { atomicCommitment } from './atomic-commitment.ts';
 import { plainOps, type RandomOp, randomHistories } from './testing/random-histories.ts';
@@ -54,13 +55,13 @@ describe('the atomic-commitment checker', () => {
       findings: [
         {
           kind: 'half-commit',
-          story: [
+          ...explainedBy([
             { line: 0, sentence: mentioning('client', 'transaction 1') },
             { line: 1, sentence: mentioning('client', 'committed') },
             { line: 3, sentence: mentioning('n1', 'yes') },
             { line: 5, sentence: mentioning('n1', 'aborted') },
             { line: 7, sentence: mentioning('n2', 'committed') },
-          ],
+          ]),
         },
         { kind: 'false-outcome' },
       ],
@@ -126,11 +127,11 @@ describe('the atomic-commitment checker', () => {
         {
           kind: 'lost-commit',
           lines: [0, 1, 2, 3],
-          story: [
+          ...explainedBy([
             { line: 0, sentence: mentioning('client', 'transaction 1') },
             { line: 1, sentence: mentioning('client', 'committed') },
             { line: 3, sentence: mentioning('n1', 'no record') },
-          ],
+          ]),
         },
       ],
     });

@@ -20,11 +20,13 @@
  *
  * AC4 (commit if all nodes vote yes and nothing fails) is not checked, because a history does not show every failure.
  */
+
 import { withArticle } from '../../history/display.ts';
 import { failCode, type History, okCode } from '../../history/history.ts';
 import { fieldOf, formatValue, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { explainedBy } from '../explained.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { type Finding, Findings, type TraceEvent } from './findings.ts';
 import type { FindingKind } from './headlines.ts';
@@ -302,12 +304,12 @@ function contradiction(
   but: string,
   then?: TraceEvent,
 ): Omit<Finding, 'kind'> {
-  const story = traceOf(history, transaction);
-  const isNew = then !== undefined && !story.some(({ line }) => line === then.line);
+  const trace = traceOf(history, transaction);
+  const isNew = then !== undefined && !trace.some(({ line }) => line === then.line);
   return {
     lines: [one, other].flatMap((line) => [history.invocationOf(line), line]),
     sentence: `${what} ${formatWhen(history, one)}, but ${but} ${formatWhen(history, other)}.`,
-    story: isNew ? [...story, then].sort((a, b) => a.line - b.line) : story,
+    ...explainedBy(isNew ? [...trace, then].sort((a, b) => a.line - b.line) : trace),
   };
 }
 

@@ -13,6 +13,8 @@ export interface Finding {
   readonly firstShown?: number;
   readonly sentence: string;
   /** The trace of events that led to the violation, if known. */
+  readonly explanation?: readonly TraceEvent[];
+  /** @deprecated Use `explanation`. */
   readonly story?: readonly TraceEvent[];
   /** The part of the ops' values that the finding is about, if the ops carry much else. */
   readonly focus?: Focus;

@@ -1,8 +1,10 @@
 /** Explains why a history is not sequentially consistent. */
+
 import { capitalize } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import { formatValue, type Value } from '../../history/value.ts';
 import { formatWhen } from '../event-times.ts';
+import { type Explained, explainedBy } from '../explained.ts';
 import { addTo } from '../group-by.ts';
 import { CRASHED, RETURNED } from '../models/calls.ts';
 import { failedWriteClause } from '../models/failed-writes.ts';
@@ -14,7 +16,7 @@ import { GIVEN, IN_PROCESS, OVERWRITES_AFTER, OVERWRITTEN_BEFORE, READS_FROM, ty
 /**
  * The evidence for a violation of sequential consistency. Plain JSON, like the linearizability verdict's `KeyFailure`.
  */
-export interface SequentialFailure {
+export interface SequentialFailure extends Explained {
   /** The history indexes of the invocations in a minimal sub-history that is also not sequentially consistent. */
   readonly minimal: readonly number[];
   /**
@@ -23,8 +25,6 @@ export interface SequentialFailure {
    * observed.
    */
   readonly conflict: readonly number[];
-  /** The explanation as a list of sentences. The last one states the contradiction. */
-  readonly story: readonly string[];
   /** A value that an op observed but no op wrote. It may have been the object's initial value. */
   readonly firstValue?: Value;
 }
@@ -36,14 +36,14 @@ const explanationBudget = 20_000;
 export function explain(history: History, program: Program, candidates: readonly number[]): SequentialFailure {
   const conflict = conflictOf(program, candidates);
   const told = withSoleWriters(program, conflict);
-  const story = new Explanation(history, program);
-  const sentences = story.explain(told);
+  const explainer = new Explanation(history, program);
+  const sentences = explainer.explain(told);
   const linesOf = (ops: readonly number[]): number[] => ops.map((op) => program.line[op]!);
   return {
     minimal: linesOf(minimalSubset(program, conflict)),
     conflict: linesOf(told),
-    story: sentences,
-    ...(story.unwrittenValue === undefined ? {} : { firstValue: story.unwrittenValue }),
+    ...explainedBy(sentences),
+    ...(explainer.unwrittenValue === undefined ? {} : { firstValue: explainer.unwrittenValue }),
   };
 }
 

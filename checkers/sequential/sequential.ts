@@ -1,5 +1,6 @@
 import type { History } from '../../history/history.ts';
 import type { Verdict } from '../checker.ts';
+import { explanationOf } from '../explained.ts';
 import type { Calls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
 import { objectsOf } from '../models/objects.ts';
@@ -98,7 +99,12 @@ export function checkSequential(history: History, options: SequentialOptions): S
     case false: {
       if (options.evidence === false) return { valid: false, reason: 'not sequentially consistent', ...counts };
       const failure = explain(history, program, answer.core);
-      return { valid: false, reason: `not sequentially consistent: ${failure.story.at(-1)!}`, ...counts, failure };
+      return {
+        valid: false,
+        reason: `not sequentially consistent: ${explanationOf(failure).at(-1)!}`,
+        ...counts,
+        failure,
+      };
     }
     default:
       return { valid: 'unknown', reason: answer.reason, ...counts };

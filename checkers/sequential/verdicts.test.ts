@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { numRuns, sized } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import type { Value } from '../../history/value.ts';
+import { explainedBy } from '../explained.ts';
 import { linearizer } from '../linearizable/check-object.ts';
 import { fifoQueue } from '../models/fifo-queue.ts';
 import { ModelMismatch } from '../models/model.ts';
@@ -49,14 +50,18 @@ describe('checkSequential', () => {
       3 invoke read
       3 ok read 1`);
     expect(verdict).toMatchObject({ valid: false, keys: 1, ops: 6 });
-    expect(verdict.failure).toEqual({ minimal: [10], conflict: [0, 2, 6, 8, 10], story: expect.any(Array) });
+    expect(verdict.failure).toEqual({ minimal: [10], conflict: [0, 2, 6, 8, 10], ...explainedBy(expect.any(Array)) });
     expect(verdict.failure!.story).toMatchSnapshot();
   });
 
   test('rejects a history whose keys are each valid on their own', () => {
     const verdict = check(storeBuffer);
     expect(verdict.valid).toBe(false);
-    expect(verdict.failure).toEqual({ minimal: [0, 2, 4, 6], conflict: [0, 2, 4, 6], story: expect.any(Array) });
+    expect(verdict.failure).toEqual({
+      minimal: [0, 2, 4, 6],
+      conflict: [0, 2, 4, 6],
+      ...explainedBy(expect.any(Array)),
+    });
     expect(verdict.failure!.story).toMatchSnapshot();
     for (const key of ['x', 'y']) {
       const lines = storeBuffer.split('\n').filter((line) => line.includes(`"${key}"`));
@@ -94,7 +99,7 @@ describe('checkSequential', () => {
       reason: mentioning('not sequentially consistent', verdict.failure!.story[0]!),
       keys: 1,
       ops: 2,
-      failure: { minimal: [2], conflict: [2], story: [sentence], firstValue: 1 },
+      failure: { minimal: [2], conflict: [2], ...explainedBy([sentence]), firstValue: 1 },
     });
   });
 
@@ -142,10 +147,10 @@ describe('checkSequential', () => {
     expect(verdict.failure).toEqual({
       minimal: [2],
       conflict: [0, 2],
-      story: [
+      ...explainedBy([
         mentioning('Process 1', 'read 2', '0.3 s', 'process 0', 'cas from 1 to 2'),
         mentioning('Process 0', 'cas from 1 to 2', 'unknown', 'wrote 1'),
-      ],
+      ]),
       firstValue: 1,
     });
   });
@@ -169,7 +174,7 @@ describe('checkSequential', () => {
       2 invoke read
       2 ok read 1`;
     const { failure } = check(twice);
-    expect(failure).toEqual({ minimal: [14], conflict: [0, 4, 6, 8, 10, 12, 14], story: expect.any(Array) });
+    expect(failure).toEqual({ minimal: [14], conflict: [0, 4, 6, 8, 10, 12, 14], ...explainedBy(expect.any(Array)) });
     expect(failure!.story).toMatchSnapshot();
   });
 

@@ -6,6 +6,7 @@ import { randomStream } from '../../harness/random.ts';
 import { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
+import { explainedBy } from '../explained.ts';
 import { ModelMismatch } from '../models/model.ts';
 import { replicaHistory } from '../sequential/testing/replicas.ts';
 import { historyOf } from '../testing/history-of.ts';
@@ -38,7 +39,7 @@ describe('the definitions', () => {
         {
           key: null,
           conflict: [0, 2],
-          story: [mentioning('Process 0 wrote 1', '0.1 s', 'read nil', '0.3 s', 'initial value')],
+          ...explainedBy([mentioning('Process 0 wrote 1', '0.1 s', 'read nil', '0.3 s', 'initial value')]),
         },
       ],
       undecided: [],
@@ -104,11 +105,11 @@ describe('the definitions', () => {
     expect(check(text, 'monotonic-reads').failures[0]).toEqual({
       key: null,
       conflict: [0, 2, 4, 6, 8],
-      story: [
+      ...explainedBy([
         mentioning('Process 1', '0.7 s', '0.9 s', '1 comes before 2'),
         mentioning('Process 1', '0.5 s', '0.7 s', '2 comes before 1'),
         mentioning('1 and 2'),
-      ],
+      ]),
     });
     expect(check(text, 'read-your-writes').valid).toBe(true);
     // The reads of process 1 are not monotonic, so they reveal nothing about the order of the writes.
@@ -181,10 +182,10 @@ describe('the definitions', () => {
     expect(check(text, 'writes-follow-reads').failures[0]).toEqual({
       key: null,
       conflict: [0, 2, 4, 6, 8],
-      story: [
+      ...explainedBy([
         mentioning('Process 1 read 1', '0.3 s', 'wrote 2', '0.5 s'),
         mentioning('Process 2 read 2', '0.7 s', 'read 1', '0.9 s'),
-      ],
+      ]),
     });
   });
 

@@ -2,6 +2,7 @@ import type { History } from '../../history/history.ts';
 import { formatValue, type Value } from '../../history/value.ts';
 import type { Checker, Validity, Verdict } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
+import { type Explained, explainedBy, explanationOf } from '../explained.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { failedWriteClause } from '../models/failed-writes.ts';
 import { inferInitialValue } from '../models/infer-initial-value.ts';
@@ -40,13 +41,11 @@ export interface SessionVerdict extends Verdict {
 }
 
 /** The counterexample for one register that violates a session guarantee. */
-export interface SessionFailure {
+export interface SessionFailure extends Explained {
   /** The register's key, or null if there is a single register. */
   readonly key: Value;
   /** The invocation lines of the violating ops and of the writes that they read, in ascending order. */
   readonly conflict: readonly number[];
-  /** The explanation as a list of sentences. The last one states the contradiction. */
-  readonly story: readonly string[];
   /** A value that was read but never written, and so may be the initial value. */
   readonly firstValue?: Value;
 }
@@ -137,7 +136,7 @@ function reasonOf(
     return `${undecided[0]!.reason}${more}`;
   }
   const others = failures.length > 1 ? ` (and ${failures.length - 1} more)` : '';
-  return `${nameOf(failure.key)}${others} violates ${guarantee}: ${failure.story.at(-1)!}`;
+  return `${nameOf(failure.key)}${others} violates ${guarantee}: ${explanationOf(failure).at(-1)!}`;
 }
 
 const nameOf = (key: Value): string => (key === null ? 'the register' : `key ${formatValue(key)}`);
@@ -208,7 +207,7 @@ class Explainer {
       : `${nameOf(this.key)} undecided: ${what}, which is its own earlier write; this violates either read-your-writes or monotonic-writes`;
   }
 
-  private failure(calls: readonly number[], story: readonly string[]): SessionFailure {
+  private failure(calls: readonly number[], explanation: readonly string[]): SessionFailure {
     const { read, writer } = this.versions;
     const told = new Set(calls);
     for (const call of calls) {
@@ -216,7 +215,7 @@ class Explainer {
       if (version >= 0 && writer[version] !== NONE) told.add(writer[version]!);
     }
     const lines = [...told].sort((a, b) => a - b).map((call) => this.versions.calls.invocation[call]!);
-    return { key: this.key, conflict: lines, story };
+    return { key: this.key, conflict: lines, ...explainedBy(explanation) };
   }
 
   private value(version: number): string {

@@ -1,5 +1,7 @@
 /** The base of the searches for anomalies that are not cycles. Its numbers are micro-op ids. */
+
 import { formatValue, toJson } from '../../history/value.ts';
+import { explainedBy } from '../explained.ts';
 import { linesOf } from './cycle-evidence.ts';
 import type { Evidence } from './evidence.ts';
 import type { Transactions } from './transactions.ts';
@@ -36,7 +38,7 @@ export class AnomalySearch {
 
   protected evidence(
     microOps: readonly number[],
-    story: readonly string[],
+    explanation: readonly string[],
     witnesses: readonly number[] = [],
   ): Evidence {
     const { transactions } = this;
@@ -47,7 +49,7 @@ export class AnomalySearch {
         transactions,
         [...microOps, ...witnesses].map((m) => transaction[m]!),
       ),
-      story,
+      ...explainedBy(explanation),
       key: toJson(transactions.keys[key[microOps[0]!]!]!),
     };
   }

@@ -5,8 +5,10 @@
  * A cycle is a phantom if it needs an anti-dependency from a predicate read. Its name then lacks `-item`, and
  * repeatable-read allows it (Adya 1999, section 3.2).
  */
+
 import type { History } from '../../history/history.ts';
 import { formatValue, toJson } from '../../history/value.ts';
+import { explainedBy } from '../explained.ts';
 import { type RowOps, rowOpsOf } from './closed-predicate/row-ops.ts';
 import { describeRead, describeWrite, inferencesOf, type Row, rowsOf } from './closed-predicate/row-reads.ts';
 import { cycleEvidence, type ExplainStep, linesOf } from './cycle-evidence.ts';
@@ -70,11 +72,11 @@ export function checkClosedPredicate(history: History, options: TransactionalOpt
         const examples = evidence.get(inference.anomaly) ?? [];
         if (examples.length === examplesMax) continue;
         const lines = [reader, ...(write ? [write.writer] : [])].map((t) => timeline.invocation[t]!);
-        const story = [`T1 ${describeRead(read, nameOfKey(ops, read.key))}, but ${inference.problem}.`];
+        const explanation = [`T1 ${describeRead(read, nameOfKey(ops, read.key))}, but ${inference.problem}.`];
         const example = {
           ops: lines,
           minimal: lines.toSorted((a, b) => a - b),
-          story,
+          ...explainedBy(explanation),
           key: toJson(ops.keys[read.key]!),
         };
         evidence.set(inference.anomaly, [...examples, example]);

@@ -1,5 +1,7 @@
 /** Turns a cycle into evidence, with an explanation for each step. */
+
 import { toJson, type Value } from '../../history/value.ts';
+import { explainedBy } from '../explained.ts';
 import type { Cycle, CycleStep } from './component-search.ts';
 import type { Evidence, StepEvidence, StepKind } from './evidence.ts';
 import { BY_PROCESS, BY_REALTIME, PROCESS, REALTIME, RW, WR, WW } from './graph.ts';
@@ -27,7 +29,7 @@ export function cycleEvidence(transactions: Timeline, cycle: Cycle, tell: Explai
   const all = new Set(cycle.steps.map(({ from }) => from));
   const isShown = (i: number): boolean => i < stepsShown || i >= length - stepsShown;
   const steps: StepEvidence[] = [];
-  const story: string[] = [];
+  const explanation: string[] = [];
   cycle.steps.forEach((step, i) => {
     const [earlier, later] = [`T${i + 1}`, `T${((i + 1) % length) + 1}`];
     const reason = (step.kind & (WW | WR | RW)) === 0 ? undefined : tell(step, earlier, later);
@@ -45,14 +47,16 @@ export function cycleEvidence(transactions: Timeline, cycle: Cycle, tell: Explai
       ...(reason === undefined ? {} : { key: toJson(reason.key) }),
       ...(reason?.isOfPredicate ? { predicate: true } : {}),
     });
-    story.push(i + 1 < length ? `${because}.` : `However, ${because}: a contradiction.`);
+    explanation.push(i + 1 < length ? `${because}.` : `However, ${because}: a contradiction.`);
     if (!isShown(i + 1))
-      story.push(`The cycle continues for ${length - 2 * stepsShown} more steps, to T${length - stepsShown + 1}.`);
+      explanation.push(
+        `The cycle continues for ${length - 2 * stepsShown} more steps, to T${length - stepsShown + 1}.`,
+      );
   });
   return {
     ops: steps.map(({ from }) => from),
     minimal: linesOf(transactions, all),
-    story,
+    ...explainedBy(explanation),
     steps,
     length,
     shortest: cycle.shortest,

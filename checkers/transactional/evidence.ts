@@ -1,6 +1,8 @@
 /** The transactional verdict and its evidence, as plain JSON for reports and the terminal. */
+
 import type { Json } from '../../history/value.ts';
 import type { Verdict } from '../checker.ts';
+import type { Explained } from '../explained.ts';
 
 /**
  * The verdict of the `list-append`, `rw-register`, and `closed-predicate` checkers: the anomalies found, the consistency models that they
@@ -45,8 +47,8 @@ export interface TransactionalVerdict extends Verdict {
 }
 
 /** One example of an anomaly. */
-export interface Evidence {
-  /** The history indexes of the invocations of the transactions involved. `story` calls them T1, T2, and so on. */
+export interface Evidence extends Explained {
+  /** The history indexes of the invocations of the transactions involved. The explanation calls them T1, T2, and so on. */
   readonly ops: readonly number[];
   /**
    * The history indexes, in ascending order, of the invocations in a sub-history that rules out the same models. It
@@ -54,8 +56,6 @@ export interface Evidence {
    * garbage reads.
    */
   readonly minimal: readonly number[];
-  /** The explanation as a list of sentences. The last one states the contradiction. */
-  readonly story: readonly string[];
   /** The key involved, if the anomaly concerns a single key. */
   readonly key?: Json;
   /** A cycle's steps. The last leads back to the first op. Very long cycles have their middle steps omitted. */

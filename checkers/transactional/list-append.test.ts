@@ -7,6 +7,7 @@ import { mentioning } from '../../dev/testing/error-with.ts';
 import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import type { History } from '../../history/history.ts';
 import { parseHistory } from '../../history/read.ts';
+import { explainedBy } from '../explained.ts';
 import { ModelMismatch } from '../models/model.ts';
 import { historyOf } from '../testing/history-of.ts';
 import { impossibleModels } from './consistency-models.ts';
@@ -325,7 +326,7 @@ describe('cycles', () => {
             key: 'y',
           },
         ],
-        story: expect.any(Array),
+        ...explainedBy(expect.any(Array)),
       },
     ]);
     expect(storyOf(verdict, 'G0')).toMatchSnapshot();

@@ -1,6 +1,8 @@
 /** Derives the verdict for the requested consistency models from a history's anomalies. */
+
 import { displayCount } from '../../history/display.ts';
 import type { Validity } from '../checker.ts';
+import { explanationOf } from '../explained.ts';
 import { impossibleModels, prohibitedAnomalies } from './consistency-models.ts';
 import type { Evidence, TransactionalVerdict } from './evidence.ts';
 import type { Exhausted, Proof } from './proof/prove.ts';
@@ -112,7 +114,7 @@ function reasonOf(
 ): string {
   if (valid === false) {
     const [first] = evidence.get(bad[0]!)!;
-    return `not ${models.join(', ')}: ${bad.join(', ')}. ${first!.story.join(' ')}`;
+    return `not ${models.join(', ')}: ${bad.join(', ')}. ${explanationOf(first!).join(' ')}`;
   }
   if (doubts.length > 0) return doubts.join(' ');
   if (exhausted !== undefined && !isEmpty) {

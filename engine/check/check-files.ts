@@ -19,8 +19,11 @@ import { mergedSource, namesOf, type Source, sourcesOf } from './sources.ts';
 export interface CheckFilesOptions extends LibraryOptions<'check'>, Controls {
   /** Histories, folders of runs, or folders that contain either. `-` is standard input. */
   readonly files: readonly string[];
-  /** Whether to compute the evidence for a violation. `story` omits what the explanation does not use. Default: true. */
-  readonly evidence?: boolean | 'story' | undefined;
+  /**
+   * Whether to compute the evidence for a violation. `explanation` omits what the explanation does not use, and `story`
+   * is a deprecated alias of it. Default: true.
+   */
+  readonly evidence?: boolean | 'explanation' | 'story' | undefined;
 }
 
 /** The result if there are several histories. */

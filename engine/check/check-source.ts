@@ -22,7 +22,7 @@ import type { Source } from './sources.ts';
 export interface CheckPlan extends Session {
   readonly options: GivenOptions<'check'>;
   /** Whether to compute the evidence for a violation. */
-  readonly evidence: boolean | 'story';
+  readonly evidence: boolean | 'explanation' | 'story';
   readonly models: readonly string[];
   readonly given: SuppliedFacts;
   readonly own: CustomWorkloads;

@@ -7,6 +7,7 @@
  */
 
 import type { Verdict } from '../../checkers/checker.ts';
+import { explanationOf } from '../../checkers/explained.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { optionsOf, type Results } from '../../harness/results.ts';
 import { maskSecrets } from '../../harness/secrets.ts';
@@ -52,16 +53,18 @@ const attribute = (text: string): string => escapeXml(text).replace(/\n/g, '&#10
 const sentencesMax = 20;
 
 function evidence(name: string, verdict: Verdict, results: Results, spec: TestSpec): string {
-  const stories = violationsOf(results)
+  const explanations = violationsOf(results)
     .filter(({ checker }) => checker === name)
     .map(({ failure }) => {
       const title = failure.key === null ? [] : [`key ${displayValue(failure.key)}:`];
-      return [...title, ...failure.story].join('\n');
+      return [...title, ...explanationOf(failure)].join('\n');
     });
   const anomaly = worstAnomaly(verdict);
   if (anomaly !== undefined) {
-    const story = anomaly.evidence.story.slice(0, sentencesMax);
-    stories.push([`${anomaly.anomaly}:`, ...story, `Ruled out: ${anomaly.verdict.not.join(', ')}.`].join('\n'));
+    const sentences = explanationOf(anomaly.evidence).slice(0, sentencesMax);
+    explanations.push(
+      [`${anomaly.anomaly}:`, ...sentences, `Ruled out: ${anomaly.verdict.not.join(', ')}.`].join('\n'),
+    );
   }
   const expected = describeExpected(results);
   const { headline } = results;
@@ -69,7 +72,7 @@ function evidence(name: string, verdict: Verdict, results: Results, spec: TestSp
   return [
     ...told,
     sentence(summarizeVerdict(verdict)),
-    ...stories,
+    ...explanations,
     `${describeRun(results, spec)}.`,
     ...(expected === undefined ? [] : [expected]),
     `Reproduce: ${asTyped(results.reproduce)}`,

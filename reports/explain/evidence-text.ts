@@ -1,5 +1,7 @@
 /** Explains a verdict in a few lines of plain text. */
+
 import type { Verdict } from '../../checkers/checker.ts';
+import { explanationOf } from '../../checkers/explained.ts';
 import type { LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { displayText, displayValue } from '../../history/display.ts';
@@ -11,15 +13,15 @@ const findingsMax = 6;
 /** Returns the verdict's reason, followed by an explanation of its worst finding. */
 export function evidenceOf(verdict: Verdict): string {
   const reason = verdict.reason === undefined ? [] : [verdict.reason];
-  return [...reason, ...explanationOf(verdict)].map(displayText).join('\n');
+  return [...reason, ...explanationLines(verdict)].map(displayText).join('\n');
 }
 
-function explanationOf(verdict: Verdict): readonly string[] {
+function explanationLines(verdict: Verdict): readonly string[] {
   const worst = worstAnomaly(verdict);
   if (worst !== undefined) {
     const { anomaly, evidence } = worst;
     const meaning = describeAnomaly(anomaly);
-    return [meaning === undefined ? anomaly : `${anomaly}: ${meaning}`, ...numbered(evidence.story)];
+    return [meaning === undefined ? anomaly : `${anomaly}: ${meaning}`, ...numbered(explanationOf(evidence))];
   }
   const { failures = [], findings } = verdict as Partial<LinearizableVerdict> & Verdict;
   const [failure] = failures;
@@ -28,7 +30,7 @@ function explanationOf(verdict: Verdict): readonly string[] {
       failure.key === null
         ? 'Why the history is not linearizable'
         : `Why key ${displayValue(failure.key, 40)} is not linearizable`;
-    return [`${of}:`, ...numbered(failure.story)];
+    return [`${of}:`, ...numbered(explanationOf(failure))];
   }
   if (!Array.isArray(findings)) return [];
   return numbered((findings as readonly Finding[]).slice(0, findingsMax).map(({ sentence }) => sentence));

@@ -1,5 +1,6 @@
 /** Builds the trace of a property checker's finding: its observations, interleaved with the faults. */
 
+import { explanationOf } from '../../checkers/explained.ts';
 import type { Finding, TraceEvent } from '../../checkers/properties/findings.ts';
 import { haproxyId } from '../../harness/systems/haproxy.ts';
 import { displayTime } from '../../history/display.ts';
@@ -10,18 +11,17 @@ import type { Lines } from './spans.ts';
 const sentencesMax = 24;
 
 /** Whether a finding from a verdict has a trace. */
-export const hasTrace = (finding: { readonly [name: string]: unknown }): boolean =>
-  Array.isArray(finding.story) && finding.story.length > 0;
+export const hasTrace = (finding: { readonly [name: string]: unknown }): boolean => explanationOf(finding).length > 0;
 
 /** Returns one phrase per event, timestamped if the history has times. Linear in the length of the history. */
-export function traceOfFinding(finding: Pick<Finding, 'story'>, lines: Lines): readonly string[] {
-  const story = (finding.story ?? []).filter((scene) => isScene(scene, lines));
-  const [first, last] = [story[0], story.at(-1)];
+export function traceOfFinding(finding: Pick<Finding, 'explanation' | 'story'>, lines: Lines): readonly string[] {
+  const trace = explanationOf(finding).filter((scene) => isScene(scene, lines));
+  const [first, last] = [trace[0], trace.at(-1)];
   if (first === undefined || last === undefined) return [];
   const faults = faultScenes(lines).filter(({ line }) => line < last.line);
   const before = faults.filter(({ line, ends }) => line < first.line && ends > first.line);
   const between = faults.filter(({ line }) => line > first.line);
-  const scenes = [...before, ...story, ...between].sort((a, b) => a.line - b.line);
+  const scenes = [...before, ...trace, ...between].sort((a, b) => a.line - b.line);
   const left = scenes.length - sentencesMax;
   const format = ({ line, sentence }: TraceEvent): string => {
     const { time } = lines.op(line);

@@ -2,8 +2,10 @@
  * Builds the headline of a violation: its common name and its nodes, followed by the evidence and the faults in its time
  * window. It states only what the history and the nodes' reports show. The terminal, HTML, JUnit, GitHub, and JSON outputs all use it.
  */
+
 import { firstWhere } from '../../checkers/binary-search.ts';
 import type { Verdict } from '../../checkers/checker.ts';
+import { explanationOf } from '../../checkers/explained.ts';
 import type { Clash, KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { ConvergenceVerdict } from '../../checkers/properties/convergence.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
@@ -294,7 +296,7 @@ function fromTransactions(
       needsRest: true,
     };
   }
-  const evidence = `${key}${describeAnomaly(anomaly)?.replace(/^[^:.]+: (\w)/, (_, letter) => letter.toUpperCase()) ?? shown.story.at(-1) ?? anomaly}`;
+  const evidence = `${key}${describeAnomaly(anomaly)?.replace(/^[^:.]+: (\w)/, (_, letter) => letter.toUpperCase()) ?? explanationOf(shown).at(-1) ?? anomaly}`;
   const violation = violationKindOfAnomaly(base, shown.steps);
   // The version order may have been inferred from any later read.
   return { violationKind: violation, checker, code: anomaly, evidence, lines: endsOf(shown, lines), needsRest: true };
@@ -323,14 +325,14 @@ function endsOf({ ops }: Evidence, lines: Lines): readonly number[] {
 function fromLinearizability(judged: CheckedResults, lines: Lines): Candidate | undefined {
   const { checkers, nodeChanges = [] } = judged;
   const [first] = violationsOf({ checkers });
-  if (first === undefined || first.failure.story.length === 0) return undefined;
+  if (first === undefined || explanationOf(first.failure).length === 0) return undefined;
   const { checker, failure } = first;
-  const { clash, completion, key, story } = failure;
+  const { clash, completion, key } = failure;
   const of = key === null ? '' : `Key ${displayValue(key, 40)}: `;
   const begun = clash?.by ?? clash?.op ?? invocationOf(lines, completion) ?? completion;
   const premises = failure.conflict ?? failure.minimal;
   const common = { checker, lines: [begun, completion].sort((a, b) => a - b), premises };
-  const evidence = `${of}${story.at(-1)}`;
+  const evidence = `${of}${explanationOf(failure).at(-1)}`;
   const node = completion < 0 ? undefined : (lines.op(completion).node ?? lines.op(clash?.op ?? completion).node);
   const nodes = node === undefined ? [] : [node];
   if (clash === undefined) return { ...common, violationKind: notLinearizable, evidence, nodes };

@@ -21,7 +21,8 @@ export const verdictSign = (valid: Validity): '✓' | '✗' | '?' => (valid === 
 
 /** Whether a verdict has a list of linearizability counterexamples. */
 const carriesFailures = (verdict: Verdict): verdict is LinearizableVerdict =>
-  Array.isArray(verdict.failures) && verdict.failures.every((failure) => Array.isArray(failure?.story));
+  Array.isArray(verdict.failures) &&
+  verdict.failures.every((failure) => Array.isArray(failure?.explanation ?? failure?.story));
 
 /** A counterexample and the checker that found it. */
 export interface Violation {

@@ -1,4 +1,5 @@
 /** Renders a counterexample: its explanation, the conflicting ops, and a frame for the interactive drawing. */
+import { explanationOf } from '../../checkers/explained.ts';
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import { displayCount, displayText, displayValue } from '../../history/display.ts';
 import { spansOf } from '../explain/spans.ts';
@@ -73,9 +74,11 @@ function renderCounterexample(
   const conflict = annotate(spansOf(backdrop.lines, conflictOf(failure)), { impossible: failure.completion });
   const id = `violation-${name}`;
   const around = 'Surrounding ops and the longest valid orders';
-  return markup`<article aria-labelledby="${id}"><h3 id="${id}">${title}</h3><ol class="story">${failure.story.map(
+  return markup`<article aria-labelledby="${id}"><h3 id="${id}">${title}</h3><ol class="story">${explanationOf(
+    failure,
+  ).map(
     (sentence, i) =>
-      markup`<li${i === failure.story.length - 1 ? markup` class="contradiction"` : null}>${displayText(sentence)}</li>`,
+      markup`<li${i === explanationOf(failure).length - 1 ? markup` class="contradiction"` : null}>${displayText(sentence)}</li>`,
   )}</ol>${
     between.length === 0
       ? null

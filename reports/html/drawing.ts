@@ -1,5 +1,6 @@
 /** Selects the ops to draw and lays them out. The output's size is bounded for any history. */
 
+import { explanationOf } from '../../checkers/explained.ts';
 import type { KeyFailure, Linearization } from '../../checkers/linearizable/evidence.ts';
 import { displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
@@ -80,7 +81,7 @@ export function subjectOf(id: string, lines: Lines, failure: KeyFailure): Subjec
     conflictingOps,
     orders,
     impossible: failure.completion,
-    why: failure.story.at(-1) ?? '',
+    why: explanationOf(failure).at(-1) ?? '',
   };
 }
 

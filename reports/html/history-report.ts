@@ -2,6 +2,7 @@
  * The HTML report for checked history files. It shows each counterexample with a drawing, each transactional anomaly
  * with its cycle, and the linearization of a valid history. The page stays under about 2 MB for any input.
  */
+
 import { type Verdict, worst } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict, Linearization } from '../../checkers/linearizable/evidence.ts';
 import type { Headline } from '../../harness/results.ts';
@@ -207,13 +208,13 @@ function drawnOf(
 }
 
 /**
- * Collects the counterexamples in a verdict's `failures` or `failure`. Only `story` is required; other fields get
+ * Collects the counterexamples in a verdict's `failures` or `failure`. Only the explanation is required; other fields get
  * defaults.
  */
 function failuresOf(verdict: Verdict): KeyFailure[] {
   const given = Array.isArray(verdict.failures) ? verdict.failures : [verdict.failure];
   return given
-    .filter((failure): failure is Partial<KeyFailure> => Array.isArray(failure?.story))
+    .filter((failure): failure is Partial<KeyFailure> => Array.isArray(failure?.explanation ?? failure?.story))
     .map((failure) => {
       const minimal = failure.minimal ?? [];
       const conflictingOps = failure.conflict ?? minimal;

@@ -2,6 +2,7 @@
  * Renders a transactional verdict: the models that it rules out and, for each anomaly, the definition, explanation,
  * cycle graph, conflicting reads, and transactions involved. The output's size is bounded for any verdict.
  */
+import { explanationOf } from '../../checkers/explained.ts';
 import type { Evidence, TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import { cut, displayCount, displayText, plural } from '../../history/display.ts';
 import { describeAnomaly, worstFirst } from '../explain/anomaly-definitions.ts';
@@ -141,22 +142,23 @@ function renderAnomaly(
 
 function renderCase({ id, anomaly, evidence }: Case, spans: ReadonlyMap<number, Span>, lines: Lines): Markup {
   const graph = canBeDrawn(evidence) ? renderCycle(id, anomaly, evidence.steps!, spans, lines) : null;
-  return markup`<div class="case">${renderStory(evidence)}${graph ?? describeCycle(evidence)}${
+  return markup`<div class="case">${renderExplanation(evidence)}${graph ?? describeCycle(evidence)}${
     evidence.reads === undefined ? null : renderReads(evidence.reads, evidence.ops)
   }${renderMinimal(evidence, spans, lines)}</div>`;
 }
 
-function renderStory({ story }: Evidence): Markup {
+function renderExplanation(evidence: Evidence): Markup {
+  const explanation = explanationOf(evidence);
   const sentence = (text: string, last: boolean): Markup =>
     markup`<li${last ? markup` class="contradiction"` : null}>${cut(displayText(text), sentenceMax)}</li>`;
-  const left = story.length - sentencesMax;
+  const left = explanation.length - sentencesMax;
   if (left <= 0) {
-    return markup`<ol class="story">${story.map((text, i) => sentence(text, i === story.length - 1))}</ol>`;
+    return markup`<ol class="story">${explanation.map((text, i) => sentence(text, i === explanation.length - 1))}</ol>`;
   }
-  const head = story.slice(0, sentencesMax - lastSentences);
-  const tail = story.slice(-lastSentences);
+  const head = explanation.slice(0, sentencesMax - lastSentences);
+  const tail = explanation.slice(-lastSentences);
   return markup`<ol class="story">${head.map((text) => sentence(text, false))}</ol><p class="hint">${plural(left, 'more sentence')} omitted.</p><ol class="story" start="${
-    story.length - lastSentences + 1
+    explanation.length - lastSentences + 1
   }">${tail.map((text, i) => sentence(text, i === lastSentences - 1))}</ol>`;
 }
 

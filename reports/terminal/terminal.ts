@@ -1,4 +1,5 @@
 /** The terminal summary of a run. It starts with the verdict and ends with the command that reproduces the run. */
+import { explanationOf } from '../../checkers/explained.ts';
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
@@ -77,7 +78,7 @@ function writeFailure(
       : `Why key ${displayValue(failure.key, 40)} is not linearizable`;
   writer.line();
   writer.line(`  ${writer.styled('bold', title)}`);
-  failure.story.forEach((sentence, i) => {
+  explanationOf(failure).forEach((sentence, i) => {
     const number = `  ${String(i + 1).padStart(2)}. `;
     writer.paragraph(sentence, number, ' '.repeat(number.length));
   });
@@ -143,7 +144,8 @@ function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): voi
   writer.line();
   writer.line(`  ${writer.styled('bold', displayText(anomaly))}`);
   if (meaning !== undefined) writer.paragraph(meaning, '  ');
-  const { story, ops } = first.evidence;
+  const { ops } = first.evidence;
+  const explanation = explanationOf(first.evidence);
   const told = new Set(ops.slice(0, opsMax));
   const spans = new Map(readSpans(history, ({ index }) => told.has(index)).map((span) => [span.index, span]));
   [...told].forEach((line, i) => {
@@ -157,12 +159,12 @@ function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): voi
       ' '.repeat(7),
     );
   });
-  story.slice(0, sentencesMax).forEach((sentence, i) => {
+  explanation.slice(0, sentencesMax).forEach((sentence, i) => {
     const number = `  ${String(i + 1).padStart(2)}. `;
     writer.paragraph(cut(sentence, sentenceMax), number, ' '.repeat(number.length));
   });
-  if (story.length > sentencesMax)
-    writer.line(`      ${plural(story.length - sentencesMax, 'more sentence')} in the report.`);
+  if (explanation.length > sentencesMax)
+    writer.line(`      ${plural(explanation.length - sentencesMax, 'more sentence')} in the report.`);
   const others = verdict.anomalies.length - 1;
   writer.line();
   writer.field('ruled out', modelList(verdict.not));
@@ -180,12 +182,12 @@ function writeTrace(writer: SummaryWriter, { results, history }: Summary): void 
   const findings = Object.values(results.checkers)
     .filter(({ valid }) => valid === false)
     .flatMap(({ findings }) => (Array.isArray(findings) ? (findings as readonly Finding[]) : []));
-  const finding = findings.find((each) => each.story !== undefined);
-  const story = finding === undefined ? [] : traceOfFinding(finding, history);
-  if (finding === undefined || story.length === 0) return;
+  const finding = findings.find((each) => explanationOf(each).length > 0);
+  const trace = finding === undefined ? [] : traceOfFinding(finding, history);
+  if (finding === undefined || trace.length === 0) return;
   writer.line();
   writer.line(`  ${writer.styled('bold', `Trace: ${displayText(finding.kind)}`)}`);
-  story.forEach((sentence, i) => {
+  trace.forEach((sentence, i) => {
     const number = `  ${String(i + 1).padStart(2)}. `;
     writer.paragraph(cut(displayText(sentence), sentenceMax), number, ' '.repeat(number.length));
   });

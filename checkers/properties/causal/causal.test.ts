@@ -4,6 +4,7 @@ import { mentioning } from '../../../dev/testing/error-with.ts';
 import { randomStream } from '../../../harness/random.ts';
 import { History } from '../../../history/history.ts';
 import { parseHistory } from '../../../history/read.ts';
+import { explainedBy } from '../../explained.ts';
 import { unknownValue } from '../../models/initial-values.ts';
 import { plainOps } from '../testing/random-histories.ts';
 import { checkCausal } from './causal.ts';
@@ -51,12 +52,12 @@ describe('the causal checker', () => {
     expect(checkCausal(sessions('wx1 wz1 wy2', 'rz ry2 ry2 rx')).failure).toEqual({
       key: 'x',
       conflict: [0, 4, 10, 12],
-      story: [
+      ...explainedBy([
         mentioning('Process 0', 'wrote 1', 'key "x"', '1 s', 'wrote 2', 'key "y"', '5 s'),
         mentioning('Process 1', 'read 2', 'key "y"', '11 s', 'of 2', 'process 0', '5 s'),
         mentioning('Process 1', 'read 2', 'key "y"', '11 s', 'read nil', 'key "x"', '13 s'),
         mentioning('Process 1', 'read nil', 'key "x"', '13 s', 'of 1', 'process 0', '1 s'),
-      ],
+      ]),
     });
   });
 

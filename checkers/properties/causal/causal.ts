@@ -11,11 +11,13 @@
  * - If a value is written twice to a key, a read of it has several possible sources, and the problem is NP-complete.
  *   The verdict is unknown if the choices that fit in the budget do not decide it.
  */
+
 import type { History } from '../../../history/history.ts';
 import { formatValue, toJson } from '../../../history/value.ts';
 import { firstWhere } from '../../binary-search.ts';
 import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
+import { explainedBy, explanationOf } from '../../explained.ts';
 import { failedWriteClause } from '../../models/failed-writes.ts';
 import { Findings } from '../findings.ts';
 import { checkAllKeys, conclusion, type KeyedVerdict, type ObjectVerdict, type Undecided } from '../object-checker.ts';
@@ -68,13 +70,14 @@ function verdictOn(accesses: Accesses): CausalVerdict {
   const { history } = accesses;
   const { failures, unknown } = decide(accesses);
   const findings = new Findings<typeof headlines>();
-  for (const { key, conflict, story, firstValue } of failures) {
+  for (const failure of failures) {
+    const { key, conflict, firstValue } = failure;
     const lines = conflict.flatMap((line) => [line, history.completionOf(line)]);
     const variant =
       firstValue === undefined
         ? {}
         : { variant: failedWriteClause(history, key, firstValue) === '' ? 'unexpected' : 'revived' };
-    findings.add('not-causal', () => ({ ...variant, lines, sentence: story.join(' ') }));
+    findings.add('not-causal', () => ({ ...variant, lines, sentence: explanationOf(failure).join(' ') }));
   }
   for (const line of accesses.brokenLinks) {
     const link = formatValue((history.extra(line) ?? history.extra(history.invocationOf(line)))!.link!);
@@ -131,7 +134,7 @@ function decide(accesses: Accesses): { readonly failures: readonly CausalFailure
   choose(0);
   const preface = `${repeated}, and every choice of sources for the reads of repeated values is contradictory. This is one of them.`;
   const [example] = explained(violationsOf(accesses, sources));
-  return { failures: [{ ...example!, story: [preface, ...example!.story] }] };
+  return { failures: [{ ...example!, ...explainedBy([preface, ...explanationOf(example!)]) }] };
 }
 
 /** Returns the index, among a read's sources, of the last one that began before the read ended. */

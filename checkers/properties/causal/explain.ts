@@ -1,19 +1,19 @@
 /** Explains violations of causal consistency by the shortest chains of ops that show them. */
+
 import { formatValue, type Value } from '../../../history/value.ts';
 import { firstWhere } from '../../binary-search.ts';
 import { formatWhen } from '../../event-times.ts';
+import { type Explained, explainedBy } from '../../explained.ts';
 import { failedWriteClause } from '../../models/failed-writes.ts';
 import { INITIAL, NONE } from './accesses.ts';
 import type { CausalOrder, Views } from './views.ts';
 
 /** A violation, as JSON. */
-export interface CausalFailure {
+export interface CausalFailure extends Explained {
   /** The key of the read that cannot be explained; null if the history has no keys. */
   readonly key: Value;
   /** The invocation lines of the ops involved, ascending. */
   readonly conflict: readonly number[];
-  /** The explanation in sentences, with the contradiction last. */
-  readonly story: readonly string[];
   /** A value that was read but never written. The register may have held it initially. */
   readonly firstValue?: Value;
 }
@@ -128,9 +128,13 @@ export class Explanation {
         involved.add(to);
       }
     }
-    const story = new Set([...witnesses, ...premises, ...path].map((step) => this.#sentence(step)));
+    const sentences = new Set([...witnesses, ...premises, ...path].map((step) => this.#sentence(step)));
     const lines = new Set([...involved].map((access) => this.#order.accesses.line[access]!));
-    return { key: this.#keyOf(read), conflict: [...lines].sort((a, b) => a - b), story: [...story, contradiction] };
+    return {
+      key: this.#keyOf(read),
+      conflict: [...lines].sort((a, b) => a - b),
+      ...explainedBy([...sentences, contradiction]),
+    };
   }
 
   /** If `read` belongs to a cas of unknown outcome, reads of its write that show that it happened; otherwise none. */

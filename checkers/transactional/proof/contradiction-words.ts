@@ -1,6 +1,7 @@
 /** Explains why a small set of transactions has no legal order. Each sentence builds on the previous ones. */
 
 import { formatValue, toJson } from '../../../history/value.ts';
+import { explainedBy } from '../../explained.ts';
 import { type Nested, nested, runNested } from '../../nested.ts';
 import { linesOf, timeReason } from '../cycle-evidence.ts';
 import type { Evidence, StepEvidence, StepKind } from '../evidence.ts';
@@ -28,7 +29,7 @@ export class ContradictionExplainer {
   private readonly conclusions: readonly Conclusion[];
   private readonly promise: ModelGuarantee;
   private readonly names = new Map<number, string>();
-  private readonly story: string[] = [];
+  private readonly explanation: string[] = [];
   private readonly explained = new Set<string>();
 
   constructor(
@@ -46,7 +47,7 @@ export class ContradictionExplainer {
   }
 
   evidence(contradiction: Contradiction): Evidence {
-    const { transactions, part, names, story } = this;
+    const { transactions, part, names, explanation } = this;
     const { observed } = part;
     for (let t = 0; t < observed.length; t++) names.set(t, `T${t + 1}`);
     const steps = runNested(this.end(contradiction));
@@ -54,7 +55,7 @@ export class ContradictionExplainer {
     return {
       ops: part.whole.map((t) => transactions.invocation[t]!),
       minimal: linesOf(transactions, part.whole),
-      story,
+      ...explainedBy(explanation),
       ...(key === undefined ? {} : { key: toJson(transactions.keys[key]!) }),
       ...(steps === undefined ? {} : { steps: steps.map((fact) => this.stepOf(fact)), length: steps.length }),
     };
@@ -66,9 +67,9 @@ export class ContradictionExplainer {
     return {
       ops,
       minimal: linesOf(this.transactions, this.part.whole),
-      story: [
+      ...explainedBy([
         `No order of the versions that these ${ops.length} transactions wrote explains their reads. All orders were tried.`,
-      ],
+      ]),
     };
   }
 
@@ -88,13 +89,13 @@ export class ContradictionExplainer {
     for (const links of known) yield* this.explainLinks(links);
     if (circle === undefined && this.promise.by === 'sight') {
       const { saw, missed } = this.missed(breach!);
-      this.story.push(`${saw}.`, `However, ${missed}: a contradiction.`);
+      this.explanation.push(`${saw}.`, `However, ${missed}: a contradiction.`);
       return undefined;
     }
     const facts = circle === undefined ? breach!.map((step) => this.factOf(step)) : yield* this.factsOf(circle);
     facts.forEach((fact, i) => {
       const because = this.because(fact);
-      this.story.push(i + 1 < facts.length ? `${because}.` : `However, ${because}: a contradiction.`);
+      this.explanation.push(i + 1 < facts.length ? `${because}.` : `However, ${because}: a contradiction.`);
     });
     return facts;
   }
@@ -112,7 +113,7 @@ export class ContradictionExplainer {
     const name = `${fact.from} ${fact.to}`;
     if (this.explained.has(name)) return;
     this.explained.add(name);
-    this.story.push(`${this.because(fact)}.`);
+    this.explanation.push(`${this.because(fact)}.`);
   }
 
   private *factsOf(links: readonly Link[]): Nested<Fact[]> {
@@ -184,7 +185,7 @@ export class ContradictionExplainer {
     if (breach === undefined) {
       if (refuted === undefined) return { from, to, kind: 'ww', why: 'we assumed so' };
       const told = new Set(this.explained);
-      this.story.push(`Suppose that ${names.get(to)} < ${names.get(from)}.`);
+      this.explanation.push(`Suppose that ${names.get(to)} < ${names.get(from)}.`);
       yield* this.end(refuted);
       this.explained.clear();
       for (const one of told) this.explained.add(one);

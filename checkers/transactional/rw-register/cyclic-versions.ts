@@ -1,5 +1,7 @@
 /** Finds cyclic-versions: cycles in a key's version order under the orders that the user asserts. */
+
 import { toJson } from '../../../history/value.ts';
+import { explainedBy } from '../../explained.ts';
 import type { Cycle } from '../component-search.ts';
 import { linesOf } from '../cycle-evidence.ts';
 import { findCycles } from '../cycles.ts';
@@ -39,7 +41,7 @@ function cyclicEvidence(
     all.set(t, name);
     return name;
   };
-  const story = steps.slice(0, stepsShown).map(({ from, to }, i) => {
+  const explanation = steps.slice(0, stepsShown).map(({ from, to }, i) => {
     const { why, witnesses } = words.order(from, to, WW, names);
     for (const t of witnesses) names(t);
     const told = `${words.value(from)} of ${words.keyName(from)} precedes ${words.value(to)}, because ${why}`;
@@ -51,7 +53,7 @@ function cyclicEvidence(
   return {
     ops: [...all.keys()].map((t) => invocation[t]!),
     minimal: linesOf(transactions, [...all.keys(), ...writers]),
-    story,
+    ...explainedBy(explanation),
     key: toJson(keys[key[steps[0]!.from]!]!),
     length: steps.length,
   };

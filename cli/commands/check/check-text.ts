@@ -1,5 +1,7 @@
 /** Formats the verdicts of `ftest check` for the terminal. */
+
 import type { Validity } from '../../../checkers/checker.ts';
+import { type Explained, explanationOf } from '../../../checkers/explained.ts';
 import type { KeyFailure, Linearization } from '../../../checkers/linearizable/evidence.ts';
 import type { TransactionalVerdict } from '../../../checkers/transactional/evidence.ts';
 import type { CheckedHistory } from '../../../engine/check/checked-history.ts';
@@ -67,8 +69,11 @@ export function describeChecked(
   lines.push(...said);
   // The explanation below is that of the violated model, which does not mention the replicas.
   if (headline?.checker === 'convergence') lines.push(`  ${headline.evidence}`);
-  const story = [...explanationOf(checked, history, words.breach), ...anomaliesOf(checked, history, words.breach)];
-  lines.push(...(story.length > 0 ? story : reason === undefined ? [] : [`  ${reason}`]));
+  const explanation = [
+    ...failureLinesOf(checked, history, words.breach),
+    ...anomaliesOf(checked, history, words.breach),
+  ];
+  lines.push(...(explanation.length > 0 ? explanation : reason === undefined ? [] : [`  ${reason}`]));
   lines.push(...(checked.notes ?? []).map((note) => `  Note: ${note}.`));
   if (valid === true && openPairs !== undefined && checked.proof === 'none') lines.push(`  ${describeOpen(openPairs)}`);
   if (valid === true) lines.push(...ordersOf(evidence, history));
@@ -79,18 +84,18 @@ export function describeChecked(
 }
 
 /** Explains a violation, or returns nothing if the checker gave no explanation. */
-function explanationOf({ evidence }: CheckedHistory, history: History, violation: string): string[] {
-  const told = (story: readonly string[]): string[] => story.map((sentence) => `  - ${sentence}`);
+function failureLinesOf({ evidence }: CheckedHistory, history: History, violation: string): string[] {
+  const told = (failure: Explained): string[] => explanationOf(failure).map((sentence) => `  - ${sentence}`);
   const [first, ...more] = (evidence.failures ?? []) as readonly KeyFailure[];
   if (first !== undefined) {
     const count = (evidence.failureCount as number | undefined) ?? 1 + more.length;
     const others = count === 1 ? '' : ` (and ${count - 1} more)`;
     const lines = [...linesOf(first, history), ...firstValueOf(first)];
-    return [`  ${nameOf(first.key)}${others} ${violation}:`, ...told(first.story), ...lines];
+    return [`  ${nameOf(first.key)}${others} ${violation}:`, ...told(first), ...lines];
   }
-  const failure = evidence.failure as Pick<KeyFailure, 'story' | 'firstValue'> | undefined;
+  const failure = evidence.failure as (Explained & Pick<KeyFailure, 'firstValue'>) | undefined;
   if (failure === undefined) return [];
-  return [`  the history ${violation}:`, ...told(failure.story), ...firstValueOf(failure)];
+  return [`  the history ${violation}:`, ...told(failure), ...firstValueOf(failure)];
 }
 
 /** Suggests `--initial` if a value that was never written could have been the initial value. */
@@ -126,7 +131,7 @@ function anomaliesOf({ anomalies, not, evidence }: CheckedHistory, history: Hist
       ...first!.ops
         .slice(0, transactionsMax)
         .map((line, t) => `    T${t + 1}: ${describeOp(history, line, transactionLength)}${onKey(history.key(line))}`),
-      ...first!.story.map((sentence) => `  - ${sentence}`),
+      ...explanationOf(first!).map((sentence) => `  - ${sentence}`),
     ];
   });
   const left = shown.length - anomaliesMax;

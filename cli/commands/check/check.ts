@@ -45,7 +45,7 @@ export async function checkCommand(files: readonly string[], options: GivenOptio
   }
 
   // A report and JSON show the evidence even if the terminal does not.
-  const evidence = json || html !== undefined || (!quiet && ('story' as const));
+  const evidence = json || html !== undefined || (!quiet && ('explanation' as const));
   const input = { ...libraryOptions('check', options), files, evidence, onProgress };
   const results = await checkFiles(input).finally(() => line.close());
   const all = 'files' in results ? results.files : [results];

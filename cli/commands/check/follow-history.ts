@@ -1,4 +1,5 @@
 /** `ftest check --follow`. */
+import { explanationOf } from '../../../checkers/explained.ts';
 import type { IncrementalFailure } from '../../../checkers/linearizable/incremental-registers.ts';
 import { type FollowedHistory, followHistory } from '../../../engine/check/follow-history.ts';
 import { type GivenOptions, optionsOf } from '../../../engine/options/table.ts';
@@ -52,7 +53,9 @@ const wordOf = ({ valid }: State): string => (valid === true ? 'valid' : valid =
 const sizeOf = ({ ops, keys }: State): string => `${plural(ops, 'op')} on ${plural(keys, 'register')}`;
 
 function describeFailure({ verdict, held }: IncrementalFailure, lines: number): string {
-  const told = verdict.failures[0]?.story.map((sentence) => `  - ${sentence}\n`).join('') ?? '';
+  const told = explanationOf(verdict.failures[0] ?? {})
+    .map((sentence) => `  - ${sentence}\n`)
+    .join('');
   const before =
     held === undefined
       ? ''
