@@ -67,22 +67,22 @@ export function faultTest<State, Config, B extends Body, D extends Description>(
 expect.extend({
   toBeLinearizable(received: unknown, model: Model | string = casRegister()) {
     const verdict = check(historyIn(received, 'toBeLinearizable'), { workload: model });
-    return judged(verdict.valid, () => evidenceOf(verdict), 'linearizable', this.isNot);
+    return matcherResult(verdict.valid, () => evidenceOf(verdict), 'linearizable', this.isNot);
   },
   toBeValid(received: unknown, options?: HistoryOptions) {
     if (isRun(received)) {
       const text = (): string => renderSummary(received, { colours: false, columns: 120 });
-      return judged(received.results.valid, text, 'valid', this.isNot);
+      return matcherResult(received.results.valid, text, 'valid', this.isNot);
     }
-    if (isVerdict(received)) return judged(received.valid, () => evidenceOf(received), 'valid', this.isNot);
+    if (isVerdict(received)) return matcherResult(received.valid, () => evidenceOf(received), 'valid', this.isNot);
     const history = historyIn(received, 'toBeValid');
     const verdict = options === undefined ? check(history) : check(history, options as CheckHistoryOptions);
-    return judged(verdict.valid, () => evidenceOf(verdict), 'valid', this.isNot);
+    return matcherResult(verdict.valid, () => evidenceOf(verdict), 'valid', this.isNot);
   },
 });
 
 /** An unknown verdict fails both with and without `not`, because it proves neither outcome. */
-function judged(valid: Verdict['valid'], text: () => string, word: string, isNot: boolean) {
+function matcherResult(valid: Verdict['valid'], text: () => string, word: string, isNot: boolean) {
   const pass = valid === 'unknown' ? isNot : valid;
   const expected = `expected ${isNot ? 'a violation' : `it to be ${word}`}, but it is ${valid === 'unknown' ? 'unknown' : valid ? word : `not ${word}`}`;
   return { pass, message: () => `${expected}:\n\n${text()}` };

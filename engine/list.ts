@@ -11,11 +11,11 @@ import type { RegisteredSystem } from '../harness/systems/target-kind.ts';
 import { describeOptions } from '../harness/systems/target-options.ts';
 import { runtimesFor } from '../harness/systems/validate-target.ts';
 import type { Workload } from '../harness/test-parts.ts';
-import { customJudgedWorkloads } from '../history-check/custom-workloads.ts';
-import type { JudgedWorkload } from '../history-check/judge.ts';
+import { customCheckableWorkloads } from '../history-check/custom-workloads.ts';
+import type { CheckableWorkload } from '../history-check/judge.ts';
 import { consistencyModels } from '../history-check/object-workloads.ts';
 import { transactionModelsByName, transactionWorkloads } from '../history-check/transaction-workloads.ts';
-import { judgedWorkloads } from '../history-check/workloads.ts';
+import { checkableWorkloads } from '../history-check/workloads.ts';
 import type { Guarantee, Moment } from '../node-contract/system.ts';
 import { impossibleFaults } from '../runtime/real/pods/impossible-faults.ts';
 import { needsProxy, operationRefusals } from '../runtime/refusals.ts';
@@ -46,7 +46,7 @@ async function runtimesByFault({ runtimes }: Registry): Promise<(fault: FaultNam
 type RuntimesOf = Awaited<ReturnType<typeof runtimesByFault>>;
 
 const rowsOf: Readonly<
-  Record<ListKind, (registry: Registry, runtimesFor: RuntimesOf, own: readonly JudgedWorkload[]) => Row[]>
+  Record<ListKind, (registry: Registry, runtimesFor: RuntimesOf, own: readonly CheckableWorkload[]) => Row[]>
 > = {
   targets: ({ targets }) =>
     [...targets.values()].map((target) => {
@@ -112,7 +112,7 @@ const rowsOf: Readonly<
       ops: [],
       summary: aliases.length === 0 ? summary : `${summary} Also ${aliases.join(', ')}.`,
     })),
-    ...[...judgedWorkloads.values(), ...own].map(({ name, kind, fs, summary }) => ({
+    ...[...checkableWorkloads.values(), ...own].map(({ name, kind, fs, summary }) => ({
       name,
       kind,
       workloads: [name],
@@ -180,7 +180,7 @@ export async function list(kind?: ListKind, name?: string, configFile?: string):
   const config = await findConfig(configFile);
   const all = createRegistry({ own: config ?? {} });
   const runtimes = await runtimesByFault(all);
-  const custom = [...customJudgedWorkloads(config?.workloads ?? [], config?.models ?? []).values()];
+  const custom = [...customCheckableWorkloads(config?.workloads ?? [], config?.models ?? []).values()];
   const catalogOf = (registry: Registry): Catalog =>
     new Map((kind === undefined ? listKinds : [kind]).map((each) => [each, rowsOf[each](registry, runtimes, custom)]));
   if (name === undefined) return catalogOf(all);

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { mentioning } from '../dev/testing/error-with.ts';
-import { AssertionLog, coverageOf, judgeAssertions } from './assertions.ts';
+import { AssertionLog, checkAssertions, coverageOf } from './assertions.ts';
 
 const line = (assert_type, must_hit, hit, condition, more = {}) =>
   JSON.stringify({ antithesis_assert: { id: 'a', message: 'a', assert_type, must_hit, hit, condition, ...more } });
@@ -27,14 +27,14 @@ test.each([
 ])('%s with must_hit %s and the conditions %j', (type, mustHit, conditions, valid, coverage) => {
   const catalog = line(type, mustHit, false, false);
   const { assertions } = logOf(catalog, ...conditions.map((each) => line(type, mustHit, true, each)), catalog);
-  expect(judgeAssertions(assertions).valid).toBe(valid);
+  expect(checkAssertions(assertions).valid).toBe(valid);
   expect(coverageOf(assertions).map(([, isReached]) => isReached)).toEqual(coverage);
 });
 
 test('a violation keeps its first time, its location, and details that are not strict JSON', () => {
   const more = { location: { file: 'pay.py', begin_line: 7 }, details: { ratio: 0, text: 'NaN' } };
   const failed = line('always', true, true, false, more).replace('"ratio":0', '"ratio":-Infinity');
-  const verdict = judgeAssertions(logOf('{"other":1}', failed, failed).assertions);
+  const verdict = checkAssertions(logOf('{"other":1}', failed, failed).assertions);
   expect(verdict.violated).toMatchObject([{ timeNs: 1e9, node: 'app', details: '{"ratio":"-Infinity","text":"NaN"}' }]);
   expect(verdict.reason).toEqual(mentioning('pay.py:7', '1.0 s'));
 });

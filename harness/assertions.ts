@@ -141,7 +141,7 @@ export interface AssertionsVerdict extends Verdict {
 }
 
 /** A false Always and a reached Unreachable are violations. An unmet Sometimes is only a gap in coverage. */
-export function judgeAssertions(assertions: readonly Assertion[]): AssertionsVerdict {
+export function checkAssertions(assertions: readonly Assertion[]): AssertionsVerdict {
   const violated = assertions
     .flatMap(({ message, kind, failure }) => (failure === undefined ? [] : { message, kind, ...failure }))
     .sort((a, b) => a.timeNs - b.timeNs);

@@ -6,7 +6,7 @@ import { withDigests } from '../checkers/properties/convergence.ts';
 import { type History, HistoryBuilder } from '../history/history.ts';
 import { encodeHistory } from '../history/jsonl.ts';
 import type { Op } from '../history/op.ts';
-import { judgeAssertions } from './assertions.ts';
+import { checkAssertions } from './assertions.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { quoteLog } from './diagnostics/log-tail.ts';
 import { ErrorsWithoutFaults } from './errors-without-faults.ts';
@@ -178,7 +178,7 @@ function checkRun(test: Test, history: History, execution: Execution, interrupte
   if (invariants !== undefined) verdicts.invariants = invariants;
   if (execution.digests !== undefined) verdicts.convergence = withDigests(verdicts.convergence, execution.digests);
   if (execution.assertions !== undefined) {
-    const verdict = judgeAssertions(execution.assertions);
+    const verdict = checkAssertions(execution.assertions);
     verdicts.assertions = verdict;
     const { reason, ...counts } = verdicts.commands ?? {};
     if (reason === noCommandCompleted && verdict.evaluated > 0) verdicts.commands = { ...counts, valid: true };

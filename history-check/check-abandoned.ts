@@ -8,10 +8,10 @@ export class CheckAbandoned extends Error {
 
 /**
  * Throws CheckAbandoned if heap usage exceeds `shareMax` of Node's limit, because the process would crash at the limit without
- * a verdict. `what` starts the message. With `counted` set to `used`, garbage is collected before giving up. `all`
+ * a verdict. `messagePrefix` starts the message. With `counted` set to `used`, garbage is collected before giving up. `all`
  * counts garbage too, which is cheaper.
  */
-export function assertHeapBelow(shareMax: number, what: string, counted: 'all' | 'used'): void {
+export function assertHeapBelow(shareMax: number, messagePrefix: string, counted: 'all' | 'used'): void {
   if (!isHeapAbove(shareMax)) return;
   if (counted === 'used') {
     collectGarbage();
@@ -19,7 +19,7 @@ export function assertHeapBelow(shareMax: number, what: string, counted: 'all' |
   }
   const gigabytes = (getHeapStatistics().heap_size_limit / 1e9).toFixed(1);
   throw new CheckAbandoned(
-    `${what} of Node's ${gigabytes} GB heap limit: raise it with NODE_OPTIONS=--max-old-space-size=MB`,
+    `${messagePrefix} of Node's ${gigabytes} GB heap limit: raise it with NODE_OPTIONS=--max-old-space-size=MB`,
   );
 }
 

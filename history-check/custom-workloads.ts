@@ -3,13 +3,13 @@ import { checkSafely, worst } from '../checkers/checker.ts';
 import type { Model } from '../checkers/models/model.ts';
 import { defaultSpec, nodeIdsOf } from '../harness/spec.ts';
 import type { Workload } from '../harness/test-parts.ts';
-import type { JudgedWorkload } from './judge.ts';
+import type { CheckableWorkload } from './judge.ts';
 import { workloadOfModel } from './object-workloads.ts';
 
-export const customJudgedWorkloads = (
+export const customCheckableWorkloads = (
   workloads: readonly Workload[],
   models: readonly Model[],
-): ReadonlyMap<string, JudgedWorkload> =>
+): ReadonlyMap<string, CheckableWorkload> =>
   new Map(
     [...workloads.map(fromRunCheckers), ...models.map((model) => workloadOfModel(model))].map((each) => [
       each.name,
@@ -18,14 +18,14 @@ export const customJudgedWorkloads = (
   );
 
 /** Checks a history with the same checkers as a run of the workload. */
-function fromRunCheckers({ name, summary, create }: Workload): JudgedWorkload {
+function fromRunCheckers({ name, summary, create }: Workload): CheckableWorkload {
   return {
     name,
     kind: 'classic',
     summary,
     fs: [],
     models: [],
-    judge: () => ({
+    createChecker: () => ({
       workload: name,
       model: null,
       property: name,

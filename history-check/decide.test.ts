@@ -4,7 +4,7 @@ import { check } from '../engine/check/check.ts';
 import type { History } from '../history/history.ts';
 import { parseHistory } from '../history/read.ts';
 import { headlineOf } from '../reports/explain/headline.ts';
-import { judgeOf } from './workloads.ts';
+import { createChecker } from './workloads.ts';
 
 /** Parses serial ops of the form `process type f value`, each followed by optional EDN fields. */
 function historyOf(...ops: readonly string[]): History {
@@ -80,7 +80,9 @@ test('an error suggests the option that fits the history', () => {
 
 test('an unsupported initial value is rejected before the checker runs', () => {
   const given = { objects: { initial: [1] }, transactions: {} };
-  expect(() => judgeOf('register', ['strong-session-causal'], given)).toThrow(errorWith('invalid-value', '--initial'));
+  expect(() => createChecker('register', ['strong-session-causal'], given)).toThrow(
+    errorWith('invalid-value', '--initial'),
+  );
 });
 
 test.each([

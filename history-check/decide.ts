@@ -8,93 +8,96 @@ import type { History } from '../history/history.ts';
 import { Keyword } from '../history/value.ts';
 import { findWorkload } from './find-workload.ts';
 import { byTimeIfConcatenated, describeAmbiguity, otherInterpretations } from './interpretations.ts';
-import type { Judge, SuppliedFacts } from './judge.ts';
-import { type CheckerCall, type Judgement, judgeInOrder, limitToProven, noOps } from './judge-history.ts';
+import type { HistoryChecker, SuppliedFacts } from './judge.ts';
+import { type CheckerCall, type CheckResult, checkInOrder, limitToProven, noOpsVerdict } from './judge-history.ts';
 import { lookalikeIn } from './lookalikes.ts';
 import { applyStrictMode } from './proof.ts';
 
-export interface Question {
+export interface CheckRequest {
   /** The name of the history in messages. */
   readonly file: string;
   /** The workload's name, or undefined to infer it from the ops. */
   readonly workload: string | undefined;
   readonly models: readonly string[];
-  readonly given: SuppliedFacts;
-  readonly judgeOf: (workload: string) => Judge;
+  readonly facts: SuppliedFacts;
+  readonly checkerOf: (workload: string) => HistoryChecker;
   /** Whether the caller left the key field unspecified. */
-  readonly isKeyOpen: boolean;
+  readonly isKeyUnspecified: boolean;
   /** Whether the caller left the order of ops unspecified. */
-  readonly isOrderOpen: boolean;
+  readonly isOrderUnspecified: boolean;
   /** Whether the history comes from an ftest run. */
   readonly isRun: boolean;
   /** Whether a valid verdict needs an order that explains the history. */
   readonly isStrict: boolean;
 }
 
-export interface Answer extends Judgement {
+export interface Decision extends CheckResult {
   /** Absent if the history has no ops. */
-  readonly judge?: Judge;
+  readonly checker?: HistoryChecker;
   /** Notes to display with the verdict. */
   readonly notes: readonly string[];
 }
 
 type Steps<Result> = Generator<CheckerCall, Result, Verdict>;
 
-export function* decide(lines: TimeOrder, question: Question): Steps<Answer> {
-  const { file, models, given } = question;
+export function* decide(lines: TimeOrder, request: CheckRequest): Steps<Decision> {
+  const { file, models, facts } = request;
   // Object options, such as an initial value, imply an object workload.
   // Transactions on registers take a single initial value too.
-  const { initial, ...others } = given.objects;
-  const isSingle = initial !== undefined && (typeof initial !== 'object' || initial instanceof Keyword);
-  const isShared = isSingle && lines.history.fNames.includes('txn') && Object.keys(others).length === 0;
-  const isOfObjects = models.length === 0 && Object.keys(given.objects).length > 0 && !isShared;
-  const workload = question.workload ?? findWorkload(lines.history, isOfObjects ? ['linearizable'] : models, file);
+  const { initial, ...otherOptions } = facts.objects;
+  const isScalar = initial !== undefined && (typeof initial !== 'object' || initial instanceof Keyword);
+  const mayBeTransactional = isScalar && lines.history.fNames.includes('txn') && Object.keys(otherOptions).length === 0;
+  const impliesObjects = models.length === 0 && Object.keys(facts.objects).length > 0 && !mayBeTransactional;
+  const workload = request.workload ?? findWorkload(lines.history, impliesObjects ? ['linearizable'] : models, file);
   if (workload === null)
-    return { verdict: limitToProven(lines.history, noOps, false), history: lines.history, notes: [] };
-  const judge = question.judgeOf(workload);
-  const { history, verdict: found, notes } = yield* checkInterpretations(lines, judge, question);
-  const proved = limitToProven(history, found, question.isRun);
-  const verdict = question.isStrict ? applyStrictMode(proved, judge) : proved;
+    return { verdict: limitToProven(lines.history, noOpsVerdict, false), history: lines.history, notes: [] };
+  const checker = request.checkerOf(workload);
+  const { history, verdict: checkerVerdict, notes } = yield* checkInterpretations(lines, checker, request);
+  const provenVerdict = limitToProven(history, checkerVerdict, request.isRun);
+  const verdict = request.isStrict ? applyStrictMode(provenVerdict, checker) : provenVerdict;
   const lookalike = verdict.valid === false ? lookalikeIn(history) : undefined;
-  const all = [...lines.history.notes, ...notes, verdict.note, verdict.warning, lookalike];
-  return { verdict, history, judge, notes: all.filter((note) => typeof note === 'string') };
+  const allNotes = [...lines.history.notes, ...notes, verdict.note, verdict.warning, lookalike];
+  return { verdict, history, checker, notes: allNotes.filter((note) => typeof note === 'string') };
 }
 
 /** Checks the history. If another interpretation reverses the verdict, reports unknown and says how to choose. */
-function* checkInterpretations(lines: TimeOrder, judge: Judge, question: Question): Steps<Answer> {
-  const { file, given } = question;
-  const spelling = given.spelling ?? 'flags';
-  const judgement = yield* judgeInOrder(lines, judge);
-  const { valid } = judgement.verdict;
-  const byTime = question.isOrderOpen && judge.realTime ? byTimeIfConcatenated(lines, file) : undefined;
+function* checkInterpretations(lines: TimeOrder, checker: HistoryChecker, request: CheckRequest): Steps<Decision> {
+  const { file, facts } = request;
+  const spelling = facts.spelling ?? 'flags';
+  const result = yield* checkInOrder(lines, checker);
+  const { valid } = result.verdict;
+  const byTime = request.isOrderUnspecified && checker.realTime ? byTimeIfConcatenated(lines, file) : undefined;
   if (byTime !== undefined) {
-    const other = (yield* judgeInOrder(byTime, judge)).verdict.valid;
+    const validByTime = (yield* checkInOrder(byTime, checker)).verdict.valid;
     const [time, line] = spelling === 'flags' ? ['--order time', '--order line'] : ["order: 'time'", "order: 'line'"];
-    if (valid === 'unknown' || other !== !valid) {
-      return { ...judgement, notes: [`${looksConcatenated}: use ${time} to order the ops by time`] };
+    if (valid === 'unknown' || validByTime !== !valid) {
+      return { ...result, notes: [`${concatenationHint}: use ${time} to order the ops by time`] };
     }
-    const verdicts = `the history is ${validityName(valid)} in line order but ${validityName(other)} in time order`;
-    return unknown(
+    const verdicts = `the history is ${validityName(valid)} in line order but ${validityName(validByTime)} in time order`;
+    return unknownDecision(
       lines.history,
-      `${verdicts}; ${looksConcatenated}: use ${time}, or ${line} if the lines are already in order`,
+      `${verdicts}; ${concatenationHint}: use ${time}, or ${line} if the lines are already in order`,
     );
   }
-  if (question.workload === undefined && question.isKeyOpen && valid !== 'unknown') {
-    for (const reading of otherInterpretations(lines, judge.workload, valid)) {
-      const { verdict } = yield* judgeInOrder(reading.lines, question.judgeOf(reading.workload));
-      if (verdict.valid === valid || (verdict.valid === 'unknown' && reading.isEquallyLikely !== true)) continue;
-      return unknown(lines.history, describeAmbiguity(judge.workload, reading, [valid, verdict.valid], spelling));
+  if (request.workload === undefined && request.isKeyUnspecified && valid !== 'unknown') {
+    for (const interpretation of otherInterpretations(lines, checker.workload, valid)) {
+      const { verdict } = yield* checkInOrder(interpretation.lines, request.checkerOf(interpretation.workload));
+      if (verdict.valid === valid || (verdict.valid === 'unknown' && interpretation.isEquallyLikely !== true)) continue;
+      return unknownDecision(
+        lines.history,
+        describeAmbiguity(checker.workload, interpretation, [valid, verdict.valid], spelling),
+      );
     }
   }
-  return { ...judgement, notes: [] };
+  return { ...result, notes: [] };
 }
 
-const looksConcatenated =
+const concatenationHint =
   "each client's lines form one block and the timestamps restart in each block, as in concatenated logs";
 
 const validityName = (valid: boolean): string => (valid ? 'valid' : 'invalid');
 
-const unknown = (history: History, reason: string): Answer => ({
+const unknownDecision = (history: History, reason: string): Decision => ({
   verdict: { valid: 'unknown', reason },
   history,
   notes: [],

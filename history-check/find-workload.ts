@@ -7,7 +7,7 @@ import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
 import { fsOf, isWithin } from '../history/invoked-fs.ts';
 import { isArray, nameOf, type Value, ValueSet, valueKey } from '../history/value.ts';
-import { judgedWorkloads, workloadsOf } from './workloads.ts';
+import { checkableWorkloads, workloadsOf } from './workloads.ts';
 
 /**
  * Infers the workload from the ops, among the workloads that support `models`. Returns null if there are no client ops.
@@ -18,31 +18,31 @@ import { judgedWorkloads, workloadsOf } from './workloads.ts';
 export function findWorkload(history: History, models: readonly string[], file: string): string | null {
   const fs = fsOf(history);
   if (fs.length === 0) return null;
-  const judged = workloadsOf(models);
-  const found = evidentWorkload(history, fs, judged) ?? onlyCandidate(fs, judged);
-  if (found !== undefined && judged.includes(found)) return found;
+  const supported = workloadsOf(models);
+  const found = recognizedWorkload(history, fs, supported) ?? onlyCandidate(fs, supported);
+  if (found !== undefined && supported.includes(found)) return found;
   const { message, code } = inferenceError(history, fs, models, found);
   throw new BadInput(`${file}: ${message}`, { code });
 }
 
-function evidentWorkload(history: History, fs: readonly string[], judged: readonly string[]): string | undefined {
+function recognizedWorkload(history: History, fs: readonly string[], supported: readonly string[]): string | undefined {
   const property = properties.find(({ recognizes }) => recognizes?.(fs, history));
   if (property !== undefined) return property.name;
-  const holds = (...names: readonly string[]): boolean => names.some((name) => fs.includes(name));
-  if (isWithin(fs, ['init', 'txn']) && holds('txn') && hasRowOps(history, holds('init'))) return 'closed-predicate';
-  if (isWithin(fs, ['txn'])) return transactionWorkload(history, judged);
-  if (isWithin(fs, ['read', 'write', 'cas']) && holds('write', 'cas')) {
-    if (microFsOf(history).length > 0 || readsListsOfWritten(history)) return undefined;
-    return holds('cas') ? 'cas-register' : 'register';
+  const hasAny = (...names: readonly string[]): boolean => names.some((name) => fs.includes(name));
+  if (isWithin(fs, ['init', 'txn']) && hasAny('txn') && hasRowOps(history, hasAny('init'))) return 'closed-predicate';
+  if (isWithin(fs, ['txn'])) return transactionWorkload(history, supported);
+  if (isWithin(fs, ['read', 'write', 'cas']) && hasAny('write', 'cas')) {
+    if (microFsOf(history).length > 0 || writesAccumulate(history)) return undefined;
+    return hasAny('cas') ? 'cas-register' : 'register';
   }
   if (isWithin(fs, ['acquire', 'lock', 'release', 'unlock'])) return 'mutex';
   if (isWithin(fs, ['enqueue', 'dequeue'])) return 'queue';
   if (isWithin(fs, ['push', 'pop'])) return 'stack';
-  if (isWithin(fs, ['get', 'put', 'append']) && holds('put', 'append')) return 'kv';
-  if (isWithin(fs, ['add', 'remove', 'contains', 'read']) && holds('remove', 'contains')) return 'set';
-  if (isWithin(fs, ['add', 'read', ...steps]) && holds(...steps)) return 'counter';
+  if (isWithin(fs, ['get', 'put', 'append']) && hasAny('put', 'append')) return 'kv';
+  if (isWithin(fs, ['add', 'remove', 'contains', 'read']) && hasAny('remove', 'contains')) return 'set';
+  if (isWithin(fs, ['add', 'read', ...counterFs]) && hasAny(...counterFs)) return 'counter';
   if (isBankHistory(history)) return 'bank';
-  if (!isWithin(fs, ['add', 'read']) || !holds('add')) return undefined;
+  if (!isWithin(fs, ['add', 'read']) || !hasAny('add')) return undefined;
   const kind = setOrCounter(history);
   if (kind === undefined || !hasFinalReads(history)) return kind;
   return kind === 'set' ? 'g-set' : 'pn-counter';
@@ -53,15 +53,15 @@ function evidentWorkload(history: History, fs: readonly string[], judged: readon
  * written once per key, as Elle's inference requires. Otherwise they are checked as one multi-register object, provided
  * that it supports the requested models.
  */
-function transactionWorkload(history: History, judged: readonly string[]): string | undefined {
+function transactionWorkload(history: History, supported: readonly string[]): string | undefined {
   const micro = microFsOf(history);
   if (isWithin(micro, ['r', 'read', 'append']) && micro.includes('append')) return 'list-append';
   if (!isWithin(micro, readsAndWrites)) return undefined;
   // Read-only transactions that return only lists or nil can be treated as list-append.
   if (!micro.includes('w') && !micro.includes('write') && !readsScalars(history)) return 'list-append';
-  if (!judged.includes('multi-register')) return 'rw-register';
-  const isOfElle = judged.includes('rw-register') && isWithin(micro, ['r', 'w']) && hasUniqueWrites(history);
-  return isOfElle ? 'rw-register' : 'multi-register';
+  if (!supported.includes('multi-register')) return 'rw-register';
+  const suitsElle = supported.includes('rw-register') && isWithin(micro, ['r', 'w']) && hasUniqueWrites(history);
+  return suitsElle ? 'rw-register' : 'multi-register';
 }
 
 /** Whether the micro-ops are those of Elle's closed-predicate workload, and not only those of registers. */
@@ -99,15 +99,16 @@ function hasUniqueWrites(history: History): boolean {
 }
 
 /** Whether reads return collections although no write does, which means that writes accumulate. */
-function readsListsOfWritten(history: History): boolean {
+function writesAccumulate(history: History): boolean {
   if (!history.hasCompounds) return false;
-  let lists = false;
+  let readsCollections = false;
   for (const line of history.clientInvocations()) {
     if (history.f(line) === 'write' && isCollection(history.value(line))) return false;
     const completion = history.f(line) === 'read' ? history.completionOf(line) : -1;
-    lists ||= completion >= 0 && history.types[completion] === okCode && isCollection(history.value(completion));
+    readsCollections ||=
+      completion >= 0 && history.types[completion] === okCode && isCollection(history.value(completion));
   }
-  return lists;
+  return readsCollections;
 }
 
 /** Whether any read is marked as final, as in Maelstrom. The other reads may then be stale. */
@@ -115,7 +116,7 @@ const hasFinalReads = (history: History): boolean =>
   history.hasExtras && history.clientInvocations().some((line) => isFinal(history, line));
 
 /** Ops that only counters have. */
-const steps = ['inc', 'increment', 'dec', 'decrement'];
+const counterFs = ['inc', 'increment', 'dec', 'decrement'];
 
 const readsAndWrites = ['r', 'read', 'w', 'write'];
 
@@ -141,18 +142,18 @@ const isNumber = (value: Value): boolean => typeof value === 'number' || typeof 
 
 /** Distinguishes sets from counters by their read results. Returns undefined if there are none or they are mixed. */
 function setOrCounter(history: History): 'set' | 'counter' | undefined {
-  let [collections, numbers, others] = [0, 0, 0];
+  let [collections, numbers, otherResults] = [0, 0, 0];
   for (const line of history.clientInvocations()) {
     const completion = history.completionOf(line);
     if (history.f(line) === 'add') {
-      if (!isNumber(history.value(line))) others++;
+      if (!isNumber(history.value(line))) otherResults++;
     } else if (completion >= 0 && history.types[completion] === okCode) {
       const value = history.value(completion);
       if (isCollection(value)) collections++;
       else if (isNumber(value)) numbers++;
     }
   }
-  if (numbers > 0 && collections === 0 && others === 0) return 'counter';
+  if (numbers > 0 && collections === 0 && otherResults === 0) return 'counter';
   return collections > 0 && numbers === 0 ? 'set' : undefined;
 }
 
@@ -162,51 +163,51 @@ function inferenceError(
   models: readonly string[],
   found: string | undefined,
 ): { readonly message: string; readonly code: BadInputCode } {
-  const judged = workloadsOf(models);
+  const supported = workloadsOf(models);
   if (found === undefined && fs.includes('txn') && fs.length === 1) {
     const micro = microFsOf(history);
     if (micro.length > 0 && isWithin(micro, ['send', 'poll'])) {
-      const message = `the transactions consist of ${list(micro)}, as in a Kafka log: use --workload kafka${models.length > 0 ? ' without --model' : ''}`;
+      const message = `the transactions consist of ${formatNames(micro)}, as in a Kafka log: use --workload kafka${models.length > 0 ? ' without --model' : ''}`;
       return { message, code: 'missing-value' };
     }
-    const message = `the transactions consist of ${list(micro)}, but only reads and writes, or reads and appends, can be checked`;
+    const message = `the transactions consist of ${formatNames(micro)}, but only reads and writes, or reads and appends, can be checked`;
     return { message, code: 'unsupported' };
   }
-  const what = `the ops are ${list(fs)}`;
+  const prefix = `the ops are ${formatNames(fs)}`;
   if (found !== undefined && fs.includes('txn') && models.includes('causal')) {
-    const message = `${what}, but the model causal checks single reads and writes: use --model strong-session-causal, or --model causal-cerone to ignore process order`;
+    const message = `${prefix}, but the model causal checks single reads and writes: use --model strong-session-causal, or --model causal-cerone to ignore process order`;
     return { message, code: 'unsupported' };
   }
   if (found !== undefined) {
-    const message = `${what}, which indicates ${withArticle(found)} workload, but the model ${models.join(', ')} supports only ${judged.join(', ')}`;
+    const message = `${prefix}, which indicates ${withArticle(found)} workload, but the model ${models.join(', ')} supports only ${supported.join(', ')}`;
     return { message, code: 'unsupported' };
   }
-  const candidates = candidatesOf(fs, judged);
+  const candidates = candidatesOf(fs, supported);
   if (candidates.length === 0) {
-    const message = `${what}, which match no workload: rename them to a workload's ops (such as read and write, enqueue and dequeue, or add and read), or define a custom model`;
+    const message = `${prefix}, which match no workload: rename them to a workload's ops (such as read and write, enqueue and dequeue, or add and read), or define a custom model`;
     return { message, code: 'invalid-history' };
   }
-  const message = `${what}, which is not enough to infer the workload: use --workload ${candidates.join(' or ')}`;
+  const message = `${prefix}, which is not enough to infer the workload: use --workload ${candidates.join(' or ')}`;
   return { message, code: 'missing-value' };
 }
 
 /** Returns the workloads that support all of `fs`. */
-const candidatesOf = (fs: readonly string[], judged: readonly string[]): readonly string[] =>
-  judged.filter((name) => {
-    const known = judgedWorkloads.get(name)!.fs;
-    return known.length > 0 && isWithin(fs, known);
+const candidatesOf = (fs: readonly string[], supported: readonly string[]): readonly string[] =>
+  supported.filter((name) => {
+    const workloadFs = checkableWorkloads.get(name)!.fs;
+    return workloadFs.length > 0 && isWithin(fs, workloadFs);
   });
 
 /** Returns the only workload that supports `fs`. Transactions are excluded, because their micro-ops identify them. */
-function onlyCandidate(fs: readonly string[], judged: readonly string[]): string | undefined {
-  const [only, ...others] = fs.includes('txn') ? [] : candidatesOf(fs, judged);
-  return others.length === 0 ? only : undefined;
+function onlyCandidate(fs: readonly string[], supported: readonly string[]): string | undefined {
+  const [only, ...otherResults] = fs.includes('txn') ? [] : candidatesOf(fs, supported);
+  return otherResults.length === 0 ? only : undefined;
 }
 
 const namesMax = 10;
 
 /** Formats names as `read, write and cas` on one line, truncating long names and long lists. */
-function list(names: readonly string[]): string {
+function formatNames(names: readonly string[]): string {
   const shown = names.slice(0, namesMax).map((name) => displayText(name.length > 40 ? `${name.slice(0, 39)}…` : name));
   if (names.length > namesMax) return `${shown.join(', ')} and ${names.length - namesMax} more`;
   return shown.length < 2 ? (shown[0] ?? 'nothing') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`;

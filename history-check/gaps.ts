@@ -3,19 +3,21 @@ import type { Verdict } from '../checkers/checker.ts';
 import type { Gap } from '../history/gaps.ts';
 
 /** The gaps that could change this verdict. Every gap is relevant to an unknown verdict. */
-const affecting = (gaps: readonly Gap[], { valid }: Verdict): readonly Gap[] =>
+const relevantGaps = (gaps: readonly Gap[], { valid }: Verdict): readonly Gap[] =>
   gaps.filter(({ blocks }) => valid === 'unknown' || blocks === 'both' || blocks === (valid ? 'valid' : 'invalid'));
 
 /** Returns the verdict, or an unknown verdict that names the gaps that could change it. */
 export function limitedByGaps(verdict: Verdict, gaps: readonly Gap[]): Verdict {
-  const reasons = affecting(gaps, verdict).map(({ reason }) => reason);
+  const reasons = relevantGaps(gaps, verdict).map(({ reason }) => reason);
   if (reasons.length === 0) return verdict;
-  const named = reasons.join('; ');
+  const joinedReasons = reasons.join('; ');
   if (verdict.valid === 'unknown') {
-    return { ...verdict, reason: verdict.reason === undefined ? named : `${verdict.reason}; ${named}` };
+    return { ...verdict, reason: verdict.reason === undefined ? joinedReasons : `${verdict.reason}; ${joinedReasons}` };
   }
-  const found = verdict.valid ? 'no violation was found, but the check is incomplete' : 'the history cannot be decided';
-  return { ...withoutEvidence(verdict), valid: 'unknown', reason: `${found}: ${named}` };
+  const summary = verdict.valid
+    ? 'no violation was found, but the check is incomplete'
+    : 'the history cannot be decided';
+  return { ...withoutEvidence(verdict), valid: 'unknown', reason: `${summary}: ${joinedReasons}` };
 }
 
 /**

@@ -22,7 +22,7 @@ import { normalized } from './prepare.ts';
 const register = { fs: ['read', 'write', 'cas'] };
 
 /** A history line before normalization. */
-interface Recorded {
+interface RecordedLine {
   readonly op: Op;
   readonly extra: Extra | undefined;
   readonly line: number;
@@ -33,9 +33,9 @@ export class GrowingHistory {
   lines = 0;
   readonly #file: string;
   /** The open invocations, by the name or number that the file gives their client. */
-  readonly #open = new Map<Process, Recorded>();
-  readonly #clients = new Map<Process, number>();
-  #unused = 0;
+  readonly #openInvocations = new Map<Process, RecordedLine>();
+  readonly #clientNumbers = new Map<Process, number>();
+  #nextClientNumber = 0;
   #epoch: bigint | undefined;
   /** Whether values are tuples `[key value]`. The first batch decides. */
   #hasTuples: boolean | undefined;
@@ -53,19 +53,19 @@ export class GrowingHistory {
 
   /** Takes whole JSON lines, and returns the clients' ops in them. Throws BadInput or HistoryError. */
   add(lines: readonly string[]): readonly Op[] {
-    const carried = this.#open.size;
+    const openCount = this.#openInvocations.size;
     const recorded = this.#withOpenOps(this.#parse(lines));
     this.lines += lines.length;
-    if (recorded.length === carried) return [];
+    if (recorded.length === openCount) return [];
     const numbered = withNumberedClients(recorded);
     const history = this.#normalized(numbered);
     this.#isKeyValue &&= fsOf(numbered).every((f) => /^(?:get|put)$/i.test(f));
     const ops: Op[] = [];
-    for (let i = carried; i < history.length; i++) {
+    for (let i = openCount; i < history.length; i++) {
       if (!history.isClient(i)) continue;
       const name = recorded.process(i);
-      if (recorded.types[i] !== invokeCode) this.#open.delete(name);
-      else this.#open.set(name, { op: recorded.op(i), extra: recorded.extra(i), line: recorded.line(i) });
+      if (recorded.types[i] !== invokeCode) this.#openInvocations.delete(name);
+      else this.#openInvocations.set(name, { op: recorded.op(i), extra: recorded.extra(i), line: recorded.line(i) });
       const op = history.op(i);
       const process = this.#numberOf(name);
       this.#concatenation.add(process, op.time);
@@ -79,19 +79,19 @@ export class GrowingHistory {
   /** The gaps so far, including alternative interpretations that can be tested only on a complete history. */
   get gaps(): readonly Gap[] {
     const advice = 'check the history without --follow';
-    const doubts = this.#keyFields.fields.map(
+    const ambiguities = this.#keyFields.fields.map(
       (field): Gap => ({
         blocks: namesObject(field) ? 'both' : 'invalid',
         reason: `the field "${field}" may identify the register: ${advice}`,
       }),
     );
     if (this.#concatenation.isConcatenated) {
-      doubts.push({
+      ambiguities.push({
         blocks: 'both',
         reason: `the lines look like the concatenated logs of several clients: ${advice}`,
       });
     }
-    return [...this.#gaps.list, ...this.#misplaced.gaps, ...doubts];
+    return [...this.#gaps.list, ...this.#misplaced.gaps, ...ambiguities];
   }
 
   #parse(lines: readonly string[]): History {
@@ -101,7 +101,7 @@ export class GrowingHistory {
       return reader.finish();
     } catch (error) {
       if (!(error instanceof MalformedHistory)) throw error;
-      return this.#refuse(
+      return this.#throwUnsupported(
         this.lines + error.line,
         `requires JSON lines (expected ${error.expected}, found ${error.found})`,
       );
@@ -111,12 +111,12 @@ export class GrowingHistory {
   #withOpenOps(batch: History): History {
     for (const { blocks, reason } of batch.gaps) this.#gaps.add(blocks, reason);
     const builder = new HistoryBuilder();
-    const push = ({ op, extra, line }: Recorded): void => {
+    const push = ({ op, extra, line }: RecordedLine): void => {
       builder.push(op);
       builder.setLine(line);
       if (extra !== undefined) builder.setExtra(extra);
     };
-    for (const open of this.#open.values()) push(open);
+    for (const open of this.#openInvocations.values()) push(open);
     if (batch.length > 0) this.#epoch ??= batch.epoch;
     const offset = Number(batch.epoch - (this.#epoch ?? 0n));
     for (let i = 0; i < batch.length; i++) {
@@ -131,16 +131,20 @@ export class GrowingHistory {
   }
 
   #normalized(recorded: History): History {
-    const normal = normalized(recorded, register, this.#file);
-    for (const { blocks, reason } of normal.gaps) this.#gaps.add(blocks, reason);
-    const invocations = normal.clientInvocations();
-    if (!normal.realTime) this.#refuse(normal.line(invocations[0]!), 'needs an invocation before each completion');
-    const other = invocations.find((line) => !register.fs.includes(normal.f(line)));
-    if (other !== undefined) {
-      this.#refuse(normal.line(other), `supports only the register ops read, write, and cas, not ${normal.f(other)}`);
+    const normalHistory = normalized(recorded, register, this.#file);
+    for (const { blocks, reason } of normalHistory.gaps) this.#gaps.add(blocks, reason);
+    const invocations = normalHistory.clientInvocations();
+    if (!normalHistory.realTime)
+      this.#throwUnsupported(normalHistory.line(invocations[0]!), 'needs an invocation before each completion');
+    const unsupportedLine = invocations.find((line) => !register.fs.includes(normalHistory.f(line)));
+    if (unsupportedLine !== undefined) {
+      this.#throwUnsupported(
+        normalHistory.line(unsupportedLine),
+        `supports only the register ops read, write, and cas, not ${normalHistory.f(unsupportedLine)}`,
+      );
     }
-    if (invocations.length === 0) return normal;
-    const hasTuples = isIndependent(normal);
+    if (invocations.length === 0) return normalHistory;
+    const hasTuples = isIndependent(normalHistory);
     this.#hasTuples ??= hasTuples;
     if (this.#hasTuples && !hasTuples) {
       this.#gaps.add(
@@ -148,7 +152,7 @@ export class GrowingHistory {
         'the first values were read as [key value], but later ones are not such pairs: check the history without --follow',
       );
     }
-    const history = this.#hasTuples && hasTuples ? splitIndependent(normal) : normal;
+    const history = this.#hasTuples && hasTuples ? splitIndependent(normalHistory) : normalHistory;
     validateCompletions(history, this.#file);
     return history;
   }
@@ -158,17 +162,19 @@ export class GrowingHistory {
    * number must differ from those of the clients with open ops.
    */
   #numberOf(name: Process): number {
-    if (typeof name === 'number' && this.#clients.size === 0) return name;
-    if (this.#clients.size === 0) {
-      for (const open of this.#open.keys()) if (typeof open === 'number') this.#clients.set(open, open);
-      for (const number of this.#clients.values()) this.#unused = Math.max(this.#unused, number + 1);
+    if (typeof name === 'number' && this.#clientNumbers.size === 0) return name;
+    if (this.#clientNumbers.size === 0) {
+      for (const open of this.#openInvocations.keys())
+        if (typeof open === 'number') this.#clientNumbers.set(open, open);
+      for (const number of this.#clientNumbers.values())
+        this.#nextClientNumber = Math.max(this.#nextClientNumber, number + 1);
     }
-    if (!this.#clients.has(name)) this.#clients.set(name, this.#unused++);
-    return this.#clients.get(name)!;
+    if (!this.#clientNumbers.has(name)) this.#clientNumbers.set(name, this.#nextClientNumber++);
+    return this.#clientNumbers.get(name)!;
   }
 
-  #refuse(line: number, why: string): never {
-    const message = `${this.#file}:${line}: --follow ${why}: check the complete history without --follow`;
+  #throwUnsupported(line: number, problem: string): never {
+    const message = `${this.#file}:${line}: --follow ${problem}: check the complete history without --follow`;
     throw new BadInput(displayText(message), { code: 'unsupported' });
   }
 }

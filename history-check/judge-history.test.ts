@@ -4,12 +4,12 @@ import { errorWith, mentioning } from '../dev/testing/error-with.ts';
 import { inTimeOrder } from '../history/by-time.ts';
 import type { History } from '../history/history.ts';
 import { parseHistory } from '../history/read.ts';
-import type { Judge, SearchLimits } from './judge.ts';
-import { judgeInOrder, runCheckers } from './judge-history.ts';
-import { judgeOf } from './workloads.ts';
+import type { HistoryChecker, SearchLimits } from './judge.ts';
+import { checkInOrder, runCheckers } from './judge-history.ts';
+import { createChecker } from './workloads.ts';
 
-const judgeHistory = (lines, judge: Judge, effort: SearchLimits, file: string) =>
-  runCheckers(judgeInOrder(lines, judge), effort, file);
+const checkHistory = (lines, checker: HistoryChecker, effort: SearchLimits, file: string) =>
+  runCheckers(checkInOrder(lines, checker), effort, file);
 
 const effort: SearchLimits = {
   observeFailedCas: false,
@@ -36,18 +36,18 @@ const tied = inTimeOrder(
   ),
 );
 
-const ofRegister = judgeOf('register', ['linearizable'], { objects: {}, transactions: {} });
+const ofRegister = createChecker('register', ['linearizable'], { objects: {}, transactions: {} });
 
-const judgeBy = (check: (history: History) => Verdict, realTime = true): Judge => ({
+const judgeBy = (check: (history: History) => Verdict, realTime = true): HistoryChecker => ({
   ...ofRegister,
   realTime,
   check,
 });
 
 describe('with tied timestamps', () => {
-  const judge = async (strict: Verdict['valid'], relaxed: Verdict['valid'], realTime = true) => {
+  const verdictOf = async (strict: Verdict['valid'], relaxed: Verdict['valid'], realTime = true) => {
     const valids = [strict, relaxed];
-    const { verdict } = await judgeHistory(
+    const { verdict } = await checkHistory(
       tied,
       judgeBy(() => ({ valid: valids.shift()! }), realTime),
       effort,
@@ -57,17 +57,17 @@ describe('with tied timestamps', () => {
   };
 
   test('a history that is valid in the strict order is valid', async () => {
-    expect((await judge(true, false)).valid).toBe(true);
+    expect((await verdictOf(true, false)).valid).toBe(true);
   });
 
   test('a history that is invalid in the relaxed order is invalid', async () => {
-    expect((await judge(false, false)).valid).toBe(false);
+    expect((await verdictOf(false, false)).valid).toBe(false);
   });
 
   test.each([true, 'unknown'] as const)(
     'otherwise the verdict is unknown and names the lines (relaxed: %s)',
     async (relaxed) => {
-      expect(await judge(false, relaxed)).toMatchObject({
+      expect(await verdictOf(false, relaxed)).toMatchObject({
         valid: 'unknown',
         reason: mentioning('lines 2 and 6'),
       });
@@ -75,7 +75,7 @@ describe('with tied timestamps', () => {
   );
 
   test('a model that ignores real time is unaffected', async () => {
-    expect((await judge(false, true, false)).valid).toBe(false);
+    expect((await verdictOf(false, true, false)).valid).toBe(false);
   });
 });
 
@@ -86,19 +86,19 @@ describe('a checker', () => {
     const failing = judgeBy(() => {
       throw new Error('no idea');
     });
-    const { verdict } = await judgeHistory(lines, failing, effort, 'h');
+    const { verdict } = await checkHistory(lines, failing, effort, 'h');
     expect(verdict).toEqual({ valid: 'unknown', reason: mentioning('checker failed', 'no idea') });
   });
 
   test('may be asynchronous', async () => {
-    const slow: Judge = { ...ofRegister, check: async () => ({ valid: true }) };
-    expect((await judgeHistory(lines, slow, effort, 'h')).verdict.valid).toBe(true);
+    const slow: HistoryChecker = { ...ofRegister, check: async () => ({ valid: true }) };
+    expect((await checkHistory(lines, slow, effort, 'h')).verdict.valid).toBe(true);
   });
 });
 
 test('an op that the model does not support is rejected with its line number', async () => {
   const lines = { history: parseHistory('\n\n{:process 0 :type :invoke :f :pop}') };
-  await expect(judgeHistory(lines, ofRegister, effort, 'h')).rejects.toThrow(
+  await expect(checkHistory(lines, ofRegister, effort, 'h')).rejects.toThrow(
     errorWith('invalid-history', 'h:3:', 'pop', 'register', 'read, write, cas'),
   );
 });

@@ -7,36 +7,36 @@ import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
 import { CheckAbandoned } from './check-abandoned.ts';
 import { limitedByGaps } from './gaps.ts';
-import type { Judge, SearchLimits } from './judge.ts';
+import type { HistoryChecker, SearchLimits } from './judge.ts';
 
-export interface Judgement {
+export interface CheckResult {
   readonly verdict: Verdict;
   /** The history that the verdict's indexes refer to. */
   readonly history: History;
 }
 
-/** A request to run a judge's checker on a history. */
+/** A request to run a checker on a history. */
 export interface CheckerCall {
   readonly history: History;
-  readonly judge: Judge;
+  readonly checker: HistoryChecker;
 }
 
 /**
  * Returns the checker's verdict. If tied timestamps make the line order stricter than the times (see `TimeOrder`), a
  * violation must also appear in the relaxed order. Otherwise the verdict is unknown.
  */
-export function* judgeInOrder(
+export function* checkInOrder(
   { history, relaxed, tied }: TimeOrder,
-  judge: Judge,
-): Generator<CheckerCall, Judgement, Verdict> {
-  const verdict = yield { history, judge };
-  if (verdict.valid !== false || relaxed === undefined || tied === undefined || !judge.realTime) {
+  checker: HistoryChecker,
+): Generator<CheckerCall, CheckResult, Verdict> {
+  const verdict = yield { history, checker };
+  if (verdict.valid !== false || relaxed === undefined || tied === undefined || !checker.realTime) {
     return { verdict, history };
   }
-  const confirmed = yield { history: relaxed, judge };
-  if (confirmed.valid === false) return { verdict: confirmed, history: relaxed };
-  const reason = `lines ${tied.join(' and ')} complete ops of two processes at the same timestamp at which both invoke their next op, and whether the history ${judge.breach} depends on which came first`;
-  return { verdict: { ...confirmed, valid: 'unknown', reason }, history };
+  const relaxedVerdict = yield { history: relaxed, checker };
+  if (relaxedVerdict.valid === false) return { verdict: relaxedVerdict, history: relaxed };
+  const reason = `lines ${tied.join(' and ')} complete ops of two processes at the same timestamp at which both invoke their next op, and whether the history ${checker.breach} depends on which came first`;
+  return { verdict: { ...relaxedVerdict, valid: 'unknown', reason }, history };
 }
 
 /**
@@ -45,29 +45,34 @@ export function* judgeInOrder(
  */
 export async function runCheckers<Result>(
   steps: Generator<CheckerCall, Result, Verdict>,
-  effort: SearchLimits,
+  limits: SearchLimits,
   file: string,
 ): Promise<Result> {
   let step = steps.next();
-  while (!step.done) step = steps.next(await verdictOf(step.value.history, step.value.judge, effort, file));
+  while (!step.done) step = steps.next(await verdictOf(step.value.history, step.value.checker, limits, file));
   return step.value;
 }
 
 /** Runs the checkers on this thread. Their exceptions reach the caller. */
-export function runCheckersSync<Result>(steps: Generator<CheckerCall, Result, Verdict>, effort: SearchLimits): Result {
+export function runCheckersSync<Result>(steps: Generator<CheckerCall, Result, Verdict>, limits: SearchLimits): Result {
   let step = steps.next();
   while (!step.done) {
-    const { history, judge } = step.value;
-    step = steps.next(judge.check(history, { ...effort, isSynchronous: true }) as Verdict);
+    const { history, checker } = step.value;
+    step = steps.next(checker.check(history, { ...limits, isSynchronous: true }) as Verdict);
   }
   return step.value;
 }
 
-async function verdictOf(history: History, judge: Judge, effort: SearchLimits, file: string): Promise<Verdict> {
+async function verdictOf(
+  history: History,
+  checker: HistoryChecker,
+  limits: SearchLimits,
+  file: string,
+): Promise<Verdict> {
   try {
-    return await judge.check(history, effort);
+    return await checker.check(history, limits);
   } catch (error) {
-    if (error instanceof ModelMismatch) throw mismatch(history, judge, error, file);
+    if (error instanceof ModelMismatch) throw mismatchError(history, checker, error, file);
     if (error instanceof CheckAbandoned) throw error;
     return {
       valid: 'unknown',
@@ -76,28 +81,31 @@ async function verdictOf(history: History, judge: Judge, effort: SearchLimits, f
   }
 }
 
-function mismatch(
+function mismatchError(
   history: History,
-  { workload, fs }: Judge,
+  { workload, fs }: HistoryChecker,
   { index, message }: ModelMismatch,
   file: string,
 ): BadInput {
   const f = history.f(index);
-  const what = fs.includes(f)
+  const problem = fs.includes(f)
     ? message
     : `the op is ${f.slice(0, 40)}, but ${withArticle(workload)} supports only ${fs.join(', ')}`;
-  return new BadInput(displayText(`${file}:${history.line(index)}: ${what}`), { code: 'invalid-history' });
+  return new BadInput(displayText(`${file}:${history.line(index)}: ${problem}`), { code: 'invalid-history' });
 }
 
 /** The verdict on a history without client ops. */
-export const noOps: Verdict = { valid: 'unknown', reason: 'the history has no client ops, so nothing was proved' };
+export const noOpsVerdict: Verdict = {
+  valid: 'unknown',
+  reason: 'the history has no client ops, so nothing was proved',
+};
 
 /**
  * Limits a checker's verdict to what the history proves. Gaps can make it unknown. A history in which no op succeeded
  * is trivially valid, but a run with such a history is unknown, because it tested nothing.
  */
-export function limitToProven(history: History, checked: Verdict, isRun: boolean): Verdict {
-  const verdict = limitedByGaps(checked, history.gaps);
+export function limitToProven(history: History, checkerVerdict: Verdict, isRun: boolean): Verdict {
+  const verdict = limitedByGaps(checkerVerdict, history.gaps);
   if (verdict.valid !== true) return verdict;
   const invocations = history.clientInvocations();
   if (invocations.some((line) => history.types[history.completionOf(line)] === okCode)) return verdict;

@@ -40,7 +40,7 @@ export interface SuppliedFacts {
 }
 
 /** A workload whose histories can be checked. */
-export interface JudgedWorkload {
+export interface CheckableWorkload {
   readonly name: string;
   /** Single objects, multi-key transactions, or a workload with its own property checker. */
   readonly kind: 'object' | 'transactions' | 'classic';
@@ -48,12 +48,12 @@ export interface JudgedWorkload {
   readonly fs: readonly string[];
   /** The supported consistency models. Empty if the workload defines its own properties. */
   readonly models: readonly string[];
-  /** Creates a judge for `models`, or for the strongest model if none is given. Throws BadInput for invalid options. */
-  judge(models: readonly string[], given: SuppliedFacts): Judge;
+  /** Creates a checker for `models`, or for the strongest model if none is given. Throws BadInput for invalid options. */
+  createChecker(models: readonly string[], facts: SuppliedFacts): HistoryChecker;
 }
 
 /** A checker that is configured for one workload and consistency model. */
-export interface Judge {
+export interface HistoryChecker {
   readonly workload: string;
   /** The consistency model, or null if the workload defines its own properties. */
   readonly model: string | null;
@@ -66,7 +66,7 @@ export interface Judge {
   /** The supported op names. */
   readonly fs: readonly string[];
   /** Checks a history. Throws ModelMismatch for an unsupported op. */
-  check(history: History, effort: SearchLimits): Verdict | Promise<Verdict>;
+  check(history: History, limits: SearchLimits): Verdict | Promise<Verdict>;
   /** Returns an invalid verdict's anomalies and the models that they rule out. */
   ruledOut(verdict: Verdict): RuledOut;
 }

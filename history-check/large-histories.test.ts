@@ -3,16 +3,19 @@ import { expect, test } from 'vitest';
 import { serialHistory } from '../checkers/testing/serial-history.ts';
 import { sized } from '../dev/testing/cases.ts';
 import { History } from '../history/history.ts';
-import { judgeFor } from './workloads.ts';
+import { createCheckerFor } from './workloads.ts';
 
 const verdictOn = (history, workload, model) =>
-  judgeFor(history, workload, model === undefined ? [] : [model], { objects: {}, transactions: {} }).check(history, {
-    observeFailedCas: false,
-    linearization: false,
-    workers: 0,
-    onProgress() {},
-    isOverdue: () => false,
-  });
+  createCheckerFor(history, workload, model === undefined ? [] : [model], { objects: {}, transactions: {} }).check(
+    history,
+    {
+      observeFailedCas: false,
+      linearization: false,
+      workers: 0,
+      onProgress() {},
+      isOverdue: () => false,
+    },
+  );
 
 const weakModels = ['strong-session-monotonic-atomic-view', 'strong-session-read-atomic', 'strong-session-causal'];
 const sessionGuarantees = ['read-your-writes', 'monotonic-reads', 'monotonic-writes', 'writes-follow-reads'];

@@ -29,8 +29,8 @@ export function findNonLinearizableList(
     const lineOf = (line: number): number => lines[line]!;
     const evidence = Object.entries(verdict.evidence).map(([anomaly, cases]) => [
       anomaly,
-      cases.map(({ ops, minimal, steps, reads, ...more }) => ({
-        ...more,
+      cases.map(({ ops, minimal, steps, reads, ...rest }) => ({
+        ...rest,
         ops: ops.map(lineOf),
         minimal: minimal.map(lineOf),
         ...(reads === undefined ? {} : { reads: reads.map((read) => ({ ...read, op: lineOf(read.op) })) }),
@@ -58,14 +58,14 @@ function listsOf(history: History): Iterable<List> {
       if (!isArray(each)) continue;
       addTo(byKey, valueKey(each[1] ?? null), each);
     }
-    for (const [name, own] of byKey) {
+    for (const [name, microOps] of byKey) {
       let list = lists.get(name);
       if (list === undefined) {
-        list = { key: (own[0] as readonly Value[])[1] ?? null, builder: new HistoryBuilder(), lines: [] };
+        list = { key: (microOps[0] as readonly Value[])[1] ?? null, builder: new HistoryBuilder(), lines: [] };
         lists.set(name, list);
       }
       const { index: _, key: __, ...op } = history.op(line);
-      list.builder.push({ ...op, value: own });
+      list.builder.push({ ...op, value: microOps });
       list.builder.setLine(history.line(line));
       list.lines.push(line);
     }

@@ -6,10 +6,10 @@ import { isArray, nameOf, type Value, ValueSet, valueKey } from '../history/valu
 /** Longer histories are skipped, because the search keeps a second copy of every written value. */
 const linesMax = 1_000_000;
 
-const puts = new Set(['write', 'put', 'w', 'append', 'add', 'enqueue', 'push', 'cas']);
-const gets = new Set(['read', 'get', 'r', 'dequeue', 'pop']);
+const writeFs = new Set(['write', 'put', 'w', 'append', 'add', 'enqueue', 'push', 'cas']);
+const readFs = new Set(['read', 'get', 'r', 'dequeue', 'pop']);
 
-interface Seen {
+interface Occurrence {
   readonly value: Value;
   readonly line: number;
 }
@@ -17,40 +17,40 @@ interface Seen {
 /** Returns a note about the first value that was read but never written, if a similar value was written. Linear. */
 export function lookalikeIn(history: History): string | undefined {
   if (history.length > linesMax || hasOnlyIntegers(history)) return undefined;
-  const written = new Map<string, Seen>();
-  const alike = new Map<string, Seen>();
-  const read: (Seen & { readonly key: Value })[] = [];
-  const nameIn = (key: Value, value: Value): string => `${valueKey(key)} ${valueKey(value)}`;
+  const written = new Map<string, Occurrence>();
+  const writtenByLooseText = new Map<string, Occurrence>();
+  const read: (Occurrence & { readonly key: Value })[] = [];
+  const idOf = (key: Value, value: Value): string => `${valueKey(key)} ${valueKey(value)}`;
   for (const line of history.clientInvocations()) {
     for (const [f, key, value] of partsOf(history, line, line)) {
-      for (const item of puts.has(f) ? (f === 'cas' && isArray(value) ? value.slice(1) : [value]) : []) {
-        const seen = { value: item, line: history.line(line) };
-        written.set(nameIn(key, item), seen);
-        const loose = `${valueKey(key)} ${looseText(item)}`;
-        if (!alike.has(loose)) alike.set(loose, seen);
+      for (const item of writeFs.has(f) ? (f === 'cas' && isArray(value) ? value.slice(1) : [value]) : []) {
+        const occurrence = { value: item, line: history.line(line) };
+        written.set(idOf(key, item), occurrence);
+        const looseKey = `${valueKey(key)} ${looseText(item)}`;
+        if (!writtenByLooseText.has(looseKey)) writtenByLooseText.set(looseKey, occurrence);
       }
     }
     const completion = history.completionOf(line);
     if (completion < 0 || history.types[completion] !== okCode) continue;
     for (const [f, key, value] of partsOf(history, completion, line)) {
-      if (!gets.has(f) || value === null) continue;
+      if (!readFs.has(f) || value === null) continue;
       for (const item of itemsOf(value)) read.push({ key, value: item, line: history.line(completion) });
     }
   }
-  const strange = read.find(({ key, value }) => !written.has(nameIn(key, value)));
-  if (strange === undefined) return undefined;
-  const other = alike.get(`${valueKey(strange.key)} ${looseText(strange.value)}`);
-  if (other === undefined) return undefined;
-  const places = `${displayValue(other.value, 40)} was written on line ${other.line}, and ${displayValue(strange.value, 40)} was read on line ${strange.line}`;
-  return `${places}: ${differenceOf(other.value, strange.value)}`;
+  const unwritten = read.find(({ key, value }) => !written.has(idOf(key, value)));
+  if (unwritten === undefined) return undefined;
+  const lookalike = writtenByLooseText.get(`${valueKey(unwritten.key)} ${looseText(unwritten.value)}`);
+  if (lookalike === undefined) return undefined;
+  const description = `${displayValue(lookalike.value, 40)} was written on line ${lookalike.line}, and ${displayValue(unwritten.value, 40)} was read on line ${unwritten.line}`;
+  return `${description}: ${differenceOf(lookalike.value, unwritten.value)}`;
 }
 
 /** Whether every op's argument and result consists of integers and nil, no two of which look alike. */
 function hasOnlyIntegers(history: History): boolean {
-  const isPlain = (value: Value): boolean =>
-    value === null || Number.isSafeInteger(value) || (isArray(value) && value.every(isPlain));
+  const isIntegral = (value: Value): boolean =>
+    value === null || Number.isSafeInteger(value) || (isArray(value) && value.every(isIntegral));
   for (let line = 0; line < history.length; line++) {
-    if (history.types[line]! <= okCode && history.isClient(line) && !isPlain(history.value(line))) return false;
+    if (history.types[line]! <= okCode && history.isClient(line) && !isIntegral(history.value(line))) return false;
   }
   return true;
 }

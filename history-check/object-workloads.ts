@@ -16,20 +16,20 @@ import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { etcdWatchF } from '../history/formats/etcd/messages.ts';
 import type { History } from '../history/history.ts';
 import { withWatchCheck } from './etcd-watches.ts';
-import type { Judge, JudgedWorkload, SearchLimits } from './judge.ts';
+import type { CheckableWorkload, HistoryChecker, SearchLimits } from './judge.ts';
 import { checkLinearizableInParallel } from './parallel.ts';
 import { registersAsTransactions } from './registers-as-transactions.ts';
 import { sharedInitialValue } from './transaction-workloads.ts';
 
 /** Workloads whose object model has a different name. `register` allows cas, as in ftest's own runs. */
-const modelOf: ReadonlyMap<string, string> = new Map([
+const modelNameOf: ReadonlyMap<string, string> = new Map([
   ['register', 'cas-register'],
   ['queue', 'fifo-queue'],
 ]);
 
 /** Creates the workload's object model. Throws BadInput if the initial value does not fit it. */
 function createObject(workload: string, options: ModelOptions): Model {
-  const { name: model } = objectModels.get(modelOf.get(workload) ?? workload)!;
+  const { name: model } = objectModels.get(modelNameOf.get(workload) ?? workload)!;
   try {
     return createModel(model, options)!;
   } catch (error) {
@@ -63,7 +63,7 @@ export interface ConsistencyModel {
   check(history: History, task: ObjectTask): Verdict | Promise<Verdict>;
 }
 
-const registers = ['register', 'cas-register'];
+const registerWorkloads = ['register', 'cas-register'];
 
 /** Defines a session guarantee for registers. Each key is checked separately, and each process is a session. */
 const sessionModel = (name: SessionGuarantee, summary: string): ConsistencyModel => ({
@@ -72,7 +72,7 @@ const sessionModel = (name: SessionGuarantee, summary: string): ConsistencyModel
   property: name,
   breach: `violates ${name}`,
   stronger: ['sequential', 'linearizable', 'strict-serializable'],
-  workloads: registers,
+  workloads: registerWorkloads,
   realTime: false,
   check: (history, { model }) => checkSession(history, name, model.options),
 });
@@ -114,7 +114,7 @@ export const consistencyModels: readonly ConsistencyModel[] = [
     property: 'causal consistency',
     breach: 'is not causally consistent',
     stronger: ['sequential', 'linearizable', 'strict-serializable'],
-    workloads: registers,
+    workloads: registerWorkloads,
     realTime: false,
     check: (history, { model }) => checkCausal(history, { initial: null, ...model.options }),
   },
@@ -124,7 +124,7 @@ export const consistencyModels: readonly ConsistencyModel[] = [
     property: 'strong-session-causal',
     breach: 'is not strong-session-causal',
     stronger: ['sequential', 'linearizable', 'strict-serializable'],
-    workloads: registers,
+    workloads: registerWorkloads,
     realTime: false,
     validate: (options) => void sharedInitialValue('strong-session-causal', options),
     check: (history, { model: { options = {} }, budget }): TransactionalVerdict =>
@@ -143,8 +143,8 @@ export const consistencyModels: readonly ConsistencyModel[] = [
 const hasUnknownInitial = (workload: string, { initial }: ModelOptions): boolean =>
   isUnknown(initial) || (workload === 'multi-register' && initial === undefined);
 
-/** Creates a judge that checks an object against the named consistency model. */
-function objectJudge(workload: string, model: Model, name = 'linearizable'): Judge {
+/** Creates a checker that checks an object against the named consistency model. */
+function objectChecker(workload: string, model: Model, name = 'linearizable'): HistoryChecker {
   const { property, breach, realTime, stronger, validate, check } = consistencyModels.find((one) => one.name === name)!;
   validate?.(model.options ?? {});
   return {
@@ -154,7 +154,7 @@ function objectJudge(workload: string, model: Model, name = 'linearizable'): Jud
     breach,
     realTime,
     fs: model.fs,
-    check: (history, effort) => check(history, { ...effort, model }),
+    check: (history, limits) => check(history, { ...limits, model }),
     ruledOut: ({ anomalies }) => ({
       anomalies: Array.isArray(anomalies) ? anomalies : [`not-${name}`],
       not: [name],
@@ -166,36 +166,40 @@ function objectJudge(workload: string, model: Model, name = 'linearizable'): Jud
 const modelsFor = (workload: string): readonly string[] =>
   consistencyModels.filter(({ workloads }) => workloads?.includes(workload) ?? true).map(({ name }) => name);
 
-export const objectWorkloads: readonly JudgedWorkload[] = [...new Set([...objectModels.keys(), ...modelOf.keys()])].map(
-  (workload) => {
-    const { summary, fs } = objectModels.get(modelOf.get(workload) ?? workload)!;
-    const objects: JudgedWorkload = {
-      name: workload,
-      kind: 'object',
-      summary,
-      fs,
-      models: modelsFor(workload),
-      judge([name], { objects: options }) {
-        const judge = { ...objectJudge(workload, createObject(workload, options), name), fs };
-        // Without the note it would be unclear why a read of a value that was never written is valid.
-        const property = `${judge.property}, with unknown initial values`;
-        return hasUnknownInitial(workload, options) ? { ...judge, property } : judge;
-      },
-    };
-    if (workload !== 'etcd-store') return objects;
-    return { ...objects, fs: [...fs, etcdWatchF], judge: (...given) => withWatchCheck(objects.judge(...given)) };
-  },
-);
+export const objectWorkloads: readonly CheckableWorkload[] = [
+  ...new Set([...objectModels.keys(), ...modelNameOf.keys()]),
+].map((workload) => {
+  const { summary, fs } = objectModels.get(modelNameOf.get(workload) ?? workload)!;
+  const objects: CheckableWorkload = {
+    name: workload,
+    kind: 'object',
+    summary,
+    fs,
+    models: modelsFor(workload),
+    createChecker([name], { objects: options }) {
+      const checker = { ...objectChecker(workload, createObject(workload, options), name), fs };
+      // Without the note it would be unclear why a read of a value that was never written is valid.
+      const property = `${checker.property}, with unknown initial values`;
+      return hasUnknownInitial(workload, options) ? { ...checker, property } : checker;
+    },
+  };
+  if (workload !== 'etcd-store') return objects;
+  return {
+    ...objects,
+    fs: [...fs, etcdWatchF],
+    createChecker: (...args) => withWatchCheck(objects.createChecker(...args)),
+  };
+});
 
 /** Wraps a custom model as a workload. It is checked on this thread, because code cannot be sent to workers. */
-export const workloadOfModel = (model: Model, models = modelsFor('')): JudgedWorkload => ({
+export const workloadOfModel = (model: Model, models = modelsFor('')): CheckableWorkload => ({
   name: model.name,
   kind: 'object',
   summary: model.summary,
   fs: model.fs,
   models,
-  judge([name]) {
-    const judge = objectJudge(model.name, model, name);
-    return { ...judge, check: (history, effort) => judge.check(history, { ...effort, isSynchronous: true }) };
+  createChecker([name]) {
+    const checker = objectChecker(model.name, model, name);
+    return { ...checker, check: (history, limits) => checker.check(history, { ...limits, isSynchronous: true }) };
   },
 });

@@ -6,7 +6,7 @@ import { fsOf } from '../history/invoked-fs.ts';
 import { isArray } from '../history/value.ts';
 
 /** For each type of object, the canonical op names and their synonyms. */
-const families: readonly Readonly<Record<string, readonly string[]>>[] = [
+const synonymTables: readonly Readonly<Record<string, readonly string[]>>[] = [
   {
     read: ['get', 'load', 'fetch', 'r', 'select'],
     write: ['set', 'store', 'put', 'update', 'w', 'assign'],
@@ -32,55 +32,55 @@ const families: readonly Readonly<Record<string, readonly string[]>>[] = [
   { get: ['read', 'load', 'fetch'], put: ['set', 'write', 'store'], append: ['concat'] },
 ];
 
-const plain = (name: string): string => name.toLowerCase().replace(/[\s_-]+/g, '');
+const normalizeName = (name: string): string => name.toLowerCase().replace(/[\s_-]+/g, '');
 
 /** Matches the normalized name of a final op, such as `final-read`, `read-final`, or `strong-read`. */
 const finalName = /^(?:final(.+)|(.+)final|strong(read))$/;
 
 /**
  * Renames synonyms such as `GET`, `set`, and `compareAndSet` to the names that workloads use, and adds a note that
- * lists them. An op such as `final-read` becomes a `read` with the extra field `final?`. `known` lists the ops of each
+ * lists them. An op such as `final-read` becomes a `read` with the extra field `final?`. `workloadFs` lists the ops of each
  * candidate workload.
  */
-export function withKnownOps(recorded: History, known: readonly (readonly string[])[]): History {
+export function withKnownOps(recorded: History, workloadFs: readonly (readonly string[])[]): History {
   const isKnown = (names: readonly string[]): boolean =>
-    known.some((of) => of.length === 0 || names.every((name) => of.includes(name)));
+    workloadFs.some((fs) => fs.length === 0 || names.every((name) => fs.includes(name)));
   if (fsOf(recorded).length === 0 || isKnown(fsOf(recorded))) return recorded;
-  const renamed = renamedTo(recorded, known, isKnown);
+  const renamed = renamedTo(recorded, workloadFs, isKnown);
   if (renamed !== undefined || !recorded.fNames.includes('crash')) return renamed ?? recorded;
-  return renamedTo(withoutCrashes(recorded), known, isKnown) ?? recorded;
+  return renamedTo(withoutCrashes(recorded), workloadFs, isKnown) ?? recorded;
 }
 
 /** Returns undefined if no family of names turns the ops into those of a workload. */
 function renamedTo(
   history: History,
-  known: readonly (readonly string[])[],
+  workloadFs: readonly (readonly string[])[],
   isKnown: (names: readonly string[]) => boolean,
 ): History | undefined {
   const fs = fsOf(history);
-  const canonical = new Map(known.flat().map((name) => [plain(name), name]));
+  const canonical = new Map(workloadFs.flat().map((name) => [normalizeName(name), name]));
   const baseOf = (f: string): string =>
-    (canonical.has(plain(f)) ? undefined : finalName.exec(plain(f))?.slice(1).find(Boolean)) ?? f;
-  const finals = fs.filter((f) => baseOf(f) !== f);
+    (canonical.has(normalizeName(f)) ? undefined : finalName.exec(normalizeName(f))?.slice(1).find(Boolean)) ?? f;
+  const finalFs = fs.filter((f) => baseOf(f) !== f);
   if (isBankHistory(history)) return history;
-  for (const family of [{}, ...families]) {
+  for (const synonyms of [{}, ...synonymTables]) {
     const names = fs.map((f) => {
-      const name = nameIn(family, baseOf(f), canonical) ?? f;
+      const name = canonicalNameOf(synonyms, baseOf(f), canonical) ?? f;
       return name === 'dequeue' && f !== name && returnsBatches(history, f) ? 'drain' : name;
     });
     if (!isKnown(names)) continue;
     const renamed = new Map(fs.flatMap((f, i) => (f === names[i] ? [] : [[f, names[i]!] as const])));
     const notes = [...renamed]
-      .filter(([f, name]) => plain(f) !== plain(name))
-      .map(([f, name]) => `${f} was read as ${finals.includes(f) ? 'a final ' : ''}${name}`);
-    const batches = fs.filter((f) => renamed.get(f) === 'drain' && plain(baseOf(f)) !== 'drain');
-    const revised = withFinalMarks(history, finals).withGaps(batchGaps(history, batches)).renamed(renamed);
+      .filter(([f, name]) => normalizeName(f) !== normalizeName(name))
+      .map(([f, name]) => `${f} was read as ${finalFs.includes(f) ? 'a final ' : ''}${name}`);
+    const batchFs = fs.filter((f) => renamed.get(f) === 'drain' && normalizeName(baseOf(f)) !== 'drain');
+    const revised = withFinalFlags(history, finalFs).withGaps(batchGaps(history, batchFs)).renamed(renamed);
     return notes.length === 0 ? revised : revised.revised({ notes: [...history.notes, notes.join(', ')] });
   }
   return undefined;
 }
 
-function withFinalMarks(history: History, fs: readonly string[]): History {
+function withFinalFlags(history: History, fs: readonly string[]): History {
   if (fs.length === 0) return history;
   const lines = [...history.fIds.keys()].filter((line) => history.isClient(line) && fs.includes(history.f(line)));
   return history.withExtra(lines, { 'final?': true });
@@ -118,12 +118,12 @@ function batchGaps(history: History, fs: readonly string[]): readonly Gap[] {
   return [{ blocks: 'invalid', reason }];
 }
 
-function nameIn(
-  family: Readonly<Record<string, readonly string[]>>,
+function canonicalNameOf(
+  synonyms: Readonly<Record<string, readonly string[]>>,
   f: string,
   canonical: ReadonlyMap<string, string>,
 ): string | undefined {
-  const name = plain(f);
-  const own = Object.keys(family).find((each) => each === name || family[each]!.includes(name));
-  return own ?? canonical.get(name);
+  const name = normalizeName(f);
+  const canonicalName = Object.keys(synonyms).find((each) => each === name || synonyms[each]!.includes(name));
+  return canonicalName ?? canonical.get(name);
 }

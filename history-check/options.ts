@@ -7,12 +7,15 @@ interface Option {
   readonly workloads: readonly string[];
 }
 
-const registers = ['register', 'cas-register', 'multi-register'];
+const registerWorkloads = ['register', 'cas-register', 'multi-register'];
 
 /** The options, keyed by their names in the library. */
 const options: Readonly<Record<string, Option>> = {
-  initial: { flag: '--initial', workloads: [...registers, 'rw-register', 'counter', 'counter-bounds', 'causal'] },
-  nilReadIsUnknown: { flag: '--nil-is-unknown', workloads: [...registers, 'causal'] },
+  initial: {
+    flag: '--initial',
+    workloads: [...registerWorkloads, 'rw-register', 'counter', 'counter-bounds', 'causal'],
+  },
+  nilReadIsUnknown: { flag: '--nil-is-unknown', workloads: [...registerWorkloads, 'causal'] },
   sequentialKeys: { flag: '--sequential-keys', workloads: ['rw-register'] },
   linearizableKeys: { flag: '--linearizable-keys', workloads: ['rw-register', 'list-append'] },
   writesFollowReads: { flag: '--writes-follow-reads', workloads: ['rw-register'] },
@@ -38,4 +41,4 @@ export function checkOptions(fields: readonly string[], workload: string, spelli
 }
 
 /** The names of these options in the library. */
-export const historyFacts: readonly string[] = Object.keys(options);
+export const factNames: readonly string[] = Object.keys(options);

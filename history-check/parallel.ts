@@ -31,16 +31,16 @@ export interface CheckJob {
   readonly budget: number;
 }
 
-export type CheckAnswer = Omit<ObjectResult, 'order'>;
+export type CheckReply = Omit<ObjectResult, 'order'>;
 
 /** The number of configurations to visit on this thread before starting workers, which takes about 100 ms. */
 const inlineBudget = 1_000_000;
 
 /**
- * Objects with at most `smallMax` events are always tried on this thread with `smallBudget` first, because sending them
+ * Objects with at most `smallEventsMax` events are always tried on this thread with `smallBudget` first, because sending them
  * costs more than checking them.
  */
-const smallMax = 400;
+const smallEventsMax = 400;
 const smallBudget = 2_000;
 
 /** The fraction of Node's heap that the history and its check may use. */
@@ -50,7 +50,7 @@ const heapShareMax = 0.9;
 const objectsPerMemoryCheck = 1 << 12;
 
 /** The interval at which the time limit is polled. */
-const overdueEveryMs = 50;
+const deadlinePollMs = 50;
 
 /**
  * Returns the same verdict as `checkLinearizable`. A custom model cannot be sent to workers, so it is checked on this
@@ -63,96 +63,99 @@ export async function checkLinearizableInParallel(
   const { model, workers } = options;
   if (workers < 2 || createModel(model.name, model.options ?? {}) === undefined) {
     const progress = new Progress(0, options);
-    return checkLinearizable(history, { ...options, onProgress: (done, total) => progress.note(done, total) });
+    return checkLinearizable(history, { ...options, onProgress: (done, total) => progress.report(done, total) });
   }
   const objects = objectsToCheck(history, options);
   const modelOf = modelByKey(model, objects.keys);
   const search = new Search();
   const progress = new Progress(objects.events, options);
   const findings = new Findings(history, options);
-  const waiting: Waiting[] = [];
-  let at = 0;
+  const queue: QueuedPiece[] = [];
+  let pieceIndex = 0;
   let explored = 0;
-  const note = (place: number, piece: Piece, judged: ObjectResult): void => {
-    findings.add(place, piece, judged);
-    progress.finished(piece.calls.events.length);
+  const record = (index: number, piece: Piece, result: ObjectResult): void => {
+    findings.add(index, piece, result);
+    progress.finishObject(piece.calls.events.length);
   };
   for (let object = 0; object < objects.keys.length; object++) {
     if (objects.isIdle(object)) continue;
     const pieces = piecesOf(objects, object, modelOf);
-    const isWhole = pieces.length === 1;
-    const isAlone = isWhole && objects.keys.length === 1;
+    const isSinglePiece = pieces.length === 1;
+    const isOnlyPiece = isSinglePiece && objects.keys.length === 1;
     for (const piece of pieces) {
-      const place = at++;
+      const index = pieceIndex++;
       const { calls, decision } = piece;
       const budget = options.budget ?? budgetFor(calls);
-      const isSmall = calls.events.length <= smallMax;
-      const few = isAlone ? budget : Math.min(budget, explored <= inlineBudget ? inlineBudget : smallBudget);
+      const isSmall = calls.events.length <= smallEventsMax;
+      const inlineLimit = isOnlyPiece
+        ? budget
+        : Math.min(budget, explored <= inlineBudget ? inlineBudget : smallBudget);
       // A piece that its model has already decided needs no search.
-      const judged =
+      const result =
         decision !== undefined || explored <= inlineBudget || isSmall
-          ? checkPiece(search, piece, few, progress.goOn)
+          ? checkPiece(search, piece, inlineLimit, progress.shouldContinue)
           : undefined;
-      explored += judged?.explored ?? 0;
-      const isOpen = judged === undefined || (judged.outcome === 'undecided' && few < budget && !progress.isOver());
-      if (!isOpen) note(place, piece, judged);
+      explored += result?.explored ?? 0;
+      const needsWorker =
+        result === undefined || (result.outcome === 'undecided' && inlineLimit < budget && !progress.isOverdue());
+      if (!needsWorker) record(index, piece, result);
       else {
         // Rebuild a single-piece object on demand, because keeping all of them would take too much memory.
-        const take = isWhole ? () => piecesOf(objects, object, modelOf)[0]! : () => piece;
-        waiting.push({ at: place, key: piece.key, calls: calls.length, take });
+        const build = isSinglePiece ? () => piecesOf(objects, object, modelOf)[0]! : () => piece;
+        queue.push({ pieceIndex: index, key: piece.key, calls: calls.length, build });
       }
     }
   }
-  await judgeByWorkers(waiting, options, progress, note);
+  await checkOnWorkers(queue, options, progress, record);
   return findings.verdict(objects, search);
 }
 
-/** A piece that is queued for the workers. `at` is its index among all pieces. */
-interface Waiting {
-  readonly at: number;
+/** A piece that is queued for the workers. `pieceIndex` is its index among all pieces. */
+interface QueuedPiece {
+  readonly pieceIndex: number;
   readonly key: Value;
   readonly calls: number;
-  take(): Piece;
+  build(): Piece;
 }
 
-async function judgeByWorkers(
-  waiting: Waiting[],
+async function checkOnWorkers(
+  queue: QueuedPiece[],
   { model, budget, workers }: LinearizableOptions & { readonly workers: number },
   progress: Progress,
-  note: (at: number, piece: Piece, judged: ObjectResult) => void,
+  record: (pieceIndex: number, piece: Piece, result: ObjectResult) => void,
 ): Promise<void> {
-  if (waiting.length === 0) return;
+  if (queue.length === 0) return;
   // Workers pop the largest pieces first, so that no large piece runs alone at the end.
-  waiting.sort((one, other) => one.calls - other.calls);
-  const size = Math.min(workers, waiting.length);
-  const pool = startPool<CheckJob, CheckAnswer>(new URL('./worker.js', import.meta.url), size);
-  const atWork = new Set<Waiting>();
+  queue.sort((one, other) => one.calls - other.calls);
+  const size = Math.min(workers, queue.length);
+  const pool = startPool<CheckJob, CheckReply>(new URL('./worker.js', import.meta.url), size);
+  const inFlight = new Set<QueuedPiece>();
   let timer: NodeJS.Timeout | undefined;
-  const timeIsUp = new Promise<void>((resolve) => {
-    timer = setInterval(() => progress.isOver() && resolve(), overdueEveryMs);
+  const timedOut = new Promise<void>((resolve) => {
+    timer = setInterval(() => progress.isOverdue() && resolve(), deadlinePollMs);
   });
   const work = async (): Promise<void> => {
-    for (let next = waiting.pop(); next !== undefined && !progress.isOver(); next = waiting.pop()) {
-      atWork.add(next);
-      const piece = next.take();
-      const { model: kind, calls } = piece;
-      const own = budget ?? budgetFor(calls);
-      const options = packOptions(kind.options ?? {});
-      const answer = await pool.run({ model: kind.name, options, calls: packCalls(calls), budget: own });
-      const order = (search: Search) => checkBySearch(search, kind, calls, own).order?.(search);
-      atWork.delete(next);
-      note(next.at, piece, { ...answer, order });
+    for (let next = queue.pop(); next !== undefined && !progress.isOverdue(); next = queue.pop()) {
+      inFlight.add(next);
+      const piece = next.build();
+      const { model: pieceModel, calls } = piece;
+      const pieceBudget = budget ?? budgetFor(calls);
+      const options = packOptions(pieceModel.options ?? {});
+      const reply = await pool.run({ model: pieceModel.name, options, calls: packCalls(calls), budget: pieceBudget });
+      const order = (search: Search) => checkBySearch(search, pieceModel, calls, pieceBudget).order?.(search);
+      inFlight.delete(next);
+      record(next.pieceIndex, piece, { ...reply, order });
     }
   };
   try {
-    await Promise.race([Promise.all(Array.from({ length: size }, work)), timeIsUp]);
+    await Promise.race([Promise.all(Array.from({ length: size }, work)), timedOut]);
   } finally {
     clearInterval(timer);
     await pool.close();
   }
-  for (const { at, key } of [...atWork, ...waiting]) {
+  for (const { pieceIndex, key } of [...inFlight, ...queue]) {
     const piece = { key, model, calls: noCalls, decision: undefined };
-    note(at, piece, { outcome: 'undecided', limit: 'there was no time left', explored: 0 });
+    record(pieceIndex, piece, { outcome: 'undecided', limit: 'there was no time left', explored: 0 });
   }
 }
 
@@ -168,23 +171,23 @@ class Progress {
     this.options = options;
   }
 
-  readonly goOn = (walked: number): boolean => {
-    this.note(this.done + walked, this.total);
-    return !this.isOver();
+  readonly shouldContinue = (eventsChecked: number): boolean => {
+    this.report(this.done + eventsChecked, this.total);
+    return !this.isOverdue();
   };
 
-  note(done: number, total: number): void {
+  report(done: number, total: number): void {
     assertHeapBelow(heapShareMax, 'the history and its check use more than 90%', 'used');
     this.options.onProgress?.(done, total);
   }
 
-  isOver(): boolean {
+  isOverdue(): boolean {
     return this.options.isOverdue?.() === true;
   }
 
-  finished(events: number): void {
+  finishObject(events: number): void {
     this.done += events;
-    if (++this.objects % objectsPerMemoryCheck === 0) this.note(this.done, this.total);
+    if (++this.objects % objectsPerMemoryCheck === 0) this.report(this.done, this.total);
     else this.options.onProgress?.(this.done, this.total);
   }
 }

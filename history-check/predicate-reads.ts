@@ -4,7 +4,7 @@ import { HistoryError } from '../history/malformed.ts';
 import { isArray, nameOf } from '../history/value.ts';
 
 /** Throws a HistoryError at the first predicate read `[:rp predicate result]`. Linear. */
-export function refusePredicateReads(history: History, file: string): void {
+export function rejectPredicateReads(history: History, file: string): void {
   if (!history.hasCompounds || history.packed !== undefined) return;
   for (const line of history.clientInvocations()) {
     const value = history.value(line);

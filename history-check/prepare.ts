@@ -13,8 +13,8 @@ import { MisplacedValues } from '../history/misplaced-values.ts';
 import type { Value } from '../history/value.ts';
 import { eventualWorkloads, withFinalReadsInferred } from './final-reads.ts';
 import { withKnownOps } from './op-names.ts';
-import { refusePredicateReads } from './predicate-reads.ts';
-import { judgedWorkloads, workloadsOf } from './workloads.ts';
+import { rejectPredicateReads } from './predicate-reads.ts';
+import { checkableWorkloads, workloadsOf } from './workloads.ts';
 
 export interface PrepareOptions {
   /** The name of the history in messages. */
@@ -36,18 +36,18 @@ export function prepared(
   workload: string | OpNames | undefined,
   { file = 'history', initial, models = [] }: PrepareOptions = {},
 ): History {
-  const normal = normalized(withInitial(recorded, initial), workload, file);
-  const split = isIndependent(normal) ? splitIndependent(normal) : normal;
+  const normalHistory = normalized(withInitial(recorded, initial), workload, file);
+  const split = isIndependent(normalHistory) ? splitIndependent(normalHistory) : normalHistory;
   const objects = workload === undefined ? asRegistersFor(models, split, initial) : split;
   // A custom model or checker defines the meaning of its ops and fields.
   const isCustom =
-    workload !== undefined && !(typeof workload === 'string' && judgedWorkloads.get(workload)?.fs.length);
-  const takesPredicates = workload === undefined ? fsOf(objects).includes('txn') : workload === 'closed-predicate';
-  if (!isCustom && !takesPredicates) refusePredicateReads(objects, file);
+    workload !== undefined && !(typeof workload === 'string' && checkableWorkloads.get(workload)?.fs.length);
+  const allowsPredicates = workload === undefined ? fsOf(objects).includes('txn') : workload === 'closed-predicate';
+  if (!isCustom && !allowsPredicates) rejectPredicateReads(objects, file);
   validateCompletions(objects, file);
   if (isCustom) return objects;
-  const marked = eventualWorkloads.has(workload as string) ? withFinalReadsInferred(objects) : objects;
-  return objects.hasExtras ? marked.withGaps(new MisplacedValues().add(objects).gaps) : marked;
+  const withFinalReads = eventualWorkloads.has(workload as string) ? withFinalReadsInferred(objects) : objects;
+  return objects.hasExtras ? withFinalReads.withGaps(new MisplacedValues().add(objects).gaps) : withFinalReads;
 }
 
 /**
@@ -73,9 +73,9 @@ function withInitial(history: History, initial: Value | undefined): History {
 /** Converts op names, micro-ops, and responses to the forms that the checkers expect. */
 export function normalized(recorded: History, workload: string | OpNames | undefined, file: string): History {
   validateUnnamedClient(recorded, file);
-  const whole = withInvocations(recorded);
-  validatePairing(whole, file);
-  return withNormalizedResponses(withMicroOps(withKnownOps(whole, knownOps(workload))));
+  const paired = withInvocations(recorded);
+  validatePairing(paired, file);
+  return withNormalizedResponses(withMicroOps(withKnownOps(paired, knownOps(workload))));
 }
 
 /** A model or workload that declares its op names. */
@@ -84,7 +84,7 @@ export interface OpNames {
 }
 
 function knownOps(workload: string | OpNames | undefined): readonly (readonly string[])[] {
-  const given = typeof workload === 'string' ? judgedWorkloads.get(workload) : workload;
-  if (given !== undefined) return [given.fs];
-  return [...judgedWorkloads.values()].map(({ fs }) => fs).filter((fs) => fs.length > 0);
+  const definition = typeof workload === 'string' ? checkableWorkloads.get(workload) : workload;
+  if (definition !== undefined) return [definition.fs];
+  return [...checkableWorkloads.values()].map(({ fs }) => fs).filter((fs) => fs.length > 0);
 }

@@ -2,7 +2,7 @@
 import type { Verdict } from '../checkers/checker.ts';
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
 import { displayCount } from '../history/display.ts';
-import type { Judge } from './judge.ts';
+import type { HistoryChecker } from './judge.ts';
 
 /** `order` means that a legal order of all ops was found. `none` means only that no contradiction was found. */
 export type ProofKind = 'order' | 'none';
@@ -11,16 +11,16 @@ export type ProofKind = 'order' | 'none';
  * Returns the kind of proof behind a valid verdict. Linearizability and sequential consistency always have an order,
  * and session guarantees never do. Returns undefined for property checkers, which examine every op and need no order.
  */
-export function proofOf(verdict: Verdict, judge: Pick<Judge, 'model'>): ProofKind | undefined {
+export function proofOf(verdict: Verdict, checker: Pick<HistoryChecker, 'model'>): ProofKind | undefined {
   if (verdict.valid !== true) return undefined;
   const { proof } = verdict as Partial<TransactionalVerdict>;
   if (proof !== undefined) return proof;
-  if (judge.model === null) return undefined;
-  return judge.model === 'linearizable' || judge.model === 'sequential' ? 'order' : 'none';
+  if (checker.model === null) return undefined;
+  return checker.model === 'linearizable' || checker.model === 'sequential' ? 'order' : 'none';
 }
 
 /** For example, `no contradiction found; 1,204 pairs of writes have no known order`. */
-export function describeOpen(openPairs: number | undefined): string {
+export function describeOpenPairs(openPairs: number | undefined): string {
   const pairs =
     openPairs === undefined || openPairs === 0
       ? ''
@@ -29,10 +29,10 @@ export function describeOpen(openPairs: number | undefined): string {
 }
 
 /** Applies strict mode: a valid verdict becomes unknown if no legal order was found or no op succeeded. */
-export function applyStrictMode(verdict: Verdict, judge: Pick<Judge, 'model'>): Verdict {
+export function applyStrictMode(verdict: Verdict, checker: Pick<HistoryChecker, 'model'>): Verdict {
   if (verdict.valid !== true) return verdict;
   if (verdict.reason !== undefined) return { ...verdict, valid: 'unknown' };
-  if (proofOf(verdict, judge) !== 'none') return verdict;
-  const open = describeOpen((verdict as Partial<TransactionalVerdict>).openPairs);
-  return { ...verdict, valid: 'unknown', reason: `${open}, but no order was found that explains the history` };
+  if (proofOf(verdict, checker) !== 'none') return verdict;
+  const description = describeOpenPairs((verdict as Partial<TransactionalVerdict>).openPairs);
+  return { ...verdict, valid: 'unknown', reason: `${description}, but no order was found that explains the history` };
 }

@@ -3,7 +3,7 @@ import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts'
 import { properties } from '../checkers/properties/index.ts';
 import type { Property } from '../checkers/properties/property.ts';
 import { staleMsMax } from '../node-contract/services/cache.ts';
-import type { JudgedWorkload } from './judge.ts';
+import type { CheckableWorkload } from './judge.ts';
 
 /** This descriptor is not with its checker, because the bound belongs to the service, which checkers may not import. */
 const cacheProperty: Property = {
@@ -14,21 +14,21 @@ const cacheProperty: Property = {
   checkedFor: 'bounded staleness',
 };
 
-export const propertyWorkloads: readonly JudgedWorkload[] = [...properties, cacheProperty].map(
+export const propertyWorkloads: readonly CheckableWorkload[] = [...properties, cacheProperty].map(
   ({ name, summary, fs, checker, timeless, checkedFor }) => ({
     name,
     kind: 'classic',
     summary,
     fs,
     models: [],
-    judge: (_, given) => ({
+    createChecker: (_, facts) => ({
       workload: name,
       model: null,
       property: checkedFor,
       breach: 'is invalid',
       realTime: timeless !== true,
       fs,
-      check: (history) => checker({ ...given.objects, ...given.properties }).check(history),
+      check: (history) => checker({ ...facts.objects, ...facts.properties }).check(history),
       ruledOut: () => ({ anomalies: [`not-${name}`], not: [], alsoNot: [] }),
     }),
   }),

@@ -42,12 +42,12 @@ export interface HistoryOptions {
  * Reads and prepares a history, in the requested order. Throws MalformedHistory or HistoryError for invalid contents,
  * BadInput if the file cannot be read, and GivenUp if memory runs low.
  */
-export async function readChecked(source: HistorySource, options: HistoryOptions): Promise<TimeOrder> {
-  return arranged(await readAll(source, options.onProgress), source.name, options);
+export async function readPrepared(source: HistorySource, options: HistoryOptions): Promise<TimeOrder> {
+  return prepareInOrder(await readAll(source, options.onProgress), source.name, options);
 }
 
-/** Prepares a history that is already in memory, as `readChecked` does. */
-export function arranged(
+/** Prepares a history that is already in memory, as `readPrepared` does. */
+export function prepareInOrder(
   history: History,
   file: string,
   { order, workload, key, initial, models }: Omit<HistoryOptions, 'onProgress'>,

@@ -5,11 +5,11 @@ import { CheckAbandoned } from './check-abandoned.ts';
 /** The time in which a search that polls the deadline can still report how far it got. */
 const graceMs = 250;
 
-/** Runs `work`. Throws CheckAbandoned with `reason` if it has not returned shortly after `leftMs`. */
-export function withinTime<Result>(leftMs: number, reason: string, work: () => Result): Result {
-  if (leftMs === Number.POSITIVE_INFINITY) return work();
+/** Runs `work`. Throws CheckAbandoned with `reason` if it has not returned shortly after `remainingMs`. */
+export function withinTime<Result>(remainingMs: number, reason: string, work: () => Result): Result {
+  if (remainingMs === Number.POSITIVE_INFINITY) return work();
   try {
-    return runInNewContext('work()', { work }, { timeout: Math.ceil(Math.max(0, leftMs)) + graceMs });
+    return runInNewContext('work()', { work }, { timeout: Math.ceil(Math.max(0, remainingMs)) + graceMs });
   } catch (error) {
     throw (error as NodeJS.ErrnoException | null)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT'
       ? new CheckAbandoned(reason)

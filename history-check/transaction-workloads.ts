@@ -14,14 +14,14 @@ import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { withArticle } from '../history/display.ts';
 import type { History } from '../history/history.ts';
 import { Keyword, type Value } from '../history/value.ts';
-import type { JudgedWorkload, SuppliedFacts } from './judge.ts';
+import type { CheckableWorkload, SuppliedFacts } from './judge.ts';
 import { findNonLinearizableList } from './linearizable-lists.ts';
 
-const strongest = 'strict-serializable';
+const strongestModel = 'strict-serializable';
 /** Every name of the models that prohibit some transactional anomaly, with the default first. */
 export const transactionModels: readonly string[] = [
-  strongest,
-  ...modelNames.filter((name) => name !== strongest && prohibitedAnomalies(name).length > 0),
+  strongestModel,
+  ...modelNames.filter((name) => name !== strongestModel && prohibitedAnomalies(name).length > 0),
 ];
 
 /** A one-sentence summary of each model's guarantee, by canonical name. */
@@ -62,15 +62,15 @@ export function transactionModelsByName(): {
   readonly aliases: readonly string[];
   readonly summary: string;
 }[] {
-  const named = groupBy(transactionModels, (name) => canonicalModel(name)!);
-  return [...named].map(([canonical, names]) => {
-    const name = names.includes(strongest) ? strongest : friendlyModel(canonical);
+  const namesByModel = groupBy(transactionModels, (name) => canonicalModel(name)!);
+  return [...namesByModel].map(([canonical, names]) => {
+    const name = names.includes(strongestModel) ? strongestModel : friendlyModel(canonical);
     return { name, aliases: names.filter((other) => other !== name), summary: modelSummaries[canonical]! };
   });
 }
 
-type Check = (history: History, options: Checked) => TransactionalVerdict;
-type Checked = SuppliedFacts['transactions'] & {
+type Check = (history: History, options: CheckOptions) => TransactionalVerdict;
+type CheckOptions = SuppliedFacts['transactions'] & {
   readonly consistencyModels: readonly string[];
   readonly budget?: number;
   readonly order?: boolean;
@@ -100,23 +100,23 @@ const transactions = (
   checkHistory: Check,
   fs = ['txn'],
   models = transactionModels,
-): JudgedWorkload => ({
+): CheckableWorkload => ({
   name,
   kind: 'transactions',
   summary,
   fs,
   models,
-  judge(asked, { objects, transactions: options }) {
-    const consistencyModels = asked.length === 0 ? [strongest] : asked;
+  createChecker(requested, { objects, transactions: options }) {
+    const consistencyModels = requested.length === 0 ? [strongestModel] : requested;
     const initial = sharedInitialValue(withArticle(name), objects);
     const prohibited = consistencyModels.flatMap((model) => prohibitedAnomalies(model));
     // For registers, `linearizableKeys` is an assumption. For lists, it is an additional property to check.
-    const alsoKeys = name === 'list-append' && options.linearizableKeys === true ? ' with linearizable keys' : '';
+    const keysSuffix = name === 'list-append' && options.linearizableKeys === true ? ' with linearizable keys' : '';
     return {
       workload: name,
       model: consistencyModels.join(','),
-      property: `${consistencyModels.join(' and ')}${alsoKeys}`,
-      breach: `is not ${consistencyModels.join(' and ')}${alsoKeys}`,
+      property: `${consistencyModels.join(' and ')}${keysSuffix}`,
+      breach: `is not ${consistencyModels.join(' and ')}${keysSuffix}`,
       realTime: options.linearizableKeys === true || prohibited.some((anomaly) => anomaly.endsWith('-realtime')),
       fs,
       check: (history, { budget, linearization }) =>
@@ -137,7 +137,7 @@ const predicateModels = transactionModels.filter((name) =>
   /^(strong-(session-)?)?(PL-(1|2|2\+|2\.99|3|SI|SS)|serializable|snapshot-isolation)$/.test(canonicalModel(name)!),
 );
 
-export const transactionWorkloads: readonly JudgedWorkload[] = [
+export const transactionWorkloads: readonly CheckableWorkload[] = [
   transactions(
     'list-append',
     'Transactions that append to lists and read them. Anomalies are inferred as in Elle.',

@@ -2,14 +2,14 @@
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import type { History } from '../history/history.ts';
-import type { Judge, JudgedWorkload, SuppliedFacts } from './judge.ts';
+import type { CheckableWorkload, HistoryChecker, SuppliedFacts } from './judge.ts';
 import { consistencyModels, objectWorkloads } from './object-workloads.ts';
 import { checkOptions } from './options.ts';
 import { propertyWorkloads } from './property-workloads.ts';
 import { transactionModels, transactionWorkloads } from './transaction-workloads.ts';
 
 /** The built-in workloads that `--workload` accepts. */
-export const judgedWorkloads: ReadonlyMap<string, JudgedWorkload> = new Map(
+export const checkableWorkloads: ReadonlyMap<string, CheckableWorkload> = new Map(
   [...objectWorkloads, ...transactionWorkloads, ...propertyWorkloads].map((workload) => [workload.name, workload]),
 );
 
@@ -31,82 +31,89 @@ export const workloadOfRun = (name: string): string | undefined => workloadsOfRu
  */
 export function modelsNamed(text: string): readonly string[] {
   const names = text.split(',').map((name) => name.trim());
-  const ofObjects = consistencyModels.map(({ name }) => name);
-  const known = [...new Set([...ofObjects, ...transactionModels])];
+  const objectModelNames = consistencyModels.map(({ name }) => name);
+  const knownModels = [...new Set([...objectModelNames, ...transactionModels])];
   for (const name of names) {
-    if (known.includes(name)) continue;
-    const isWorkload = judgedWorkloads.has(name);
+    if (knownModels.includes(name)) continue;
+    const isWorkload = checkableWorkloads.has(name);
     throw new BadInput(
-      isWorkload ? `${name} is a workload, not a model: use --workload ${name}` : unknownName('model', name, known),
+      isWorkload
+        ? `${name} is a workload, not a model: use --workload ${name}`
+        : unknownName('model', name, knownModels),
       { code: 'unknown-name' },
     );
   }
-  const alone = names.find((name) => !transactionModels.includes(name));
-  if (alone === undefined || names.length === 1) return names;
+  const objectModel = names.find((name) => !transactionModels.includes(name));
+  if (objectModel === undefined || names.length === 1) return names;
   throw new BadInput(
-    `the object model ${alone} cannot be combined with other models: pass --model one object model, or several transactional models`,
+    `the object model ${objectModel} cannot be combined with other models: pass --model one object model, or several transactional models`,
     { code: 'conflict' },
   );
 }
 
 /** Custom workloads, by name. */
-export type CustomWorkloads = ReadonlyMap<string, JudgedWorkload>;
-const none: CustomWorkloads = new Map();
+export type CustomWorkloads = ReadonlyMap<string, CheckableWorkload>;
+const noCustomWorkloads: CustomWorkloads = new Map();
 
 /** Returns the names of the workloads that support all of `models`. */
-export const workloadsOf = (models: readonly string[], own = none): readonly string[] =>
-  [...judgedWorkloads.values(), ...own.values()]
+export const workloadsOf = (models: readonly string[], custom = noCustomWorkloads): readonly string[] =>
+  [...checkableWorkloads.values(), ...custom.values()]
     .filter((workload) => models.every((model) => workload.models.includes(model)))
     .map(({ name }) => name);
 
 /**
- * Creates the judge for a workload. Throws BadInput if the name is unknown, or if a model or option does not apply to
+ * Creates the checker for a workload. Throws BadInput if the name is unknown, or if a model or option does not apply to
  * the workload.
  */
-export function judgeOf(name: string, models: readonly string[], given: SuppliedFacts, own = none): Judge {
-  const workload = judgedWorkloads.get(name) ?? own.get(name);
+export function createChecker(
+  name: string,
+  models: readonly string[],
+  facts: SuppliedFacts,
+  custom = noCustomWorkloads,
+): HistoryChecker {
+  const workload = checkableWorkloads.get(name) ?? custom.get(name);
   if (workload === undefined)
-    throw new BadInput(unknownName('workload', name, workloadsOf(models, own)), { code: 'unknown-name' });
-  const others = models.filter((model) => !workload.models.includes(model));
-  if (others.length > 0) {
-    const plural = others.length > 1 ? 'models' : 'model';
-    const why =
+    throw new BadInput(unknownName('workload', name, workloadsOf(models, custom)), { code: 'unknown-name' });
+  const unsupported = models.filter((model) => !workload.models.includes(model));
+  if (unsupported.length > 0) {
+    const noun = unsupported.length > 1 ? 'models' : 'model';
+    const advice =
       workload.models.length === 0
         ? ', which defines its own properties: omit --model'
-        : `, only to ${workloadsOf(models, own).join(', ')}`;
-    throw new BadInput(`the ${plural} ${others.join(', ')} cannot be applied to the workload ${name}${why}`, {
+        : `, only to ${workloadsOf(models, custom).join(', ')}`;
+    throw new BadInput(`the ${noun} ${unsupported.join(', ')} cannot be applied to the workload ${name}${advice}`, {
       code: 'unsupported',
     });
   }
-  const { objects, transactions, properties = {}, spelling = 'flags' } = given;
+  const { objects, transactions, properties = {}, spelling = 'flags' } = facts;
   checkOptions(Object.keys({ ...objects, ...transactions, ...properties }), name, spelling);
-  return workload.judge(models, given);
+  return workload.createChecker(models, facts);
 }
 
 /**
- * Creates the judge for a history. If the history has no real-time order, as in session formats, the default becomes
+ * Creates the checker for a history. If the history has no real-time order, as in session formats, the default becomes
  * the strongest model that does not need one.
  */
-export function judgeFor(
+export function createCheckerFor(
   history: History,
   name: string,
   models: readonly string[],
-  given: SuppliedFacts,
-  own = none,
-): Judge {
-  const judge = judgeOf(name, models, given, own);
-  if (history.realTime || !judge.realTime) return judge;
-  const weaker = withoutRealTime[(judgedWorkloads.get(name) ?? own.get(name)!).kind];
-  if (models.length === 0 && weaker !== undefined) return judgeOf(name, [weaker], given, own);
-  const what = judge.model ?? `the workload ${name}`;
-  const instead = weaker === undefined ? '' : `: use the model ${weaker} instead`;
-  throw new BadInput(`${what} needs real-time order, but the history does not record when its ops began${instead}`, {
+  facts: SuppliedFacts,
+  custom = noCustomWorkloads,
+): HistoryChecker {
+  const checker = createChecker(name, models, facts, custom);
+  if (history.realTime || !checker.realTime) return checker;
+  const weakerModel = modelsWithoutRealTime[(checkableWorkloads.get(name) ?? custom.get(name)!).kind];
+  if (models.length === 0 && weakerModel !== undefined) return createChecker(name, [weakerModel], facts, custom);
+  const subject = checker.model ?? `the workload ${name}`;
+  const advice = weakerModel === undefined ? '' : `: use the model ${weakerModel} instead`;
+  throw new BadInput(`${subject} needs real-time order, but the history does not record when its ops began${advice}`, {
     code: 'unsupported',
   });
 }
 
 /** For each kind of workload, the strongest model that ignores real-time order. */
-const withoutRealTime = {
+const modelsWithoutRealTime = {
   object: 'sequential',
   transactions: 'strong-session-serializable',
   classic: undefined,

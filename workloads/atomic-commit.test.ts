@@ -90,10 +90,10 @@ describe('the workload', () => {
       value: 'recovery',
       time: load.at(-1)!.time,
     } as const;
-    const judge = (ops: readonly Omit<Op, 'index'>[]) =>
+    const verdictOf = (ops: readonly Omit<Op, 'index'>[]) =>
       checker!.check(History.from(ops.map((op, index) => ({ ...op, index }))));
-    expect(judge([...load, recovery, recovery])).toMatchObject({ valid: true });
-    expect(judge([...load, recovery, recovery, ...final])).toMatchObject({
+    expect(verdictOf([...load, recovery, recovery])).toMatchObject({ valid: true });
+    expect(verdictOf([...load, recovery, recovery, ...final])).toMatchObject({
       valid: false,
       reason: expect.stringMatching(/blocked.*n3/),
     });

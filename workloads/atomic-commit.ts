@@ -32,17 +32,17 @@ const transactionsOf = runMemory(() => ({
   /** The in-flight op of each client. Completions after the load are not observed, so their entries remain. */
   pending: new Map<Process, Op>(),
   /** The transactions whose client learned the outcome late or never. */
-  doubtful: new Set<number>(),
+  inDoubt: new Set<number>(),
   /** For each node, the transactions on which it voted yes but did not know the decision. */
   undecided: new Map<string, Set<number>>(),
   /** The cached list of each node's final inspections. */
-  questions: new Map<string, readonly number[]>(),
+  finalKeysByNode: new Map<string, readonly number[]>(),
 }));
 
 function transact(context: Context, nodeIds: readonly string[]): OpDraft {
   const random = context.stream(stream);
-  const against = random.chance(1, 5) ? [random.pick(nodeIds)] : [];
-  return { f: 'transact', key: ++transactionsOf(context).count, value: against };
+  const noVoters = random.chance(1, 5) ? [random.pick(nodeIds)] : [];
+  return { f: 'transact', key: ++transactionsOf(context).count, value: noVoters };
 }
 
 /**
@@ -53,53 +53,58 @@ function inspect(context: Context, nodeIds: readonly string[]): OpDraft {
   const { count, undecided } = transactionsOf(context);
   const thread = random.pick(context.free) as number;
   const [oldest] = undecided.get(nodeIds[thread % nodeIds.length]!) ?? [];
-  const again = random.chance(1, 2) && oldest !== undefined;
-  const key = again ? oldest : count - random.below(Math.min(recentMax, count));
+  const revisit = random.chance(1, 2) && oldest !== undefined;
+  const key = revisit ? oldest : count - random.below(Math.min(recentMax, count));
   return { f: 'inspect', key, value: null, process: context.process(thread) };
 }
 
 /** Tracks the transactions that the final reads must inspect. */
 function track(context: Context, op: Op): void {
-  const { pending, doubtful, undecided } = transactionsOf(context);
+  const { pending, inDoubt, undecided } = transactionsOf(context);
   const { type, f, key, value, node, process, time } = op;
   if (type === 'invoke') {
     pending.set(process, op);
     return;
   }
-  const begun = pending.get(process);
+  const invocation = pending.get(process);
   pending.delete(process);
   const transaction = key as number;
   if (f === 'transact') {
-    if (type === 'info' || begun === undefined || time - begun.time > lateNs) doubtful.add(transaction);
+    if (type === 'info' || invocation === undefined || time - invocation.time > lateNs) inDoubt.add(transaction);
     return;
   }
   if (type !== 'ok' || node === undefined) return;
-  const ofNode = undecided.get(node) ?? new Set();
-  undecided.set(node, ofNode);
-  if (isUndecided(value)) ofNode.add(transaction);
-  else if ((value as unknown as Answer).decision !== null) ofNode.delete(transaction);
+  const nodeUndecided = undecided.get(node) ?? new Set();
+  undecided.set(node, nodeUndecided);
+  if (isUndecided(value)) nodeUndecided.add(transaction);
+  else if ((value as unknown as InspectReply).decision !== null) nodeUndecided.delete(transaction);
 }
 
-interface Answer {
+interface InspectReply {
   readonly vote: string | null;
   readonly decision: string | null;
 }
 
 function isUndecided(value: Value): boolean {
-  const { vote, decision } = value as unknown as Answer;
+  const { vote, decision } = value as unknown as InspectReply;
   return vote === 'yes' && decision === null;
 }
 
 /** Returns the transactions that the final reads inspect on a node. */
 function finalTransactions(context: Context, node: string): readonly number[] {
-  const { count, pending, doubtful, undecided, questions } = transactionsOf(context);
-  const known = questions.get(node);
-  if (known !== undefined) return known;
-  const unseen = [...pending.values()].filter((op) => op.f === 'transact' || op.node === node);
+  const { count, pending, inDoubt, undecided, finalKeysByNode } = transactionsOf(context);
+  const cached = finalKeysByNode.get(node);
+  if (cached !== undefined) return cached;
+  const inFlight = [...pending.values()].filter((op) => op.f === 'transact' || op.node === node);
   const latest = Array.from({ length: Math.min(count, latestMax) }, (_, i) => count - i);
-  const open = [...doubtful, ...unseen.map(({ key }) => key as number), ...(undecided.get(node) ?? []), ...latest];
-  const distinct = [...new Set(open)];
-  questions.set(node, distinct);
+  const candidates = [
+    ...inDoubt,
+    ...inFlight.map(({ key }) => key as number),
+    ...(undecided.get(node) ?? []),
+    ...latest,
+  ];
+  const distinct = [...new Set(candidates)];
+  finalKeysByNode.set(node, distinct);
   return distinct;
 }
 
@@ -107,8 +112,8 @@ function finalTransactions(context: Context, node: string): readonly number[] {
 function shareOf(context: Context, thread: number, concurrency: number): readonly number[] {
   const { nodeIds } = context;
   const clients = Math.ceil((concurrency - (thread % nodeIds.length)) / nodeIds.length);
-  const place = Math.floor(thread / nodeIds.length);
-  return finalTransactions(context, nodeIds[thread % nodeIds.length]!).filter((_, i) => i % clients === place);
+  const clientIndex = Math.floor(thread / nodeIds.length);
+  return finalTransactions(context, nodeIds[thread % nodeIds.length]!).filter((_, i) => i % clients === clientIndex);
 }
 
 /**
@@ -119,16 +124,22 @@ class FinalInspections implements Generator {
   readonly #concurrency: number;
   readonly #keys: readonly number[] | undefined;
   /** The number of keys inspected in this round. */
-  readonly #asked: number;
-  readonly #again: readonly number[];
+  readonly #inspectedCount: number;
+  readonly #retryKeys: readonly number[];
   /** The time of the last completion. */
   readonly #lastNs: number;
 
-  constructor(concurrency: number, keys?: readonly number[], asked = 0, again: readonly number[] = [], lastNs = 0) {
+  constructor(
+    concurrency: number,
+    keys?: readonly number[],
+    inspectedCount = 0,
+    revisit: readonly number[] = [],
+    lastNs = 0,
+  ) {
     this.#concurrency = concurrency;
     this.#keys = keys;
-    this.#asked = asked;
-    this.#again = again;
+    this.#inspectedCount = inspectedCount;
+    this.#retryKeys = revisit;
     this.#lastNs = lastNs;
   }
 
@@ -136,19 +147,20 @@ class FinalInspections implements Generator {
     // Wait for the reply, because it may require another inspection.
     if (context.freeCount === 0) return ['pending', this];
     const keys = this.#keys ?? shareOf(context, context.threads[0] as number, this.#concurrency);
-    if (this.#asked < keys.length) return this.#ask(keys, this.#asked, this.#again, context.time);
-    return this.#again.length === 0 ? null : this.#ask(this.#again, 0, [], this.#lastNs + retryNs);
+    if (this.#inspectedCount < keys.length)
+      return this.#inspect(keys, this.#inspectedCount, this.#retryKeys, context.time);
+    return this.#retryKeys.length === 0 ? null : this.#inspect(this.#retryKeys, 0, [], this.#lastNs + retryNs);
   }
 
-  #ask(keys: readonly number[], place: number, again: readonly number[], notBeforeNs: number): Emission {
-    const rest = new FinalInspections(this.#concurrency, keys, place + 1, again, this.#lastNs);
-    return [{ f: 'inspect', key: keys[place]!, value: null, time: notBeforeNs }, rest];
+  #inspect(keys: readonly number[], clientIndex: number, revisit: readonly number[], notBeforeNs: number): Emission {
+    const rest = new FinalInspections(this.#concurrency, keys, clientIndex + 1, revisit, this.#lastNs);
+    return [{ f: 'inspect', key: keys[clientIndex]!, value: null, time: notBeforeNs }, rest];
   }
 
   update(_context: Context, { type, f, key, value, time }: Op): Generator {
     if (f !== 'inspect' || type === 'invoke') return this;
-    const again = type === 'ok' && !isUndecided(value) ? this.#again : [...this.#again, key as number];
-    return new FinalInspections(this.#concurrency, this.#keys, this.#asked, again, time);
+    const revisit = type === 'ok' && !isUndecided(value) ? this.#retryKeys : [...this.#retryKeys, key as number];
+    return new FinalInspections(this.#concurrency, this.#keys, this.#inspectedCount, revisit, time);
   }
 }
 
@@ -161,8 +173,8 @@ export const atomicCommitWorkload: Workload = {
   create: ({ nodeIds, spec }) => ({
     generator: observed(
       each((context) => {
-        const begins = transactionsOf(context).count === 0 || context.stream(stream).chance(1, 3);
-        return begins ? transact(context, nodeIds) : inspect(context, nodeIds);
+        const startsTransaction = transactionsOf(context).count === 0 || context.stream(stream).chance(1, 3);
+        return startsTransaction ? transact(context, nodeIds) : inspect(context, nodeIds);
       }),
       track,
     ),

@@ -13,10 +13,10 @@ import { freshNumbers, stream } from './run-memory.ts';
 const keyCount = 5;
 const writePercent = 10;
 
-const fresh = freshNumbers();
+const freshValue = freshNumbers();
 
 const read = (key: number): OpDraft => ({ f: 'read', key, value: null });
-const write = (context: Context, key: number): OpDraft => ({ f: 'write', key, value: fresh(context) });
+const write = (context: Context, key: number): OpDraft => ({ f: 'write', key, value: freshValue(context) });
 
 export const cacheWorkload: Workload = {
   name: 'cache',

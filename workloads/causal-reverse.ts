@@ -7,12 +7,12 @@ import type { Workload } from '../harness/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
 import { freshNumbers } from './run-memory.ts';
 
-const value = freshNumbers();
+const freshValue = freshNumbers();
 
 export const causalReverseWorkload: Workload = {
   name: 'causal-reverse',
   summary:
     'Writes unique values and reads all of them. Checks that a read which sees a write also sees every write acknowledged before that one began.',
   service: 'set',
-  create: ({ spec }) => ({ ...updatesAndReads(spec, 'write', value), checkers: [causalReverse] }),
+  create: ({ spec }) => ({ ...updatesAndReads(spec, 'write', freshValue), checkers: [causalReverse] }),
 };

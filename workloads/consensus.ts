@@ -16,11 +16,11 @@ const proposalsMin = 2;
 /** The numbers of recent keys, older keys, and keys with unanswered proposals that the load revisits. */
 const recentMax = 4;
 const oldMax = 50;
-const brokenMax = 3;
+const recentUnansweredMax = 3;
 
 /** The numbers of latest keys and keys with unanswered proposals that the final reads cover. */
 const latestMax = 40;
-const doubtfulMax = 60;
+const unansweredMax = 60;
 
 /** The state of a run. Keys are numbered from 1, and each value is proposed once. */
 const decisionsOf = runMemory(() => ({
@@ -31,10 +31,10 @@ const decisionsOf = runMemory(() => ({
   /**
    * The key of each client's in-flight proposal. Completions after the load are not observed, so their entries remain.
    */
-  proposed: new Map<Process, number>(),
-  /** All keys with an unanswered proposal. `broken` holds the latest few. */
-  doubtful: new Set<number>(),
-  broken: [] as readonly number[],
+  inFlightKeys: new Map<Process, number>(),
+  /** All keys with an unanswered proposal. `recentUnanswered` holds the latest few. */
+  unanswered: new Set<number>(),
+  recentUnanswered: [] as readonly number[],
 }));
 
 /** Proposes a value for the current key, or for a new key if the current one has enough proposals. */
@@ -49,7 +49,7 @@ function proposeNext(context: Context): OpDraft {
 }
 
 /** Returns one of the latest `count` keys. */
-function lastKey(context: Context, count: number): number {
+function recentKey(context: Context, count: number): number {
   const { keys } = decisionsOf(context);
   return keys - context.stream(stream).below(Math.min(count, keys));
 }
@@ -57,25 +57,27 @@ function lastKey(context: Context, count: number): number {
 /** Returns a key with a recent unanswered proposal, or an older key. */
 function earlierKey(context: Context): number {
   const random = context.stream(stream);
-  const { broken } = decisionsOf(context);
-  return broken.length > 0 && random.chance(1, 2) ? random.pick(broken) : lastKey(context, oldMax);
+  const { recentUnanswered } = decisionsOf(context);
+  return recentUnanswered.length > 0 && random.chance(1, 2)
+    ? random.pick(recentUnanswered)
+    : recentKey(context, oldMax);
 }
 
 /**
  * Half of the ops propose for the current key. The others learn a decision, or propose for an earlier key to check that
  * its decision is stable.
  */
-function draft(context: Context): OpDraft {
+function nextOp(context: Context): OpDraft {
   const random = context.stream(stream);
   const choice = decisionsOf(context).keys === 0 ? 0 : random.below(8);
   if (choice < 4) return proposeNext(context);
-  if (choice < 6) return { f: 'learn', key: lastKey(context, recentMax), value: null };
+  if (choice < 6) return { f: 'learn', key: recentKey(context, recentMax), value: null };
   const key = earlierKey(context);
   return choice === 6 ? { f: 'learn', key, value: null } : { f: 'propose', key, value: ++decisionsOf(context).values };
 }
 
 const ops: Generator = each((context) => ({
-  ...draft(context),
+  ...nextOp(context),
   // Choose a random client, so that concurrent proposals go to different nodes.
   process: context.process(context.stream(stream).pick(context.free)),
 }));
@@ -84,27 +86,27 @@ const ops: Generator = each((context) => ({
 function track(context: Context, { type, f, key, process }: Op): void {
   if (f !== 'propose' || typeof key !== 'number') return;
   const memory = decisionsOf(context);
-  if (type === 'invoke') memory.proposed.set(process, key);
-  else memory.proposed.delete(process);
+  if (type === 'invoke') memory.inFlightKeys.set(process, key);
+  else memory.inFlightKeys.delete(process);
   if (type !== 'info') return;
-  memory.doubtful.add(key);
-  memory.broken = [...memory.broken.slice(1 - brokenMax), key];
+  memory.unanswered.add(key);
+  memory.recentUnanswered = [...memory.recentUnanswered.slice(1 - recentUnansweredMax), key];
 }
 
 /** Returns the keys for the final reads. */
 function finalKeys(context: Context): readonly number[] {
-  const { keys, proposed, doubtful } = decisionsOf(context);
+  const { keys, inFlightKeys, unanswered } = decisionsOf(context);
   const latest = Array.from({ length: Math.min(keys, latestMax) }, (_, i) => keys - i);
-  return [...new Set([...[...doubtful].slice(-doubtfulMax), ...proposed.values(), ...latest])];
+  return [...new Set([...[...unanswered].slice(-unansweredMax), ...inFlightKeys.values(), ...latest])];
 }
 
 /** Makes one client per node learn every such key. Thread i talks to node i mod n. */
-function finalLearns(position = 0, questions?: readonly number[]): Generator {
+function finalLearns(position = 0, cachedKeys?: readonly number[]): Generator {
   return {
     op(context) {
       const [thread] = context.threads;
       if (typeof thread !== 'number' || thread >= context.nodeIds.length) return null;
-      const keys = questions ?? finalKeys(context);
+      const keys = cachedKeys ?? finalKeys(context);
       if (position >= keys.length) return null;
       return [{ f: 'learn', key: keys[position]!, value: null }, finalLearns(position + 1, keys)];
     },

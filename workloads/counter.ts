@@ -11,12 +11,12 @@ import { stream } from './run-memory.ts';
 
 const deltaMax = 5;
 
-const delta = (context: Context): number => context.stream(stream).between(1, deltaMax);
+const randomDelta = (context: Context): number => context.stream(stream).between(1, deltaMax);
 
 export const counterWorkload: Workload = {
   name: 'counter',
   summary: 'Adds to counters and reads them. Checks that each read is within the bounds set by the adds so far.',
   service: 'counter',
   judgesAnyOps: true,
-  create: ({ spec }) => ({ ...updatesAndReads(spec, 'add', delta), checkers: [counter()] }),
+  create: ({ spec }) => ({ ...updatesAndReads(spec, 'add', randomDelta), checkers: [counter()] }),
 };

@@ -76,7 +76,7 @@ export interface WorkloadDefinition {
   check?(calls: readonly Call[], history: History): Verdict;
 }
 
-const known: Readonly<Record<keyof WorkloadDefinition, true>> = {
+const knownFields: Readonly<Record<keyof WorkloadDefinition, true>> = {
   name: true,
   summary: true,
   service: true,
@@ -88,7 +88,7 @@ const known: Readonly<Record<keyof WorkloadDefinition, true>> = {
   check: true,
 };
 
-const nameForm = /^[a-z][a-z0-9-]*$/;
+const namePattern = /^[a-z][a-z0-9-]*$/;
 
 /**
  * Defines a custom workload: the ops that clients send, and how their history is checked.
@@ -106,16 +106,16 @@ const nameForm = /^[a-z][a-z0-9-]*$/;
  */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, summary = '', service = name, reads = [], probes, model, check } = definition;
-  if (typeof name !== 'string' || !nameForm.test(name)) {
+  if (typeof name !== 'string' || !namePattern.test(name)) {
     throw new SpecError(`invalid workload name ${JSON.stringify(name)}: use a-z, 0-9, and -, and start with a letter`, {
       code: 'invalid-definition',
     });
   }
-  const wrong = (what: string): SpecError =>
-    new SpecError(`the workload ${name} ${what}`, { code: 'invalid-definition' });
-  const unknown = Object.keys(definition).find((field) => !(field in known));
-  if (unknown !== undefined) {
-    throw new SpecError(unknownName(`field of the workload ${name}`, unknown, Object.keys(known)), {
+  const definitionError = (problem: string): SpecError =>
+    new SpecError(`the workload ${name} ${problem}`, { code: 'invalid-definition' });
+  const unknownField = Object.keys(definition).find((field) => !(field in knownFields));
+  if (unknownField !== undefined) {
+    throw new SpecError(unknownName(`field of the workload ${name}`, unknownField, Object.keys(knownFields)), {
       code: 'invalid-definition',
     });
   }
@@ -126,21 +126,24 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     );
   }
   if (definition.service === undefined && services.has(name)) {
-    throw wrong(`has the name of a built-in service: add service: '${name}', or rename the workload`);
+    throw definitionError(`has the name of a built-in service: add service: '${name}', or rename the workload`);
   }
-  if (typeof definition.op !== 'function') throw wrong("must have an op function that returns a client's next op");
+  if (typeof definition.op !== 'function')
+    throw definitionError("must have an op function that returns a client's next op");
   if (!Array.isArray(probes) || probes.length === 0) {
-    throw wrong("must have probes, a list of ops that a healthy system serves, such as [{ f: 'read' }]");
+    throw definitionError("must have probes, a list of ops that a healthy system serves, such as [{ f: 'read' }]");
   }
   if (model === undefined && check === undefined)
-    throw wrong('must have a model or a check function to verify its history');
-  checkFieldTypes(definition, { 'a function': ['check', 'finalReads'], 'an array': ['reads'] }, wrong);
+    throw definitionError('must have a model or a check function to verify its history');
+  checkFieldTypes(definition, { 'a function': ['check', 'finalReads'], 'an array': ['reads'] }, definitionError);
   if (model !== undefined && typeof model?.compile !== 'function') {
-    throw wrong('has an invalid model: create it with defineModel or createModel');
+    throw definitionError('has an invalid model: create it with defineModel or createModel');
   }
   const draftOf = (op: AskedOp): OpDraft => {
     if (typeof op?.f === 'string') return { ...op, value: op.value ?? null };
-    throw wrong(`has an invalid op: expected an object such as { f: 'read', key: 1 }, got ${JSON.stringify(op)}`);
+    throw definitionError(
+      `has an invalid op: expected an object such as { f: 'read', key: 1 }, got ${JSON.stringify(op)}`,
+    );
   };
   for (const probe of probes) draftOf(probe);
   const memory = runMemory(() => ({ count: 0 }));
@@ -156,7 +159,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     // A custom check may depend on the final reads.
     ...(check === undefined ? { judgesAnyOps: true } : {}),
     create: ({ spec }) => ({
-      generator: turns({ next: (turn) => draftOf(opOf(turn)), memory }, 0, []),
+      generator: customOps({ next: (turn) => draftOf(opOf(turn)), memory }, 0, []),
       probes: probes.map((probe) => {
         const { f } = draftOf(probe);
         // A custom read may return everything that the run wrote.
@@ -164,7 +167,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
       }),
       ...(definition.finalReads === undefined
         ? {}
-        : { finalReads: lastReads(spec, (context) => readsAfter(memory(context).count).map(draftOf)) }),
+        : { finalReads: customFinalReads(spec, (context) => readsAfter(memory(context).count).map(draftOf)) }),
       checkers: checkersOf(definition),
     }),
   };
@@ -187,13 +190,13 @@ function checkedVerdict(name: string, check: NonNullable<WorkloadDefinition['che
   );
 }
 
-interface Turns {
+interface CustomOpSource {
   readonly next: (turn: Turn) => OpDraft;
   readonly memory: (context: Context) => { count: number };
 }
 
 /** @param last the latest completion of each thread, by its position in `context.threads` */
-function turns(options: Turns, count: number, last: readonly (Op | undefined)[]): Generator {
+function customOps(options: CustomOpSource, count: number, last: readonly (Op | undefined)[]): Generator {
   return {
     op(context) {
       const { free } = context;
@@ -201,24 +204,32 @@ function turns(options: Turns, count: number, last: readonly (Op | undefined)[])
       const random = context.stream(stream);
       const thread = free.length === 1 ? free[0]! : random.pick(free);
       const process = context.process(thread) as number;
-      const before = last[context.threads.indexOf(thread)];
-      const draft = options.next({ random, count, process, last: before?.process === process ? before : undefined });
+      const previous = last[context.threads.indexOf(thread)];
+      const draft = options.next({
+        random,
+        count,
+        process,
+        last: previous?.process === process ? previous : undefined,
+      });
       const memory = options.memory(context);
       memory.count = Math.max(memory.count, count + 1);
-      return [{ ...draft, process }, turns(options, count + 1, last)];
+      return [{ ...draft, process }, customOps(options, count + 1, last)];
     },
     update(context, event) {
       const thread = event.type === 'invoke' ? undefined : context.thread(event.process);
       if (thread === undefined) return this;
       const next = last.slice();
       next[context.threads.indexOf(thread)] = event;
-      return turns(options, count, next);
+      return customOps(options, count, next);
     },
   };
 }
 
 /** Gives every reader the same list, which is computed once when the first reader starts. */
-function lastReads(spec: Parameters<typeof finalReads>[0], list: (context: Context) => readonly OpDraft[]): Generator {
+function customFinalReads(
+  spec: Parameters<typeof finalReads>[0],
+  list: (context: Context) => readonly OpDraft[],
+): Generator {
   const memory = runMemory((): { reads?: readonly OpDraft[] } => ({}));
   const readsOf = (context: Context): readonly OpDraft[] => (memory(context).reads ??= list(context));
   return finalReads(spec, {

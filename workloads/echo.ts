@@ -4,13 +4,13 @@ import { each } from '../harness/generators/combinators.ts';
 import type { Generator } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/test-parts.ts';
 
-const echoing = (text: string) => ({ f: 'echo', value: text });
+const echoOp = (text: string) => ({ f: 'echo', value: text });
 
 /** Returns an infinite generator of echoes with distinct texts. */
 function echoes(count: number): Generator {
   return {
     op(context) {
-      return context.free.length === 0 ? ['pending', this] : [echoing(`echo ${count}`), echoes(count + 1)];
+      return context.free.length === 0 ? ['pending', this] : [echoOp(`echo ${count}`), echoes(count + 1)];
     },
     update() {
       return this;
@@ -25,7 +25,7 @@ export const echoWorkload: Workload = {
   create({ spec, nodeIds }) {
     return {
       generator: echoes(1),
-      probes: [{ f: 'echo', generator: each(() => echoing('are you there?')) }],
+      probes: [{ f: 'echo', generator: each(() => echoOp('are you there?')) }],
       checkers: [echo({ nodeIds, linkFaultsExcuse: spec.program === undefined })],
     };
   },

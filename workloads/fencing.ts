@@ -17,17 +17,17 @@ const opsPerHold = 20;
 const clientsMin = 3;
 
 /** Generates the ops of one thread. `sequencer` is set while the thread holds its lock. */
-function turns(sequencer?: number): Generator {
+function threadOps(sequencer?: number): Generator {
   return {
     op(context) {
       const [thread] = context.free;
       if (typeof thread !== 'number') return ['pending', this];
       const key = Math.floor(thread / Math.max(context.nodeIds.length, clientsMin));
-      return [{ ...draft(context, `${thread}`, sequencer), key }, this];
+      return [{ ...nextOp(context, `${thread}`, sequencer), key }, this];
     },
     update(_context, event) {
       const next = event.type === 'invoke' ? sequencer : nextSequencer(sequencer, event);
-      return next === sequencer ? this : turns(next);
+      return next === sequencer ? this : threadOps(next);
     },
   };
 }
@@ -35,7 +35,7 @@ function turns(sequencer?: number): Generator {
 /** True for about half of all sequencers, even if they grow in regular steps. */
 const isFenced = (sequencer: number): boolean => Math.imul(sequencer, 0x9e3779b1) >= 0;
 
-function draft(context: Context, client: string, sequencer: number | undefined): OpDraft {
+function nextOp(context: Context, client: string, sequencer: number | undefined): OpDraft {
   if (sequencer === undefined) return { f: 'acquire', value: { client } };
   const isDone = context.stream(stream).chance(1, opsPerHold);
   return { f: isDone ? 'release' : isFenced(sequencer) ? 'store' : 'use', value: { client, sequencer } };
@@ -64,7 +64,7 @@ export const fencingWorkload: Workload = {
   keepsToNode: true,
   judgesAnyOps: true,
   create: () => ({
-    generator: eachThread(turns()),
+    generator: eachThread(threadOps()),
     probes: [probe('acquire', { client: 'probe' }), probe('store', { client: 'probe', sequencer: 0 })],
     checkers: [exclusionBySequencer, exclusionByLease],
   }),

@@ -7,7 +7,7 @@ import type { Workload } from '../harness/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
 import { freshNumbers } from './run-memory.ts';
 
-const record = freshNumbers();
+const freshRecord = freshNumbers();
 
 export const fileWorkload: Workload = {
   name: 'file',
@@ -15,5 +15,5 @@ export const fileWorkload: Workload = {
     'Appends to files and reads them. Checks that each read is a prefix of the file and includes all acknowledged appends.',
   service: 'file',
   judgesAnyOps: true,
-  create: ({ spec }) => ({ ...updatesAndReads(spec, 'append', record), checkers: [prefix] }),
+  create: ({ spec }) => ({ ...updatesAndReads(spec, 'append', freshRecord), checkers: [prefix] }),
 };

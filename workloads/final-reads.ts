@@ -44,7 +44,7 @@ export function retried(reads: Generator): Generator {
       const emission = reads.op(context);
       if (emission === null) return null;
       const [read, rest] = emission;
-      return read === 'pending' ? [read, retried(rest)] : [read, awaited(read, 1, rest)];
+      return read === 'pending' ? [read, retried(rest)] : [read, awaitingRead(read, 1, rest)];
     },
     update() {
       return this;
@@ -52,17 +52,17 @@ export function retried(reads: Generator): Generator {
   };
 }
 
-/** @param againAt the time of the retry, or undefined while the read is in flight */
-function awaited(read: OpDraft, tries: number, rest: Generator, againAt?: number): Generator {
+/** @param retryAtNs the time of the retry, or undefined while the read is in flight */
+function awaitingRead(read: OpDraft, tries: number, rest: Generator, retryAtNs?: number): Generator {
   return {
     op(context) {
-      if (againAt === undefined) return ['pending', this];
-      return [{ ...read, time: Math.max(againAt, context.time) }, awaited(read, tries + 1, rest)];
+      if (retryAtNs === undefined) return ['pending', this];
+      return [{ ...read, time: Math.max(retryAtNs, context.time) }, awaitingRead(read, tries + 1, rest)];
     },
     update(_context, { type, error, time }) {
       if (type === 'invoke') return this;
-      const isOver = type === 'ok' || tries === triesMax || error === 'timeout' || isUnsupported(error);
-      return isOver ? retried(rest) : awaited(read, tries, rest, time + retryNs);
+      const isDone = type === 'ok' || tries === triesMax || error === 'timeout' || isUnsupported(error);
+      return isDone ? retried(rest) : awaitingRead(read, tries, rest, time + retryNs);
     },
   };
 }

@@ -78,14 +78,14 @@ const keyByKey = (spec: TestSpec, opsOn: (key: Value) => Generator): Generator =
   });
 
 /** The latest keys of each run, oldest first. */
-const keysBegun = runMemory((): Value[] => []);
+const startedKeys = runMemory((): Value[] => []);
 
 /** Records the key when the generator emits its first op. */
 function recordingKey(key: Value, generator: Generator): Generator {
   return {
     op(context) {
       const emission = generator.op(context);
-      const keys = keysBegun(context);
+      const keys = startedKeys(context);
       if (emission === null || emission[0] === 'pending' || keys.includes(key)) return emission;
       keys.push(key);
       if (keys.length > finalKeysMax) keys.shift();
@@ -105,12 +105,12 @@ function recordingKey(key: Value, generator: Generator): Generator {
 function finalReadsFrom(position: number, readers: number, read: OpDraft): Generator {
   return {
     op(context) {
-      const keys = keysBegun(context);
+      const keys = startedKeys(context);
       const thread = context.threads[0];
       if (typeof thread !== 'number' || thread >= readers) return null;
       for (let i = position; i < keys.length; i++) {
-        const turn = (thread + readers - (i % readers)) % readers;
-        if (turn < finalReadsPerKey) return [{ ...read, key: keys[i]! }, finalReadsFrom(i + 1, readers, read)];
+        const readerOffset = (thread + readers - (i % readers)) % readers;
+        if (readerOffset < finalReadsPerKey) return [{ ...read, key: keys[i]! }, finalReadsFrom(i + 1, readers, read)];
       }
       return null;
     },

@@ -27,20 +27,20 @@ const retryNs = 200_000_000;
 /** The jobs of a run, numbered from 1, and the names of the jobs that probes submitted. */
 const jobsOf = runMemory(() => ({ count: 0, ended: new Set<Value>(), probes: [] as Value[] }));
 
-function job(context: Context): Value {
+function randomJob(context: Context): Value {
   const random = context.stream(stream);
   const split = (): Value => Array.from({ length: random.below(wordsMax + 1) }, () => random.pick(words));
   return { function: random.pick(functions), splits: Array.from({ length: 1 + random.below(splitsMax) }, split) };
 }
 
-function draft(context: Context): OpDraft {
+function nextOp(context: Context): OpDraft {
   const random = context.stream(stream);
   const jobs = jobsOf(context);
   const choice = jobs.count === 0 ? 0 : random.below(16);
-  if (choice < 3) return { f: 'submit', key: ++jobs.count, value: job(context) };
-  const reach = choice === 15 ? jobs.count : Math.min(recentMax, jobs.count);
-  const key = jobs.count - random.below(reach);
-  return choice === 3 ? { f: 'submit', key, value: job(context) } : { f: 'result', key, value: null };
+  if (choice < 3) return { f: 'submit', key: ++jobs.count, value: randomJob(context) };
+  const candidateCount = choice === 15 ? jobs.count : Math.min(recentMax, jobs.count);
+  const key = jobs.count - random.below(candidateCount);
+  return choice === 3 ? { f: 'submit', key, value: randomJob(context) } : { f: 'result', key, value: null };
 }
 
 const hasEnded = ({ f, type, value }: Op): boolean =>
@@ -66,8 +66,8 @@ function finalReads(concurrency: number, keys?: readonly Value[], notBeforeNs = 
   return {
     op(context) {
       if (context.freeCount === 0) return ['pending', this];
-      const open = keys ?? shareOf(context, context.threads[0] as number, concurrency);
-      const [key, ...rest] = open;
+      const remainingKeys = keys ?? shareOf(context, context.threads[0] as number, concurrency);
+      const [key, ...rest] = remainingKeys;
       if (key === undefined) return null;
       const time = Math.max(notBeforeNs, context.time);
       return [{ f: 'result', key, value: null, time }, finalReads(concurrency, rest, notBeforeNs)];
@@ -89,9 +89,12 @@ export const jobsWorkload: Workload = {
   service: 'jobs',
   judgesAnyOps: true,
   create: ({ spec }) => ({
-    generator: observed(each(draft), track),
+    generator: observed(each(nextOp), track),
     probes: [
-      { f: 'submit', generator: each((context) => ({ f: 'submit', key: probeKey(context), value: job(context) })) },
+      {
+        f: 'submit',
+        generator: each((context) => ({ f: 'submit', key: probeKey(context), value: randomJob(context) })),
+      },
       { f: 'result', generator: each((context) => ({ f: 'result', key: probeKey(context), value: null })) },
     ],
     watch(context, { f, type, key }) {

@@ -22,7 +22,7 @@ const logsInUse = 4;
 const messagesPerLog = 100;
 
 /** The values of `key-count` and `max-writes-per-key`. */
-interface Size {
+interface LogSizes {
   readonly logsInUse: number;
   readonly messagesPerLog: number;
 }
@@ -34,25 +34,25 @@ const finalReadersMax = 3;
 /** The pause before final polls retry the logs that are still incomplete. */
 const retryNs = 200e6;
 
-interface Consumed {
+interface LogProgress {
   /** For each process, its next offset in each log. */
   readonly positions: Map<Process, Map<string, Offset>>;
   /** For each log, the offset after the last acknowledged or polled message. It is 0 if sends were only attempted. */
   readonly ends: Map<string, Offset>;
 }
 
-export const consumed = runMemory((): Consumed => ({ positions: new Map(), ends: new Map() }));
+export const logProgress = runMemory((): LogProgress => ({ positions: new Map(), ends: new Map() }));
 
-const message = freshNumbers();
+const freshMessage = freshNumbers();
 
 /** Returns a send micro-op with a unique message. */
-export const messageTo = (key: string, context: Context): Value => ['send', key, message(context)];
+export const messageTo = (key: string, context: Context): Value => ['send', key, freshMessage(context)];
 
-const sending = (key: string, context: Context): OpDraft => ({ f: 'send', value: [messageTo(key, context)] });
+const sendOp = (key: string, context: Context): OpDraft => ({ f: 'send', value: [messageTo(key, context)] });
 
 /** Returns a poll of the given logs from the process's position in each. */
-function polling(keys: readonly string[], context: Context, process: Process): OpDraft {
-  const position = consumed(context).positions.get(process);
+function pollOp(keys: readonly string[], context: Context, process: Process): OpDraft {
+  const position = logProgress(context).positions.get(process);
   const offsets: Record<string, Value> = {};
   for (const key of keys) offsets[key] = position?.get(key) ?? 0;
   return { f: 'poll', value: [['poll', null, offsets]], process };
@@ -67,9 +67,9 @@ const offsetOf = (pair: Value | undefined): Offset | undefined =>
   isArray(pair) && isOffset(pair[0]) ? pair[0] : undefined;
 
 /** Updates a process's positions after a poll. Returns the keys of the logs in which it moved forward. */
-function note(context: Context, event: Op): readonly string[] {
+function updatePositions(context: Context, event: Op): readonly string[] {
   if (event.f !== 'poll' || event.type !== 'ok') return [];
-  const { positions } = consumed(context);
+  const { positions } = logProgress(context);
   let position = positions.get(event.process);
   if (position === undefined) {
     position = new Map();
@@ -85,19 +85,19 @@ function note(context: Context, event: Op): readonly string[] {
   return advanced;
 }
 
-function noteEnds(context: Context, { f, type, value }: Op): void {
+function updateEnds(context: Context, { f, type, value }: Op): void {
   if ((f !== 'send' && f !== 'poll' && f !== 'txn') || !isArray(value)) return;
-  const { ends } = consumed(context);
-  const reach = (key: Value, pair: Value | undefined): void => {
+  const { ends } = logProgress(context);
+  const extendEnd = (key: Value, pair: Value | undefined): void => {
     if (!ends.has(keyName(key))) ends.set(keyName(key), 0);
     const offset = type === 'ok' ? offsetOf(pair) : undefined;
     if (offset !== undefined && offset >= (ends.get(keyName(key)) ?? 0)) ends.set(keyName(key), nextOffset(offset));
   };
-  for (const [name, what = null, sent] of value.filter(isArray)) {
-    if (name === 'send') reach(what, sent);
+  for (const [name, argument = null, sent] of value.filter(isArray)) {
+    if (name === 'send') extendEnd(argument, sent);
     else
-      for (const [key, messages] of entriesOf(what) ?? [])
-        if (isArray(messages) && messages.length > 0) reach(key, messages.at(-1));
+      for (const [key, messages] of entriesOf(argument) ?? [])
+        if (isArray(messages) && messages.length > 0) extendEnd(key, messages.at(-1));
   }
 }
 
@@ -112,19 +112,21 @@ function ops(firstLog: number, sent: readonly number[], messagesPerLog: number):
       const random = context.stream(stream);
       if (random.chance(1, 2)) {
         const process = context.process(random.pick(context.free));
-        return [polling(numberedKeys(firstLog, sent.length), context, process), this];
+        return [pollOp(numberedKeys(firstLog, sent.length), context, process), this];
       }
-      const place = random.below(sent.length);
-      const counted = sent.with(place, sent[place]! + 1);
-      const op = sending(`${firstLog + place}`, context);
-      const isFull = counted[0]! >= messagesPerLog;
+      const logIndex = random.below(sent.length);
+      const sentCounts = sent.with(logIndex, sent[logIndex]! + 1);
+      const op = sendOp(`${firstLog + logIndex}`, context);
+      const isFull = sentCounts[0]! >= messagesPerLog;
       return [
         op,
-        isFull ? ops(firstLog + 1, [...counted.slice(1), 0], messagesPerLog) : ops(firstLog, counted, messagesPerLog),
+        isFull
+          ? ops(firstLog + 1, [...sentCounts.slice(1), 0], messagesPerLog)
+          : ops(firstLog, sentCounts, messagesPerLog),
       ];
     },
     update(context, event) {
-      note(context, event);
+      updatePositions(context, event);
       return this;
     },
   };
@@ -137,24 +139,24 @@ function ops(firstLog: number, sent: readonly number[], messagesPerLog: number):
  */
 export function finalPolls(readers: number, giveUpMs = Number.POSITIVE_INFINITY): Generator {
   const giveUpNs = giveUpMs * 1e6;
-  const assigning = (notBeforeNs: number, sinceNs: number | undefined): Generator => ({
+  const assignOps = (notBeforeNs: number, sinceNs: number | undefined): Generator => ({
     op(context) {
       const thread = context.threads[0];
-      if (typeof thread !== 'number' || thread >= readers || consumed(context).ends.size === 0) return null;
+      if (typeof thread !== 'number' || thread >= readers || logProgress(context).ends.size === 0) return null;
       if (context.free.length === 0) return ['pending', this];
       if (context.time - (sinceNs ?? context.time) >= giveUpNs) return null;
       return [{ f: 'assign', value: [], time: Math.max(context.time, notBeforeNs) }, this];
     },
     update(context, { f, type, process, time }) {
       if (f !== 'assign' || type === 'invoke') return this;
-      if (type !== 'ok') return assigning(time + retryNs, sinceNs ?? time);
-      const { ends, positions } = consumed(context);
+      if (type !== 'ok') return assignOps(time + retryNs, sinceNs ?? time);
+      const { ends, positions } = logProgress(context);
       positions.delete(process);
       const keys = [...ends.keys()];
-      return sweeping({ keys, retries: [], width: logsPerFinalPoll, notBeforeNs: 0, progressNs: time, giveUpNs });
+      return sweepOps({ keys, retries: [], batchSize: logsPerFinalPoll, notBeforeNs: 0, progressNs: time, giveUpNs });
     },
   });
-  return assigning(0, undefined);
+  return assignOps(0, undefined);
 }
 
 /** One pass of final polls over the logs that are incomplete. */
@@ -164,63 +166,65 @@ interface Sweep {
   /** The logs for the next pass, so that one log that does not answer cannot hold up the others. */
   readonly retries: readonly string[];
   /** The number of logs per poll. It shrinks after a timeout, in case the poll was too large. */
-  readonly width: number;
+  readonly batchSize: number;
   readonly notBeforeNs: number;
   /** When a log last returned a new message or was completed. */
   readonly progressNs: number;
   readonly giveUpNs: number;
 }
 
-function sweeping(sweep: Sweep): Generator {
-  const { keys, width, notBeforeNs, progressNs, giveUpNs } = sweep;
-  const batch = keys.slice(0, width);
+function sweepOps(sweep: Sweep): Generator {
+  const { keys, batchSize, notBeforeNs, progressNs, giveUpNs } = sweep;
+  const batch = keys.slice(0, batchSize);
   return {
     op(context) {
       const [thread] = context.free;
       if (batch.length === 0 || context.time - progressNs >= giveUpNs) return null;
       if (thread === undefined) return ['pending', this];
-      return [{ ...polling(batch, context, context.process(thread)), time: Math.max(context.time, notBeforeNs) }, this];
+      return [{ ...pollOp(batch, context, context.process(thread)), time: Math.max(context.time, notBeforeNs) }, this];
     },
     update(context, event) {
       const { f, type, process, time } = event;
       if (f !== 'poll' || type === 'invoke') return this;
-      const { ends, positions } = consumed(context);
-      const advanced = new Set(note(context, event));
+      const { ends, positions } = logProgress(context);
+      const advanced = new Set(updatePositions(context, event));
       // A log is complete once a poll at its known end returns nothing: a crashed send may have added more.
-      const isShort = (key: string): boolean =>
+      const isIncomplete = (key: string): boolean =>
         type !== 'ok' || (positions.get(process)?.get(key) ?? 0) < (ends.get(key) ?? 0);
-      const stalled = batch.filter((key) => !advanced.has(key) && isShort(key));
-      const left = [...batch.filter((key) => advanced.has(key)), ...keys.slice(width)];
+      const stalled = batch.filter((key) => !advanced.has(key) && isIncomplete(key));
+      const remaining = [...batch.filter((key) => advanced.has(key)), ...keys.slice(batchSize)];
       const retries = [...sweep.retries, ...stalled];
       const next = {
         ...sweep,
-        width: event.error === 'timeout' ? Math.max(logsInUse, width / 8) : width,
+        batchSize: event.error === 'timeout' ? Math.max(logsInUse, batchSize / 8) : batchSize,
         progressNs: stalled.length < batch.length ? time : progressNs,
-        notBeforeNs: type === 'ok' && left.length > 0 ? 0 : time + retryNs,
+        notBeforeNs: type === 'ok' && remaining.length > 0 ? 0 : time + retryNs,
       };
-      return sweeping(left.length > 0 ? { ...next, keys: left, retries } : { ...next, keys: retries, retries: [] });
+      return sweepOps(
+        remaining.length > 0 ? { ...next, keys: remaining, retries } : { ...next, keys: retries, retries: [] },
+      );
     },
   };
 }
 
 /** Makes each poll of a schedule begin at its process's position. Otherwise removing a poll would skip messages. */
 export function withPositions(scheduled: Generator): Generator {
-  const positioned = (op: OpDraft, context: Context): OpDraft => {
+  const withPosition = (op: OpDraft, context: Context): OpDraft => {
     const [microOp] = op.f === 'poll' && isArray(op.value) ? op.value : [];
     const offsets = isArray(microOp) ? entriesOf(microOp[2] ?? null) : undefined;
     const keys = offsets?.map(([key]) => keyName(key));
-    return keys === undefined ? op : polling(keys, context, op.process as Process);
+    return keys === undefined ? op : pollOp(keys, context, op.process as Process);
   };
-  const follow = (context: Context, event: Op): void => {
-    if (event.f === 'assign' && event.type === 'ok') consumed(context).positions.delete(event.process);
-    note(context, event);
+  const observe = (context: Context, event: Op): void => {
+    if (event.f === 'assign' && event.type === 'ok') logProgress(context).positions.delete(event.process);
+    updatePositions(context, event);
   };
-  return watched(follow, map(positioned, scheduled));
+  return watched(observe, map(withPosition, scheduled));
 }
 
 export const readersOf = ({ concurrency, nodes }: TestSpec): number => Math.min(finalReadersMax, concurrency, nodes);
 
-const sizeOf = (spec: TestSpec): Size => ({
+const sizeOf = (spec: TestSpec): LogSizes => ({
   logsInUse: integerOption(spec, 'keyCount', logsInUse, 1, 1000),
   messagesPerLog: integerOption(spec, 'maxWritesPerKey', messagesPerLog, 1, 1_000_000),
 });
@@ -230,12 +234,12 @@ export function kafkaParts(spec: TestSpec): WorkloadParts {
   return {
     generator: ops(0, Array<number>(size.logsInUse).fill(0), size.messagesPerLog),
     probes: [
-      { f: 'send', generator: each((context) => sending(probeKey, context)) },
+      { f: 'send', generator: each((context) => sendOp(probeKey, context)) },
       // Poll no logs, because any result would count as seen by this process.
       { f: 'poll', generator: each(() => ({ f: 'poll', value: [['poll', null, {}]] })) },
     ],
     finalReads: eachThread(finalPolls(readersOf(spec))),
-    watch: noteEnds,
+    watch: updateEnds,
     adapted: withPositions,
     checkers: [kafka()],
   };

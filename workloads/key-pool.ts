@@ -25,7 +25,7 @@ interface KeyPoolOptions {
 
 /** The factor that turns Zipf weights into integers. */
 const zipfScale = 1_000_000;
-const likelihoodMax = 2 ** 32;
+const weightSumMax = 2 ** 32;
 
 /** The number of latest keys that the final reads cover. */
 const finalKeysMax = 64;
@@ -57,13 +57,13 @@ function keyPoolOptions(spec: TestSpec): KeyPoolOptions {
 function cumulativeWeightsOf(distribution: string, count: number, base: number): readonly number[] {
   const cumulativeWeights: number[] = [];
   let sum = 0;
-  let share = 1;
-  for (let place = 0; place < count; place++) {
-    sum += distribution === 'zipf' ? Math.floor(zipfScale / (place + 1)) : share;
-    if (distribution === 'exponential') share *= base;
+  let weight = 1;
+  for (let position = 0; position < count; position++) {
+    sum += distribution === 'zipf' ? Math.floor(zipfScale / (position + 1)) : weight;
+    if (distribution === 'exponential') weight *= base;
     cumulativeWeights.push(sum);
   }
-  if (sum <= likelihoodMax) return cumulativeWeights;
+  if (sum <= weightSumMax) return cumulativeWeights;
   throw new SpecError(
     `${count} keys are too many for an exponential distribution with base ${base}: lower --key-count, or use --key-dist uniform`,
     { code: 'invalid-value' },
@@ -71,7 +71,7 @@ function cumulativeWeightsOf(distribution: string, count: number, base: number):
 }
 
 /** The number of keys that have entered each run's pool. Keys are numbered from 0. */
-const keysTaken = runMemory(() => ({ count: 0 }));
+const keysUsed = runMemory(() => ({ count: 0 }));
 
 /** Returns an infinite generator of transactions. The values written to each key are 1, 2, 3, and so on. */
 function transactions(write: string, options: KeyPoolOptions): Generator {
@@ -79,7 +79,7 @@ function transactions(write: string, options: KeyPoolOptions): Generator {
   return new Transactions(
     write,
     options,
-    Array.from({ length: count }, (_, place) => place),
+    Array.from({ length: count }, (_, position) => position),
     Array<number>(count).fill(0),
     count,
   );
@@ -120,20 +120,20 @@ class Transactions implements Generator {
     const length = random.between(minTxnLength, maxTxnLength);
     const txn: Value[] = [];
     while (txn.length < length) {
-      const writes = random.chance(1, 2);
-      const place = placeIn(cumulativeWeights, random);
-      if (!writes) {
-        txn.push(['r', keys[place]!, null]);
-      } else if (written[place]! < maxWritesPerKey) {
-        written[place]!++;
-        txn.push([this.#write, keys[place]!, written[place]!]);
+      const isWrite = random.chance(1, 2);
+      const position = randomPosition(cumulativeWeights, random);
+      if (!isWrite) {
+        txn.push(['r', keys[position]!, null]);
+      } else if (written[position]! < maxWritesPerKey) {
+        written[position]!++;
+        txn.push([this.#write, keys[position]!, written[position]!]);
       } else {
-        keys[place] = nextKey++;
-        written[place] = 0;
+        keys[position] = nextKey++;
+        written[position] = 0;
       }
     }
-    const taken = keysTaken(context);
-    taken.count = Math.max(taken.count, nextKey);
+    const used = keysUsed(context);
+    used.count = Math.max(used.count, nextKey);
     return [{ f: 'txn', value: txn }, new Transactions(this.#write, this.#options, keys, written, nextKey)];
   }
 
@@ -142,11 +142,11 @@ class Transactions implements Generator {
   }
 }
 
-function placeIn(cumulativeWeights: readonly number[], random: Random): number {
-  const drawn = random.below(cumulativeWeights.at(-1)!);
-  let place = 0;
-  while (drawn >= cumulativeWeights[place]!) place++;
-  return place;
+function randomPosition(cumulativeWeights: readonly number[], random: Random): number {
+  const sample = random.below(cumulativeWeights.at(-1)!);
+  let position = 0;
+  while (sample >= cumulativeWeights[position]!) position++;
+  return position;
 }
 
 const valueOfProbe = freshNumbers();
@@ -171,9 +171,9 @@ export function transactionParts(write: string, spec: TestSpec): Omit<WorkloadPa
     generator: transactions(write, options),
     probes: [{ f: 'txn', generator: probe }],
     finalReads: finalReads(spec, {
-      range: (context) => [0, Math.ceil(Math.min(keysTaken(context).count, finalKeysMax) / maxTxnLength)],
+      range: (context) => [0, Math.ceil(Math.min(keysUsed(context).count, finalKeysMax) / maxTxnLength)],
       read(number, context) {
-        const { count } = keysTaken(context);
+        const { count } = keysUsed(context);
         const first = Math.max(0, count - finalKeysMax) + number * maxTxnLength;
         const length = Math.min(maxTxnLength, count - first);
         return { f: 'txn', value: Array.from({ length }, (_, i): Value => ['r', first + i, null]) };

@@ -18,51 +18,51 @@ import type { Op } from '../history/op.ts';
 import { independentOps } from './independent-objects.ts';
 import { freshNumbers } from './run-memory.ts';
 
-const asking = (f: string, client: string): OpDraft => ({ f, value: { client } });
+const lockOp = (f: string, client: string): OpDraft => ({ f, value: { client } });
 
 /**
  * The state of one thread. Its next action is to acquire, to release, to `let-go` of a lock that it may hold after a
  * crash, or to `rescue` the lock. A rescue follows repeated refusals and releases the lock in the name of an earlier
  * client, whose crashed acquire may have taken effect late.
  */
-interface Turn {
+interface ThreadState {
   readonly action: 'acquire' | 'release' | 'let-go' | 'rescue';
   /** The number of the thread's current client, from 0. */
   readonly client: number;
   /** The number of consecutive refused acquires. */
-  readonly refused: number;
+  readonly refusalCount: number;
 }
 
 /** The number of refusals before each rescue. */
 const refusalsPerRescue = 4;
 
-const first: Turn = { action: 'acquire', client: 0, refused: 0 };
+const initialState: ThreadState = { action: 'acquire', client: 0, refusalCount: 0 };
 
-function turns(turn: Turn): Generator {
-  const { action, client, refused } = turn;
+function threadOps(state: ThreadState): Generator {
+  const { action, client, refusalCount } = state;
   const f = action === 'acquire' ? 'acquire' : 'release';
   // Rescues cycle through the earlier clients.
-  const name = action === 'rescue' ? (refused / refusalsPerRescue) % client : client;
+  const name = action === 'rescue' ? (refusalCount / refusalsPerRescue) % client : client;
   return {
     op(context) {
       const [thread] = context.free;
-      return thread === undefined ? ['pending', this] : [asking(f, `${thread}.${name}`), this];
+      return thread === undefined ? ['pending', this] : [lockOp(f, `${thread}.${name}`), this];
     },
     update(_context, event) {
-      return event.type === 'invoke' ? this : turns(nextTurn(turn, event));
+      return event.type === 'invoke' ? this : threadOps(nextState(state, event));
     },
   };
 }
 
-function nextTurn({ action, client, refused }: Turn, { type }: Op): Turn {
-  if (action === 'rescue') return { action: 'acquire', client, refused };
-  if (type === 'info') return { action: 'let-go', client, refused: 0 };
-  if (action === 'let-go') return { action: 'acquire', client: client + 1, refused: 0 };
+function nextState({ action, client, refusalCount }: ThreadState, { type }: Op): ThreadState {
+  if (action === 'rescue') return { action: 'acquire', client, refusalCount };
+  if (type === 'info') return { action: 'let-go', client, refusalCount: 0 };
+  if (action === 'let-go') return { action: 'acquire', client: client + 1, refusalCount: 0 };
   // After a failed release, the client may still hold the lock.
-  if (action === 'release') return { action: type === 'fail' ? 'let-go' : 'acquire', client, refused: 0 };
-  if (type === 'ok') return { action: 'release', client, refused: 0 };
-  const isRescue = client > 0 && (refused + 1) % refusalsPerRescue === 0;
-  return { action: isRescue ? 'rescue' : 'acquire', client, refused: refused + 1 };
+  if (action === 'release') return { action: type === 'fail' ? 'let-go' : 'acquire', client, refusalCount: 0 };
+  if (type === 'ok') return { action: 'release', client, refusalCount: 0 };
+  const isRescue = client > 0 && (refusalCount + 1) % refusalsPerRescue === 0;
+  return { action: isRescue ? 'rescue' : 'acquire', client, refusalCount: refusalCount + 1 };
 }
 
 const lockOfProbe = freshNumbers();
@@ -75,14 +75,14 @@ export const lockWorkload: Workload = {
   judgesAnyOps: true,
   create({ spec }) {
     return {
-      generator: independentOps(spec, eachThread(turns(first))),
+      generator: independentOps(spec, eachThread(threadOps(initialState))),
       // Each probe uses a fresh lock, because a crashed probe may hold an earlier one.
       probes: [
         {
           f: 'acquire',
           generator: each((context) => {
             const lock = lockOfProbe(context);
-            return { ...asking('acquire', `probe ${lock}`), key: `recovery ${lock}` };
+            return { ...lockOp('acquire', `probe ${lock}`), key: `recovery ${lock}` };
           }),
         },
       ],

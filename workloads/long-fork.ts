@@ -22,11 +22,11 @@ const finalGroupsMax = 10;
 /** The number of keys that each run has written. Keys are numbered from 0. */
 const keysWritten = runMemory(() => ({ count: 0 }));
 
-const writing = (key: Value): OpDraft => ({ f: 'txn', value: [['w', key, 1]] });
+const writeOp = (key: Value): OpDraft => ({ f: 'txn', value: [['w', key, 1]] });
 
 const groupOf = (key: number): number => Math.floor(key / groupSize);
 
-function reading(group: number, random: Random): OpDraft {
+function readOp(group: number, random: Random): OpDraft {
   const keys = Array.from({ length: groupSize }, (_, i) => group * groupSize + i);
   return { f: 'txn', value: random.shuffle(keys).map((key): Value => ['r', key, null]) };
 }
@@ -41,32 +41,32 @@ function ops(nextKey: number, written: ReadonlyMap<Process, number>): Generator 
       if (context.free.length === 0) return ['pending', this];
       const random = context.stream(stream);
       const process = context.process(random.pick(context.free));
-      const own = written.get(process);
-      if (own !== undefined) {
-        const others = new Map(written);
-        others.delete(process);
-        return [{ ...reading(groupOf(own), random), process }, ops(nextKey, others)];
+      const writtenKey = written.get(process);
+      if (writtenKey !== undefined) {
+        const remaining = new Map(written);
+        remaining.delete(process);
+        return [{ ...readOp(groupOf(writtenKey), random), process }, ops(nextKey, remaining)];
       }
       if (nextKey > 0 && random.chance(1, 2)) {
         const group = groupOf(nextKey - 1);
-        return [{ ...reading(Math.max(0, group - random.below(2)), random), process }, this];
+        return [{ ...readOp(Math.max(0, group - random.below(2)), random), process }, this];
       }
       const memory = keysWritten(context);
       memory.count = Math.max(memory.count, nextKey + 1);
-      return [{ ...writing(nextKey), process }, ops(nextKey + 1, new Map(written).set(process, nextKey))];
+      return [{ ...writeOp(nextKey), process }, ops(nextKey + 1, new Map(written).set(process, nextKey))];
     },
     update(_context, { type, process }) {
       // A crashed process is retired, so it will never do its read.
       if (type !== 'info' || !written.has(process)) return this;
-      const others = new Map(written);
-      others.delete(process);
-      return ops(nextKey, others);
+      const remaining = new Map(written);
+      remaining.delete(process);
+      return ops(nextKey, remaining);
     },
   };
 }
 
 const keyOfProbe = freshNumbers();
-const probe = (context: Context): OpDraft => writing(`recovery ${keyOfProbe(context)}`);
+const probe = (context: Context): OpDraft => writeOp(`recovery ${keyOfProbe(context)}`);
 
 export const longForkWorkload: Workload = {
   name: 'long-fork',
@@ -82,7 +82,7 @@ export const longForkWorkload: Workload = {
         const groups = Math.ceil(keysWritten(context).count / groupSize);
         return [Math.max(0, groups - finalGroupsMax), groups];
       },
-      read: (group, context) => reading(group, context.stream(stream)),
+      read: (group, context) => readOp(group, context.stream(stream)),
     }),
     checkers: [longFork],
   }),

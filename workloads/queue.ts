@@ -11,9 +11,9 @@ import type { Context, Generator, OpDraft } from '../harness/generators/generato
 import type { Workload } from '../harness/test-parts.ts';
 import { freshNumbers, stream } from './run-memory.ts';
 
-const element = freshNumbers();
+const freshElement = freshNumbers();
 
-const enqueue = (context: Context): OpDraft => ({ f: 'enqueue', value: element(context) });
+const enqueue = (context: Context): OpDraft => ({ f: 'enqueue', value: freshElement(context) });
 const dequeue: OpDraft = { f: 'dequeue', value: null };
 
 /** Dequeues until the queue is empty. */

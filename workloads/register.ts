@@ -20,7 +20,7 @@ import type { Value } from '../history/value.ts';
 import { independentObjects, oneObject, onlyKey, probeKey } from './independent-objects.ts';
 import { runMemory, stream } from './run-memory.ts';
 
-const smallValues = 5;
+const smallValueCount = 5;
 
 const read: OpDraft = { f: 'read', value: null };
 
@@ -38,7 +38,7 @@ const unsupported = runMemory(() => new Set<string>());
 /**
  * Chooses a read with the probability that `--reads` sets, by default half. The rest are writes and cas in equal parts.
  */
-function drawKind(random: Random, readPercent: number | undefined): Kind {
+function randomKind(random: Random, readPercent: number | undefined): Kind {
   if (readPercent === undefined) return (['read', 'read', 'write', 'cas'] as const)[random.below(4)]!;
   if (random.below(100) < readPercent) return 'read';
   return random.chance(1, 2) ? 'write' : 'cas';
@@ -48,12 +48,12 @@ function drawKind(random: Random, readPercent: number | undefined): Kind {
  * Returns an infinite generator for one key. A process that has observed no value yet writes instead of a cas.
  *
  * @param written the number of values written so far, which are 1, 2, and so on
- * @param seen the last observation of each thread, by its position in `context.threads`
+ * @param observations the last observation of each thread, by its position in `context.threads`
  */
 function distinctOps(
   readPercent: number | undefined,
   written: number,
-  seen: readonly (Observation | undefined)[],
+  observations: readonly (Observation | undefined)[],
 ): Generator {
   return {
     op(context) {
@@ -62,24 +62,27 @@ function distinctOps(
       const random = context.stream(stream);
       const thread = free.length === 1 ? free[0]! : random.pick(free);
       const process = context.process(thread);
-      const kind = drawKind(random, readPercent);
+      const kind = randomKind(random, readPercent);
       const node = context.nodeIds[(thread as number) % context.nodeIds.length];
-      const lacks = unsupported(context);
-      if (kind === 'read' || lacks.has(`write ${node}`)) return [{ f: 'read', value: null, process }, this];
-      const sight = kind === 'cas' && !lacks.has(`cas ${node}`) ? seen[context.threads.indexOf(thread)] : undefined;
+      const unsupportedOps = unsupported(context);
+      if (kind === 'read' || unsupportedOps.has(`write ${node}`)) return [{ f: 'read', value: null, process }, this];
+      const observation =
+        kind === 'cas' && !unsupportedOps.has(`cas ${node}`)
+          ? observations[context.threads.indexOf(thread)]
+          : undefined;
       const value = written + 1;
       // An observation by an earlier process of this thread does not count.
-      const cas = sight !== undefined && sight.process === process;
-      const op = cas ? { f: 'cas', value: [sight.value, value], process } : { f: 'write', value, process };
-      return [op, distinctOps(readPercent, value, seen)];
+      const isCas = observation !== undefined && observation.process === process;
+      const op = isCas ? { f: 'cas', value: [observation.value, value], process } : { f: 'write', value, process };
+      return [op, distinctOps(readPercent, value, observations)];
     },
     update(context, event) {
       if (isUnsupported(event.error)) unsupported(context).add(`${event.f} ${event.node}`);
       if (event.type !== 'ok') return this;
-      const value = valueSeen(event);
+      const value = observedValue(event);
       const thread = context.thread(event.process);
       if (value === null || thread === undefined) return this;
-      const next = seen.slice();
+      const next = observations.slice();
       next[context.threads.indexOf(thread)] = { process: event.process, value };
       return distinctOps(readPercent, written, next);
     },
@@ -87,15 +90,15 @@ function distinctOps(
 }
 
 /** Returns a value that the key had at some point during a successful op. */
-const valueSeen = ({ f, value }: Op): Value => (f === 'cas' ? (value as readonly [Value, Value])[1] : value);
+const observedValue = ({ f, value }: Op): Value => (f === 'cas' ? (value as readonly [Value, Value])[1] : value);
 
 const smallOps = (readPercent: number | undefined): Generator =>
   each((context) => {
     const random = context.stream(stream);
-    const kind = drawKind(random, readPercent);
+    const kind = randomKind(random, readPercent);
     if (kind === 'read') return read;
-    if (kind === 'write') return { f: 'write', value: random.below(smallValues) };
-    return { f: 'cas', value: [random.below(smallValues), random.below(smallValues)] };
+    if (kind === 'write') return { f: 'write', value: random.below(smallValueCount) };
+    return { f: 'cas', value: [random.below(smallValueCount), random.below(smallValueCount)] };
   });
 
 function opsOf(spec: TestSpec): Generator {
@@ -131,11 +134,11 @@ export const registerWorkload: Workload = {
   judgesAnyOps: true,
   create({ spec }) {
     const ops = opsOf(spec);
-    const isOne = hasOneKey(spec);
+    const isSingleKey = hasOneKey(spec);
     return {
-      ...(isOne ? oneObject({ spec, ops, read }) : independentObjects({ spec, ops, read })),
+      ...(isSingleKey ? oneObject({ spec, ops, read }) : independentObjects({ spec, ops, read })),
       // With one key, the probes write values above those of the load.
-      probes: isOne ? probesOf(onlyKey, 1_000_000_000) : probesOf(probeKey, 0),
+      probes: isSingleKey ? probesOf(onlyKey, 1_000_000_000) : probesOf(probeKey, 0),
       checkers: [linearizable({ model: casRegister() })],
     };
   },

@@ -20,21 +20,21 @@ const recentKeys = 10;
 /** The number of latest keys that the final reads cover. */
 const finalKeysMax = 64;
 
-const lastFirst: readonly Value[] = Array.from({ length: rowsPerKey }, (_, i) => rowsPerKey - 1 - i);
+const rowsInReverse: readonly Value[] = Array.from({ length: rowsPerKey }, (_, i) => rowsPerKey - 1 - i);
 
-const writing = (key: Value, row: number): OpDraft => ({ f: 'write', value: [key, row] });
-const reading = (key: Value): OpDraft => ({ f: 'read', value: [key, lastFirst] });
+const writeOp = (key: Value, row: number): OpDraft => ({ f: 'write', value: [key, row] });
+const readOp = (key: Value): OpDraft => ({ f: 'read', value: [key, rowsInReverse] });
 
 /** The number of keys that each run has started. Keys are numbered from 0. */
-const keysBegun = runMemory(() => ({ count: 0 }));
+const startedKeys = runMemory(() => ({ count: 0 }));
 
 interface Row {
   readonly key: number;
   readonly row: number;
 }
 
-/** @param due the next row of each process that is partway through a key */
-function ops(nextKey: number, due: ReadonlyMap<Process, Row>): Generator {
+/** @param nextRows the next row of each process that is partway through a key */
+function ops(nextKey: number, nextRows: ReadonlyMap<Process, Row>): Generator {
   return {
     op(context) {
       if (context.free.length === 0) return ['pending', this];
@@ -42,21 +42,21 @@ function ops(nextKey: number, due: ReadonlyMap<Process, Row>): Generator {
       const process = context.process(random.pick(context.free));
       if (nextKey > 0 && random.chance(1, 2)) {
         const key = nextKey - 1 - random.below(Math.min(nextKey, recentKeys));
-        return [{ ...reading(key), process }, this];
+        return [{ ...readOp(key), process }, this];
       }
-      const next = due.get(process);
-      if (next !== undefined) return [{ ...writing(next.key, next.row), process }, this];
-      const memory = keysBegun(context);
+      const next = nextRows.get(process);
+      if (next !== undefined) return [{ ...writeOp(next.key, next.row), process }, this];
+      const memory = startedKeys(context);
       memory.count = Math.max(memory.count, nextKey + 1);
-      const begun = new Map(due).set(process, { key: nextKey, row: 0 });
-      return [{ ...writing(nextKey, 0), process }, ops(nextKey + 1, begun)];
+      const withNewKey = new Map(nextRows).set(process, { key: nextKey, row: 0 });
+      return [{ ...writeOp(nextKey, 0), process }, ops(nextKey + 1, withNewKey)];
     },
     update(_context, { f, type, process }) {
-      const current = due.get(process);
+      const current = nextRows.get(process);
       if (current === undefined || type === 'invoke') return this;
       // A definitely failed insert is retried.
       if (type === 'fail' || (type === 'ok' && f === 'read')) return this;
-      const changed = new Map(due);
+      const changed = new Map(nextRows);
       const { key, row } = current;
       if (type === 'ok' && row + 1 < rowsPerKey) changed.set(process, { key, row: row + 1 });
       else changed.delete(process);
@@ -70,15 +70,15 @@ const inserted = runMemory(() => new Set<string>());
 
 /** Makes a schedule's client read a key instead of inserting a row, unless it has inserted the previous row. */
 function inRowOrder(scheduled: Generator): Generator {
-  const permitted = (op: OpDraft, context: Context): OpDraft => {
+  const adaptOp = (op: OpDraft, context: Context): OpDraft => {
     const [key = null, row] = op.f === 'write' && isArray(op.value) ? op.value : [];
     if (typeof row !== 'number' || row === 0) return op;
-    return inserted(context).has(JSON.stringify([op.process, [key, row - 1]])) ? op : { ...op, ...reading(key) };
+    return inserted(context).has(JSON.stringify([op.process, [key, row - 1]])) ? op : { ...op, ...readOp(key) };
   };
-  const follow = (context: Context, { f, type, process, value }: Op): void => {
+  const observe = (context: Context, { f, type, process, value }: Op): void => {
     if (f === 'write' && type === 'ok') inserted(context).add(JSON.stringify([process, value]));
   };
-  return watched(follow, map(permitted, scheduled));
+  return watched(observe, map(adaptOp, scheduled));
 }
 
 const keyOfProbe = freshNumbers();
@@ -92,15 +92,15 @@ export const sequentialWorkload: Workload = {
   create: ({ spec }) => ({
     generator: ops(0, new Map()),
     probes: [
-      { f: 'write', generator: each((context) => writing(`recovery ${keyOfProbe(context)}`, 0)) },
-      { f: 'read', generator: each(() => reading('recovery')) },
+      { f: 'write', generator: each((context) => writeOp(`recovery ${keyOfProbe(context)}`, 0)) },
+      { f: 'read', generator: each(() => readOp('recovery')) },
     ],
     finalReads: finalReads(spec, {
       range(context) {
-        const { count } = keysBegun(context);
+        const { count } = startedKeys(context);
         return [Math.max(0, count - finalKeysMax), count];
       },
-      read: reading,
+      read: readOp,
     }),
     adapted: inRowOrder,
     checkers: [sequential],

@@ -9,7 +9,7 @@ import type { Workload } from '../harness/test-parts.ts';
 import { updatesAndReads } from './independent-objects.ts';
 import { freshNumbers } from './run-memory.ts';
 
-const element = freshNumbers();
+const freshElement = freshNumbers();
 
 export const setFullWorkload: Workload = {
   name: 'set-full',
@@ -18,7 +18,7 @@ export const setFullWorkload: Workload = {
   service: 'set',
   judgesAnyOps: true,
   create: ({ spec }) => ({
-    ...updatesAndReads(spec, 'add', element),
+    ...updatesAndReads(spec, 'add', freshElement),
     checkers: [setFull({ linearizable: true }), linearizable({ model: set() })],
   }),
 };

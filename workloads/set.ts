@@ -8,9 +8,9 @@ import type { Workload } from '../harness/test-parts.ts';
 import { retried } from './final-reads.ts';
 import { freshNumbers } from './run-memory.ts';
 
-const element = freshNumbers();
+const freshElement = freshNumbers();
 
-const add = (context: Context): OpDraft => ({ f: 'add', value: element(context) });
+const add = (context: Context): OpDraft => ({ f: 'add', value: freshElement(context) });
 const read: OpDraft = { f: 'read', value: null };
 
 export const setWorkload: Workload = {

@@ -13,34 +13,36 @@ import { freshNumbers, stream } from './run-memory.ts';
 
 const read: OpDraft = { f: 'read', value: null };
 
-const value = freshNumbers();
+const freshValue = freshNumbers();
 
 /** The last read of a process. */
 interface Observation {
   readonly process: Process;
-  readonly found: { readonly values: Value; readonly context: Value };
+  readonly result: { readonly values: Value; readonly context: Value };
 }
 
-/** Returns an infinite generator. `seen` holds each thread's last read, by its position in `context.threads`. */
-const ops = (seen: readonly (Observation | undefined)[]): Generator => ({
+/** Returns an infinite generator. `observations` holds each thread's last read, by its position in `context.threads`. */
+const ops = (observations: readonly (Observation | undefined)[]): Generator => ({
   op(context) {
     const { free } = context;
-    if (free.length === 0) return ['pending', ops(seen)];
+    if (free.length === 0) return ['pending', ops(observations)];
     const random = context.stream(stream);
     const thread = random.pick(free);
     const process = context.process(thread);
-    if (random.chance(1, 2)) return [{ f: 'read', value: null, process }, ops(seen)];
-    const sight = random.chance(1, 16) ? undefined : seen[context.threads.indexOf(thread)];
+    if (random.chance(1, 2)) return [{ f: 'read', value: null, process }, ops(observations)];
+    const observation = random.chance(1, 16) ? undefined : observations[context.threads.indexOf(thread)];
     // A read by an earlier process of this thread does not count.
-    const known =
-      sight?.process === process ? { seen: sight.found.values, context: sight.found.context } : { seen: [] };
-    return [{ f: 'write', value: { value: value(context), ...known }, process }, ops(seen)];
+    const readContext =
+      observation?.process === process
+        ? { seen: observation.result.values, context: observation.result.context }
+        : { seen: [] };
+    return [{ f: 'write', value: { value: freshValue(context), ...readContext }, process }, ops(observations)];
   },
   update(context, event) {
     const thread = event.f === 'read' && event.type === 'ok' ? context.thread(event.process) : undefined;
     if (thread === undefined) return this;
-    const next = seen.slice();
-    next[context.threads.indexOf(thread)] = { process: event.process, found: event.value as Observation['found'] };
+    const next = observations.slice();
+    next[context.threads.indexOf(thread)] = { process: event.process, result: event.value as Observation['result'] };
     return ops(next);
   },
 });
@@ -55,7 +57,7 @@ export const siblingsWorkload: Workload = {
     probes: [
       {
         f: 'write',
-        generator: each((context) => ({ f: 'write', key: probeKey, value: { value: value(context), seen: [] } })),
+        generator: each((context) => ({ f: 'write', key: probeKey, value: { value: freshValue(context), seen: [] } })),
       },
       { f: 'read', generator: each(() => ({ ...read, key: probeKey })) },
     ],

@@ -14,7 +14,7 @@ import { finalPolls, kafkaParts, messageTo, readersOf, withPositions } from './k
 import { runMemory, stream } from './run-memory.ts';
 
 /** The number of logs. */
-const logs = 4;
+const logCount = 4;
 /** The maximum number of sends in a transaction. */
 const sentMax = 2;
 
@@ -26,7 +26,7 @@ const subscribed = runMemory(() => new Set<Process>());
 
 function nextOp(context: Context, process: Process): OpDraft {
   const random = context.stream(stream);
-  const send = (): Value => messageTo(`${random.below(logs)}`, context);
+  const send = (): Value => messageTo(`${random.below(logCount)}`, context);
   if (!subscribed(context).has(process)) return { f: 'subscribe', value: [], process };
   if (random.chance(1, 2)) return { f: 'send', value: [send()], process };
   const sends = Array.from({ length: random.below(sentMax + 1) }, send);
@@ -46,16 +46,16 @@ const ops: Generator = {
 
 /** Makes a schedule's client subscribe instead of a transaction, or leave the group instead of a poll, if it has to. */
 function withSubscriptions(scheduled: Generator): Generator {
-  const permitted = (op: OpDraft, context: Context): OpDraft => {
+  const adaptOp = (op: OpDraft, context: Context): OpDraft => {
     const isMember = subscribed(context).has(op.process as Process);
     if (op.f === 'txn' && !isMember) return { ...op, f: 'subscribe', value: [] };
     return op.f === 'poll' && isMember ? { ...op, f: 'assign', value: [] } : op;
   };
-  const follow = (context: Context, { f, type, process }: Op): void => {
+  const observe = (context: Context, { f, type, process }: Op): void => {
     if (type === 'ok' && f === 'subscribe') subscribed(context).add(process);
     if (type === 'ok' && f === 'assign') subscribed(context).delete(process);
   };
-  return watched(follow, map(permitted, scheduled));
+  return watched(observe, map(adaptOp, scheduled));
 }
 
 export const streamWorkload: Workload = {

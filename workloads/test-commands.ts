@@ -73,20 +73,20 @@ class Scheduler {
     const { timeLimitMs, rate } = this.#spec;
     const load = deferred((context) => {
       const commands = clients(stagger(1000 / rate, this.#load(context.time / 1e6 + timeLimitMs)));
-      const isOver = (): boolean =>
+      const isDone = (): boolean =>
         this.#hasFirstFailed ||
         (this.#hasDriverStarted && this.#selected(context).drivers[0]?.kind === 'singleton_driver');
-      return until(isOver, timeLimit(timeLimitMs, anyInOrder(commands, ...faults)));
+      return until(isDone, timeLimit(timeLimitMs, anyInOrder(commands, ...faults)));
     });
     return phases(
-      deferred((context) => alone(this.#selected(context).first)),
+      deferred((context) => runAlone(this.#selected(context).first)),
       phase('faults'),
       // The heal does not wait for running commands, which may be blocked by a fault.
       sequence(load, heal),
       phase('recovery'),
       deferred((context) => {
         const isRunning = (node: string): boolean => context.view.stateOf(node) === 'running';
-        return phases(...onRunningNodes(this.#lastCommands(this.#selected(context)), isRunning).map(alone));
+        return phases(...onRunningNodes(this.#lastCommands(this.#selected(context)), isRunning).map(runAlone));
       }),
     );
   }
@@ -125,14 +125,14 @@ class Scheduler {
 
   #startable({ drivers, anytime }: Selection): readonly TestCommand[] {
     const running = [...this.#running.values()];
-    const driving = running.filter(isDriver);
+    const runningDrivers = running.filter(isDriver);
     const exclusive = drivers.filter(({ kind }) => kind !== 'parallel_driver');
     const parallel = drivers.filter(({ kind }) => kind === 'parallel_driver');
     const idle = anytime.filter((command) => !running.includes(command));
     if (exclusive.length > 0 && (this.#isSerialNext || parallel.length === 0)) {
-      return driving.length === 0 ? [...exclusive, ...idle] : idle;
+      return runningDrivers.length === 0 ? [...exclusive, ...idle] : idle;
     }
-    return driving.every(({ kind }) => kind === 'parallel_driver') ? [...parallel, ...idle] : idle;
+    return runningDrivers.every(({ kind }) => kind === 'parallel_driver') ? [...parallel, ...idle] : idle;
   }
 }
 
@@ -143,18 +143,18 @@ const draftOf = ({ name, node }: TestCommand, timeoutMs: number): OpDraft => ({
   timeoutMs,
 });
 
-const alone = (command: TestCommand | undefined): Generator =>
+const runAlone = (command: TestCommand | undefined): Generator =>
   command === undefined ? nothing : clients(once(draftOf(command, aloneTimeoutMs)));
 
 /** Creates a generator when it is first asked for an op. */
 function deferred(create: (context: Context) => Generator): Generator {
-  const waiting: Generator = { op: (context) => create(context).op(context), update: () => waiting };
-  return waiting;
+  const lazy: Generator = { op: (context) => create(context).op(context), update: () => lazy };
+  return lazy;
 }
 
-const until = (isOver: () => boolean, generator: Generator): Generator => ({
-  op: (context) => (isOver() ? null : rewrap(generator.op(context), (rest) => until(isOver, rest))),
-  update: (context, event) => until(isOver, generator.update(context, event)),
+const until = (isDone: () => boolean, generator: Generator): Generator => ({
+  op: (context) => (isDone() ? null : rewrap(generator.op(context), (rest) => until(isDone, rest))),
+  update: (context, event) => until(isDone, generator.update(context, event)),
 });
 
 export const testCommandsWorkload: Workload = {

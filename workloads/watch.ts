@@ -49,25 +49,25 @@ const cursorOf = (context: Context, process: Process, id: number): Cursor | unde
 
 function observe(context: Context, { type, f, process, value }: Op): void {
   if (type === 'invoke' || process === 'nemesis') return;
-  const known = memory(context);
+  const state = memory(context);
   if (f === 'change') {
     if (type !== 'ok') return;
     const { revision, changes } = value as ChangeRequest & { readonly revision: number };
-    known.hasWrittenAll ||= changes.length === keys.length;
-    known.latest = Math.max(known.latest, revision);
-    if (changes.some(([, written]) => written === null)) known.deleted = revision;
+    state.hasWrittenAll ||= changes.length === keys.length;
+    state.latest = Math.max(state.latest, revision);
+    if (changes.some(([, written]) => written === null)) state.deleted = revision;
     return;
   }
   const { id } = value as WatchRequest | Polled;
   const cursor = cursorOf(context, process, id);
   if (type === 'ok' && f === 'watch') {
     const { key, from, revision } = value as WatchRequest & { readonly revision: number };
-    known.cursors.set(`${process} ${id}`, { key, next: from ?? revision + 1, isOpen: true });
+    state.cursors.set(`${process} ${id}`, { key, next: from ?? revision + 1, isOpen: true });
   } else if (cursor !== undefined) {
     const { responses = [], closed = type !== 'ok' } = value as Partial<Polled>;
     cursor.isOpen &&= !closed;
     for (const response of responses) {
-      if ('compacted' in response) known.compacted = Math.max(known.compacted, response.compacted);
+      if ('compacted' in response) state.compacted = Math.max(state.compacted, response.compacted);
       cursor.next = Math.max(cursor.next, resumptionAfter(response));
     }
   }
@@ -149,13 +149,13 @@ export const watchWorkload: Workload = {
   keepsToNode: true,
   create({ spec: { concurrency } }) {
     const writers = Math.max(1, Math.floor(concurrency / 2));
-    const fromThePast = each((context) => ({
+    const watchFromPast = each((context) => ({
       f: 'watch',
       value: { id: 1, key: null, from: Math.max(memory(context).compacted, memory(context).latest - pastMax) },
     }));
     const lastEvents = phases(
       untilOk(limit(3, each(writeAll))),
-      eachThread(sequence(catchUp(0), limit(1, fromThePast), catchUp(0))),
+      eachThread(sequence(catchUp(0), limit(1, watchFromPast), catchUp(0))),
     );
     return {
       generator: load(writers, concurrency > 1),

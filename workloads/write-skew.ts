@@ -9,7 +9,7 @@ import type { Workload } from '../harness/test-parts.ts';
 import type { Value } from '../history/value.ts';
 import { freshNumbers } from './run-memory.ts';
 
-const inserting = (key: Value, id: number, table: number): OpDraft => ({
+const insertOp = (key: Value, id: number, table: number): OpDraft => ({
   f: 'insert',
   value: [key, table === 0 ? [id, null] : [null, id]],
 });
@@ -19,7 +19,7 @@ function pairs(id: number): Generator {
   return {
     op(context) {
       if (context.free.length === 0) return ['pending', this];
-      return [inserting(Math.ceil(id / 2), id, id % 2), pairs(id + 1)];
+      return [insertOp(Math.ceil(id / 2), id, id % 2), pairs(id + 1)];
     },
     update() {
       return this;
@@ -42,7 +42,7 @@ export const writeSkewWorkload: Workload = {
         f: 'insert',
         generator: each((context) => {
           const id = idOfProbe(context);
-          return inserting(`recovery ${id}`, id, 0);
+          return insertOp(`recovery ${id}`, id, 0);
         }),
       },
     ],

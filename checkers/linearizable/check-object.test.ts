@@ -51,10 +51,10 @@ test.each([
     let shown = 0;
     fc.assert(
       fc.property(anySmallHistory, (calls) => {
-        const judged = checkObject(search, by, calls, 1_000_000);
-        expect(judged.outcome).toBe(isLinearizable(calls) ? 'linearizable' : 'impossible');
-        if (judged.outcome !== 'linearizable') return;
-        const order = judged.order?.(search);
+        const result = checkObject(search, by, calls, 1_000_000);
+        expect(result.outcome).toBe(isLinearizable(calls) ? 'linearizable' : 'impossible');
+        if (result.outcome !== 'linearizable') return;
+        const order = result.order?.(search);
         if (order === undefined) expect.fail('there is no order');
         shown++;
         expect(flawOf(calls, Array.from(order))).toBe(undefined);

@@ -90,8 +90,8 @@ export function checkLinearizable(history: History, options: LinearizableOptions
   for (let object = 0; object < objects.keys.length; object++) {
     if (objects.isIdle(object)) continue;
     for (const piece of piecesOf(objects, object, modelOf)) {
-      const judged = checkPiece(search, piece, options.budget ?? budgetFor(piece.calls), shouldContinue);
-      findings.add(object, piece, judged);
+      const result = checkPiece(search, piece, options.budget ?? budgetFor(piece.calls), shouldContinue);
+      findings.add(object, piece, result);
       done += piece.calls.events.length;
     }
   }
@@ -135,7 +135,7 @@ export const checkPiece = (
 interface Finding {
   readonly place: number;
   readonly piece: Piece;
-  readonly judged: ObjectResult;
+  readonly result: ObjectResult;
 }
 
 /**
@@ -157,16 +157,16 @@ export class Findings {
   }
 
   /** Records a result. Results may arrive in any order. */
-  add(place: number, piece: Piece, judged: ObjectResult): void {
-    if (judged.outcome === 'undecided') {
-      this.undecided.push({ place, key: piece.key, reason: whyUndecided(this.history, piece, judged) });
-    } else if (judged.outcome === 'linearizable') {
-      if (this.options.linearization === true) this.linearizable.push({ place, piece, judged });
+  add(place: number, piece: Piece, result: ObjectResult): void {
+    if (result.outcome === 'undecided') {
+      this.undecided.push({ place, key: piece.key, reason: whyUndecided(this.history, piece, result) });
+    } else if (result.outcome === 'linearizable') {
+      if (this.options.linearization === true) this.linearizable.push({ place, piece, result });
     } else {
       this.failed++;
-      const at = failedAt(piece.calls, judged);
+      const at = failedAt(piece.calls, result);
       if (this.failing.length === failuresMax && at > this.failing.at(-1)!.at) return;
-      this.failing.push({ place, piece, judged, at });
+      this.failing.push({ place, piece, result, at });
       this.failing.sort((a, b) => a.at - b.at || a.place - b.place);
       this.failing.length = Math.min(this.failing.length, failuresMax);
     }
@@ -174,7 +174,7 @@ export class Findings {
 
   verdict({ keys, ops }: Objects, search: Search): LinearizableVerdict {
     const { history, options, failed } = this;
-    const failures = this.failing.map(({ piece, judged: { call, core } }, index) => {
+    const failures = this.failing.map(({ piece, result: { call, core } }, index) => {
       const failing = { ...piece, history, call, core };
       if (options.evidence === false) return unexplained(failing);
       const explained = (): KeyFailure =>
@@ -208,8 +208,8 @@ function failedAt(calls: Calls, { call, core }: ObjectResult): number {
 }
 
 function linearizationsOf(search: Search, findings: readonly Finding[]): Linearization[] {
-  return findings.flatMap(({ piece: { key, model, calls }, judged }) => {
-    const order = judged.order?.(search);
+  return findings.flatMap(({ piece: { key, model, calls }, result }) => {
+    const order = result.order?.(search);
     return order === undefined ? [] : [linearizationOf(key, model, calls, order)];
   });
 }

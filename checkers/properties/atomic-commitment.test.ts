@@ -183,12 +183,12 @@ describe('the atomic-commitment checker', () => {
     const options = { mustDecide: true, settlingMs: 400 };
     const phase = (name: string) => `nemesis info phase "${name}"\nnemesis info phase "${name}"`;
     const blocked = inspect('n1', 'yes', null);
-    const judged = (...lines: string[]) => checkAtomicCommitment(historyOf(lines.join('\n')), options).valid;
-    expect(judged(blocked)).toBe(false);
-    expect(judged(blocked, phase('recovery'))).toBe(true);
-    expect(judged(phase('recovery'), blocked)).toBe(true);
-    expect(judged(phase('recovery'), blocked, blocked)).toBe(false);
-    expect(judged(blocked, phase('faults'), blocked)).toBe(false);
+    const verdictOf = (...lines: string[]) => checkAtomicCommitment(historyOf(lines.join('\n')), options).valid;
+    expect(verdictOf(blocked)).toBe(false);
+    expect(verdictOf(blocked, phase('recovery'))).toBe(true);
+    expect(verdictOf(phase('recovery'), blocked)).toBe(true);
+    expect(verdictOf(phase('recovery'), blocked, blocked)).toBe(false);
+    expect(verdictOf(blocked, phase('faults'), blocked)).toBe(false);
   });
 
   test('is unknown if no op succeeded, or if an op names no transaction or node', () => {
@@ -294,9 +294,9 @@ function isAtomic(history: History, key: number, mustDecide: boolean, settledMs 
   const ops = plainOps(history).filter((op) => op.key === key);
   const answers = ops
     .filter(({ f, ends }) => f === 'inspect' && ends === 'ok')
-    .map(({ output, began, ended }) => {
+    .map(({ output, began: startLine, ended }) => {
       const said = output as unknown as { node: string; vote: string | null; decision: string | null };
-      return { ...said, all: `${said.vote} ${said.decision}`, began, ended };
+      return { ...said, all: `${said.vote} ${said.decision}`, began: startLine, ended };
     });
   const told = ops
     .filter(({ f, ends }) => f === 'transact' && ends !== 'info')
@@ -319,8 +319,8 @@ function isAtomic(history: History, key: number, mustDecide: boolean, settledMs 
     }
   }
   const isDecided = (node: string) => answers.some((answer) => answer.node === node && answer.decision !== null);
-  const isBlocked = ({ node, all, began }: (typeof answers)[number]) =>
-    all === 'yes null' && began >= settledMs && !isDecided(node);
+  const isBlocked = ({ node, all, began: startLine }: (typeof answers)[number]) =>
+    all === 'yes null' && startLine >= settledMs && !isDecided(node);
   return !mustDecide || !answers.some(isBlocked);
 }
 

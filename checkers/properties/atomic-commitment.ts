@@ -30,7 +30,7 @@ import { explainedBy } from '../explained.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { type Finding, Findings, type TraceEvent } from './findings.ts';
 import type { FindingKind } from './headlines.ts';
-import { allKeysChecker, conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from './object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 
@@ -108,10 +108,10 @@ interface NodeState {
   yes: number | undefined;
   no: number | undefined;
   /** All replies with a no vote, in invocation order. The next two lists have the same order. */
-  readonly against: number[];
+  readonly noVotes: number[];
   readonly undecided: number[];
   /** Replies with neither a vote nor a decision. */
-  readonly nothing: number[];
+  readonly noRecord: number[];
   /** The first and last replies with a yes vote but no decision. */
   blockedFrom: number | undefined;
   blockedUntil: number | undefined;
@@ -120,7 +120,7 @@ interface NodeState {
 interface Transaction {
   readonly id: Value;
   /** The line of the first `transact` invocation. */
-  begun: number | undefined;
+  submitLine: number | undefined;
   /** The first line on which a client received each outcome. */
   clientCommit: number | undefined;
   clientAbort: number | undefined;
@@ -138,7 +138,7 @@ function check(history: History, options: AtomicCommitmentOptions): AtomicCommit
   const findings = new Findings<typeof headlines>();
   const counts = { committed: 0, aborted: 0, open: 0, blocked: 0 };
   const stillBlocked: { transaction: Json; node: string }[] = [];
-  const stretches: number[] = [];
+  const blockedDurations: number[] = [];
   for (const transaction of transactions) {
     const nodes = [...transaction.nodes.values()];
     const { clientCommit, clientAbort } = transaction;
@@ -156,7 +156,7 @@ function check(history: History, options: AtomicCommitmentOptions): AtomicCommit
       counts.blocked++;
       // A reply reflects the node's state at some point between invocation and completion.
       const timeNs = history.time(history.invocationOf(blockedUntil)) - history.time(blockedFrom);
-      if (!Number.isNaN(timeNs)) stretches.push(Math.max(0, timeNs));
+      if (!Number.isNaN(timeNs)) blockedDurations.push(Math.max(0, timeNs));
       if (commit !== undefined || abort !== undefined) continue;
       stillBlocked.push({ transaction: toJson(transaction.id), node });
       if (!undecided.some((line) => isSettled(history.invocationOf(line)))) continue;
@@ -166,9 +166,9 @@ function check(history: History, options: AtomicCommitmentOptions): AtomicCommit
       }));
     }
   }
-  const blockedNs = quantilesOf(stretches);
+  const blockedNs = quantilesOf(blockedDurations);
   return {
-    ...conclusion(findings.reason(mustDecide ? [...violationKinds, 'blocked'] : violationKinds)),
+    ...verdictFrom(findings.reason(mustDecide ? [...violationKinds, 'blocked'] : violationKinds)),
     transactionCount: transactions.length,
     committedCount: counts.committed,
     abortedCount: counts.aborted,
@@ -183,12 +183,12 @@ function check(history: History, options: AtomicCommitmentOptions): AtomicCommit
 
 /** Returns a predicate for invocations that began at least `settlingMs` after all faults ended. */
 function settledAfter(history: History, settlingMs: number): (invocation: number) => boolean {
-  const begun = history
+  const startLine = history
     .nemesisLines()
     .find((line) => history.f(line) === 'phase' && history.value(line) === 'recovery');
-  if (begun === undefined) return () => true;
-  const fromNs = history.time(begun) + settlingMs * 1e6;
-  return (invocation) => invocation > begun && !(history.time(invocation) < fromNs);
+  if (startLine === undefined) return () => true;
+  const fromNs = history.time(startLine) + settlingMs * 1e6;
+  return (invocation) => invocation > startLine && !(history.time(invocation) < fromNs);
 }
 
 function checkDecisions(
@@ -199,40 +199,52 @@ function checkDecisions(
 ): void {
   const { clientCommit, clientAbort } = transaction;
   const name = nameOfTransaction(transaction);
-  const tell = (kind: FindingKind<typeof headlines>, one: number, what: string, other: number, but: string): void =>
-    findings.add(kind, () => contradiction(history, transaction, one, `${what} ${name}`, other, but));
+  const report = (
+    kind: FindingKind<typeof headlines>,
+    one: number,
+    firstClause: string,
+    other: number,
+    secondClause: string,
+  ): void =>
+    findings.add(kind, () => contradiction(history, transaction, one, `${firstClause} ${name}`, other, secondClause));
 
   for (const { node, commit, abort } of nodes) {
     if (commit === undefined || abort === undefined) continue;
-    tell('reversed', commit, `Node ${node} had committed`, abort, 'had aborted it');
+    report('reversed', commit, `Node ${node} had committed`, abort, 'had aborted it');
   }
   const committed = nodes.filter(({ commit }) => commit !== undefined);
   const aborted = nodes.filter(({ abort }) => abort !== undefined);
   const [first] = committed;
-  const half = aborted.find((state) => state !== first) ?? aborted[0];
-  const whole = half === first ? committed[1] : first;
-  if (half !== undefined && whole !== undefined) {
-    const what = `Node ${whole.node} had committed`;
-    tell('half-commit', whole.commit!, what, half.abort!, `node ${half.node} had aborted it`);
+  const aborter = aborted.find((state) => state !== first) ?? aborted[0];
+  const committer = aborter === first ? committed[1] : first;
+  if (aborter !== undefined && committer !== undefined) {
+    const firstClause = `Node ${committer.node} had committed`;
+    report('half-commit', committer.commit!, firstClause, aborter.abort!, `node ${aborter.node} had aborted it`);
   }
 
   if (clientCommit !== undefined && aborted[0] !== undefined) {
-    const but = `node ${aborted[0].node} had aborted it`;
-    tell('false-outcome', clientCommit, 'A client received "committed" for', aborted[0].abort!, but);
+    const secondClause = `node ${aborted[0].node} had aborted it`;
+    report('false-outcome', clientCommit, 'A client received "committed" for', aborted[0].abort!, secondClause);
   }
   if (clientAbort !== undefined && first !== undefined) {
-    const but = `node ${first.node} had committed it`;
-    tell('false-outcome', clientAbort, 'A client received "aborted" for', first.commit!, but);
+    const secondClause = `node ${first.node} had committed it`;
+    report('false-outcome', clientAbort, 'A client received "aborted" for', first.commit!, secondClause);
   }
   if (clientCommit !== undefined && clientAbort !== undefined) {
-    tell('false-outcome', clientCommit, 'A client received "committed" for', clientAbort, 'another received "aborted"');
+    report(
+      'false-outcome',
+      clientCommit,
+      'A client received "committed" for',
+      clientAbort,
+      'another received "aborted"',
+    );
   }
 
-  const against = nodes.find(({ no }) => no !== undefined);
+  const noVotes = nodes.find(({ no }) => no !== undefined);
   const commit = first?.commit ?? clientCommit;
-  if (against !== undefined && commit !== undefined) {
-    const what = first === undefined ? 'A client received "committed" for' : `Node ${first.node} had committed`;
-    tell('commit-despite-no', commit, what, against.no!, `node ${against.node} had voted no`);
+  if (noVotes !== undefined && commit !== undefined) {
+    const firstClause = first === undefined ? 'A client received "committed" for' : `Node ${first.node} had committed`;
+    report('commit-despite-no', commit, firstClause, noVotes.no!, `node ${noVotes.node} had voted no`);
   }
 }
 
@@ -247,90 +259,93 @@ function checkDurability(
   const name = nameOfTransaction(transaction);
   const commits = nodes.filter(({ commit }) => commit !== undefined).sort((a, b) => a.commit! - b.commit!);
   const [committer] = commits;
-  const isTold = clientCommit !== undefined && !(committer !== undefined && committer.commit! < clientCommit);
-  const seen = isTold ? clientCommit : committer?.commit;
+  const isClientFirst = clientCommit !== undefined && !(committer !== undefined && committer.commit! < clientCommit);
+  const commitLine = isClientFirst ? clientCommit : committer?.commit;
   const firstAfter = (lines: readonly number[], line: number | undefined): number | undefined =>
-    line === undefined ? undefined : lines.find((answer) => history.invocationOf(answer) > line);
-  const tell = (
+    line === undefined ? undefined : lines.find((reply) => history.invocationOf(reply) > line);
+  const report = (
     kind: FindingKind<typeof headlines>,
     one: number,
-    what: string,
+    firstClause: string,
     other: number,
-    but: string,
-    then: string,
+    secondClause: string,
+    traceEvent: string,
   ): void =>
     findings.add(kind, () =>
-      contradiction(history, transaction, one, what, other, but, { line: other, sentence: then }),
+      contradiction(history, transaction, one, firstClause, other, secondClause, { line: other, sentence: traceEvent }),
     );
 
-  for (const { node, commit, yes, against, undecided, nothing } of nodes) {
-    const ignorant = firstAfter(nothing, seen);
-    const forgotten = seen === undefined ? undefined : firstAfter(nothing, yes);
-    const reopened = firstAfter(undecided, commit);
-    const changed = firstAfter(against, yes);
-    if (ignorant !== undefined) {
-      const what = isTold ? 'A client received "committed" for' : `Node ${committer!.node} had committed`;
-      const who = !isTold && committer!.node === node ? 'it' : `node ${node}`;
-      tell(
+  for (const { node, commit, yes, noVotes, undecided, noRecord } of nodes) {
+    const noRecordLine = firstAfter(noRecord, commitLine);
+    const forgottenLine = commitLine === undefined ? undefined : firstAfter(noRecord, yes);
+    const undecidedLine = firstAfter(undecided, commit);
+    const noVoteLine = firstAfter(noVotes, yes);
+    if (noRecordLine !== undefined) {
+      const firstClause = isClientFirst ? 'A client received "committed" for' : `Node ${committer!.node} had committed`;
+      const subject = !isClientFirst && committer!.node === node ? 'it' : `node ${node}`;
+      report(
         'lost-commit',
-        seen!,
-        `${what} ${name}`,
-        ignorant,
-        `${who} had no record of it`,
+        commitLine!,
+        `${firstClause} ${name}`,
+        noRecordLine,
+        `${subject} had no record of it`,
         `${node} has no record of it`,
       );
-    } else if (forgotten !== undefined) {
-      const what = `Node ${node} had voted yes on committed ${name}`;
-      tell('vote-changed', yes!, what, forgotten, 'it had no record of it', `${node} has no record of it`);
+    } else if (forgottenLine !== undefined) {
+      const firstClause = `Node ${node} had voted yes on committed ${name}`;
+      report('vote-changed', yes!, firstClause, forgottenLine, 'it had no record of it', `${node} has no record of it`);
     }
-    if (reopened !== undefined) {
-      const what = `Node ${node} had committed ${name}`;
-      tell('lost-commit', commit!, what, reopened, 'it was undecided again', `${node} is undecided`);
+    if (undecidedLine !== undefined) {
+      const firstClause = `Node ${node} had committed ${name}`;
+      report('lost-commit', commit!, firstClause, undecidedLine, 'it was undecided again', `${node} is undecided`);
     }
-    if (changed !== undefined) {
-      const what = `Node ${node} had voted yes on ${name}`;
-      tell('vote-changed', yes!, what, changed, 'reported a no vote', `${node} reports a no vote`);
+    if (noVoteLine !== undefined) {
+      const firstClause = `Node ${node} had voted yes on ${name}`;
+      report('vote-changed', yes!, firstClause, noVoteLine, 'reported a no vote', `${node} reports a no vote`);
     }
   }
 }
 
-/** Builds a finding from two contradictory replies. Adds `then` to the trace unless its line is already there. */
+/** Builds a finding from two contradictory replies. Adds `traceEvent` to the trace unless its line is already there. */
 function contradiction(
   history: History,
   transaction: Transaction,
   one: number,
-  what: string,
+  firstClause: string,
   other: number,
-  but: string,
-  then?: TraceEvent,
+  secondClause: string,
+  traceEvent?: TraceEvent,
 ): Omit<Finding, 'kind'> {
   const trace = traceOf(history, transaction);
-  const isNew = then !== undefined && !trace.some(({ line }) => line === then.line);
+  const isNew = traceEvent !== undefined && !trace.some(({ line }) => line === traceEvent.line);
   return {
     lines: [one, other].flatMap((line) => [history.invocationOf(line), line]),
-    sentence: `${what} ${formatWhen(history, one)}, but ${but} ${formatWhen(history, other)}.`,
-    ...explainedBy(isNew ? [...trace, then].sort((a, b) => a.line - b.line) : trace),
+    sentence: `${firstClause} ${formatWhen(history, one)}, but ${secondClause} ${formatWhen(history, other)}.`,
+    ...explainedBy(isNew ? [...trace, traceEvent].sort((a, b) => a.line - b.line) : trace),
   };
 }
 
 /** Returns a transaction's trace, from the client's request to each node's decision. */
 function traceOf(history: History, transaction: Transaction): readonly TraceEvent[] {
-  const { begun, clientCommit, clientAbort } = transaction;
-  const scenes: TraceEvent[] = [];
-  const see = (line: number | undefined, sentence: string): void => {
-    if (line !== undefined) scenes.push({ line, sentence });
+  const { submitLine: startLine, clientCommit, clientAbort } = transaction;
+  const events: TraceEvent[] = [];
+  const addEvent = (line: number | undefined, sentence: string): void => {
+    if (line !== undefined) events.push({ line, sentence });
   };
-  const asked = begun === undefined ? undefined : history.node(begun);
-  see(begun, `a client submits ${nameOfTransaction(transaction)}${asked === undefined ? '' : ` to ${asked}`}`);
-  see(clientCommit, 'a client receives "committed"');
-  see(clientAbort, 'a client receives "aborted"');
+  const coordinator = startLine === undefined ? undefined : history.node(startLine);
+  addEvent(
+    startLine,
+    `a client submits ${nameOfTransaction(transaction)}${coordinator === undefined ? '' : ` to ${coordinator}`}`,
+  );
+  addEvent(clientCommit, 'a client receives "committed"');
+  addEvent(clientAbort, 'a client receives "aborted"');
   for (const { node, commit, abort, no, blockedFrom } of transaction.nodes.values()) {
-    see(blockedFrom, `${node} reports a yes vote and no decision`);
-    see(no, `${node} reports a no vote`);
-    see(commit, `${node} reports that it committed`);
-    see(abort, `${node} reports that it aborted`);
+    addEvent(blockedFrom, `${node} reports a yes vote and no decision`);
+    addEvent(no, `${node} reports a no vote`);
+    addEvent(commit, `${node} reports that it committed`);
+    addEvent(abort, `${node} reports that it aborted`);
   }
-  return scenes.sort((a, b) => a.line - b.line);
+  return events.sort((a, b) => a.line - b.line);
 }
 
 /** Collects the observations of each transaction, in order of first appearance. */
@@ -345,13 +360,19 @@ function transactionsOf(history: History): Transaction[] {
     const id = transactionIn(history, invocation);
     const number = numbers.of(id);
     if (number === transactions.length) {
-      transactions.push({ id, begun: undefined, clientCommit: undefined, clientAbort: undefined, nodes: new Map() });
+      transactions.push({
+        id,
+        submitLine: undefined,
+        clientCommit: undefined,
+        clientAbort: undefined,
+        nodes: new Map(),
+      });
     }
     const transaction = transactions[number]!;
     const line = history.completionOf(invocation);
     const type = line < 0 ? undefined : history.types[line];
     if (f === 'transact') {
-      transaction.begun ??= invocation;
+      transaction.submitLine ??= invocation;
       if (type !== okCode && type !== failCode) continue;
       const isCommitted = type === okCode && decisionIn(history.value(line)) !== 'abort';
       if (isCommitted) transaction.clientCommit = earlier(transaction.clientCommit, line);
@@ -372,12 +393,12 @@ function inspect(history: History, { nodes }: Transaction, invocation: number, l
   const decision = decisionIn(fieldOf(value, 'decision') ?? null);
   if (vote === 'yes') state.yes = earlier(state.yes, line);
   if (vote === 'no') state.no = earlier(state.no, line);
-  if (vote === 'no') state.against.push(line);
+  if (vote === 'no') state.noVotes.push(line);
   if (decision === 'commit') state.commit = earlier(state.commit, line);
   if (decision === 'abort') state.abort = earlier(state.abort, line);
   if (decision !== undefined) return;
   // A nil vote is evidence, but a reply without a `vote` field is not.
-  if (vote === undefined && fieldOf(value, 'vote') !== undefined) state.nothing.push(line);
+  if (vote === undefined && fieldOf(value, 'vote') !== undefined) state.noRecord.push(line);
   if (vote !== 'yes') return;
   state.undecided.push(line);
   state.blockedFrom = earlier(state.blockedFrom, line);
@@ -392,9 +413,9 @@ const newState = (node: string): NodeState => ({
   abort: undefined,
   yes: undefined,
   no: undefined,
-  against: [],
+  noVotes: [],
   undecided: [],
-  nothing: [],
+  noRecord: [],
   blockedFrom: undefined,
   blockedUntil: undefined,
 });
@@ -415,13 +436,16 @@ function decisionIn(value: Value): Decision | undefined {
 function transactionIn(history: History, invocation: number): Value {
   const id = history.key(invocation) ?? fieldOf(history.value(invocation), 'txn');
   if (id !== undefined) return id;
-  const what = `the op is ${withArticle(history.f(invocation))} of ${formatValue(history.value(invocation))}`;
-  throw new UncheckableOp(`${what}; expected the transaction as the op's key or as \`txn\` in the value`, invocation);
+  const firstClause = `the op is ${withArticle(history.f(invocation))} of ${formatValue(history.value(invocation))}`;
+  throw new UncheckableOp(
+    `${firstClause}; expected the transaction as the op's key or as \`txn\` in the value`,
+    invocation,
+  );
 }
 
 function nodeIn(history: History, invocation: number, line: number): string {
-  const named = fieldOf(history.value(line), 'node') ?? fieldOf(history.value(invocation), 'node') ?? null;
-  const node = nameOf(named) ?? history.node(line) ?? history.node(invocation);
+  const nodeField = fieldOf(history.value(line), 'node') ?? fieldOf(history.value(invocation), 'node') ?? null;
+  const node = nameOf(nodeField) ?? history.node(line) ?? history.node(invocation);
   if (node !== undefined) return node;
   throw new UncheckableOp(
     "the inspect op names no node; expected the op's `node` field or `node` in the value",

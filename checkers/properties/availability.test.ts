@@ -133,7 +133,7 @@ describe('the availability checker', () => {
           expect(availability({ atLeast }).check(history).valid).toBe(verdict.valid);
           expect(verdict.phases.reduce((sum, phase) => sum + phase.ok + phase.fail + phase.info, 0)).toBe(ops.length);
           for (const { from, to, ...phase } of verdict.phases) {
-            const inside = ops.filter(({ began }) => from <= began && began <= to);
+            const inside = ops.filter(({ began: startLine }) => from <= startLine && startLine <= to);
             for (const ends of ['ok', 'fail', 'info'] as const) {
               expect(phase[ends]).toBe(inside.filter((op) => op.ends === ends).length);
             }
@@ -141,11 +141,11 @@ describe('the availability checker', () => {
           const oks = [-1, ...ok.map(({ ended }) => ended).sort((a, b) => a - b), history.length - 1];
           const gaps = oks.slice(1).flatMap((end, i) => {
             const before = oks[i]!;
-            const isWaitedFor = ops.some(({ began }) => {
-              const ended = history.completionOf(began);
-              return began < before && (ended < 0 || ended > before);
+            const isWaitedFor = ops.some(({ began: startLine }) => {
+              const ended = history.completionOf(startLine);
+              return startLine < before && (ended < 0 || ended > before);
             });
-            const next = ops.map(({ began }) => began).find((began) => began > before);
+            const next = ops.map(({ began: startLine }) => startLine).find((startLine) => startLine > before);
             const start = isWaitedFor ? before : next;
             return start === undefined || start > end ? [] : [history.time(end) - history.time(start)];
           });

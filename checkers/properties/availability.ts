@@ -12,7 +12,7 @@ import { msAsSeconds } from '../../history/time-units.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import type { Finding } from './findings.ts';
 import { checkMajority, loadUnderFaults, type MajorityGuarantee, majorityHeadlines } from './majority-served.ts';
-import { conclusion } from './object-checker.ts';
+import { verdictFrom } from './object-checker.ts';
 import { longestOf, type Outage, outagesOf } from './outages.ts';
 import type { Property } from './property.ts';
 
@@ -27,7 +27,7 @@ export interface AvailabilityOptions {
   readonly majority?: MajorityGuarantee | undefined;
 }
 
-interface Share {
+interface OutcomeCounts {
   readonly ok: number;
   readonly fail: number;
   /** Includes ops that never completed. */
@@ -36,7 +36,7 @@ interface Share {
   readonly share: number | null;
 }
 
-export interface AvailabilityPhase extends Share {
+export interface AvailabilityPhase extends OutcomeCounts {
   /** The `f` of the nemesis op that started the phase, or the name in a `phase` op. Null for the initial phase. */
   readonly after: string | null;
   /** The phase's first and last lines. */
@@ -46,7 +46,7 @@ export interface AvailabilityPhase extends Share {
   readonly durationNs?: number;
 }
 
-export interface AvailabilityVerdict extends Verdict, Share {
+export interface AvailabilityVerdict extends Verdict, OutcomeCounts {
   /** Omits phases in which no op was invoked. */
   readonly phases: readonly AvailabilityPhase[];
   /** Measured in time, or in lines if the history has no timestamps. Absent if no op was invoked. */
@@ -94,10 +94,10 @@ export function checkAvailability(history: History, options: AvailabilityOptions
   const outage = longestOf(outagesOf(history));
   const { share, ...counts } = total.share();
   const asked = total.count;
-  const served =
+  const majorityResult =
     nodeIds === undefined || majority === undefined ? undefined : checkMajority(history, nodeIds, majority);
   const outageMs = (outage?.durationNs ?? 0) / 1e6;
-  const wrong = [
+  const violations = [
     atLeast !== undefined && asked > 0 && share! < atLeast
       ? `${counts.ok} of ${asked} ops succeeded (${percent(share!)}), below the minimum of ${percent(atLeast)}`
       : undefined,
@@ -105,17 +105,19 @@ export function checkAvailability(history: History, options: AvailabilityOptions
       ? // The headline reads the limit from the last duration in this reason.
         `no op succeeded for ${displayMs(outageMs)}, starting at ${msAsSeconds(history.time(outage!.from) / 1e6)}, which exceeds the limit of ${displayMs(outageMsMax)}`
       : undefined,
-    served?.findings.reason(['denied']),
+    majorityResult?.findings.reason(['denied']),
   ].filter((reason) => reason !== undefined);
   const untested = counts.ok === 0 ? `no op succeeded (${asked} invoked), so nothing was tested` : undefined;
   return {
-    ...conclusion(wrong.length === 0 ? undefined : wrong.join('; '), { untested }),
+    ...verdictFrom(violations.length === 0 ? undefined : violations.join('; '), { untested }),
     ...counts,
     share,
     phases,
     ...(outage === undefined ? {} : { longestOutage: outage }),
     ...(nodeIds === undefined ? {} : loadUnderFaults(history, nodeIds)),
-    ...(served === undefined ? {} : { owed: served.owed, denied: served.denied, findings: served.findings.reported }),
+    ...(majorityResult === undefined
+      ? {}
+      : { owed: majorityResult.owed, denied: majorityResult.denied, findings: majorityResult.findings.reported }),
   };
 }
 
@@ -149,7 +151,7 @@ class Tally {
     else this.#info++;
   }
 
-  share(): Share {
+  share(): OutcomeCounts {
     const share = this.count === 0 ? null : this.#ok / this.count;
     return { ok: this.#ok, fail: this.#fail, info: this.#info, share };
   }
@@ -160,9 +162,9 @@ function boundariesOf(history: History): number[] {
   const boundaries = [0];
   let asked: number | undefined;
   for (const line of history.nemesisLines()) {
-    const isDone = history.f(line) === 'phase' || (asked !== undefined && history.f(asked) === history.f(line));
-    asked = isDone ? undefined : line;
-    if (isDone) boundaries.push(line);
+    const isCompletion = history.f(line) === 'phase' || (asked !== undefined && history.f(asked) === history.f(line));
+    asked = isCompletion ? undefined : line;
+    if (isCompletion) boundaries.push(line);
   }
   return boundaries;
 }

@@ -20,8 +20,14 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
-import { fixedPointOf, formatFixedPoint, unit } from './numbers.ts';
-import { conclusion, type ObjectCalls, type ObjectVerdict, objectChecker, unexpectedResult } from './object-checker.ts';
+import { fixedPointOf, fixedPointOne, formatFixedPoint } from './numbers.ts';
+import {
+  type ObjectCalls,
+  type ObjectVerdict,
+  objectChecker,
+  unexpectedResult,
+  verdictFrom,
+} from './object-checker.ts';
 import type { Property } from './property.ts';
 
 export interface BankOptions {
@@ -91,14 +97,14 @@ export const bankProperty: Property = {
 
 /** Whether every op except reads has `from` and `to` fields, which identifies a bank regardless of op names. */
 export function isBankHistory(history: History): boolean {
-  let moves = 0;
+  let transferCount = 0;
   for (const line of history.clientInvocations()) {
     if (history.f(line) === 'read') continue;
     const value = history.value(line);
     if (fieldOf(value, 'from') === undefined || fieldOf(value, 'to') === undefined) return false;
-    moves++;
+    transferCount++;
   }
-  return moves > 0;
+  return transferCount > 0;
 }
 
 interface Balances {
@@ -119,47 +125,47 @@ function check({ history, calls }: ObjectCalls, options: BankOptions): BankVerdi
   }
   const total = options.total === undefined ? mostFrequentTotal(reads) : fixedPointOf(options.total);
   if (total === undefined) throw new TypeError('the total of a bank must be a number');
-  const known = options.accounts === undefined ? undefined : new Set(options.accounts.map(nameOf));
+  const knownAccounts = options.accounts === undefined ? undefined : new Set(options.accounts.map(nameOf));
 
   const tolerance = toleranceOf(reads);
 
   const findings = new Findings<typeof headlines>();
-  const errors = new Map<BankErrorKind, Tally>();
+  const errors = new Map<BankErrorKind, ErrorTally>();
   let firstError: BankError | undefined;
-  for (const { call, entries, total: shown } of reads) {
-    const found = errorIn(
+  for (const { call, entries, total: readTotal } of reads) {
+    const readError = errorIn(
       entries,
-      distance(shown, total) > tolerance ? distance(shown, total) : 0n,
-      known,
+      distance(readTotal, total) > tolerance ? distance(readTotal, total) : 0n,
+      knownAccounts,
       options.negativeBalances ?? true,
     );
-    if (found === undefined) continue;
-    const { kind, accounts, badness } = found;
+    if (readError === undefined) continue;
+    const { kind, accounts, severity } = readError;
     const read = calls.completion[call]!;
     const error: BankError = {
       kind,
       read,
-      ...(kind === 'wrong-total' ? { total: json(shown) } : {}),
+      ...(kind === 'wrong-total' ? { total: fixedPointToJson(readTotal) } : {}),
       ...(accounts === undefined ? {} : { accounts: accounts.map(toJson) }),
     };
     if (firstError === undefined || read < firstError.read) firstError = error;
     const tally = errors.get(kind);
-    if (tally === undefined) errors.set(kind, new Tally(error, badness, shown));
-    else tally.add(error, badness, shown);
+    if (tally === undefined) errors.set(kind, new ErrorTally(error, severity, readTotal));
+    else tally.add(error, severity, readTotal);
     findings.add(kind, () => ({
       lines: [calls.invocation[call]!, read],
-      sentence: `The read by process ${calls.process[call]} that completed ${formatWhen(history, read)} ${sentenceOf(found, shown, `${formatFixedPoint(total)}${options.total === undefined ? ' as in other reads' : ''}`)}.`,
+      sentence: `The read by process ${calls.process[call]} that completed ${formatWhen(history, read)} ${sentenceOf(readError, readTotal, `${formatFixedPoint(total)}${options.total === undefined ? ' as in other reads' : ''}`)}.`,
     }));
   }
-  const wrong = findings.reason(['unexpected-key', 'nil-balance', 'wrong-total', 'negative-value']);
+  const violation = findings.reason(['unexpected-key', 'nil-balance', 'wrong-total', 'negative-value']);
   return {
-    ...conclusion(wrong, {
+    ...verdictFrom(violation, {
       unknown: describeUncheckedRead(history, calls, reads),
       untested: reads.length === 0 ? 'no balances were read' : undefined,
     }),
     readCount: reads.length,
     errorCount: [...errors.values()].reduce((count, tally) => count + tally.count, 0),
-    total: json(total),
+    total: fixedPointToJson(total),
     ...(firstError === undefined ? {} : { firstError }),
     errors: Object.fromEntries([...errors].map(([kind, tally]) => [kind, tally.summary(kind === 'wrong-total')])),
     findings: findings.reported,
@@ -180,11 +186,11 @@ function describeUncheckedRead(history: History, calls: Calls, reads: readonly B
   return undefined;
 }
 
-interface Found {
+interface ReadError {
   readonly kind: BankErrorKind;
   readonly accounts?: readonly Value[];
   /** Ranks errors of the same kind. Higher is worse. */
-  readonly badness: bigint;
+  readonly severity: bigint;
 }
 
 const distance = (a: bigint, b: bigint): bigint => (a > b ? a - b : b - a);
@@ -192,27 +198,27 @@ const distance = (a: bigint, b: bigint): bigint => (a > b ? a - b : b - a);
 function errorIn(
   entries: Balances['entries'],
   totalError: bigint,
-  known: ReadonlySet<string> | undefined,
+  knownAccounts: ReadonlySet<string> | undefined,
   negativeBalances: boolean,
-): Found | undefined {
-  const accountsWhere = (holds: (account: Value, balance: Value) => boolean): Value[] =>
-    entries.flatMap(([account, balance]) => (holds(account, balance) ? [account] : []));
-  if (known !== undefined) {
-    const accounts = accountsWhere((account) => !known.has(nameOf(account)));
-    if (accounts.length > 0) return { kind: 'unexpected-key', accounts, badness: BigInt(accounts.length) };
+): ReadError | undefined {
+  const accountsWhere = (predicate: (account: Value, balance: Value) => boolean): Value[] =>
+    entries.flatMap(([account, balance]) => (predicate(account, balance) ? [account] : []));
+  if (knownAccounts !== undefined) {
+    const accounts = accountsWhere((account) => !knownAccounts.has(nameOf(account)));
+    if (accounts.length > 0) return { kind: 'unexpected-key', accounts, severity: BigInt(accounts.length) };
   }
   if (entries.some(([, balance]) => balance === null)) {
     const accounts = accountsWhere((_, balance) => balance === null);
-    return { kind: 'nil-balance', accounts, badness: BigInt(accounts.length) };
+    return { kind: 'nil-balance', accounts, severity: BigInt(accounts.length) };
   }
-  if (totalError > 0n) return { kind: 'wrong-total', badness: totalError };
+  if (totalError > 0n) return { kind: 'wrong-total', severity: totalError };
   const isNegative = (balance: Value): boolean => (fixedPointOf(balance) ?? 0n) < 0n;
   if (negativeBalances || !entries.some(([, balance]) => isNegative(balance))) return undefined;
   const overdrawn = entries.filter(([, balance]) => isNegative(balance));
-  return { kind: 'negative-value', accounts: overdrawn.map(([account]) => account), badness: -totalOf(overdrawn)! };
+  return { kind: 'negative-value', accounts: overdrawn.map(([account]) => account), severity: -totalOf(overdrawn)! };
 }
 
-function sentenceOf({ kind, accounts = [] }: Found, shown: bigint, total: string): string {
+function sentenceOf({ kind, accounts = [] }: ReadError, readTotal: bigint, total: string): string {
   const names = accounts.map((account) => formatValue(account)).join(', ');
   switch (kind) {
     case 'unexpected-key':
@@ -220,33 +226,33 @@ function sentenceOf({ kind, accounts = [] }: Found, shown: bigint, total: string
     case 'nil-balance':
       return `shows a nil balance for ${names}`;
     case 'wrong-total':
-      return `shows ${formatFixedPoint(shown)} in total, not ${total}`;
+      return `shows ${formatFixedPoint(readTotal)} in total, not ${total}`;
     case 'negative-value':
       return `shows a negative balance for ${names}`;
   }
 }
 
 /** Summarizes the errors of one kind. */
-class Tally {
+class ErrorTally {
   count = 1;
   readonly #first: BankError;
   #last: BankError;
-  #worst: { readonly error: BankError; readonly badness: bigint };
+  #worst: { readonly error: BankError; readonly severity: bigint };
   #lowest: { readonly error: BankError; readonly total: bigint };
   #highest: { readonly error: BankError; readonly total: bigint };
 
-  constructor(error: BankError, badness: bigint, total: bigint) {
+  constructor(error: BankError, severity: bigint, total: bigint) {
     this.#first = error;
     this.#last = error;
-    this.#worst = { error, badness };
+    this.#worst = { error, severity };
     this.#lowest = { error, total };
     this.#highest = { error, total };
   }
 
-  add(error: BankError, badness: bigint, total: bigint): void {
+  add(error: BankError, severity: bigint, total: bigint): void {
     this.count++;
     this.#last = error;
-    if (badness > this.#worst.badness) this.#worst = { error, badness };
+    if (severity > this.#worst.severity) this.#worst = { error, severity };
     if (total < this.#lowest.total) this.#lowest = { error, total };
     if (total > this.#highest.total) this.#highest = { error, total };
   }
@@ -264,9 +270,9 @@ function mostFrequentTotal(reads: readonly Balances[]): bigint {
     if (entries.some(([, balance]) => balance === null)) continue;
     counts.set(total, (counts.get(total) ?? 0) + 1);
   }
-  let most = 0n;
-  for (const [total, count] of counts) if (count > (counts.get(most) ?? 0)) most = total;
-  return most;
+  let mostFrequent = 0n;
+  for (const [total, count] of counts) if (count > (counts.get(mostFrequent) ?? 0)) mostFrequent = total;
+  return mostFrequent;
 }
 
 /** Extracts accounts and balances from a map, a list of balances by position, or a list of pairs or rows. */
@@ -312,7 +318,7 @@ function toleranceOf(reads: readonly Balances[]): bigint {
   return fixedPointOf(largest * floatTolerance)!;
 }
 
-const json = (fixed: bigint): Json =>
-  fixed % unit === 0n ? toJson(exactInteger(fixed / unit)) : formatFixedPoint(fixed);
+const fixedPointToJson = (fixed: bigint): Json =>
+  fixed % fixedPointOne === 0n ? toJson(exactInteger(fixed / fixedPointOne)) : formatFixedPoint(fixed);
 
 const nameOf = (account: Value): string => (typeof account === 'string' ? account : valueKey(account));

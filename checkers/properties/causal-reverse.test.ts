@@ -95,8 +95,9 @@ describe('the causal-reverse checker', () => {
 function isReversed(ops: readonly PlainOp[], read: PlainOp): boolean {
   const seen = new Set(read.output as readonly Value[]);
   const writes = ops.filter(({ f, ends }) => f === 'write' && ends !== 'fail');
-  const first = (value: Value) => Math.min(...writes.filter(({ input }) => input === value).map(({ began }) => began));
-  const visible = [...seen].map(first).filter((began) => began < read.ended);
+  const first = (value: Value) =>
+    Math.min(...writes.filter(({ input }) => input === value).map(({ began: startLine }) => startLine));
+  const visible = [...seen].map(first).filter((startLine) => startLine < read.ended);
   const latest = Math.max(-1, ...visible);
   return writes.some(
     ({ ends, ended, input }) => ends === 'ok' && ended < latest && !(seen.has(input) && first(input) < read.ended),

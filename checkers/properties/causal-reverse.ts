@@ -6,12 +6,12 @@ import { ValueNumbers } from '../models/value-numbers.ts';
 import { originOf } from './elements.ts';
 import { Findings } from './findings.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -55,7 +55,7 @@ interface Write {
   readonly call: number;
   readonly value: Value;
   /** The number of writes that were acknowledged before this one began. */
-  readonly after: number;
+  readonly priorAckCount: number;
   /** The zero-based position in acknowledgement order, or Infinity if unacknowledged. */
   rank: number;
 }
@@ -77,7 +77,7 @@ function check(object: ObjectCalls): CausalReverseVerdict {
     const value = calls.input[call]!;
     const number = numbers.of(value);
     if (number === writes.length) {
-      writes.push({ call, value, after: acknowledged.length, rank: Number.POSITIVE_INFINITY });
+      writes.push({ call, value, priorAckCount: acknowledged.length, rank: Number.POSITIVE_INFINITY });
     }
     const write = writes[number]!;
     if (!isReturn || calls.fate[call] !== RETURNED || write.rank < Number.POSITIVE_INFINITY) continue;
@@ -88,37 +88,38 @@ function check(object: ObjectCalls): CausalReverseVerdict {
   const errors: MissingWrites[] = [];
   let errorCount = 0;
   for (const call of reads) {
-    const [began, ended] = [calls.invocation[call]!, calls.completion[call]!];
-    const found = elementsIn(calls.output[call]!) ?? unexpectedResult(calls, call, 'a list of all values written');
-    const seen = new Set<Write>();
+    const [startLine, endLine] = [calls.invocation[call]!, calls.completion[call]!];
+    const values = elementsIn(calls.output[call]!) ?? unexpectedResult(calls, call, 'a list of all values written');
+    const visible = new Set<Write>();
     let latest: Write | undefined;
-    for (const value of found) {
+    for (const value of values) {
       const write = writes[numbers.of(value)];
-      if (write === undefined || calls.invocation[write.call]! > ended) {
+      if (write === undefined || calls.invocation[write.call]! > endLine) {
         findings.add('unexpected', () => {
           const origin = originOf(object, 'write', value);
-          const begun = write === undefined ? -1 : calls.invocation[write.call]!;
-          const why = write === undefined ? origin.what : `its write began later, ${formatWhen(history, begun)}`;
+          const writeLine = write === undefined ? -1 : calls.invocation[write.call]!;
+          const cause =
+            write === undefined ? origin.clause : `its write began later, ${formatWhen(history, writeLine)}`;
           return {
-            lines: [began, ended, begun, ...origin.lines],
-            sentence: `Process ${calls.process[call]} read ${formatValue(value)} ${formatWhen(history, ended)}, but ${why}.`,
+            lines: [startLine, endLine, writeLine, ...origin.lines],
+            sentence: `Process ${calls.process[call]} read ${formatValue(value)} ${formatWhen(history, endLine)}, but ${cause}.`,
           };
         });
         continue;
       }
-      seen.add(write);
-      if (latest === undefined || write.after > latest.after) latest = write;
+      visible.add(write);
+      if (latest === undefined || write.priorAckCount > latest.priorAckCount) latest = write;
     }
     if (latest === undefined) continue;
-    const expectedCount = latest.after;
-    let had = 0;
-    for (const { rank } of seen) if (rank < expectedCount) had++;
-    if (had === expectedCount) continue;
+    const expectedCount = latest.priorAckCount;
+    let visibleCount = 0;
+    for (const { rank } of visible) if (rank < expectedCount) visibleCount++;
+    if (visibleCount === expectedCount) continue;
     errorCount++;
     if (errors.length >= errorsMax) continue;
-    const missing = acknowledged.slice(0, expectedCount).filter((write) => !seen.has(write));
+    const missing = acknowledged.slice(0, expectedCount).filter((write) => !visible.has(write));
     errors.push({
-      read: ended,
+      read: endLine,
       expectedCount,
       missingCount: missing.length,
       missing: missing.slice(0, missingMax).map(({ value }) => toJson(value)),
@@ -127,14 +128,14 @@ function check(object: ObjectCalls): CausalReverseVerdict {
     findings.add('causal-reverse', () => ({
       lines: [
         ...[earlier.call, later.call].flatMap((write) => [calls.invocation[write]!, calls.completion[write]!]),
-        began,
-        ended,
+        startLine,
+        endLine,
       ],
-      sentence: `Process ${calls.process[call]} read ${formatValue(later.value)} ${formatWhen(history, ended)} but not ${formatValue(earlier.value)}, whose write was acknowledged ${formatWhen(history, calls.completion[earlier.call]!)}, before the write of ${formatValue(later.value)} began ${formatWhen(history, calls.invocation[later.call]!)}.`,
+      sentence: `Process ${calls.process[call]} read ${formatValue(later.value)} ${formatWhen(history, endLine)} but not ${formatValue(earlier.value)}, whose write was acknowledged ${formatWhen(history, calls.completion[earlier.call]!)}, before the write of ${formatValue(later.value)} began ${formatWhen(history, calls.invocation[later.call]!)}.`,
     }));
   }
   return {
-    ...conclusion(findings.reason(['causal-reverse', 'unexpected']), {
+    ...verdictFrom(findings.reason(['causal-reverse', 'unexpected']), {
       untested: reads.length === 0 ? 'nothing was read' : undefined,
     }),
     readCount: reads.length,

@@ -13,7 +13,7 @@ import { type Finding, Findings } from './findings.ts';
 import { keyName, logOpsOf } from './kafka/log-ops.ts';
 import { committedOps, logsOf } from './kafka/logs.ts';
 import { isOffset, type Offset } from './kafka/offsets.ts';
-import { conclusion } from './object-checker.ts';
+import { verdictFrom } from './object-checker.ts';
 
 export interface CommittedOffsetsVerdict extends Verdict {
   /** The number of successful `committed` ops. */
@@ -41,16 +41,16 @@ function check(history: History): CommittedOffsetsVerdict {
     for (const [key, offset] of entriesOf(history.value(line)) ?? []) {
       const log = progress.get(keyName(key));
       if (log === undefined || !isOffset(offset)) continue;
-      const uncommitted = (): Offset => log.offsets[log.committed] ?? Number.POSITIVE_INFINITY;
+      const firstUncommitted = (): Offset => log.offsets[log.committed] ?? Number.POSITIVE_INFINITY;
       // A multi-key commit may partially take effect even if it fails.
-      if (!isList) while (uncommitted() <= offset) log.committed++;
-      else if (uncommitted() < offset) {
+      if (!isList) while (firstUncommitted() <= offset) log.committed++;
+      else if (firstUncommitted() < offset) {
         findings.add('uncommitted', () => ({
           lines: [line],
-          sentence: `${history.node(line) ?? 'A node'} listed offset ${offset} of key ${keyName(key)} as committed ${formatWhen(history, line)}. A consumer that resumes there skips the message at offset ${uncommitted()}, which no client had committed.`,
+          sentence: `${history.node(line) ?? 'A node'} listed offset ${offset} of key ${keyName(key)} as committed ${formatWhen(history, line)}. A consumer that resumes there skips the message at offset ${firstUncommitted()}, which no client had committed.`,
         }));
       }
     }
   }
-  return { ...conclusion(findings.reason(['uncommitted'])), askedCount, findings: findings.reported };
+  return { ...verdictFrom(findings.reason(['uncommitted'])), askedCount, findings: findings.reported };
 }

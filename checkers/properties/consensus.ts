@@ -17,13 +17,13 @@ import { formatWhen } from '../event-times.ts';
 import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   unexpectedInput,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -72,23 +72,23 @@ interface Decision {
 
 function check({ history, key, calls, failed }: ObjectCalls): ConsensusVerdict {
   expectCalls(calls, 'consensus', ['propose', 'learn', 'read']);
-  const ofNil = calls.f.findIndex((f, call) => f === 'propose' && calls.input[call] === null);
-  if (ofNil >= 0) unexpectedInput(calls, ofNil, 'a value that is not nil');
+  const nilProposal = calls.f.findIndex((f, call) => f === 'propose' && calls.input[call] === null);
+  if (nilProposal >= 0) unexpectedInput(calls, nilProposal, 'a value that is not nil');
   const { completion, invocation, process } = calls;
   const findings = new Findings<typeof headlines>();
   const decidedIn = Array.from({ length: calls.length }, (_, call) => decisionOf(calls, call));
   const decisions = decisionsOf(calls, decidedIn);
   const [decision] = decisions;
   const linesOf = (call: number): number[] => [invocation[call]!, completion[call]!];
-  const reported = (call: number): string =>
+  const describeLearned = (call: number): string =>
     `Process ${process[call]} learned ${formatWhen(history, completion[call]!)} that ${formatValue(decidedIn[call]!)} was decided`;
 
   for (const { first } of decisions.slice(1)) {
-    const one = decision!.first;
-    const isLater = invocation[first]! > completion[one]!;
+    const firstCall = decision!.first;
+    const isLater = invocation[first]! > completion[firstCall]!;
     findings.add(isLater ? 'changed' : 'disagreement', () => ({
-      lines: [...linesOf(one), ...linesOf(first)],
-      sentence: `${reported(one)}, but process ${process[first]} learned ${formatValue(decidedIn[first]!)} ${formatWhen(history, completion[first]!)}.`,
+      lines: [...linesOf(firstCall), ...linesOf(first)],
+      sentence: `${describeLearned(firstCall)}, but process ${process[first]} learned ${formatValue(decidedIn[first]!)} ${formatWhen(history, completion[first]!)}.`,
     }));
   }
 
@@ -96,7 +96,7 @@ function check({ history, key, calls, failed }: ObjectCalls): ConsensusVerdict {
     const proposal = proposalOf(calls, value);
     if (proposal !== undefined && invocation[proposal]! < completion[first]!) continue;
     const failedLine = failed.find('propose', key, value);
-    const why =
+    const cause =
       proposal !== undefined
         ? `it was first proposed ${formatWhen(history, invocation[proposal]!)}`
         : failedLine === undefined
@@ -105,7 +105,7 @@ function check({ history, key, calls, failed }: ObjectCalls): ConsensusVerdict {
     const line = proposal === undefined ? (failedLine ?? -1) : invocation[proposal]!;
     findings.add('not-proposed', () => ({
       lines: [...linesOf(first), line, history.completionOf(line)],
-      sentence: `${reported(first)}, but ${why}.`,
+      sentence: `${describeLearned(first)}, but ${cause}.`,
     }));
   }
 
@@ -115,12 +115,12 @@ function check({ history, key, calls, failed }: ObjectCalls): ConsensusVerdict {
     if (invocation[call]! < completion[first]!) continue;
     findings.add('forgotten', () => ({
       lines: [...linesOf(first), ...linesOf(call)],
-      sentence: `${reported(first)}, but a request by process ${process[call]} ${formatWhen(history, invocation[call]!)} returned no decision.`,
+      sentence: `${describeLearned(first)}, but a request by process ${process[call]} ${formatWhen(history, invocation[call]!)} returned no decision.`,
     }));
   }
 
   return {
-    ...conclusion(findings.reason(['disagreement', 'changed', 'not-proposed', 'forgotten'])),
+    ...verdictFrom(findings.reason(['disagreement', 'changed', 'not-proposed', 'forgotten'])),
     proposalCount: calls.f.filter((f) => f === 'propose').length,
     toldCount: decidedIn.filter((value) => value !== null).length,
     decided: decisions.slice(0, decidedMax).map(({ value }) => toJson(value)),
@@ -145,9 +145,9 @@ function decisionsOf({ completion }: Calls, decidedIn: readonly Value[]): Decisi
   for (const [call, value] of decidedIn.entries()) {
     if (value === null) continue;
     const id = valueKey(value);
-    const known = decisions.get(id);
-    if (known === undefined) decisions.set(id, { value, first: call });
-    else if (completion[call]! < completion[known.first]!) known.first = call;
+    const existing = decisions.get(id);
+    if (existing === undefined) decisions.set(id, { value, first: call });
+    else if (completion[call]! < completion[existing.first]!) existing.first = call;
   }
   return [...decisions.values()].sort((a, b) => completion[a.first]! - completion[b.first]!);
 }

@@ -50,17 +50,17 @@ export const convergenceHeadlines = { diverged: { name: 'Replicas diverged', at:
 export const convergence: Checker = { name: 'convergence', check: checkConvergence };
 
 export function checkConvergence(history: History): ConvergenceVerdict {
-  const [settled, begin] = [lineOfSettled(history), lineOfPhase(history, 'final-reads')];
-  const accesses = settled === undefined || begin === undefined ? undefined : accessesOf(history, begin);
+  const [settledLine, startLine] = [lineOfSettled(history), lineOfPhase(history, 'final-reads')];
+  const accesses = settledLine === undefined || startLine === undefined ? undefined : accessesOf(history, startLine);
   if (accesses === undefined) return { valid: true, comparedReads: 0, findings: [] };
-  const hasSettled = history.error(settled!) === undefined;
+  const hasSettled = history.error(settledLine!) === undefined;
   const findings = new Findings<typeof convergenceHeadlines>();
   let [comparedReads, sides]: [number, ConvergenceVerdict['sides']] = [0, undefined];
   for (const reads of groupsOf(accesses.reads, ({ key }) => valueKey(key))) {
     if (nodesOf(reads).length < 2) continue;
     comparedReads += reads.length;
     const { key } = reads[0]!;
-    const mayArriveLate = (value: Value): boolean => !hasSettled || accesses.late.has(valueKey([key, value]));
+    const mayArriveLate = (value: Value): boolean => !hasSettled || accesses.lateWrites.has(valueKey([key, value]));
     const groups = groupsOf(reads, ({ text }) => text).sort((a, b) => (`${nodesOf(a)}` < `${nodesOf(b)}` ? -1 : 1));
     const pair = groups
       .flatMap((one, i) => groups.slice(i + 1).map((other) => [one, other] as const))
@@ -81,13 +81,13 @@ export function checkConvergence(history: History): ConvergenceVerdict {
 /** Adds the comparison of digests to the verdict on the final reads. */
 export function withDigests(verdict: Verdict | undefined, digests: readonly ReplicaDigest[]): Verdict {
   const comparable = groupsOf(digests, ({ position }) => position).filter(({ length }) => length > 1);
-  const counted = { valid: true, ...verdict, comparedDigests: comparable.flat().length };
+  const withCount = { valid: true, ...verdict, comparedDigests: comparable.flat().length };
   const groups = differingDigests(digests);
-  if (groups === undefined || verdict?.valid === false) return counted;
-  const each = groups.map((group) => `${group[0]!.digest} on ${displayList(nodesOf(group))}`);
-  const sentence = `The system's own digests differ at ${groups[0]![0]!.position}: ${each.join('; ')}.`;
+  if (groups === undefined || verdict?.valid === false) return withCount;
+  const descriptions = groups.map((group) => `${group[0]!.digest} on ${displayList(nodesOf(group))}`);
+  const sentence = `The system's own digests differ at ${groups[0]![0]!.position}: ${descriptions.join('; ')}.`;
   const findings = [{ kind: 'diverged', lines: [], sentence }];
-  return { ...counted, valid: false, reason: `diverged (1): ${sentence}`, sides: groups.map(nodesOf), findings };
+  return { ...withCount, valid: false, reason: `diverged (1): ${sentence}`, sides: groups.map(nodesOf), findings };
 }
 
 /** Returns the groups of equal digests at the first position that has several, if there is one. */
@@ -100,22 +100,22 @@ export const differingDigests = (digests: readonly ReplicaDigest[]): readonly Re
  * Returns the final reads, and each `[key, value]` whose write was not acknowledged before them. Returns undefined if
  * some op is not a plain read or write.
  */
-function accessesOf(history: History, begin: number): { reads: Read[]; late: Set<string> } | undefined {
+function accessesOf(history: History, startLine: number): { reads: Read[]; lateWrites: Set<string> } | undefined {
   const reads: Read[] = [];
-  const late = new Set<string>();
+  const lateWrites = new Set<string>();
   const isSet = history.fNames.includes('add');
   for (const line of history.clientInvocations()) {
     const end = history.completionOf(line);
-    const isFinal = line > begin && isOk(history, line);
-    const steps = stepsOf(history, line, isFinal ? end : line);
-    if (steps === undefined) return undefined;
+    const isFinal = line > startLine && isOk(history, line);
+    const microOps = microOpsOf(history, line, isFinal ? end : line);
+    if (microOps === undefined) return undefined;
     const node = history.node(line);
-    for (const [f, key = null, value = null] of steps) {
+    for (const [f, key = null, value = null] of microOps) {
       // A register that holds a list would be mistaken for a list of appends.
       if (nameOf(f) === 'w' && isArray(value)) return undefined;
       if (nameOf(f) !== 'r') {
-        if (history.types[end] !== okCode || end > begin) late.add(valueKey([key, value]));
-      } else if (isFinal && node !== undefined && steps.every(([each]) => nameOf(each) === 'r')) {
+        if (history.types[end] !== okCode || end > startLine) lateWrites.add(valueKey([key, value]));
+      } else if (isFinal && node !== undefined && microOps.every(([descriptions]) => nameOf(descriptions) === 'r')) {
         // A counter has adds too, and a map is not a value that a client wrote.
         if (!isArray(value) && value !== null && (isSet || typeof value === 'object')) return undefined;
         const text = isSet ? `${[...new Set(elementsOf(value).map(valueKey))].sort()}` : valueKey(value);
@@ -123,11 +123,11 @@ function accessesOf(history: History, begin: number): { reads: Read[]; late: Set
       }
     }
   }
-  return { reads, late };
+  return { reads, lateWrites };
 }
 
 /** Rewrites an op as micro-ops, with the value of the line `source`. */
-function stepsOf(history: History, line: number, source: number): readonly (readonly Value[])[] | undefined {
+function microOpsOf(history: History, line: number, source: number): readonly (readonly Value[])[] | undefined {
   const [f, key = null, input, value] = [
     history.f(line),
     history.key(line),
@@ -158,20 +158,22 @@ function conflict(one: Value, other: Value, mayArriveLate: (value: Value) => boo
 const elementsShown = 3;
 
 /** Describes how one side's value differs from the other's. */
-function describe(side: readonly Read[], others: readonly Read[]): string {
-  const [{ value }, { value: other }] = [side[0]!, others[0]!];
-  const through = `through ${displayList(nodesOf(side))}`;
-  const lacking = onlyIn(other, value);
-  if (lacking.length === 0) {
-    return onlyIn(value, other).length > 0 ? `${through} are complete` : `${through} return ${formatValue(value, 60)}`;
+function describe(side: readonly Read[], otherSide: readonly Read[]): string {
+  const [{ value }, { value: other }] = [side[0]!, otherSide[0]!];
+  const viaNodes = `through ${displayList(nodesOf(side))}`;
+  const missing = onlyIn(other, value);
+  if (missing.length === 0) {
+    return onlyIn(value, other).length > 0
+      ? `${viaNodes} are complete`
+      : `${viaNodes} return ${formatValue(value, 60)}`;
   }
-  const shown = lacking.slice(0, elementsShown).map((element) => formatValue(element, 30));
-  const more = lacking.length > elementsShown ? [`${lacking.length - elementsShown} more`] : [];
-  return `${through} lack ${displayList([...shown, ...more])}`;
+  const shown = missing.slice(0, elementsShown).map((element) => formatValue(element, 30));
+  const more = missing.length > elementsShown ? [`${missing.length - elementsShown} more`] : [];
+  return `${viaNodes} lack ${displayList([...shown, ...more])}`;
 }
 
-const nodesOf = (some: readonly { readonly node: string }[]): string[] =>
-  [...new Set(some.map(({ node }) => node))].sort();
+const nodesOf = (items: readonly { readonly node: string }[]): string[] =>
+  [...new Set(items.map(({ node }) => node))].sort();
 
 const groupsOf = <Item>(items: readonly Item[], nameOfGroup: (item: Item) => string): Item[][] => [
   ...groupBy(items, nameOfGroup).values(),

@@ -135,7 +135,9 @@ describe('the counter checker', () => {
         const reads = ops.filter(({ f, ends }) => f === 'read' && ends === 'ok');
         fc.pre(reads.length > 0);
         const wrong = reads.filter((read) => {
-          const adds = ops.filter(({ f, ends, began }) => f === 'add' && ends !== 'fail' && began < read.ended);
+          const adds = ops.filter(
+            ({ f, ends, began: startLine }) => f === 'add' && ends !== 'fail' && startLine < read.ended,
+          );
           const sums = sumsOf(
             adds.filter(({ ended }) => ended < read.began).map(({ input }) => input as number),
             adds.filter(({ ended }) => ended > read.began).map(({ input }) => input as number),

@@ -5,13 +5,13 @@ import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   unexpectedInput,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -63,15 +63,15 @@ const errorsMax = 10;
 
 function check({ history, calls }: ObjectCalls, { initial = 0 }: CounterOptions): CounterVerdict {
   expectCalls(calls, 'counter', [...Object.keys(signs), 'read']);
-  const begin = integerOf(initial);
-  if (begin === undefined) throw new TypeError('the initial value of a counter must be an integer');
+  const initialValue = integerOf(initial);
+  if (initialValue === undefined) throw new TypeError('the initial value of a counter must be an integer');
   // The lower bound is all certain additions plus all possible subtractions. The upper bound is the reverse.
-  const certain = { up: begin, down: begin };
+  const certain = { up: initialValue, down: initialValue };
   const possible = { up: 0n, down: 0n };
-  const boundsAtBegin = new Map<number, { readonly lower: bigint; readonly upper: bigint }>();
+  const boundsAtStart = new Map<number, { readonly lower: bigint; readonly upper: bigint }>();
   const findings = new Findings<typeof headlines>();
   const errors: BoundedRead[] = [];
-  let furthest: { readonly by: bigint; readonly read: BoundedRead } | undefined;
+  let furthest: { readonly distance: bigint; readonly read: BoundedRead } | undefined;
   let readCount = 0;
   for (const event of calls.events) {
     const call = event >>> 1;
@@ -85,14 +85,14 @@ function check({ history, calls }: ObjectCalls, { initial = 0 }: CounterOptions)
     }
     if (calls.fate[call] !== RETURNED) continue;
     if (!isReturn) {
-      boundsAtBegin.set(call, { lower: certain.up, upper: certain.down });
+      boundsAtStart.set(call, { lower: certain.up, upper: certain.down });
       continue;
     }
     readCount++;
-    const atBegin = boundsAtBegin.get(call)!;
-    boundsAtBegin.delete(call);
-    const lower = atBegin.lower + possible.down;
-    const upper = atBegin.upper + possible.up;
+    const startBounds = boundsAtStart.get(call)!;
+    boundsAtStart.delete(call);
+    const lower = startBounds.lower + possible.down;
+    const upper = startBounds.upper + possible.up;
     const value = integerOf(calls.output[call]!) ?? unexpectedResult(calls, call, 'an integer');
     if (lower <= value && value <= upper) continue;
     const read = {
@@ -102,15 +102,15 @@ function check({ history, calls }: ObjectCalls, { initial = 0 }: CounterOptions)
       upper: toJson(exactInteger(upper)),
     };
     if (errors.length < errorsMax) errors.push(read);
-    const by = value < lower ? lower - value : value - upper;
-    if (furthest === undefined || by > furthest.by) furthest = { by, read };
+    const distance = value < lower ? lower - value : value - upper;
+    if (furthest === undefined || distance > furthest.distance) furthest = { distance, read };
     findings.add('out-of-bounds', () => ({
       lines: [calls.invocation[call]!, calls.completion[call]!],
       sentence: `Process ${calls.process[call]} read ${value} ${formatWhen(history, calls.completion[call]!)}, but the value should have been ${lower === upper ? lower : `between ${lower} and ${upper}`}.`,
     }));
   }
   return {
-    ...conclusion(findings.reason(['out-of-bounds']), {
+    ...verdictFrom(findings.reason(['out-of-bounds']), {
       untested: readCount === 0 ? 'the counter was never read' : undefined,
     }),
     readCount,

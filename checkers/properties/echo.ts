@@ -42,7 +42,7 @@ function check(history: History, options: EchoOptions): EchoVerdict {
   const findings = new Findings<typeof echoHeadlines>();
   const mismatches: Mismatch[] = [];
   let ops = 0;
-  let wrong = 0;
+  let mismatchCount = 0;
   for (const invocation of history.clientInvocations()) {
     const completion = history.completionOf(invocation);
     if (history.f(invocation) !== 'echo' || completion < 0) continue;
@@ -61,7 +61,7 @@ function check(history: History, options: EchoOptions): EchoVerdict {
     ops++;
     const received = history.value(completion);
     if (valuesEqual(sent, received)) continue;
-    wrong++;
+    mismatchCount++;
     if (mismatches.length === mismatchesMax) continue;
     mismatches.push({ invocation, completion, sent: formatValue(sent), received: formatValue(received) });
   }
@@ -69,7 +69,7 @@ function check(history: History, options: EchoOptions): EchoVerdict {
   const reason =
     first === undefined
       ? findings.reason(['unanswered-echo'])
-      : `${wrong} of ${ops} echoes returned a different value; the first sent ${first.sent} and received ${first.received}`;
+      : `${mismatchCount} of ${ops} echoes returned a different value; the first sent ${first.sent} and received ${first.received}`;
   const evidence = { ops, mismatches, unansweredCount: findings.count('unanswered-echo'), findings: findings.reported };
   return reason === undefined ? { valid: true, ...evidence } : { valid: false, reason, ...evidence };
 }
@@ -90,8 +90,8 @@ function firstFaults(history: History, { nodeIds, linkFaultsExcuse }: EchoOption
     if (!linkFaultsExcuse && (fieldOf(value, 'cut') ?? fieldOf(value, 'links')) !== undefined) continue;
     firstOfAll = Math.min(firstOfAll, line);
     const names = namesIn(value);
-    const named = nodeIds.filter((id) => names.has(id));
-    for (const id of named.length > 0 ? named : nodeIds) if (!first.has(id)) first.set(id, line);
+    const namedNodes = nodeIds.filter((id) => names.has(id));
+    for (const id of namedNodes.length > 0 ? namedNodes : nodeIds) if (!first.has(id)) first.set(id, line);
   }
   return (node) =>
     node !== undefined && nodeIds.includes(node) ? (first.get(node) ?? Number.POSITIVE_INFINITY) : firstOfAll;
@@ -100,10 +100,10 @@ function firstFaults(history: History, { nodeIds, linkFaultsExcuse }: EchoOption
 /** Collects all strings in a value, including map keys. */
 function namesIn(value: Value): ReadonlySet<string> {
   const names = new Set<string>();
-  const open: Value[] = [value];
-  for (const each of open) {
+  const pending: Value[] = [value];
+  for (const each of pending) {
     if (typeof each === 'string') names.add(each);
-    else for (const part of isArray(each) ? each : (entriesOf(each) ?? [])) open.push(part);
+    else for (const part of isArray(each) ? each : (entriesOf(each) ?? [])) pending.push(part);
   }
   return names;
 }

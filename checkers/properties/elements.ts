@@ -6,7 +6,7 @@ import type { ObjectCalls } from './object-checker.ts';
 const listedMax = 100;
 
 /** Converts the first `listedMax` elements to JSON. Verdicts report the full count in a separate field. */
-export const listed = (elements: readonly Value[]): readonly Json[] => elements.slice(0, listedMax).map(toJson);
+export const listedElements = (elements: readonly Value[]): readonly Json[] => elements.slice(0, listedMax).map(toJson);
 
 /**
  * Explains an element that no successful op inserted, as `no client tried to add it`, `its add failed at 2.1 s`, or
@@ -16,17 +16,17 @@ export function originOf(
   { history, key, failed }: ObjectCalls,
   f: string,
   element: Value,
-): { readonly what: string; readonly lines: readonly number[]; readonly variant?: string } {
+): { readonly clause: string; readonly lines: readonly number[]; readonly variant?: string } {
   const line = failed.find(f, key, element);
   if (line !== undefined) {
     const completion = history.completionOf(line);
-    return { what: `its ${f} failed ${formatWhen(history, completion)}`, lines: [line, completion] };
+    return { clause: `its ${f} failed ${formatWhen(history, completion)}`, lines: [line, completion] };
   }
-  const elsewhere = history.keys.length > 1 ? failed.findOnAnyKey(f, element) : undefined;
-  if (elsewhere === undefined) return { what: `no client tried to ${f} it`, lines: [] };
+  const otherKeyLine = history.keys.length > 1 ? failed.findOnAnyKey(f, element) : undefined;
+  if (otherKeyLine === undefined) return { clause: `no client tried to ${f} it`, lines: [] };
   return {
-    what: `its ${f} ${formatWhen(history, elsewhere)} was on another key, ${formatValue(history.key(elsewhere) ?? null)}`,
-    lines: [elsewhere, history.completionOf(elsewhere)],
+    clause: `its ${f} ${formatWhen(history, otherKeyLine)} was on another key, ${formatValue(history.key(otherKeyLine) ?? null)}`,
+    lines: [otherKeyLine, history.completionOf(otherKeyLine)],
     variant: 'read-of-an-element-of-another-key',
   };
 }

@@ -7,16 +7,16 @@ import { failCode, type History, okCode } from '../../history/history.ts';
 import { exactInteger, formatValue, type Json, toJson } from '../../history/value.ts';
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
-import { checkFinalRound, describeSilentReaders, isOk } from './final-round.ts';
+import { checkFinalRound, describeFailedReaders, isOk } from './final-round.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
 import {
   checkAllKeys,
-  conclusion,
   type ObjectVerdict,
   UncheckableOp,
   type Undecided,
   unknownCall,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -76,30 +76,31 @@ function checkRound(history: History, round: readonly number[]): EventualCounter
   const findings = new Findings<typeof headlines>();
   const reads = round.filter((line) => isOk(history, line));
   let sum = 0n;
-  let unknown = describeSilentReaders(history, round);
+  let unknown = describeFailedReaders(history, round);
   for (const read of reads) {
-    const [began, ended] = [read, history.completionOf(read)];
+    const [startLine, endLine] = [read, history.completionOf(read)];
     const counter = counterOf(read);
-    if (began > counter.lastAddEnd) counter.afterAllAdds ??= sumsFor(history, counter.adds, began, ended);
-    const { certain, possible, ranges, isExact } = counter.afterAllAdds ?? sumsFor(history, counter.adds, began, ended);
+    if (startLine > counter.lastAddEnd) counter.afterAllAdds ??= sumsFor(history, counter.adds, startLine, endLine);
+    const { certain, possible, ranges, isExact } =
+      counter.afterAllAdds ?? sumsFor(history, counter.adds, startLine, endLine);
     sum = certain;
-    const shown = numberAt(history, ended);
-    if (ranges.some(([least, greatest]) => least <= shown && shown <= greatest)) {
-      const isBound = shown === certain || shown === ranges[0]![0] || shown === ranges.at(-1)![1];
+    const readValue = numberAt(history, endLine);
+    if (ranges.some(([min, max]) => min <= readValue && readValue <= max)) {
+      const isBound = readValue === certain || readValue === ranges[0]![0] || readValue === ranges.at(-1)![1];
       if (!isExact && !isBound)
-        unknown ??= `the ${possible.length} indeterminate adds have too many possible sums to check ${shown}`;
+        unknown ??= `the ${possible.length} indeterminate adds have too many possible sums to check ${readValue}`;
       continue;
     }
-    const or =
+    const expected =
       possible.length === 0 ? `${certain}` : `${certain} plus any subset of ${possible.length} indeterminate adds`;
-    const of = counters.size > 1 ? ` of key ${formatValue(history.key(read) ?? null)}` : '';
+    const keyClause = counters.size > 1 ? ` of key ${formatValue(history.key(read) ?? null)}` : '';
     findings.add('wrong-sum', () => ({
-      lines: [began, ended],
-      sentence: `The final read${of} by process ${history.process(ended)} ${formatWhen(history, ended)} shows ${shown}, but the sum is ${or}.`,
+      lines: [startLine, endLine],
+      sentence: `The final read${keyClause} by process ${history.process(endLine)} ${formatWhen(history, endLine)} shows ${readValue}, but the sum is ${expected}.`,
     }));
   }
   return {
-    ...conclusion(findings.reason(['wrong-sum']), {
+    ...verdictFrom(findings.reason(['wrong-sum']), {
       unknown,
       untested: reads.length === 0 ? 'there was no final read' : undefined,
     }),
@@ -130,15 +131,15 @@ interface Sums {
   readonly isExact: boolean;
 }
 
-function sumsFor(history: History, adds: readonly number[], began: number, ended: number): Sums {
+function sumsFor(history: History, adds: readonly number[], startLine: number, endLine: number): Sums {
   let certain = 0n;
   const possible: bigint[] = [];
   for (const add of adds) {
-    if (add > ended) break;
+    if (add > endLine) break;
     const completion = history.completionOf(add);
     if (completion >= 0 && history.types[completion] === failCode) continue;
     const amount = numberAt(history, add);
-    if (completion >= 0 && history.types[completion] === okCode && completion < began) certain += amount;
+    if (completion >= 0 && history.types[completion] === okCode && completion < startLine) certain += amount;
     else possible.push(amount);
   }
   return { certain, possible, ...sumsOf(certain, possible) };
@@ -156,8 +157,8 @@ function sumsOf(certain: bigint, possible: readonly bigint[]): Pick<Sums, 'range
   let ranges: readonly Range[] = [[certain, certain]];
   for (const amount of possible) {
     if (amount === 0n) continue;
-    const moved = ranges.map(([least, greatest]): Range => [least + amount, greatest + amount]);
-    ranges = joined([...ranges, ...moved]);
+    const shifted = ranges.map(([min, max]): Range => [min + amount, max + amount]);
+    ranges = mergeRanges([...ranges, ...shifted]);
     if (ranges.length <= rangesMax) continue;
     ranges = [[ranges[0]![0], ranges.at(-1)![1]]];
     isExact = false;
@@ -165,13 +166,13 @@ function sumsOf(certain: bigint, possible: readonly bigint[]): Pick<Sums, 'range
   return { ranges, isExact };
 }
 
-function joined(ranges: readonly Range[]): readonly Range[] {
+function mergeRanges(ranges: readonly Range[]): readonly Range[] {
   const sorted = ranges.toSorted((a, b) => (a[0] < b[0] ? -1 : 1));
   const result: [bigint, bigint][] = [];
-  for (const [least, greatest] of sorted) {
+  for (const [min, max] of sorted) {
     const last = result.at(-1);
-    if (last === undefined || least > last[1] + 1n) result.push([least, greatest]);
-    else if (greatest > last[1]) last[1] = greatest;
+    if (last === undefined || min > last[1] + 1n) result.push([min, max]);
+    else if (max > last[1]) last[1] = max;
   }
   return result;
 }

@@ -22,13 +22,13 @@ import { type Calls, RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import {
   checkObjects,
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectsVerdict,
   type ObjectVerdict,
   unexpectedInput,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
 import type { Property } from './property.ts';
@@ -43,7 +43,7 @@ const states = ['none', 'running', 'done', 'failed'] as const;
 type JobState = (typeof states)[number];
 
 /** The longest that a job may run after the start of the `final-reads` phase, when all faults have ended. */
-const runsMsMax = 10_000;
+const runtimeMsMax = 10_000;
 
 /**
  * Checks a history of these ops, whose key is the job's name:
@@ -56,17 +56,17 @@ const runsMsMax = 10_000;
  */
 export function checkExactlyOnceResult(history: History): ObjectsVerdict<ExactlyOnceResultVerdict> {
   const recovery = lineOfPhase(history, 'recovery') ?? history.length;
-  const [early, late] = [new Set<JobState>(), new Set<JobState>()];
+  const [loadStates, recoveryStates] = [new Set<JobState>(), new Set<JobState>()];
   const verdict = checkObjects(history, (job) => {
-    const own = checkJob(job);
-    (job.calls.invocation[0]! > recovery ? late : early).add(own.state);
-    return own;
+    const jobVerdict = checkJob(job);
+    (job.calls.invocation[0]! > recovery ? recoveryStates : loadStates).add(jobVerdict.state);
+    return jobVerdict;
   });
   if (verdict.valid !== true) return verdict;
   const unknown = (reason: string) => ({ ...verdict, valid: 'unknown', reason }) as const;
-  if (early.size > 0 && !early.has('done'))
+  if (loadStates.size > 0 && !loadStates.has('done'))
     return unknown('no job finished during the load phase, so nothing was tested');
-  if (!late.has('failed') || late.has('done')) return verdict;
+  if (!recoveryStates.has('failed') || recoveryStates.has('done')) return verdict;
   return unknown('every job submitted after the faults ended has failed');
 }
 
@@ -96,7 +96,7 @@ interface Read {
   readonly state: JobState;
   readonly output: Value;
   /** A canonical form of the result that ignores the order of pairs. */
-  readonly shown: string;
+  readonly canonical: string;
 }
 
 const kinds = ['wrong-result', 'accepted-twice', 'changed', 'undone', 'forgotten', 'not-submitted', 'unfinished'];
@@ -104,23 +104,23 @@ const kinds = ['wrong-result', 'accepted-twice', 'changed', 'undone', 'forgotten
 function checkJob({ history, key, calls }: ObjectCalls): ExactlyOnceResultVerdict {
   expectCalls(calls, 'exactly-once-result', ['submit', 'result']);
   const findings = new Findings<typeof headlines>();
-  const tell = new Explainer(history, key, calls);
+  const explainer = new Explainer(history, key, calls);
   const reads = readsIn(calls);
-  const there = checkOrder(calls, reads, findings, tell);
+  const existsSince = checkOrder(calls, reads, findings, explainer);
 
   const ended = [...reads.values()].filter(({ state }) => state === 'done' || state === 'failed');
   const [first] = ended;
-  const other = ended.find(({ shown }) => shown !== first?.shown);
-  if (first !== undefined && other !== undefined) findings.add('changed', () => tell.changed(first, other));
-  checkOrigin(calls, reads, ended, findings, tell);
+  const other = ended.find(({ canonical }) => canonical !== first?.canonical);
+  if (first !== undefined && other !== undefined) findings.add('changed', () => explainer.changed(first, other));
+  checkOrigin(calls, reads, ended, findings, explainer);
 
   const last = ended.length > 0 ? undefined : [...reads.values()].findLast(({ state }) => state === 'running');
-  if (last !== undefined && isTooLong(history, calls.completion[there!]!, calls.invocation[last.call]!)) {
-    findings.add('unfinished', () => tell.unfinished(last));
+  if (last !== undefined && isTooLong(history, calls.completion[existsSince!]!, calls.invocation[last.call]!)) {
+    findings.add('unfinished', () => explainer.unfinished(last));
   }
   const isDone = ended.some(({ state }) => state === 'done');
   return {
-    ...conclusion(findings.reason(kinds), { untested: isDone ? undefined : 'no read returned the job result' }),
+    ...verdictFrom(findings.reason(kinds), { untested: isDone ? undefined : 'no read returned the job result' }),
     state: first?.state ?? (last === undefined ? 'none' : 'running'),
     findings: findings.reported,
   };
@@ -136,12 +136,17 @@ function readsIn(calls: Calls): ReadonlyMap<number, Read> {
     if (state === undefined || (state === 'done' && !isArray(output))) {
       unexpectedResult(calls, call, 'a map with a state (none, running, failed, or done) and, if done, an output');
     }
-    reads.set(call, { call, state, output, shown: state === 'done' ? inAnyOrder(output as readonly Value[]) : state });
+    reads.set(call, {
+      call,
+      state,
+      output,
+      canonical: state === 'done' ? canonicalText(output as readonly Value[]) : state,
+    });
   }
   return reads;
 }
 
-const inAnyOrder = (pairs: readonly Value[]): string =>
+const canonicalText = (pairs: readonly Value[]): string =>
   pairs
     .map((pair) => valueKey(pair))
     .sort()
@@ -152,36 +157,36 @@ function checkOrder(
   calls: Calls,
   reads: ReadonlyMap<number, Read>,
   findings: Findings<typeof headlines>,
-  tell: Explainer,
+  explainer: Explainer,
 ): number | undefined {
   /** The first calls that showed that the job exists and that it has ended. */
-  let there: number | undefined;
+  let existsSince: number | undefined;
   let ended: number | undefined;
   let accepted: number | undefined;
-  const known = new Map<number, { readonly there: number | undefined; readonly ended: number | undefined }>();
+  const prior = new Map<number, { readonly existsSince: number | undefined; readonly ended: number | undefined }>();
   for (const event of calls.events) {
     const call = event >>> 1;
     if ((event & 1) === 0) {
-      known.set(call, { there, ended });
+      prior.set(call, { existsSince, ended });
       continue;
     }
-    const before = known.get(call)!;
+    const before = prior.get(call)!;
     const state = reads.get(call)?.state;
     if (state === undefined) {
-      const earlier = accepted ?? before.there;
-      if (earlier !== undefined) findings.add('accepted-twice', () => tell.acceptedTwice(earlier, call));
+      const earlier = accepted ?? before.existsSince;
+      if (earlier !== undefined) findings.add('accepted-twice', () => explainer.acceptedTwice(earlier, call));
       accepted ??= call;
     } else if (state === 'none') {
-      const { there: seen } = before;
-      if (seen !== undefined) findings.add('forgotten', () => tell.forgotten(seen, call));
+      const { existsSince: earlierCall } = before;
+      if (earlierCall !== undefined) findings.add('forgotten', () => explainer.forgotten(earlierCall, call));
       continue;
     } else if (state === 'running') {
-      const { ended: seen } = before;
-      if (seen !== undefined) findings.add('undone', () => tell.undone(seen, call));
+      const { ended: earlierCall } = before;
+      if (earlierCall !== undefined) findings.add('undone', () => explainer.undone(earlierCall, call));
     } else ended ??= call;
-    there ??= call;
+    existsSince ??= call;
   }
-  return there;
+  return existsSince;
 }
 
 /** Checks that some submission accounts for the observed job and its output. */
@@ -190,7 +195,7 @@ function checkOrigin(
   reads: ReadonlyMap<number, Read>,
   ended: readonly Read[],
   findings: Findings<typeof headlines>,
-  tell: Explainer,
+  explainer: Explainer,
 ): void {
   const firstSeen = [...reads.values()]
     .filter(({ state }) => state !== 'none')
@@ -199,13 +204,13 @@ function checkOrigin(
   const done = ended.filter(({ state }) => state === 'done');
   const submissions = calls.f.flatMap((f, call) => (f === 'submit' ? [call] : []));
   const accepted = submissions.filter((call) => calls.fate[call] === RETURNED);
-  const inTime = submissions.filter((call) => calls.invocation[call]! < calls.completion[firstSeen.call]!);
-  const possible = accepted.length > 0 ? accepted : inTime;
-  if (possible.length === 0) findings.add('not-submitted', () => tell.notSubmitted(firstSeen));
+  const earlierSubmissions = submissions.filter((call) => calls.invocation[call]! < calls.completion[firstSeen.call]!);
+  const possible = accepted.length > 0 ? accepted : earlierSubmissions;
+  if (possible.length === 0) findings.add('not-submitted', () => explainer.notSubmitted(firstSeen));
   if (possible.length === 0 || done.length === 0) return;
-  const results = new Set(possible.map((call) => inAnyOrder(outputOf(calls, call))));
+  const results = new Set(possible.map((call) => canonicalText(outputOf(calls, call))));
   for (const read of done) {
-    if (!results.has(read.shown)) findings.add('wrong-result', () => tell.wrongResult(read, possible[0]!));
+    if (!results.has(read.canonical)) findings.add('wrong-result', () => explainer.wrongResult(read, possible[0]!));
   }
 }
 
@@ -218,12 +223,12 @@ function outputOf(calls: Calls, call: number): readonly Value[] {
   );
 }
 
-/** Whether a job that existed on line `there` had exceeded `runsMsMax` on line `running`. */
-function isTooLong(history: History, there: number, running: number): boolean {
+/** Whether a job that existed on line `existsSince` had exceeded `runtimeMsMax` on line `running`. */
+function isTooLong(history: History, existsSince: number, running: number): boolean {
   const phase = lineOfPhase(history, 'final-reads');
   if (phase === undefined) return false;
-  const beganNs = Math.max(history.time(phase), history.time(there));
-  return history.time(running) - beganNs >= runsMsMax * 1e6;
+  const beganNs = Math.max(history.time(phase), history.time(existsSince));
+  return history.time(running) - beganNs >= runtimeMsMax * 1e6;
 }
 
 /** Builds the sentence and lines of each kind of finding. */
@@ -239,64 +244,64 @@ class Explainer {
   }
 
   wrongResult({ call, output }: Read, submission: number) {
-    const found = output as readonly Value[];
-    const right = outputOf(this.#calls, submission);
-    const [more, less] = [without(found, right), without(right, found)];
+    const actual = output as readonly Value[];
+    const expected = outputOf(this.#calls, submission);
+    const [extra, missing] = [without(actual, expected), without(expected, actual)];
     const difference =
-      more.length === 0
-        ? `it is missing ${formatValue(less)}`
-        : `it has ${formatValue(more)} ${less.length === 0 ? 'in excess' : `instead of ${formatValue(less)}`}`;
-    return this.#told(
+      extra.length === 0
+        ? `it is missing ${formatValue(missing)}`
+        : `it has ${formatValue(extra)} ${missing.length === 0 ? 'in excess' : `instead of ${formatValue(missing)}`}`;
+    return this.#finding(
       [submission, call],
-      `${this.#reader(call)} a result of ${this.#job()} that differs from a sequential execution: ${difference}.`,
+      `${this.#describeRead(call)} a result of ${this.#job()} that differs from a sequential execution: ${difference}.`,
     );
   }
 
   acceptedTwice(earlier: number, later: number) {
-    const what = this.#calls.f[earlier] === 'submit' ? 'one had been accepted' : 'one had been seen';
-    return this.#told(
+    const clause = this.#calls.f[earlier] === 'submit' ? 'one had been accepted' : 'one had been seen';
+    return this.#finding(
       [earlier, later],
-      `${this.#upper(this.#job())} from process ${this.#calls.process[later]} was accepted ${this.#ended(later)}, although ${what} ${this.#ended(earlier)}.`,
+      `${this.#upper(this.#job())} from process ${this.#calls.process[later]} was accepted ${this.#endTime(later)}, although ${clause} ${this.#endTime(earlier)}.`,
     );
   }
 
   changed(one: Read, other: Read) {
-    return this.#told(
+    return this.#finding(
       [one.call, other.call],
-      `${this.#reader(one.call)} that ${this.#job()} ${ending(one)}, but process ${this.#calls.process[other.call]} read ${this.#ended(other.call)} that it ${ending(other)}.`,
+      `${this.#describeRead(one.call)} that ${this.#job()} ${describeOutcome(one)}, but process ${this.#calls.process[other.call]} read ${this.#endTime(other.call)} that it ${describeOutcome(other)}.`,
     );
   }
 
   undone(earlier: number, later: number) {
-    const known = `${this.#reader(earlier)} that ${this.#job()} had ended`;
-    return this.#told([earlier, later], `${known}, but ${this.#reportedLater(later)} that it was running.`);
+    const prior = `${this.#describeRead(earlier)} that ${this.#job()} had ended`;
+    return this.#finding([earlier, later], `${prior}, but ${this.#reportedLater(later)} that it was running.`);
   }
 
   forgotten(earlier: number, later: number) {
-    const what = this.#calls.f[earlier] === 'submit' ? 'was accepted' : 'was seen';
-    const known = `${this.#upper(this.#job())} ${what} ${this.#ended(earlier)}`;
-    return this.#told([earlier, later], `${known}, but ${this.#reportedLater(later)} that it did not exist.`);
+    const clause = this.#calls.f[earlier] === 'submit' ? 'was accepted' : 'was seen';
+    const prior = `${this.#upper(this.#job())} ${clause} ${this.#endTime(earlier)}`;
+    return this.#finding([earlier, later], `${prior}, but ${this.#reportedLater(later)} that it did not exist.`);
   }
 
   #reportedLater(call: number): string {
-    return `a later request by process ${this.#calls.process[call]} showed ${this.#ended(call)}`;
+    return `a later request by process ${this.#calls.process[call]} showed ${this.#endTime(call)}`;
   }
 
   notSubmitted({ call }: Read) {
-    return this.#told(
+    return this.#finding(
       [call],
-      `${this.#reader(call)} that ${this.#job()} existed, but it had not been submitted or its submissions had failed.`,
+      `${this.#describeRead(call)} that ${this.#job()} existed, but it had not been submitted or its submissions had failed.`,
     );
   }
 
   unfinished({ call }: Read) {
-    return this.#told(
+    return this.#finding(
       [call],
-      `${this.#reader(call)} that ${this.#job()} was still running, long after all faults had ended.`,
+      `${this.#describeRead(call)} that ${this.#job()} was still running, long after all faults had ended.`,
     );
   }
 
-  #told(calls: readonly number[], sentence: string) {
+  #finding(calls: readonly number[], sentence: string) {
     const { invocation, completion } = this.#calls;
     return { lines: calls.flatMap((call) => [invocation[call]!, completion[call]!]), sentence };
   }
@@ -309,24 +314,24 @@ class Explainer {
     return capitalize(text);
   }
 
-  #ended(call: number): string {
+  #endTime(call: number): string {
     return formatWhen(this.#history, this.#calls.completion[call]!);
   }
 
-  #reader(call: number): string {
-    return `Process ${this.#calls.process[call]} read ${this.#ended(call)}`;
+  #describeRead(call: number): string {
+    return `Process ${this.#calls.process[call]} read ${this.#endTime(call)}`;
   }
 }
 
-const ending = ({ state, output }: Read): string =>
+const describeOutcome = ({ state, output }: Read): string =>
   state === 'done' ? `had produced ${formatValue(output)}` : 'had failed';
 
 /** Returns the multiset difference of `pairs` and `others`. */
 function without(pairs: readonly Value[], others: readonly Value[]): readonly Value[] {
-  const left = others.map((pair) => valueKey(pair));
+  const remaining = others.map((pair) => valueKey(pair));
   return pairs.filter((pair) => {
-    const place = left.indexOf(valueKey(pair));
-    if (place >= 0) left.splice(place, 1);
-    return place < 0;
+    const index = remaining.indexOf(valueKey(pair));
+    if (index >= 0) remaining.splice(index, 1);
+    return index < 0;
   });
 }

@@ -17,7 +17,7 @@ export interface FaultsVerdict extends Verdict {
 }
 
 /** The `f` values that start no fault: the inverses, and `settle`, which only waits. */
-const ends: ReadonlySet<string> = new Set([...Object.keys(inverseConditions), 'settle']);
+const nonFaultFs: ReadonlySet<string> = new Set([...Object.keys(inverseConditions), 'settle']);
 
 /**
  * Counts the injected faults by `f`. A nemesis op has an invocation line and a completion line. It counts on
@@ -25,15 +25,15 @@ const ends: ReadonlySet<string> = new Set([...Object.keys(inverseConditions), 's
  */
 export function countFaults(history: History): Record<string, number> {
   const counts: Record<string, number> = {};
-  let begun: number | undefined;
+  let invocation: number | undefined;
   for (const line of history.nemesisLines()) {
     const f = history.f(line);
     if (f === 'phase') continue;
-    if (begun === undefined || history.f(begun) !== f) {
-      begun = line;
+    if (invocation === undefined || history.f(invocation) !== f) {
+      invocation = line;
       continue;
     }
-    begun = undefined;
+    invocation = undefined;
     if (isInjectedFault(f, history.value(line), history.error(line))) counts[f] = (counts[f] ?? 0) + 1;
   }
   return counts;
@@ -41,16 +41,16 @@ export function countFaults(history: History): Record<string, number> {
 
 /** Whether a completed nemesis op injected a fault. It did not if it failed or affected nothing. */
 export const isInjectedFault = (f: string, value: Value, error: Value | undefined): boolean =>
-  !ends.has(f) && error === undefined && !affectedNothing(value);
+  !nonFaultFs.has(f) && error === undefined && !affectedNothing(value);
 
 /** The fields that list what a fault affected. An empty one means that the fault had no effect. */
-const targets = ['nodes', 'cut', 'links', 'deltaMs', 'partsPerMillion'];
+const affectedFields = ['nodes', 'cut', 'links', 'deltaMs', 'partsPerMillion'];
 
 function affectedNothing(value: Value): boolean {
   if (!isPlainMap(value)) return false;
-  return targets.some((field) => {
-    const met = value[field];
-    return typeof met === 'object' && met !== null && Object.keys(met).length === 0;
+  return affectedFields.some((field) => {
+    const affected = value[field];
+    return typeof affected === 'object' && affected !== null && Object.keys(affected).length === 0;
   });
 }
 
@@ -58,35 +58,40 @@ function affectedNothing(value: Value): boolean {
  * Returns the faults that prove that a nemesis was active: the fault with the nemesis's name if there is one, and
  * otherwise all of its faults.
  */
-export const proofsOf = ({ name, faults }: RequestedNemesis): readonly string[] =>
+export const characteristicFaults = ({ name, faults }: RequestedNemesis): readonly string[] =>
   faults.includes(name) ? [name] : faults;
 
 /** Checks that every requested nemesis injected a fault. Otherwise the verdict is unknown. */
-export function faultsHappened(history: History, asked: readonly RequestedNemesis[]): FaultsVerdict {
+export function faultsHappened(history: History, requested: readonly RequestedNemesis[]): FaultsVerdict {
   const faults = countFaults(history);
-  const idle = asked.filter((nemesis) => !proofsOf(nemesis).some((f) => (faults[f] ?? 0) > 0)).map(({ name }) => name);
-  if (idle.length > 0) {
-    const names = idle.join(' and ');
-    const why = errorOf(history, asked.filter(({ name }) => idle.includes(name)).flatMap(proofsOf));
+  const inactive = requested
+    .filter((nemesis) => !characteristicFaults(nemesis).some((f) => (faults[f] ?? 0) > 0))
+    .map(({ name }) => name);
+  if (inactive.length > 0) {
+    const names = inactive.join(' and ');
+    const errorClause = errorOf(
+      history,
+      requested.filter(({ name }) => inactive.includes(name)).flatMap(characteristicFaults),
+    );
     return {
       valid: 'unknown',
-      reason: `no ${names} fault was injected${why}, so that nemesis was not tested`,
+      reason: `no ${names} fault was injected${errorClause}, so that nemesis was not tested`,
       faults,
     };
   }
-  const [missed] = [...hitsOf(history)].find(([, hits]) => hits === 0) ?? [];
-  if (missed !== undefined) {
-    const reason = `no ${missed} fault hit a connection, so that fault was not tested: run longer, or aim it at nodes that call each other on a declared port`;
+  const [faultWithoutHits] = [...hitsOf(history)].find(([, hits]) => hits === 0) ?? [];
+  if (faultWithoutHits !== undefined) {
+    const reason = `no ${faultWithoutHits} fault hit a connection, so that fault was not tested: run longer, or aim it at nodes that call each other on a declared port`;
     return { valid: 'unknown', reason, faults };
   }
-  const futile = futileCalls(history);
-  if (futile !== undefined) {
-    const reason = `no call of an operation succeeded, so that fault was not tested: ${String(futile.operation)} failed on ${String(futile.node)} with "${String(futile.error)}"`;
+  const failedCalls = failedOperationCalls(history);
+  if (failedCalls !== undefined) {
+    const reason = `no call of an operation succeeded, so that fault was not tested: ${String(failedCalls.operation)} failed on ${String(failedCalls.node)} with "${String(failedCalls.error)}"`;
     return { valid: 'unknown', reason, faults };
   }
-  const late = asked.find((nemesis) => !firedAtTrigger(history, nemesis));
-  if (late === undefined) return { valid: true, faults };
-  const reason = `no ${late.name} fault hit a node at the trigger ${late.moments?.join(' or ')}`;
+  const untriggered = requested.find((nemesis) => !firedAtTrigger(history, nemesis));
+  if (untriggered === undefined) return { valid: true, faults };
+  const reason = `no ${untriggered.name} fault hit a node at the trigger ${untriggered.moments?.join(' or ')}`;
   return { valid: 'unknown', reason, faults };
 }
 
@@ -102,7 +107,7 @@ function hitsOf(history: History): ReadonlyMap<string, number> {
 }
 
 /** Returns the counts of one node's calls if every call of the target's operations failed while its node was up. */
-function futileCalls(history: History): Readonly<Record<string, Value>> | undefined {
+function failedOperationCalls(history: History): Readonly<Record<string, Value>> | undefined {
   const calls = [...history.nemesisLines()].flatMap((line) => {
     const value = history.value(line);
     const hasCalls = history.f(line) === 'end-operations' && isPlainMap(value) && Array.isArray(value.calls);
@@ -125,10 +130,10 @@ const formatText = (error: Value): string => (typeof error === 'string' ? error 
 /** Whether a fault fired at one of the nemesis's triggers, which the fault's completion line lists. */
 function firedAtTrigger(history: History, nemesis: RequestedNemesis): boolean {
   const { moments = [] } = nemesis;
-  const proofs = proofsOf(nemesis);
+  const faultFs = characteristicFaults(nemesis);
   if (moments.length === 0) return true;
   for (const line of history.nemesisLines()) {
-    if (!proofs.includes(history.f(line))) continue;
+    if (!faultFs.includes(history.f(line))) continue;
     const value = history.value(line);
     if (
       isPlainMap(value) &&

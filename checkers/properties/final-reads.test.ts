@@ -72,9 +72,9 @@ test('a set has lost an element if any read of the final round misses it', () =>
   const asks = (process: number): Line => [process, 'invoke', 'read', null];
   const lacks: Line = [0, 'ok', 'read', []];
   const has: Line = [2, 'ok', 'read', [1]];
-  const judged = (...lines: Line[]) => set.check(historyOf([...added, ...lines]));
-  expect(judged(phase, phase, asks(0), asks(2), lacks, has)).toMatchObject({ valid: false, lost: [1] });
-  expect(judged(asks(0), lacks, asks(2), has)).toMatchObject({ valid: false, lost: [1] });
+  const verdictOf = (...lines: Line[]) => set.check(historyOf([...added, ...lines]));
+  expect(verdictOf(phase, phase, asks(0), asks(2), lacks, has)).toMatchObject({ valid: false, lost: [1] });
+  expect(verdictOf(asks(0), lacks, asks(2), has)).toMatchObject({ valid: false, lost: [1] });
   const secondRound: Line[] = [asks(0), [0, 'ok', 'read', [1]], asks(2), has];
-  expect(judged(phase, phase, asks(0), lacks, asks(2), has, ...secondRound)).toMatchObject({ valid: true });
+  expect(verdictOf(phase, phase, asks(0), lacks, asks(2), has, ...secondRound)).toMatchObject({ valid: true });
 });

@@ -9,10 +9,10 @@ import { formatWhen } from '../event-times.ts';
 import { groupBy } from '../group-by.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { listed } from './elements.ts';
-import { checkFinalRound, describeSilentReaders, isOk, readerOf } from './final-round.ts';
+import { listedElements } from './elements.ts';
+import { checkFinalRound, describeFailedReaders, isOk, readerOf } from './final-round.ts';
 import { Findings } from './findings.ts';
-import { checkObjects, conclusion, type ObjectCalls, type ObjectVerdict } from './object-checker.ts';
+import { checkObjects, type ObjectCalls, type ObjectVerdict, verdictFrom } from './object-checker.ts';
 
 export interface FinalReadsVerdict extends ObjectVerdict {
   readonly finalReadCount: number;
@@ -40,7 +40,7 @@ function checkRound({ history, calls }: ObjectCalls, round: readonly number[]): 
   const values: Value[] = [];
   /** For each element, the line after which it must be visible on every node. */
   const knownFrom: number[] = [];
-  const know = (value: Value, line: number): void => {
+  const recordKnown = (value: Value, line: number): void => {
     const number = numbers.of(value);
     if (number === values.length) {
       values.push(value);
@@ -48,49 +48,50 @@ function checkRound({ history, calls }: ObjectCalls, round: readonly number[]): 
     } else knownFrom[number] = Math.min(knownFrom[number]!, line);
   };
   for (let call = 0; call < calls.length; call++) {
-    if (calls.f[call] !== 'read' && calls.fate[call] === RETURNED) know(calls.input[call]!, calls.completion[call]!);
+    if (calls.f[call] !== 'read' && calls.fate[call] === RETURNED)
+      recordKnown(calls.input[call]!, calls.completion[call]!);
   }
   const reads = round
-    .filter((began) => isOk(history, began))
-    .map((began) => {
-      const ended = history.completionOf(began);
-      return { began, ended, elements: elementsIn(history.value(ended)) ?? [] };
+    .filter((startLine) => isOk(history, startLine))
+    .map((startLine) => {
+      const endLine = history.completionOf(startLine);
+      return { began: startLine, ended: endLine, elements: elementsIn(history.value(endLine)) ?? [] };
     });
   // Nodes must also agree on unacknowledged elements, regardless of which node is read first.
   const acknowledgedCount = values.length;
-  for (const { ended, elements } of reads) {
-    for (const element of elements) know(element, numbers.of(element) < acknowledgedCount ? ended : -1);
+  for (const { ended: endLine, elements } of reads) {
+    for (const element of elements) recordKnown(element, numbers.of(element) < acknowledgedCount ? endLine : -1);
   }
   const addOf = (number: number): readonly number[] =>
     number < acknowledgedCount ? [history.invocationOf(knownFrom[number]!), knownFrom[number]!] : [];
   const findings = new Findings<typeof finalReadHeadlines>();
   const missing = new Set<number>();
-  for (const { began, ended, elements } of reads) {
-    const shown = new Set(elements.map((element) => numbers.of(element)));
-    const absent = [...values.keys()].filter((number) => !shown.has(number) && knownFrom[number]! < began);
+  for (const { began: startLine, ended: endLine, elements } of reads) {
+    const returned = new Set(elements.map((element) => numbers.of(element)));
+    const absent = [...values.keys()].filter((number) => !returned.has(number) && knownFrom[number]! < startLine);
     if (absent.length === 0) continue;
     for (const number of absent) missing.add(number);
-    const some = absent.slice(0, elementsInSentence).map((number) => formatValue(values[number]!));
-    const more = absent.length > some.length ? ', …' : '';
+    const examples = absent.slice(0, elementsInSentence).map((number) => formatValue(values[number]!));
+    const more = absent.length > examples.length ? ', …' : '';
     const origin =
       absent[0]! < acknowledgedCount
         ? ''
         : ' Another final read contains them, although their adds were not acknowledged.';
     findings.add('missing', () => ({
-      lines: [...addOf(absent[0]!), began, ended],
-      sentence: `The final read of ${readerOf(history, began)} ${formatWhen(history, ended)} is missing ${absent.length} of ${values.length} elements: ${some.join(', ')}${more}.${origin}`,
+      lines: [...addOf(absent[0]!), startLine, endLine],
+      sentence: `The final read of ${readerOf(history, startLine)} ${formatWhen(history, endLine)} is missing ${absent.length} of ${values.length} elements: ${examples.join(', ')}${more}.${origin}`,
     }));
   }
-  const lacking = [...missing].sort((a, b) => a - b).map((number) => values[number]!);
+  const missingValues = [...missing].sort((a, b) => a - b).map((number) => values[number]!);
   const isAcknowledgedMissing = [...missing].some((number) => number < acknowledgedCount);
   return {
-    ...conclusion(findings.reason(['missing']) ?? unanswered(round.length, reads.length), {
-      unknown: describeSilentReaders(history, round),
+    ...verdictFrom(findings.reason(['missing']) ?? noReadReason(round.length, reads.length), {
+      unknown: describeFailedReaders(history, round),
       untested: reads.length === 0 ? 'there was no final read' : undefined,
     }),
     finalReadCount: reads.length,
-    missingCount: lacking.length,
-    missing: listed(lacking),
+    missingCount: missingValues.length,
+    missing: listedElements(missingValues),
     findings: isAcknowledgedMissing ? findings.reported : findings.withVariant('missing', 'differ'),
   };
 }
@@ -98,5 +99,5 @@ function checkRound({ history, calls }: ObjectCalls, round: readonly number[]): 
 const elementsInSentence = 5;
 
 /** All faults have healed by the time of the final reads, so a system that answers none of them is broken. */
-const unanswered = (askedCount: number, readCount: number): string | undefined =>
-  askedCount > 0 && readCount === 0 ? `no final read succeeded (${askedCount} invoked)` : undefined;
+const noReadReason = (invokedCount: number, readCount: number): string | undefined =>
+  invokedCount > 0 && readCount === 0 ? `no final read succeeded (${invokedCount} invoked)` : undefined;

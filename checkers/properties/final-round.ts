@@ -10,7 +10,7 @@ export const isFinal = (history: History, line: number): boolean =>
   history.extra(line)?.['final?'] === true || history.extra(line)?.final === true;
 
 /** How to treat trailing reads if the history does not mark any read as final. */
-export type Unmarked = 'final' | 'ordinary';
+export type UnmarkedReads = 'final' | 'ordinary';
 
 /**
  * The invocation lines of the final reads, ascending, whether or not they succeeded. Takes linear time.
@@ -20,7 +20,7 @@ export type Unmarked = 'final' | 'ordinary';
  * If the history has the phase `final-reads`, the round lies within it. Without that phase, one process may also read
  * several nodes in turn, and a successful read of a node supersedes the earlier reads of that node.
  */
-export function finalRound(history: History, unmarked: Unmarked): readonly number[] {
+export function finalRound(history: History, unmarked: UnmarkedReads): readonly number[] {
   const invocations = history.clientInvocations();
   const isRead = (line: number): boolean => history.f(line) === 'read';
   if (history.hasExtras) {
@@ -30,14 +30,14 @@ export function finalRound(history: History, unmarked: Unmarked): readonly numbe
     if (marked.length > 0) return [...marked];
   }
   const phase = lineOfPhase(history, 'final-reads');
-  const begin = phase ?? (unmarked === 'final' ? -1 : history.length);
+  const startLine = phase ?? (unmarked === 'final' ? -1 : history.length);
   const round: number[] = [];
   const closedKeys = new Set<number>();
   /** For each key and process, whether a later read succeeded. */
   const succeeded = new Map<string, boolean>();
   /** The keys and nodes of the successful reads in the round. */
   const readNodes = new Set<string>();
-  for (let i = invocations.length - 1; i >= 0 && invocations[i]! > begin; i--) {
+  for (let i = invocations.length - 1; i >= 0 && invocations[i]! > startLine; i--) {
     const line = invocations[i]!;
     const key = history.keyIds[line]!;
     if (closedKeys.has(key)) continue;
@@ -103,27 +103,32 @@ export function checkFinalRound<V extends Verdict>(history: History, check: (rou
   const verdict = check(round);
   const earlier = verdict.valid === true ? possiblyFinalReads(history, round) : [];
   if (earlier.length === 0) return verdict;
-  const other = check([...earlier, ...round].sort((a, b) => a - b));
-  if (other.valid !== false) return other.valid === true && other.note === undefined ? verdict : other;
+  const widerVerdict = check([...earlier, ...round].sort((a, b) => a - b));
+  if (widerVerdict.valid !== false)
+    return widerVerdict.valid === true && widerVerdict.note === undefined ? verdict : widerVerdict;
   const advice = 'no read has the field final?, so it is unclear which reads are final: mark them';
-  return { ...verdict, valid: 'unknown', reason: `${advice}. If every reader's last read is final: ${other.reason}` };
+  return {
+    ...verdict,
+    valid: 'unknown',
+    reason: `${advice}. If every reader's last read is final: ${widerVerdict.reason}`,
+  };
 }
 
 const readersMax = 10;
 
 /** Describes the readers whose final reads of some key all failed. Returns undefined if there are none. */
-export function describeSilentReaders(history: History, round: readonly number[]): string | undefined {
+export function describeFailedReaders(history: History, round: readonly number[]): string | undefined {
   const nameOf = (line: number): string =>
     `${readerOf(history, line)}${history.keys.length > 1 ? ` on key ${formatValue(history.key(line) ?? null)}` : ''}`;
   const answered = new Set(round.filter((line) => isOk(history, line)).map(nameOf));
-  const silent = [...new Set(round.map(nameOf))].filter((reader) => !answered.has(reader));
-  if (silent.length === 0) return undefined;
-  const others = silent.length > readersMax ? ` and ${silent.length - readersMax} more` : '';
-  return `no final read of ${silent.slice(0, readersMax).join(', ')}${others} succeeded, so the final state there was not verified`;
+  const failedReaders = [...new Set(round.map(nameOf))].filter((reader) => !answered.has(reader));
+  if (failedReaders.length === 0) return undefined;
+  const moreClause = failedReaders.length > readersMax ? ` and ${failedReaders.length - readersMax} more` : '';
+  return `no final read of ${failedReaders.slice(0, readersMax).join(', ')}${moreClause} succeeded, so the final state there was not verified`;
 }
 
 /** Returns an unknown verdict if the history marks its final reads and none of them succeeded. */
-export function withoutFinalRead(history: History, round: readonly number[]): Undecided | undefined {
+export function unknownIfUnread(history: History, round: readonly number[]): Undecided | undefined {
   if (!isMarked(history, round) || round.some((line) => isOk(history, line))) return undefined;
   return {
     valid: 'unknown',
@@ -132,7 +137,7 @@ export function withoutFinalRead(history: History, round: readonly number[]): Un
 }
 
 /** Adds a note to a valid verdict, naming the readers whose final reads all failed. */
-export function notingSilentReaders<V extends Verdict>(history: History, round: readonly number[], verdict: V): V {
-  const note = verdict.valid === true ? describeSilentReaders(history, round) : undefined;
+export function withFailedReadersNote<V extends Verdict>(history: History, round: readonly number[], verdict: V): V {
+  const note = verdict.valid === true ? describeFailedReaders(history, round) : undefined;
   return note === undefined ? verdict : { ...verdict, note };
 }

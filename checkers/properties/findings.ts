@@ -46,14 +46,14 @@ export class Findings<Headlines = unknown> {
   readonly reported: Finding[] = [];
   readonly #counts = new Map<string, number>();
 
-  /** Records a finding. `tell` is called only for the first `reportedMax` of a kind. Negative lines are dropped. */
-  add(kind: FindingKind<Headlines>, tell: () => Omit<Finding, 'kind'>): void {
+  /** Records a finding. `describe` is called only for the first `reportedMax` of a kind. Negative lines are dropped. */
+  add(kind: FindingKind<Headlines>, describe: () => Omit<Finding, 'kind'>): void {
     const count = this.count(kind) + 1;
     this.#counts.set(kind, count);
     if (count > reportedMax) return;
-    const { lines, ...told } = tell();
-    const shown = [...new Set(lines)].filter((line) => line >= 0).sort((a, b) => a - b);
-    this.reported.push({ kind, lines: shown, ...told });
+    const { lines, ...details } = describe();
+    const sortedLines = [...new Set(lines)].filter((line) => line >= 0).sort((a, b) => a - b);
+    this.reported.push({ kind, lines: sortedLines, ...details });
   }
 
   /** Returns the reported findings, with `variant` set on those of the given kind. */
@@ -70,9 +70,9 @@ export class Findings<Headlines = unknown> {
    * undefined if none of the kinds was found.
    */
   reason(kinds: readonly string[]): string | undefined {
-    const found = kinds.filter((kind) => this.count(kind) > 0);
-    const first = this.reported.find(({ kind }) => kind === found[0]);
+    const foundKinds = kinds.filter((kind) => this.count(kind) > 0);
+    const first = this.reported.find(({ kind }) => kind === foundKinds[0]);
     if (first === undefined) return undefined;
-    return `${found.map((kind) => `${kind} (${this.count(kind)})`).join(', ')}: ${first.sentence}`;
+    return `${foundKinds.map((kind) => `${kind} (${this.count(kind)})`).join(', ')}: ${first.sentence}`;
   }
 }

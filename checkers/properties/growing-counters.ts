@@ -12,12 +12,12 @@ import { type Calls, RETURNED } from '../models/calls.ts';
 import { shortCycle } from '../short-cycle.ts';
 import { Findings } from './findings.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 
 export interface GrowingCountersVerdict extends ObjectVerdict {
@@ -41,7 +41,7 @@ interface Observation {
 
 function check({ history, calls }: ObjectCalls): GrowingCountersVerdict {
   expectCalls(calls, 'growing-counters', ['inc', 'read']);
-  const sights = new Map<string, Observation[]>();
+  const observations = new Map<string, Observation[]>();
   const ops: number[] = [];
   for (let call = 0; call < calls.length; call++) {
     if (calls.fate[call] !== RETURNED) continue;
@@ -49,22 +49,22 @@ function check({ history, calls }: ObjectCalls): GrowingCountersVerdict {
     for (const [key, value] of counts) {
       if (value !== null && typeof value !== 'number') unexpectedResult(calls, call, 'a map of keys to numbers');
       const name = valueKey(key);
-      const sight = { op: ops.length, count: value ?? Number.NEGATIVE_INFINITY };
-      addTo(sights, name, sight);
+      const observation = { op: ops.length, count: value ?? Number.NEGATIVE_INFINITY };
+      addTo(observations, name, observation);
     }
     ops.push(call);
   }
   const findings = new Findings<typeof counterHeadlines>();
-  const cycle = cycleIn(ops.length, [...sights.values()]);
+  const cycle = cycleIn(ops.length, [...observations.values()]);
   if (cycle !== undefined) {
-    const seen = cycle.map((op) => ops[op]!);
+    const cycleCalls = cycle.map((op) => ops[op]!);
     findings.add('no-order', () => ({
-      lines: seen.flatMap((call) => [calls.invocation[call]!, calls.completion[call]!]),
-      sentence: `These observations form a cycle: ${seen.map((call) => describeObservation(history, calls, call)).join('; ')}. Each is behind the next on some key, and the last is behind the first, although counters only grow.`,
+      lines: cycleCalls.flatMap((call) => [calls.invocation[call]!, calls.completion[call]!]),
+      sentence: `These observations form a cycle: ${cycleCalls.map((call) => describeObservation(history, calls, call)).join('; ')}. Each is behind the next on some key, and the last is behind the first, although counters only grow.`,
     }));
   }
   return {
-    ...conclusion(findings.reason(['no-order']), { untested: ops.length === 0 ? 'no counter was read' : undefined }),
+    ...verdictFrom(findings.reason(['no-order']), { untested: ops.length === 0 ? 'no counter was read' : undefined }),
     opCount: ops.length,
     findings: findings.reported,
   };
@@ -88,17 +88,17 @@ function cycleIn(opCount: number, keys: readonly (readonly Observation[])[]): re
     from.push(source);
     to.push(target);
   };
-  for (const sights of keys) {
-    const sorted = sights.toSorted((a, b) => (a.count < b.count ? -1 : a.count > b.count ? 1 : 0));
-    let [before, after] = [-1, -1];
+  for (const observations of keys) {
+    const sorted = observations.toSorted((a, b) => (a.count < b.count ? -1 : a.count > b.count ? 1 : 0));
+    let [previousNode, nextNode] = [-1, -1];
     for (const [i, { op, count }] of sorted.entries()) {
       if (i > 0 && sorted[i - 1]!.count < count) {
-        before = after;
-        after = -1;
+        previousNode = nextNode;
+        nextNode = -1;
       }
-      if (after < 0) after = nodes++;
-      addEdge(op, after);
-      if (before >= 0) addEdge(before, op);
+      if (nextNode < 0) nextNode = nodes++;
+      addEdge(op, nextNode);
+      if (previousNode >= 0) addEdge(previousNode, op);
     }
   }
   const edges = shortCycle({ nodes, from, to }, startsMax);

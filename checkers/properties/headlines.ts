@@ -37,5 +37,5 @@ export const commonHeadlines = {
   differ: { name: 'Replicas did not converge', at: 'all' },
 } as const satisfies Headlines;
 
-/** The kinds of finding that a checker with the headlines `Own` may report. */
-export type FindingKind<Own> = (keyof Own | keyof typeof commonHeadlines) & string;
+/** The kinds of finding that a checker with the headlines `CheckerHeadlines` may report. */
+export type FindingKind<CheckerHeadlines> = (keyof CheckerHeadlines | keyof typeof commonHeadlines) & string;

@@ -9,7 +9,7 @@ import { formatValue, isArray, nameOf, type Value, valueKey } from '../../histor
 import type { Checker, Verdict } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { type Finding, Findings } from './findings.ts';
-import { conclusion } from './object-checker.ts';
+import { verdictFrom } from './object-checker.ts';
 
 export interface InterleavedWritesVerdict extends Verdict {
   readonly findings: readonly Finding[];
@@ -25,7 +25,7 @@ interface Write {
   /** The transaction's completion line. */
   readonly txn: number;
   /** The version that it overwrote, if known. */
-  readonly over: string | undefined;
+  readonly overwritten: string | undefined;
 }
 
 /** The maximum number of intervening writes that the search follows. */
@@ -39,31 +39,31 @@ function check(history: History): InterleavedWritesVerdict {
   }
   const findings = new Findings<typeof interleavingHeadlines>();
   for (const write of writes.values()) {
-    const others: Write[] = [];
-    let earlier = writes.get(write.over ?? '');
-    while (earlier !== undefined && earlier.txn !== write.txn && others.length < interveningMax) {
-      others.push(earlier);
-      earlier = writes.get(earlier.over ?? '');
+    const intervening: Write[] = [];
+    let earlier = writes.get(write.overwritten ?? '');
+    while (earlier !== undefined && earlier.txn !== write.txn && intervening.length < interveningMax) {
+      intervening.push(earlier);
+      earlier = writes.get(earlier.overwritten ?? '');
     }
-    const [other] = others;
+    const [other] = intervening;
     if (other === undefined || earlier?.txn !== write.txn) continue;
     findings.add('G0', () => ({
       lines: [write.txn, other.txn],
       sentence: `The transaction of process ${history.process(write.txn)} that completed ${formatWhen(history, write.txn)} wrote ${formatValue(earlier.value)} and later ${formatValue(write.value)}, and process ${history.process(other.txn)} wrote ${formatValue(other.value)} to the same key in between.`,
     }));
   }
-  return { ...conclusion(findings.reason(['G0'])), findings: findings.reported };
+  return { ...verdictFrom(findings.reason(['G0'])), findings: findings.reported };
 }
 
 function collect(microOps: Value, txn: number, writes: Map<string, Write>): void {
   if (!isArray(microOps)) return;
   /** For each key, the version that the transaction last read or wrote. */
-  const known = new Map<string, string>();
+  const lastVersions = new Map<string, string>();
   for (const microOp of microOps) {
     if (!isArray(microOp)) continue;
     const [f = null, key = null, value = null] = microOp;
     const version = valueKey([key, value]);
-    if (nameOf(f) === 'w') writes.set(version, { value, txn, over: known.get(valueKey(key)) });
-    known.set(valueKey(key), version);
+    if (nameOf(f) === 'w') writes.set(version, { value, txn, overwritten: lastVersions.get(valueKey(key)) });
+    lastVersions.set(valueKey(key), version);
   }
 }

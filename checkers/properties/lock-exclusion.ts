@@ -21,7 +21,7 @@ import { fieldOf, formatValue, nameOf, type Value, valueKey } from '../../histor
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { Findings } from './findings.ts';
-import { allKeysChecker, conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from './object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
 import { lineOfHeal } from './phases.ts';
 import type { Property } from './property.ts';
 
@@ -71,7 +71,7 @@ export const exclusionByLeaseProperty: Property = {
   headlines,
 };
 
-const known = ['acquire', 'store', 'use', 'release'];
+const supportedFs = ['acquire', 'store', 'use', 'release'];
 
 /** A sequencer and the line on which it was observed. */
 interface Observation {
@@ -91,7 +91,7 @@ class Lock {
 }
 
 /** Calls `invoked` and `returned` for each successful op, in history order. */
-function walk(
+function forEachOkOp(
   history: History,
   { invoked, returned }: Readonly<Record<'invoked' | 'returned', (lock: Lock, line: number, f: string) => void>>,
 ): ReadonlyMap<string, Lock> {
@@ -99,7 +99,7 @@ function walk(
   for (let line = 0; line < history.length; line++) {
     if (!history.isClient(line)) continue;
     const f = history.f(line);
-    if (!known.includes(f)) throw unknownCall(f, line, 'exclusion', known);
+    if (!supportedFs.includes(f)) throw unknownCall(f, line, 'exclusion', supportedFs);
     const key = valueKey(history.key(line) ?? null);
     const lock = locks.get(key) ?? new Lock();
     locks.set(key, lock);
@@ -112,11 +112,11 @@ function walk(
 
 function checkSequencers(history: History): SequencerVerdict {
   const findings = new Findings<typeof headlines>();
-  const greatestAtBegin = new Map<number, Observation>();
+  const greatestAtStart = new Map<number, Observation>();
   let [acquireCount, storeCount] = [0, 0];
-  const locks = walk(history, {
+  const locks = forEachOkOp(history, {
     invoked(lock, line, f) {
-      if (f === 'acquire') greatestAtBegin.set(line, lock.greatest);
+      if (f === 'acquire') greatestAtStart.set(line, lock.greatest);
     },
     returned(lock, line, f) {
       if (f === 'store') {
@@ -125,9 +125,9 @@ function checkSequencers(history: History): SequencerVerdict {
       }
       if (f !== 'acquire') return;
       acquireCount++;
-      const begun = history.invocationOf(line);
-      checkAcquire(history, findings, lock, line, greatestAtBegin.get(begun) ?? noObservation);
-      greatestAtBegin.delete(begun);
+      const invocation = history.invocationOf(line);
+      checkAcquire(history, findings, lock, line, greatestAtStart.get(invocation) ?? noObservation);
+      greatestAtStart.delete(invocation);
     },
   });
   for (const { stores } of locks.values()) checkStores(history, findings, stores);
@@ -138,8 +138,8 @@ function checkSequencers(history: History): SequencerVerdict {
     if (nameOf(history.error(completion)) === 'precondition-failed') refusedCount++;
   }
   return {
-    ...conclusion(findings.reason(['stale-write', 'lost-write', 'sequencer-twice', 'lesser-sequencer']), {
-      untested: untestedOf(history, 'store'),
+    ...verdictFrom(findings.reason(['stale-write', 'lost-write', 'sequencer-twice', 'lesser-sequencer']), {
+      untested: untestedReason(history, 'store'),
     }),
     acquireCount,
     storeCount,
@@ -176,37 +176,38 @@ function checkAcquire(
 /** Checks the writes in version order. Each write also reveals the sequencer of the previous version. */
 function checkStores(history: History, findings: Findings<typeof headlines>, stores: readonly number[]): void {
   const byVersion = new Map<number, Observation>();
-  const note = (version: number, shown: Observation): void => {
+  const recordVersion = (version: number, observation: Observation): void => {
     const other = byVersion.get(version);
-    if (other === undefined) byVersion.set(version, shown);
-    else if (other.sequencer !== shown.sequencer) lost(history, findings, version, other.line, shown.line);
+    if (other === undefined) byVersion.set(version, observation);
+    else if (other.sequencer !== observation.sequencer)
+      reportLostWrite(history, findings, version, other.line, observation.line);
   };
   const writes = new Map<number, number>();
   for (const line of stores) {
     const version = integerField(history, line, 'version');
-    const twin = writes.get(version);
-    if (twin !== undefined) lost(history, findings, version, twin, line);
+    const sameVersionLine = writes.get(version);
+    if (sameVersionLine !== undefined) reportLostWrite(history, findings, version, sameVersionLine, line);
     writes.set(version, line);
-    note(version, { sequencer: integerField(history, line, 'sequencer'), line });
+    recordVersion(version, { sequencer: integerField(history, line, 'sequencer'), line });
     const replaced = fieldOf(history.value(line), 'replaced') ?? null;
-    if (replaced !== null) note(version - 1, { sequencer: integerField(history, line, 'replaced'), line });
+    if (replaced !== null) recordVersion(version - 1, { sequencer: integerField(history, line, 'replaced'), line });
   }
   checkRealTimeOrder(history, findings, writes);
   let latest = noObservation;
-  for (const [, shown] of [...byVersion].sort(([a], [b]) => a - b)) {
+  for (const [, observation] of [...byVersion].sort(([a], [b]) => a - b)) {
     const { line } = latest;
-    if (shown.sequencer >= latest.sequencer) {
-      latest = shown;
+    if (observation.sequencer >= latest.sequencer) {
+      latest = observation;
       continue;
     }
     findings.add('stale-write', () => ({
-      lines: [line, shown.line],
-      sentence: `The resource behind ${lockAt(history, line)} accepted a write with sequencer ${shown.sequencer} (observed ${formatWhen(history, shown.line)}) after a write with sequencer ${latest.sequencer} (observed ${formatWhen(history, line)}).`,
+      lines: [line, observation.line],
+      sentence: `The resource behind ${lockAt(history, line)} accepted a write with sequencer ${observation.sequencer} (observed ${formatWhen(history, observation.line)}) after a write with sequencer ${latest.sequencer} (observed ${formatWhen(history, line)}).`,
     }));
   }
 }
 
-const lost = (
+const reportLostWrite = (
   history: History,
   findings: Findings<typeof headlines>,
   version: number,
@@ -224,35 +225,35 @@ function checkRealTimeOrder(
   findings: Findings<typeof headlines>,
   writes: ReadonlyMap<number, number>,
 ): void {
-  let lastBegun = -1;
+  let lastInvocation = -1;
   let later = -1;
   for (const [version, line] of [...writes].sort(([a], [b]) => a - b)) {
-    const shown = later;
-    if (line < lastBegun) {
+    const observation = later;
+    if (line < lastInvocation) {
       findings.add('lost-write', () => ({
-        lines: [line, lastBegun, shown],
-        sentence: `The resource behind ${lockAt(history, line)} had reached version ${version} ${formatWhen(history, line)}, but a later write got version ${integerField(history, shown, 'version')} ${formatWhen(history, shown)}.`,
+        lines: [line, lastInvocation, observation],
+        sentence: `The resource behind ${lockAt(history, line)} had reached version ${version} ${formatWhen(history, line)}, but a later write got version ${integerField(history, observation, 'version')} ${formatWhen(history, observation)}.`,
       }));
     }
-    const begun = history.invocationOf(line);
-    if (begun > lastBegun) [lastBegun, later] = [begun, line];
+    const invocation = history.invocationOf(line);
+    if (invocation > lastInvocation) [lastInvocation, later] = [invocation, line];
   }
 }
 
 function checkLeases(history: History): LeaseVerdict {
   const findings = new Findings<typeof headlines>();
   let [acquireCount, useCount] = [0, 0];
-  walk(history, {
+  forEachOkOp(history, {
     invoked(lock, line, f) {
       if (f !== 'use') return;
       useCount++;
       const { sequencer, line: acquired } = lock.greatest;
-      const own = integerField(history, line, 'sequencer');
-      if (own >= sequencer) return;
-      const answered = history.completionOf(line);
+      const usedSequencer = integerField(history, line, 'sequencer');
+      if (usedSequencer >= sequencer) return;
+      const completion = history.completionOf(line);
       findings.add('former-holder', () => ({
-        lines: [acquired, line, answered],
-        sentence: `${capitalize(clientAt(history, line))} was allowed to use ${lockAt(history, line)} with sequencer ${own} ${formatWhen(history, answered)}, although ${clientAt(history, acquired)} had acquired it with sequencer ${sequencer} ${formatWhen(history, acquired)}.`,
+        lines: [acquired, line, completion],
+        sentence: `${capitalize(clientAt(history, line))} was allowed to use ${lockAt(history, line)} with sequencer ${usedSequencer} ${formatWhen(history, completion)}, although ${clientAt(history, acquired)} had acquired it with sequencer ${sequencer} ${formatWhen(history, acquired)}.`,
       }));
     },
     returned(lock, line, f) {
@@ -263,7 +264,7 @@ function checkLeases(history: History): LeaseVerdict {
     },
   });
   return {
-    ...conclusion(findings.reason(['former-holder']), { untested: untestedOf(history, 'use') }),
+    ...verdictFrom(findings.reason(['former-holder']), { untested: untestedReason(history, 'use') }),
     acquireCount,
     useCount,
     findings: findings.reported,
@@ -271,7 +272,7 @@ function checkLeases(history: History): LeaseVerdict {
 }
 
 /** Returns a reason if exclusion was not exercised, because no holder acted or no lock changed hands. */
-function untestedOf(history: History, f: 'store' | 'use'): string | undefined {
+function untestedReason(history: History, f: 'store' | 'use'): string | undefined {
   const heal = lineOfHeal(history);
   const sequencers = new Map<string, number>();
   let [hasActed, hasChangedHands] = [false, false];
@@ -293,8 +294,8 @@ function untestedOf(history: History, f: 'store' | 'use'): string | undefined {
 function integerField(history: History, line: number, field: string): number {
   const value = fieldOf(history.value(line), field);
   if (Number.isInteger(value)) return value as number;
-  const what = `the ${history.f(line)} has the value ${formatValue(history.value(line))}`;
-  throw new UncheckableOp(`${what}; expected a map with the integer field \`${field}\``, line);
+  const problem = `the ${history.f(line)} has the value ${formatValue(history.value(line))}`;
+  throw new UncheckableOp(`${problem}; expected a map with the integer field \`${field}\``, line);
 }
 
 const clientIn = (history: History, line: number): Value =>

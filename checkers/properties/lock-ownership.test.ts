@@ -148,18 +148,18 @@ describe('the lock-ownership checker', () => {
         const infos = [...history.ops()].filter(({ type }) => type === 'info');
         const heldUntil = (acquire: (typeof ops)[number]) => {
           const releases = ops.filter(
-            ({ f, key, process, began, ends }) =>
+            ({ f, key, process, began: startLine, ends }) =>
               f === 'release' &&
               ends !== 'fail' &&
               key === acquire.key &&
               process === acquire.process &&
-              began > acquire.ended,
+              startLine > acquire.ended,
           );
           const death = infos.filter(({ process }) => process === acquire.process).map(({ index }) => index);
-          const never = ops.filter(({ process, ends, began }) => {
-            return process === acquire.process && ends === 'info' && history.completionOf(began) < 0;
+          const never = ops.filter(({ process, ends, began: startLine }) => {
+            return process === acquire.process && ends === 'info' && history.completionOf(startLine) < 0;
           });
-          return Math.min(...[...releases, ...never].map(({ began }) => began), ...death);
+          return Math.min(...[...releases, ...never].map(({ began: startLine }) => startLine), ...death);
         };
         const overlaps = granted.some((one) =>
           granted.some(
@@ -170,9 +170,9 @@ describe('the lock-ownership checker', () => {
               other.ended < heldUntil(one),
           ),
         );
-        const mayHold = ({ key, process, began }) =>
+        const mayHold = ({ key, process, began: startLine }) =>
           ops
-            .filter((op) => op.key === key && op.process === process && op.began < began && op.ends === 'ok')
+            .filter((op) => op.key === key && op.process === process && op.began < startLine && op.ends === 'ok')
             .reduce((holds, { f }) => Math.max(0, holds + (f === 'acquire' ? 1 : -1)), 0) > 0;
         const stale = granted.filter((one) =>
           granted.some(

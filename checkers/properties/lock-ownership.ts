@@ -18,7 +18,7 @@ import { formatWhen } from '../event-times.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
 import { integerOf } from './numbers.ts';
-import { allKeysChecker, conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from './object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
 
 export interface LockOwnershipOptions {
@@ -87,7 +87,7 @@ class Lock {
   readonly mayRelease = new Set<number>();
   /** For each client, an upper bound on its reentrant hold count. */
   readonly holdsMax = new Map<number, number>();
-  tokens: Tokens = { greatest: undefined, line: -1, client: UNKNOWN, others: undefined, othersLine: -1 };
+  tokens: Tokens = { greatest: undefined, line: -1, client: UNKNOWN, otherGreatest: undefined, otherLine: -1 };
 }
 
 /** The greatest token so far, and the greatest that was given to another client. */
@@ -95,8 +95,8 @@ interface Tokens {
   readonly greatest: bigint | undefined;
   readonly line: number;
   readonly client: number;
-  readonly others: bigint | undefined;
-  readonly othersLine: number;
+  readonly otherGreatest: bigint | undefined;
+  readonly otherLine: number;
 }
 
 function check(
@@ -107,19 +107,19 @@ function check(
   const locks = new Map<number, Lock>();
   const lockOf = (line: number): Lock => {
     const id = history.keyIds[line]!;
-    const known = locks.get(id) ?? new Lock();
-    locks.set(id, known);
-    return known;
+    const existing = locks.get(id) ?? new Lock();
+    locks.set(id, existing);
+    return existing;
   };
   /** The locks that each process holds. Only used if processes are clients. */
   const heldBy = new Map<number, Set<Lock>>();
-  const dies = (line: number, client: number): void => {
+  const releaseOnCrash = (line: number, client: number): void => {
     if (!clients.areProcesses) return;
     const process = history.processes[line]!;
-    for (const held of heldBy.get(process) ?? []) held.holders.delete(client);
+    for (const heldLocks of heldBy.get(process) ?? []) heldLocks.holders.delete(client);
     heldBy.delete(process);
   };
-  const tokensAtBegin = new Map<number, Tokens & { readonly mayHold: boolean }>();
+  const tokensAtStart = new Map<number, Tokens & { readonly mayHold: boolean }>();
   let unknown: string | undefined;
   const findings = new Findings<typeof headlines>();
   const overlaps: Overlap[] = [];
@@ -133,71 +133,71 @@ function check(
     }
     const lock = lockOf(line);
     const invocation = type === invokeCode ? line : history.invocationOf(line);
-    const client = invocation < 0 ? UNKNOWN : clients.of(invocation);
+    const client = invocation < 0 ? UNKNOWN : clients.clientOf(invocation);
     if (type === invokeCode) {
       const completion = history.completionOf(line);
-      const ends = completion < 0 ? infoCode : history.types[completion];
-      const holds = lock.holdsMax.get(client) ?? 0;
-      if (isAcquire && fenced) tokensAtBegin.set(line, { ...lock.tokens, mayHold: holds > 0 });
-      if (isAcquire && ends !== failCode) lock.holdsMax.set(client, holds + 1);
-      if (!isAcquire && ends !== failCode) lock.holders.delete(client);
-      if (!isAcquire && ends === okCode) lock.holdsMax.set(client, Math.max(0, holds - 1));
-      if (!isAcquire && ends === infoCode) lock.mayRelease.add(client);
-      if (completion < 0) dies(line, client);
+      const outcome = completion < 0 ? infoCode : history.types[completion];
+      const holdCount = lock.holdsMax.get(client) ?? 0;
+      if (isAcquire && fenced) tokensAtStart.set(line, { ...lock.tokens, mayHold: holdCount > 0 });
+      if (isAcquire && outcome !== failCode) lock.holdsMax.set(client, holdCount + 1);
+      if (!isAcquire && outcome !== failCode) lock.holders.delete(client);
+      if (!isAcquire && outcome === okCode) lock.holdsMax.set(client, Math.max(0, holdCount - 1));
+      if (!isAcquire && outcome === infoCode) lock.mayRelease.add(client);
+      if (completion < 0) releaseOnCrash(line, client);
       continue;
     }
-    if (type === infoCode) dies(line, client);
+    if (type === infoCode) releaseOnCrash(line, client);
     if (type !== okCode || !isAcquire || client === UNKNOWN) continue;
     acquireCount++;
-    for (const [other, since] of lock.holders) {
+    for (const [other, acquireLine] of lock.holders) {
       if (other === client) continue;
-      const begun = history.invocationOf(since);
-      const heldNs = leaseNs === Number.POSITIVE_INFINITY ? 0 : history.time(line) - history.time(begun);
+      const holderInvocation = history.invocationOf(acquireLine);
+      const heldNs = leaseNs === Number.POSITIVE_INFINITY ? 0 : history.time(line) - history.time(holderInvocation);
       if (Number.isNaN(heldNs)) {
-        unknown ??= `the acquires on lines ${history.line(since)} and ${history.line(line)} hold ${nameOfLock(history, line)} at once, and have no timestamps that show whether the lease had expired`;
+        unknown ??= `the acquires on lines ${history.line(acquireLine)} and ${history.line(line)} hold ${nameOfLock(history, line)} at once, and have no timestamps that show whether the lease had expired`;
       }
       if (!(heldNs < leaseNs)) {
         lock.holders.delete(other);
         continue;
       }
       if (overlaps.length < overlapsMax) {
-        overlaps.push({ lock: toJson(history.key(line) ?? null), acquires: [since, line] });
+        overlaps.push({ lock: toJson(history.key(line) ?? null), acquires: [acquireLine, line] });
       }
       findings.add('two-holders', () => ({
-        lines: [begun, since, invocation, line],
-        sentence: `${capitalize(clients.name(client))} acquired ${nameOfLock(history, line)} ${formatWhen(history, line)}, but ${clients.name(other)} had acquired it ${formatWhen(history, since)} and had not released it.`,
+        lines: [holderInvocation, acquireLine, invocation, line],
+        sentence: `${capitalize(clients.name(client))} acquired ${nameOfLock(history, line)} ${formatWhen(history, line)}, but ${clients.name(other)} had acquired it ${formatWhen(history, acquireLine)} and had not released it.`,
       }));
       break;
     }
     if (!lock.mayRelease.has(client)) lock.holders.set(client, line);
     if (clients.areProcesses) {
       const process = history.processes[line]!;
-      const held = heldBy.get(process) ?? new Set();
-      heldBy.set(process, held.add(lock));
+      const heldLocks = heldBy.get(process) ?? new Set();
+      heldBy.set(process, heldLocks.add(lock));
     }
     if (!fenced) continue;
     const token = tokenIn(history.value(line));
     if (token === undefined) {
-      const what = `the ${history.f(line)} returned ${formatValue(history.value(line))}`;
-      throw new UncheckableOp(`${what}; expected a fencing token, an integer, or a map with \`fence\``, line);
+      const problem = `the ${history.f(line)} returned ${formatValue(history.value(line))}`;
+      throw new UncheckableOp(`${problem}; expected a fencing token, an integer, or a map with \`fence\``, line);
     }
-    const before = tokensAtBegin.get(invocation)!;
-    tokensAtBegin.delete(invocation);
+    const before = tokensAtStart.get(invocation)!;
+    tokensAtStart.delete(invocation);
     // A holder may get its own token again, but it must still exceed the tokens of other clients.
-    const mine = before.client === client && before.mayHold && token === before.greatest;
-    const least = mine ? before.others : before.greatest;
-    if (least !== undefined && token <= least) {
-      const earlier = mine ? before.othersLine : before.line;
+    const isReentrant = before.client === client && before.mayHold && token === before.greatest;
+    const tokenToExceed = isReentrant ? before.otherGreatest : before.greatest;
+    if (tokenToExceed !== undefined && token <= tokenToExceed) {
+      const earlier = isReentrant ? before.otherLine : before.line;
       findings.add('stale-token', () => ({
-        ...(token === least ? { variant: 'repeated-token' } : {}),
+        ...(token === tokenToExceed ? { variant: 'repeated-token' } : {}),
         lines: [history.invocationOf(earlier), earlier, invocation, line],
-        sentence: `${capitalize(clients.name(client))} acquired ${nameOfLock(history, line)} with token ${token} ${formatWhen(history, line)}, but token ${least} had been issued ${formatWhen(history, earlier)}.`,
+        sentence: `${capitalize(clients.name(client))} acquired ${nameOfLock(history, line)} with token ${token} ${formatWhen(history, line)}, but token ${tokenToExceed} had been issued ${formatWhen(history, earlier)}.`,
       }));
     }
     lock.tokens = withToken(lock.tokens, token, client, line);
   }
   return {
-    ...conclusion(findings.reason(['two-holders', 'stale-token']), { unknown }),
+    ...verdictFrom(findings.reason(['two-holders', 'stale-token']), { unknown }),
     lockCount: locks.size,
     acquireCount,
     overlapCount: findings.count('two-holders'),
@@ -208,18 +208,18 @@ function check(
 }
 
 function withToken(tokens: Tokens, token: bigint, client: number, line: number): Tokens {
-  const { greatest, others } = tokens;
+  const { greatest, otherGreatest } = tokens;
   if (greatest === undefined || token > greatest) {
     if (client === tokens.client) return { ...tokens, greatest: token, line };
-    return { greatest: token, line, client, others: greatest, othersLine: tokens.line };
+    return { greatest: token, line, client, otherGreatest: greatest, otherLine: tokens.line };
   }
-  if (client === tokens.client || (others !== undefined && token <= others)) return tokens;
-  return { ...tokens, others: token, othersLine: line };
+  if (client === tokens.client || (otherGreatest !== undefined && token <= otherGreatest)) return tokens;
+  return { ...tokens, otherGreatest: token, otherLine: line };
 }
 
 interface Clients {
   /** Returns the client of an invocation, or UNKNOWN. */
-  of(invocation: number): number;
+  clientOf(invocation: number): number;
   name(client: number): string;
   /** Whether no op names a client, so that each process is one. */
   readonly areProcesses: boolean;
@@ -227,27 +227,31 @@ interface Clients {
 
 function clientsOf(history: History): Clients {
   const numbers = new ValueNumbers();
-  const ofProcess = new Map<number, number>();
-  const named = (invocation: number): number => {
+  const clientByProcess = new Map<number, number>();
+  const namedClient = (invocation: number): number => {
     const completion = history.completionOf(invocation);
     const returned = completion < 0 ? null : history.value(completion);
     const client = fieldOf(returned, 'client') ?? fieldOf(history.value(invocation), 'client') ?? null;
     return client === null ? UNKNOWN : numbers.of(client);
   };
   for (const line of history.clientInvocations()) {
-    const client = named(line);
+    const client = namedClient(line);
     if (client === UNKNOWN) continue;
     const process = history.processes[line]!;
-    const known = ofProcess.get(process) ?? client;
-    ofProcess.set(process, known === client ? client : UNKNOWN);
+    const existing = clientByProcess.get(process) ?? client;
+    clientByProcess.set(process, existing === client ? client : UNKNOWN);
   }
   if (numbers.count === 0) {
-    return { of: (line) => history.processes[line]!, name: (process) => `process ${process}`, areProcesses: true };
+    return {
+      clientOf: (line) => history.processes[line]!,
+      name: (process) => `process ${process}`,
+      areProcesses: true,
+    };
   }
   return {
-    of(line) {
-      const client = named(line);
-      return client === UNKNOWN ? (ofProcess.get(history.processes[line]!) ?? UNKNOWN) : client;
+    clientOf(line) {
+      const client = namedClient(line);
+      return client === UNKNOWN ? (clientByProcess.get(history.processes[line]!) ?? UNKNOWN) : client;
     },
     name: (client) => `client ${numbers.describe(client)}`,
     areProcesses: false,

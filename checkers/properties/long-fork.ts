@@ -6,7 +6,6 @@ import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
@@ -14,6 +13,7 @@ import {
   UncheckableOp,
   unexpectedInput,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -62,7 +62,7 @@ interface Write {
 interface Read {
   readonly call: number;
   /** The numbers of the keys that were not nil. */
-  readonly seen: ReadonlySet<number>;
+  readonly visibleKeys: ReadonlySet<number>;
 }
 
 function check(object: ObjectCalls): LongForkVerdict {
@@ -87,8 +87,8 @@ function check(object: ObjectCalls): LongForkVerdict {
     if (txn.length !== 1 || write === undefined) unexpectedInput(calls, call, 'reads, or a single write');
     const earlier = writes.get(numberOf(write.key));
     if (earlier !== undefined) {
-      const both = `the ops on lines ${history.line(calls.invocation[earlier.call]!)} and ${history.line(calls.invocation[call]!)}`;
-      throw new UncheckableOp(`${both} write key ${formatValue(write.key)}; expected each key to be written once`);
+      const opsText = `the ops on lines ${history.line(calls.invocation[earlier.call]!)} and ${history.line(calls.invocation[call]!)}`;
+      throw new UncheckableOp(`${opsText} write key ${formatValue(write.key)}; expected each key to be written once`);
     }
     writes.set(numberOf(write.key), { call, value: write.value });
   }
@@ -100,40 +100,40 @@ function check(object: ObjectCalls): LongForkVerdict {
   for (const call of readers) {
     const txn = microOps(calls.output[call]!) ?? unexpectedResult(calls, call, 'a list of micro-ops');
     const values = new Map(txn.map(({ key, value }) => [numberOf(key), value]));
-    const seen = new Set<number>();
+    const visibleKeys = new Set<number>();
     for (const [key, value] of values) {
       if (value === null) continue;
-      seen.add(key);
+      visibleKeys.add(key);
       const write = writes.get(key);
-      const known = write !== undefined && calls.invocation[write.call]! < calls.completion[call]!;
-      if (known && valuesEqual(write.value, value)) continue;
+      const hasWriteBegun = write !== undefined && calls.invocation[write.call]! < calls.completion[call]!;
+      if (hasWriteBegun && valuesEqual(write.value, value)) continue;
       findings.add('unexpected', () => unexpectedRead(object, call, keyOf[key]!, value, write));
     }
-    if (seen.size === 0) earlyReadCount++;
-    if (seen.size === values.size) lateReadCount++;
-    addTo(groups, [...values.keys()].sort((a, b) => a - b).join(' '), { call, seen });
+    if (visibleKeys.size === 0) earlyReadCount++;
+    if (visibleKeys.size === values.size) lateReadCount++;
+    addTo(groups, [...values.keys()].sort((a, b) => a - b).join(' '), { call, visibleKeys });
   }
 
   const forks: Fork[] = [];
   for (const reads of groups.values()) {
-    reads.sort((a, b) => a.seen.size - b.seen.size);
+    reads.sort((a, b) => a.visibleKeys.size - b.visibleKeys.size);
     for (let i = 1; i < reads.length; i++) {
-      const [less, more] = [reads[i - 1]!, reads[i]!];
-      const onlyLess = firstMissing(less.seen, more.seen);
-      if (onlyLess === undefined) continue;
-      const onlyMore = firstMissing(more.seen, less.seen)!;
-      const [one, other] = [keyOf[onlyLess]!, keyOf[onlyMore]!];
-      const ended = [calls.completion[less.call]!, calls.completion[more.call]!] as const;
-      if (forks.length < forksMax) forks.push({ reads: ended, keys: [toJson(one), toJson(other)] });
+      const [smaller, larger] = [reads[i - 1]!, reads[i]!];
+      const onlyInSmaller = firstMissing(smaller.visibleKeys, larger.visibleKeys);
+      if (onlyInSmaller === undefined) continue;
+      const onlyInLarger = firstMissing(larger.visibleKeys, smaller.visibleKeys)!;
+      const [one, other] = [keyOf[onlyInSmaller]!, keyOf[onlyInLarger]!];
+      const endLine = [calls.completion[smaller.call]!, calls.completion[larger.call]!] as const;
+      if (forks.length < forksMax) forks.push({ reads: endLine, keys: [toJson(one), toJson(other)] });
       findings.add('long-fork', () => ({
-        lines: [...[less.call, more.call].map((call) => calls.invocation[call]!), ...ended],
-        sentence: `Process ${calls.process[less.call]} saw ${formatValue(one)} written but not ${formatValue(other)} ${formatWhen(history, ended[0])}, and process ${calls.process[more.call]} saw ${formatValue(other)} written but not ${formatValue(one)} ${formatWhen(history, ended[1])}.`,
+        lines: [...[smaller.call, larger.call].map((call) => calls.invocation[call]!), ...endLine],
+        sentence: `Process ${calls.process[smaller.call]} saw ${formatValue(one)} written but not ${formatValue(other)} ${formatWhen(history, endLine[0])}, and process ${calls.process[larger.call]} saw ${formatValue(other)} written but not ${formatValue(one)} ${formatWhen(history, endLine[1])}.`,
       }));
     }
   }
   const untested = readers.length === 0 ? 'no keys were read' : undefined;
   return {
-    ...conclusion(findings.reason(['long-fork', 'unexpected']), { untested }),
+    ...verdictFrom(findings.reason(['long-fork', 'unexpected']), { untested }),
     readCount: readers.length,
     earlyReadCount,
     lateReadCount,
@@ -163,8 +163,8 @@ function microOps(txn: Value): MicroOp[] | undefined {
   return ops;
 }
 
-function firstMissing(from: ReadonlySet<number>, inside: ReadonlySet<number>): number | undefined {
-  for (const item of from) if (!inside.has(item)) return item;
+function firstMissing(from: ReadonlySet<number>, container: ReadonlySet<number>): number | undefined {
+  for (const item of from) if (!container.has(item)) return item;
   return undefined;
 }
 
@@ -175,13 +175,13 @@ function unexpectedRead(
   value: Value,
   write: Write | undefined,
 ): { readonly lines: readonly number[]; readonly sentence: string } {
-  const [began, ended] = [calls.invocation[call]!, calls.completion[call]!];
-  const what = `Process ${calls.process[call]} read ${formatValue(value)} from ${formatValue(key)} ${formatWhen(history, ended)}`;
+  const [startLine, endLine] = [calls.invocation[call]!, calls.completion[call]!];
+  const readText = `Process ${calls.process[call]} read ${formatValue(value)} from ${formatValue(key)} ${formatWhen(history, endLine)}`;
   if (write !== undefined && valuesEqual(write.value, value)) {
     const line = calls.invocation[write.call]!;
     return {
-      lines: [began, ended, line],
-      sentence: `${what}, but its write began later, ${formatWhen(history, line)}.`,
+      lines: [startLine, endLine, line],
+      sentence: `${readText}, but its write began later, ${formatWhen(history, line)}.`,
     };
   }
   for (const [f, w] of [
@@ -193,8 +193,8 @@ function unexpectedRead(
     const line = failed.find(f, object, [[w, key, value]]);
     if (line === undefined) continue;
     const completion = history.completionOf(line);
-    const why = `its write failed ${formatWhen(history, completion)}`;
-    return { lines: [began, ended, line, completion], sentence: `${what}, but ${why}.` };
+    const cause = `its write failed ${formatWhen(history, completion)}`;
+    return { lines: [startLine, endLine, line, completion], sentence: `${readText}, but ${cause}.` };
   }
-  return { lines: [began, ended], sentence: `${what}, but no client tried to write it.` };
+  return { lines: [startLine, endLine], sentence: `${readText}, but no client tried to write it.` };
 }

@@ -24,9 +24,9 @@ export interface Group {
   /**
    * Whether every pair is directly connected. False under a partial partition, such as a bridge or a majorities ring.
    */
-  readonly isWhole: boolean;
+  readonly isFullyConnected: boolean;
   /** Whether the members and their links are free of other faults, such as packet loss and disk errors. */
-  readonly isSound: boolean;
+  readonly isFaultFree: boolean;
 }
 
 /** An interval of the history with constant connectivity. */
@@ -40,20 +40,22 @@ export interface ConnectivityInterval {
 /** Splits the history into consecutive intervals, starting at line 0. Takes O(faults × nodes²) time. */
 export function connectivityOf(history: History, nodeIds: readonly string[]): readonly ConnectivityInterval[] {
   const cluster = new Cluster(nodeIds);
-  const stretches: ConnectivityInterval[] = [{ from: 0, groups: cluster.groups() }];
-  let asked: number | undefined;
+  const intervals: ConnectivityInterval[] = [{ from: 0, groups: cluster.groups() }];
+  let invocation: number | undefined;
   for (const line of history.nemesisLines()) {
     const f = history.f(line);
     if (f === 'phase') continue;
-    const isDone = asked !== undefined && history.f(asked) === f;
-    const value = history.value(isDone ? asked! : line);
-    asked = isDone ? undefined : line;
-    const changes = isDone ? history.error(line) === undefined && changesOnCompletion(f) : changesOnInvocation(f);
-    if (!changes) continue;
+    const isCompletion = invocation !== undefined && history.f(invocation) === f;
+    const value = history.value(isCompletion ? invocation! : line);
+    invocation = isCompletion ? undefined : line;
+    const changesState = isCompletion
+      ? history.error(line) === undefined && changesOnCompletion(f)
+      : changesOnInvocation(f);
+    if (!changesState) continue;
     cluster.change(f, value);
-    stretches.push({ from: line, groups: cluster.groups() });
+    intervals.push({ from: line, groups: cluster.groups() });
   }
-  return stretches;
+  return intervals;
 }
 
 export const isMajority = (group: Group | undefined, nodes: number): group is Group =>
@@ -63,17 +65,17 @@ export const isMajority = (group: Group | undefined, nodes: number): group is Gr
 export const majorityIn = ({ groups }: ConnectivityInterval): Group | undefined =>
   groups.find((group) => isMajority(group, groups.length));
 
-const caused: ReadonlyMap<string, Condition> = new Map(Object.entries(faultConditions));
-const ended: ReadonlyMap<string, readonly Condition[]> = new Map(Object.entries(inverseConditions));
+const conditionByFault: ReadonlyMap<string, Condition> = new Map(Object.entries(faultConditions));
+const conditionsByInverse: ReadonlyMap<string, readonly Condition[]> = new Map(Object.entries(inverseConditions));
 
 const concerns = (f: string, condition: Condition): boolean =>
-  caused.get(f) === condition || ended.get(f)?.includes(condition) === true;
+  conditionByFault.get(f) === condition || conditionsByInverse.get(f)?.includes(condition) === true;
 
 /** An upgrade restarts nodes between its invocation and its completion, so both lines are changes. */
 const changesOnInvocation = (f: string): boolean =>
-  concerns(f, 'restarting') || !(ended.has(f) || concerns(f, 'skewed') || f === 'settle');
+  concerns(f, 'restarting') || !(conditionsByInverse.has(f) || concerns(f, 'skewed') || f === 'settle');
 const changesOnCompletion = (f: string): boolean =>
-  concerns(f, 'restarting') || (ended.has(f) && !concerns(f, 'skewed'));
+  concerns(f, 'restarting') || (conditionsByInverse.has(f) && !concerns(f, 'skewed'));
 
 class Cluster {
   readonly #indexOf: ReadonlyMap<string, number>;
@@ -96,11 +98,11 @@ class Cluster {
         if (this.#affected.get('down')?.delete(node)) this.#affected.get('paused')?.delete(node);
     } else if (f === 'resume') {
       for (const node of nodes) this.#affected.get('paused')?.delete(node);
-    } else if (!ended.has(f)) {
-      this.#begin(caused.get(f), value, nodes);
+    } else if (!conditionsByInverse.has(f)) {
+      this.#begin(conditionByFault.get(f), value, nodes);
     } else if (f !== 'add' || fieldOf(value, 'node') === undefined) {
       // Only an `add` that names no node restores all of them.
-      for (const condition of ended.get(f) ?? []) this.#affected.delete(condition);
+      for (const condition of conditionsByInverse.get(f) ?? []) this.#affected.delete(condition);
     }
   }
 
@@ -118,44 +120,46 @@ class Cluster {
     const groups: (Group | undefined)[] = Array.from({ length: this.#size }, () => undefined);
     for (let first = 0; first < this.#size; first++) {
       if (groups[first] !== undefined || !this.#isRunning(first)) continue;
-      const found = new Set([first]);
-      for (const member of found) {
-        for (let other = 0; other < this.#size; other++) if (this.#areConnected(member, other)) found.add(other);
+      const component = new Set([first]);
+      for (const member of component) {
+        for (let other = 0; other < this.#size; other++) if (this.#areConnected(member, other)) component.add(other);
       }
-      const members = [...found].sort((a, b) => a - b);
+      const members = [...component].sort((a, b) => a - b);
       const pairs = members.flatMap((one, i) => members.slice(i + 1).map((other) => [one, other] as const));
       const group: Group = {
         members,
-        isWhole: pairs.every(([one, other]) => this.#areConnected(one, other)),
-        isSound:
-          members.every((node) => ![...impairments, ...clusterConditions].some((each) => this.#is(each, node))) &&
-          pairs.every(([one, other]) => !this.#isDisturbed(one, other) && !this.#isDisturbed(other, one)),
+        isFullyConnected: pairs.every(([one, other]) => this.#areConnected(one, other)),
+        isFaultFree:
+          members.every(
+            (node) => ![...impairments, ...clusterConditions].some((each) => this.#hasCondition(each, node)),
+          ) && pairs.every(([one, other]) => !this.#isDisturbed(one, other) && !this.#isDisturbed(other, one)),
       };
       for (const member of members) groups[member] = group;
     }
     return groups;
   }
 
-  #add(condition: Condition, more: Iterable<number>): void {
-    this.#affected.set(condition, new Set([...(this.#affected.get(condition) ?? []), ...more]));
+  #add(condition: Condition, affected: Iterable<number>): void {
+    this.#affected.set(condition, new Set([...(this.#affected.get(condition) ?? []), ...affected]));
   }
 
-  #is(condition: Condition, nodeOrLink: number): boolean {
+  #hasCondition(condition: Condition, nodeOrLink: number): boolean {
     return this.#affected.get(condition)?.has(nodeOrLink) === true;
   }
 
   #isRunning(node: number): boolean {
-    return !this.#is('down', node) && !this.#is('paused', node);
+    return !this.#hasCondition('down', node) && !this.#hasCondition('paused', node);
   }
 
   #areConnected(one: number, other: number): boolean {
-    const isCut = this.#is('cut', one * this.#size + other) || this.#is('cut', other * this.#size + one);
+    const isCut =
+      this.#hasCondition('cut', one * this.#size + other) || this.#hasCondition('cut', other * this.#size + one);
     return !isCut && this.#isRunning(one) && this.#isRunning(other);
   }
 
   #isDisturbed(from: number, to: number): boolean {
     const link = from * this.#size + to;
-    return this.#is('disturbed', link) || this.#is('held', link);
+    return this.#hasCondition('disturbed', link) || this.#hasCondition('held', link);
   }
 
   #nodes(value: Value): readonly number[] {

@@ -131,7 +131,7 @@ test('the inverse of each fault restores the cluster, except after data loss', (
     for (const fault of undone.filter((f) => !durabilityFaults.has(f))) {
       const during = connectivityOf(run({ at: 1, fault, value }), nodeIds).at(-1)!;
       const after = connectivityOf(run({ at: 1, fault, value }, { at: 2, fault: inverse, value }), nodeIds).at(-1)!;
-      expect(after.groups[0], fault).toEqual({ members: [0, 1, 2, 3, 4], isWhole: true, isSound: true });
+      expect(after.groups[0], fault).toEqual({ members: [0, 1, 2, 3, 4], isFullyConnected: true, isFaultFree: true });
       // Nodes whose clocks or versions differ are connected.
       if (!['reset-clock', 'finish-upgrade'].includes(inverse))
         expect(during.groups[0], fault).not.toEqual(after.groups[0]);

@@ -31,14 +31,14 @@ export interface MajorityServed {
 }
 
 /** Errors that mean the system is unavailable. Any other error counts as a response. */
-const outages: ReadonlySet<string> = new Set(['timeout', 'temporarily-unavailable', 'node-not-found', 'crash']);
+const outageErrors: ReadonlySet<string> = new Set(['timeout', 'temporarily-unavailable', 'node-not-found', 'crash']);
 export const isOutage = (error: Value | undefined): boolean => {
   const name = nameOf(error) ?? '';
-  return outages.has(name) || name.startsWith('connection-');
+  return outageErrors.has(name) || name.startsWith('connection-');
 };
 
 /** A period in which a node belongs to a majority that loses no member. */
-interface Tenure {
+interface Membership {
   readonly group: Group;
   readonly sinceNs: number;
 }
@@ -49,62 +49,64 @@ export const majorityHeadlines = { denied: { name: 'Unavailable despite a connec
 export function checkMajority(
   history: History,
   nodeIds: readonly string[],
-  promise: MajorityGuarantee,
+  guarantee: MajorityGuarantee,
 ): MajorityServed {
   const findings = new Findings<typeof majorityHeadlines>();
   const indexOf = new Map(nodeIds.map((id, index) => [id, index]));
-  const stretches = connectivityOf(history, nodeIds);
-  const tenures: (Tenure | undefined)[] = nodeIds.map(() => undefined);
+  const intervals = connectivityOf(history, nodeIds);
+  const memberships: (Membership | undefined)[] = nodeIds.map(() => undefined);
   /** In-flight ops that must succeed, by invocation line. */
-  const owing = new Map<number, Tenure>();
+  const requiredOps = new Map<number, Membership>();
   let owed = 0;
   let next = 0;
   const end = lineOfHeal(history);
   for (let line = 0; line < history.length; line++) {
-    if (stretches[next]?.from === line) enter(stretches[next++]!, history.time(line), tenures, promise);
+    if (intervals[next]?.from === line)
+      updateMemberships(intervals[next++]!, history.time(line), memberships, guarantee);
     if (!history.isClient(line)) continue;
     const node = indexOf.get(history.node(line) ?? '');
-    const tenure = node === undefined ? undefined : tenures[node];
+    const membership = node === undefined ? undefined : memberships[node];
     const invocation = history.invocationOf(line);
     if (invocation < 0) {
-      const isDue = tenure !== undefined && history.time(line) - tenure.sinceNs > promise.afterMs * 1e6;
-      if (isDue && line < end) owing.set(line, tenure);
+      const mustSucceed = membership !== undefined && history.time(line) - membership.sinceNs > guarantee.afterMs * 1e6;
+      if (mustSucceed && line < end) requiredOps.set(line, membership);
       continue;
     }
-    const owes = owing.get(invocation);
-    owing.delete(invocation);
-    if (owes === undefined || tenure?.sinceNs !== owes.sinceNs) continue;
+    const initialMembership = requiredOps.get(invocation);
+    requiredOps.delete(invocation);
+    if (initialMembership === undefined || membership?.sinceNs !== initialMembership.sinceNs) continue;
     owed++;
     const type = history.types[line];
     if (type === okCode || (type === failCode && !isOutage(history.error(line)))) continue;
     findings.add('denied', () => ({
       lines: [invocation, line],
-      sentence: sentence(history, invocation, line, owes, nodeIds),
+      sentence: describeDenied(history, invocation, line, initialMembership, nodeIds),
     }));
   }
   return { owed, denied: findings.count('denied'), findings };
 }
 
 /** Updates each node's tenure at the start of an interval. */
-function enter(
+function updateMemberships(
   { groups }: ConnectivityInterval,
   nowNs: number,
-  tenures: (Tenure | undefined)[],
+  memberships: (Membership | undefined)[],
   { underPartialCuts = false }: MajorityGuarantee,
 ): void {
   groups.forEach((group, node) => {
-    const before = tenures[node];
-    const counts = isMajority(group, groups.length) && group.isSound && (group.isWhole || underPartialCuts);
-    const lostNobody = before?.group.members.every((member) => group?.members.includes(member));
-    tenures[node] = counts ? { group, sinceNs: lostNobody ? before!.sinceNs : nowNs } : undefined;
+    const before = memberships[node];
+    const qualifies =
+      isMajority(group, groups.length) && group.isFaultFree && (group.isFullyConnected || underPartialCuts);
+    const keptAllMembers = before?.group.members.every((member) => group?.members.includes(member));
+    memberships[node] = qualifies ? { group, sinceNs: keptAllMembers ? before!.sinceNs : nowNs } : undefined;
   });
 }
 
-function sentence(
+function describeDenied(
   history: History,
   invocation: number,
   completion: number,
-  { group, sinceNs }: Tenure,
+  { group, sinceNs }: Membership,
   nodeIds: readonly string[],
 ): string {
   const error = nameOf(history.error(completion));
@@ -128,15 +130,15 @@ export function loadUnderFaults(history: History, nodeIds: readonly string[]): L
   const [first = history.length] = history.clientInvocations();
   const end = Math.min(lineOfHeal(history), history.length - 1);
   if (first >= end) return { loadNs: 0, quorumLostNs: 0, quorumsLost: 0 };
-  const stretches = connectivityOf(history, nodeIds).map((stretch, i, all) => ({
-    majority: majorityIn(stretch),
-    from: Math.max(stretch.from, first),
+  const intervals = connectivityOf(history, nodeIds).map((interval, i, all) => ({
+    majority: majorityIn(interval),
+    from: Math.max(interval.from, first),
     to: Math.min(all[i + 1]?.from ?? end, end),
   }));
   let quorumLostNs = 0;
   let quorumsLost = 0;
   let wasLost = false;
-  for (const { majority, from, to } of stretches) {
+  for (const { majority, from, to } of intervals) {
     const isLost = majority === undefined;
     if (isLost && from < to) {
       quorumLostNs += history.time(to) - history.time(from);
@@ -144,9 +146,9 @@ export function loadUnderFaults(history: History, nodeIds: readonly string[]): L
     }
     wasLost = isLost;
   }
-  const partial = stretches.filter(({ majority, from, to }) => majority?.isWhole === false && from < to);
-  const partialCuts = partial.length === 0 ? {} : { partialCutOutageNs: longestWithin(history, end, partial) };
-  return { loadNs: history.time(end) - history.time(first), quorumLostNs, quorumsLost, ...partialCuts };
+  const partial = intervals.filter(({ majority, from, to }) => majority?.isFullyConnected === false && from < to);
+  const partialOutage = partial.length === 0 ? {} : { partialCutOutageNs: longestWithin(history, end, partial) };
+  return { loadNs: history.time(end) - history.time(first), quorumLostNs, quorumsLost, ...partialOutage };
 }
 
 /** Returns the longest overlap between an outage and one of `spans`, in nanoseconds. */

@@ -11,19 +11,19 @@ import { entriesOf, exactInteger, fieldOf, formatValue, isArray, type Json, type
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { type Calls, CRASHED, RETURNED } from '../models/calls.ts';
-import { listed } from './elements.ts';
+import { listedElements } from './elements.ts';
 import { Findings } from './findings.ts';
 import { counterHeadlines, growingCounters } from './growing-counters.ts';
 import type { FindingKind } from './headlines.ts';
 import { integerOf } from './numbers.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   Untested,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -113,22 +113,22 @@ type Origin = 'client' | 'node' | 'table';
 function check({ history, calls, key, failed }: ObjectCalls, { order = 'all' }: MonotonicOptions): MonotonicVerdict {
   expectCalls(calls, 'monotonic', ['add', 'read']);
   const read = finalRead(calls);
-  const [began, ended] = [calls.invocation[read]!, calls.completion[read]!];
+  const [startLine, endLine] = [calls.invocation[read]!, calls.completion[read]!];
   const rows = rowsIn(calls.output[read]!) ?? unexpectedResult(calls, read, 'a list of rows');
   const findings = new Findings<typeof headlines>();
-  const seen = new Set<bigint>();
+  const readNumbers = new Set<bigint>();
   const duplicates = new Set<bigint>();
   for (const { number } of rows) {
-    if (seen.has(number)) {
+    if (readNumbers.has(number)) {
       if (!duplicates.has(number)) {
         findings.add('duplicate', () => ({
-          lines: [began, ended],
-          sentence: `The final read ${formatWhen(history, ended)} returned more than one row with the number ${number}.`,
+          lines: [startLine, endLine],
+          sentence: `The final read ${formatWhen(history, endLine)} returned more than one row with the number ${number}.`,
         }));
       }
       duplicates.add(number);
     }
-    seen.add(number);
+    readNumbers.add(number);
   }
 
   const lost: bigint[] = [];
@@ -138,58 +138,58 @@ function check({ history, calls, key, failed }: ObjectCalls, { order = 'all' }: 
     if (calls.f[call] !== 'add') continue;
     if (calls.fate[call] === CRASHED) {
       const number = numberIn(calls.input[call]!);
-      if (number !== undefined && seen.has(number)) recovered.add(number);
+      if (number !== undefined && readNumbers.has(number)) recovered.add(number);
       continue;
     }
     const number = numberIn(calls.output[call]!) ?? unexpectedResult(calls, call, 'the row that was added');
     acknowledged.add(number);
-    if (seen.has(number) || calls.completion[call]! > began) continue;
+    if (readNumbers.has(number) || calls.completion[call]! > startLine) continue;
     lost.push(number);
     findings.add('lost', () => ({
-      lines: [calls.invocation[call]!, calls.completion[call]!, began, ended],
-      sentence: `Process ${calls.process[call]} added ${number} ${formatWhen(history, calls.completion[call]!)}, but the final read, which began ${formatWhen(history, began)}, does not have it.`,
+      lines: [calls.invocation[call]!, calls.completion[call]!, startLine, endLine],
+      sentence: `Process ${calls.process[call]} added ${number} ${formatWhen(history, calls.completion[call]!)}, but the final read, which began ${formatWhen(history, startLine)}, does not have it.`,
     }));
   }
   for (const number of acknowledged) recovered.delete(number);
 
   const revived: bigint[] = [];
-  for (const number of seen) {
+  for (const number of readNumbers) {
     if (acknowledged.has(number) || recovered.has(number)) continue;
     const line = failed.find('add', key, exactInteger(number));
     if (line === undefined) continue;
     revived.push(number);
     findings.add('revived', () => ({
-      lines: [line, history.completionOf(line), began, ended],
-      sentence: `The final read ${formatWhen(history, ended)} returned ${number}, but its add failed ${formatWhen(history, history.completionOf(line))}.`,
+      lines: [line, history.completionOf(line), startLine, endLine],
+      sentence: `The final read ${formatWhen(history, endLine)} returned ${number}, but its add failed ${formatWhen(history, history.completionOf(line))}.`,
     }));
   }
 
-  const out = (kind: FindingKind<typeof headlines>, [one, next]: readonly [Row, Row], what: string): void =>
+  const reportOrder = (kind: FindingKind<typeof headlines>, [one, next]: readonly [Row, Row], suffix: string): void =>
     findings.add(kind, () => ({
-      lines: [began, ended],
-      sentence: `The final read ${formatWhen(history, ended)} returned ${describe(next)} after ${describe(one)}${what}.`,
+      lines: [startLine, endLine],
+      sentence: `The final read ${formatWhen(history, endLine)} returned ${describe(next)} after ${describe(one)}${suffix}.`,
     }));
   for (const pair of neighbours(rows, undefined)) {
     const [one, next] = pair;
     if (one.timestamp !== undefined && next.timestamp !== undefined && one.timestamp > next.timestamp) {
-      out('order-by', pair, ', although rows should be ordered by timestamp');
+      reportOrder('order-by', pair, ', although rows should be ordered by timestamp');
     }
-    if (one.number >= next.number) out('reordered', pair, '');
+    if (one.number >= next.number) reportOrder('reordered', pair, '');
   }
   for (const origin of ['client', 'node', 'table'] as const) {
     for (const pair of neighbours(rows, origin)) {
       const [one, next] = pair;
       if (one.number < next.number) continue;
-      out(`reordered-per-${origin}`, pair, `, both from ${origin} ${formatValue(next.from[origin]!)}`);
+      reportOrder(`reordered-per-${origin}`, pair, `, both from ${origin} ${formatValue(next.from[origin]!)}`);
     }
   }
-  const wrong = [
+  const violationKinds = [
     ...['lost', 'duplicate', 'revived', 'order-by'],
     order === 'all' ? 'reordered' : 'reordered-per-client',
   ];
-  const list = (numbers: Iterable<bigint>): readonly Json[] => listed([...numbers].map(exactInteger));
+  const list = (numbers: Iterable<bigint>): readonly Json[] => listedElements([...numbers].map(exactInteger));
   return {
-    ...conclusion(findings.reason(wrong)),
+    ...verdictFrom(findings.reason(violationKinds)),
     rowCount: rows.length,
     lostCount: lost.length,
     lost: list(lost),
@@ -224,10 +224,10 @@ function* neighbours(rows: readonly Row[], origin: Origin | undefined): Iterable
   for (const row of rows) {
     const from = origin === undefined ? 'anywhere' : row.from[origin];
     if (from === undefined) continue;
-    const place = typeof from === 'object' ? formatValue(from, Number.POSITIVE_INFINITY) : from;
-    const before = last.get(place);
+    const groupKey = typeof from === 'object' ? formatValue(from, Number.POSITIVE_INFINITY) : from;
+    const before = last.get(groupKey);
     if (before !== undefined) yield [before, row];
-    last.set(place, row);
+    last.set(groupKey, row);
   }
 }
 
@@ -238,10 +238,10 @@ function rowsIn(value: Value): readonly Row[] | undefined {
   for (const each of value) {
     const number = numberIn(each);
     if (number === undefined) return undefined;
-    const part = (...names: readonly string[]): Value | undefined =>
+    const firstField = (...names: readonly string[]): Value | undefined =>
       names.map((name) => fieldOf(each, name)).find((found) => found !== undefined && found !== null);
-    const from = { client: part('proc', 'process'), node: part('node'), table: part('tb', 'table') };
-    rows.push({ number, timestamp: integerOf(part('sts', 'timestamp') ?? null), from });
+    const from = { client: firstField('proc', 'process'), node: firstField('node'), table: firstField('tb', 'table') };
+    rows.push({ number, timestamp: integerOf(firstField('sts', 'timestamp') ?? null), from });
   }
   return rows;
 }

@@ -4,25 +4,25 @@ import { Literal, type Value } from '../../history/value.ts';
 const fractionDigits = 30;
 
 /** The fixed-point representation of 1. */
-export const unit = 10n ** BigInt(fractionDigits);
+export const fixedPointOne = 10n ** BigInt(fractionDigits);
 
 const decimalPattern = /^([+-]?\d+)(?:\.(\d*))?(?:e([+-]?\d{1,3}))?M?$/i;
 
 /** The value in fixed point, truncated to 30 decimal places. Undefined if it is not a finite number. */
 export function fixedPointOf(value: Value): bigint | undefined {
-  if (typeof value === 'bigint' || Number.isInteger(value)) return BigInt(value as number | bigint) * unit;
+  if (typeof value === 'bigint' || Number.isInteger(value)) return BigInt(value as number | bigint) * fixedPointOne;
   if (typeof value !== 'number' && typeof value !== 'string' && !(value instanceof Literal)) return undefined;
-  const [, whole, fraction = '', exponent = '0'] = decimalPattern.exec(String(value)) ?? [];
-  if (whole === undefined) return undefined;
+  const [, integerPart, fraction = '', exponent = '0'] = decimalPattern.exec(String(value)) ?? [];
+  if (integerPart === undefined) return undefined;
   const shift = BigInt(fractionDigits + Number(exponent) - fraction.length);
-  return shift < 0n ? BigInt(whole + fraction) / 10n ** -shift : BigInt(whole + fraction) * 10n ** shift;
+  return shift < 0n ? BigInt(integerPart + fraction) / 10n ** -shift : BigInt(integerPart + fraction) * 10n ** shift;
 }
 
 /** The value as an integer, however it is written. Undefined if it is not an integer. */
 export function integerOf(value: Value): bigint | undefined {
   if (typeof value === 'bigint' || Number.isInteger(value)) return BigInt(value as number | bigint);
   const fixed = fixedPointOf(value);
-  return fixed === undefined || fixed % unit !== 0n ? undefined : fixed / unit;
+  return fixed === undefined || fixed % fixedPointOne !== 0n ? undefined : fixed / fixedPointOne;
 }
 
 /** A fixed-point number in decimal notation, without trailing zeros. */

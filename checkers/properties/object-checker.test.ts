@@ -15,9 +15,9 @@ function historyOf(ends: Readonly<Record<string, OpType>>): History {
 }
 
 /** A fake checker whose verdict is determined by the key. */
-function judge({ key }: ObjectCalls) {
+function verdictOf({ key }: ObjectCalls) {
   const word = key as string;
-  if (word.startsWith('unknown op')) throw new UncheckableOp(`${word} cannot be judged`);
+  if (word.startsWith('unknown op')) throw new UncheckableOp(`${word} cannot be checked`);
   if (word.startsWith('untested')) throw new Untested(`${word} was not read`);
   if (word.startsWith('wrong')) return { valid: false, reason: `${word} is wrong`, findings: [] } as const;
   if (word.startsWith('crash')) throw new Error('a mistake');
@@ -25,7 +25,7 @@ function judge({ key }: ObjectCalls) {
 }
 
 const verdictOn = (...keys: readonly string[]) =>
-  checkObjects(historyOf(Object.fromEntries(keys.map((key) => [key, 'ok']))), judge) as KeyedVerdict<never>;
+  checkObjects(historyOf(Object.fromEntries(keys.map((key) => [key, 'ok']))), verdictOf) as KeyedVerdict<never>;
 
 const keysOf = ({ results }: KeyedVerdict<never>): readonly Value[] => results.map(({ key }) => key);
 
@@ -37,7 +37,7 @@ describe('separately checked objects', () => {
     expect(keysOf(verdict)).toEqual(['wrong 1', 'wrong 2', 'unknown op']);
     expect(verdictOn('right', 'unknown op')).toMatchObject({
       valid: 'unknown',
-      reason: 'key "unknown op": unknown op cannot be judged',
+      reason: 'key "unknown op": unknown op cannot be checked',
     });
   });
 
@@ -52,13 +52,13 @@ describe('separately checked objects', () => {
   });
 
   test('are untested if none of their ops succeeded', () => {
-    expect(checkObjects(historyOf({ right: 'ok', 'wrong 1': 'fail', 'wrong 2': 'info' }), judge)).toEqual({
+    expect(checkObjects(historyOf({ right: 'ok', 'wrong 1': 'fail', 'wrong 2': 'info' }), verdictOf)).toEqual({
       valid: true,
       keys: 3,
       untestedKeys: 2,
       results: [],
     });
-    expect(checkObjects(historyOf({ right: 'fail', 'wrong 1': 'info' }), judge)).toEqual({
+    expect(checkObjects(historyOf({ right: 'fail', 'wrong 1': 'info' }), verdictOf)).toEqual({
       valid: 'unknown',
       reason: 'no op succeeded (2 invoked), so nothing was tested',
       untested: true,

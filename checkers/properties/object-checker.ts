@@ -50,8 +50,8 @@ export class FailedOps {
     for (const line of history.clientInvocations()) {
       const completion = history.completionOf(line);
       if (completion < 0 || history.types[completion] !== failCode) continue;
-      const asked = valueKey([history.f(line), history.key(line) ?? null, history.value(line)]);
-      if (!lines.has(asked)) lines.set(asked, line);
+      const request = valueKey([history.f(line), history.key(line) ?? null, history.value(line)]);
+      if (!lines.has(request)) lines.set(request, line);
     }
     return lines;
   }
@@ -108,54 +108,54 @@ const resultsMax = 10;
 /** Checks each object separately. The verdict is unknown if none was tested. */
 export function checkObjects<V extends ObjectVerdict>(
   history: History,
-  judge: (object: ObjectCalls) => V,
+  check: (object: ObjectCalls) => V,
 ): ObjectsVerdict<V> {
   const { keys, calls, ops } = objectsOf(history);
-  const withOk = keys.flatMap((_, object) => (calls[object]!.fate.includes(RETURNED) ? [object] : []));
-  if (withOk.length === 0) return nothingTested(ops);
+  const objectsWithOk = keys.flatMap((_, object) => (calls[object]!.fate.includes(RETURNED) ? [object] : []));
+  if (objectsWithOk.length === 0) return nothingTested(ops);
   const failed = new FailedOps(history);
   const verdictOn = (object: number) =>
-    orUndecided(history, () => judge({ history, key: keys[object]!, calls: calls[object]!, failed }));
+    orUndecided(history, () => check({ history, key: keys[object]!, calls: calls[object]!, failed }));
   if (keys.length === 1) return verdictOn(0);
 
-  const all = withOk.map((object) => ({ key: keys[object]!, verdict: verdictOn(object) }));
+  const all = objectsWithOk.map((object) => ({ key: keys[object]!, verdict: verdictOn(object) }));
   const tested = all.filter(({ verdict }) => verdict.untested !== true);
   const results = (tested.length > 0 ? tested : all).filter(({ verdict }) => verdict.valid !== true);
   const invalid = results.filter(({ verdict }) => verdict.valid === false);
-  const shown = invalid.length > 0 ? invalid : results;
-  const warned = all.find(({ verdict }) => verdict.warning !== undefined);
+  const worstResults = invalid.length > 0 ? invalid : results;
+  const firstWarning = all.find(({ verdict }) => verdict.warning !== undefined);
   const details = {
-    ...(warned && { warning: `On key ${formatValue(warned.key)}, ${warned.verdict.warning}` }),
+    ...(firstWarning && { warning: `On key ${formatValue(firstWarning.key)}, ${firstWarning.verdict.warning}` }),
     keys: keys.length,
     untestedKeys: keys.length - tested.length,
-    results: [...new Set([...shown, ...results])]
+    results: [...new Set([...worstResults, ...results])]
       .slice(0, resultsMax)
       .map(({ key, verdict }) => ({ key: toJson(key), verdict })),
   };
-  const [first] = shown;
+  const [first] = worstResults;
   if (first === undefined) return { valid: true, ...details };
-  const more = shown.length > 1 ? ` (and ${shown.length - 1} more)` : '';
+  const more = worstResults.length > 1 ? ` (and ${worstResults.length - 1} more)` : '';
   const reason = `key ${formatValue(first.key)}${more}: ${first.verdict.reason}`;
   return { valid: first.verdict.valid, reason, ...details };
 }
 
-/** Creates a checker that applies `judge` to each object. */
-export const objectChecker = <V extends ObjectVerdict>(name: string, judge: (object: ObjectCalls) => V): Checker => ({
+/** Creates a checker that applies `check` to each object. */
+export const objectChecker = <V extends ObjectVerdict>(name: string, check: (object: ObjectCalls) => V): Checker => ({
   name,
-  check: (history) => checkObjects(history, judge),
+  check: (history) => checkObjects(history, check),
 });
 
 /** Checks the ops of all keys together. The verdict is unknown if none succeeded. */
-export function checkAllKeys<V extends ObjectVerdict>(history: History, judge: (history: History) => V): V | Undecided {
+export function checkAllKeys<V extends ObjectVerdict>(history: History, check: (history: History) => V): V | Undecided {
   const invocations = history.clientInvocations();
   const isOk = (line: number): boolean => history.types[history.completionOf(line)] === okCode;
-  return invocations.some(isOk) ? orUndecided(history, () => judge(history)) : nothingTested(invocations.length);
+  return invocations.some(isOk) ? orUndecided(history, () => check(history)) : nothingTested(invocations.length);
 }
 
-/** Creates a checker that applies `judge` to the ops of all keys together. */
-export const allKeysChecker = (name: string, judge: (history: History) => ObjectVerdict): Checker => ({
+/** Creates a checker that applies `check` to the ops of all keys together. */
+export const allKeysChecker = (name: string, check: (history: History) => ObjectVerdict): Checker => ({
   name,
-  check: (history) => checkAllKeys(history, judge),
+  check: (history) => checkAllKeys(history, check),
 });
 
 const nothingTested = (invoked: number): Undecided => ({
@@ -164,52 +164,52 @@ const nothingTested = (invoked: number): Undecided => ({
   untested: true,
 });
 
-function orUndecided<V extends Verdict>(history: History, judge: () => V): V | Undecided {
+function orUndecided<V extends Verdict>(history: History, check: () => V): V | Undecided {
   try {
-    return judge();
+    return check();
   } catch (error) {
     if (!(error instanceof UncheckableOp)) throw error;
-    const place = error.index === undefined ? '' : `line ${history.line(error.index)}: `;
-    const undecided = { valid: 'unknown', reason: `${place}${error.message}` } as const;
+    const linePrefix = error.index === undefined ? '' : `line ${history.line(error.index)}: `;
+    const undecided = { valid: 'unknown', reason: `${linePrefix}${error.message}` } as const;
     return error instanceof Untested ? { ...undecided, untested: true } : undecided;
   }
 }
 
-/** Throws if a call's `f` is not in `known`. */
-export function expectCalls({ f, length, invocation }: Calls, checker: string, known: readonly string[]): void {
+/** Throws if a call's `f` is not in `supportedFs`. */
+export function expectCalls({ f, length, invocation }: Calls, checker: string, supportedFs: readonly string[]): void {
   for (let call = 0; call < length; call++) {
-    if (known.includes(f[call]!)) continue;
-    throw unknownCall(f[call]!, invocation[call]!, checker, known);
+    if (supportedFs.includes(f[call]!)) continue;
+    throw unknownCall(f[call]!, invocation[call]!, checker, supportedFs);
   }
 }
 
 /** Creates the error for an op that the checker does not support. */
-export const unknownCall = (f: string, index: number, checker: string, known: readonly string[]): UncheckableOp =>
+export const unknownCall = (f: string, index: number, checker: string, supportedFs: readonly string[]): UncheckableOp =>
   new UncheckableOp(
-    `the op is ${withArticle(f)}, but the ${checker} checker supports only ${known.join(', ')}; choose another checker`,
+    `the op is ${withArticle(f)}, but the ${checker} checker supports only ${supportedFs.join(', ')}; choose another checker`,
     index,
   );
 
 /** Throws for a malformed result. */
 export function unexpectedResult({ f, output, completion }: Calls, call: number, expected: string): never {
-  const what = `the ${f[call]} returned ${formatValue(output[call]!)}`;
-  throw new UncheckableOp(`${what}; expected ${expected}`, completion[call]);
+  const problem = `the ${f[call]} returned ${formatValue(output[call]!)}`;
+  throw new UncheckableOp(`${problem}; expected ${expected}`, completion[call]);
 }
 
 /** Throws for a malformed input. */
 export function unexpectedInput({ f, input, invocation }: Calls, call: number, expected: string): never {
-  const what = `the op is ${withArticle(f[call]!)} of ${formatValue(input[call]!)}`;
-  throw new UncheckableOp(`${what}; expected ${expected}`, invocation[call]);
+  const problem = `the op is ${withArticle(f[call]!)} of ${formatValue(input[call]!)}`;
+  throw new UncheckableOp(`${problem}; expected ${expected}`, invocation[call]);
 }
 
 /**
  * Builds a verdict from the first reason that is given: a violation, then `unknown`, then `untested`. Otherwise valid.
  */
-export function conclusion(
-  wrong: string | undefined,
+export function verdictFrom(
+  violation: string | undefined,
   { unknown, untested }: { readonly unknown?: string | undefined; readonly untested?: string | undefined } = {},
 ): Pick<ObjectVerdict, 'valid' | 'reason' | 'untested'> {
-  if (wrong !== undefined) return { valid: false, reason: wrong };
+  if (violation !== undefined) return { valid: false, reason: violation };
   if (unknown !== undefined) return { valid: 'unknown', reason: unknown };
   return untested === undefined ? { valid: true } : { valid: 'unknown', reason: untested, untested: true };
 }

@@ -21,21 +21,21 @@ export function* outagesOf(history: History, end = history.length): Generator<Ou
   const [first = end] = history.clientInvocations();
   const [waitFrom, waitTo] = [lineAfterLoad(history) - 1, lineOfHeal(history)];
   const [settleFrom, settleTo] = idleSettling(history) ?? [0, 0];
-  let open = 0;
+  let inFlight = 0;
   let from: number | undefined;
   for (let line = first; line < end; line++) {
     const isClient = history.isClient(line);
     const isOk = isClient && history.types[line] === okCode;
     if (isClient && history.types[line] === invokeCode) {
-      open++;
+      inFlight++;
       from ??= line;
-    } else if (isClient && history.invocationOf(line) >= 0) open--;
+    } else if (isClient && history.invocationOf(line) >= 0) inFlight--;
     if (from === undefined || !(isOk || line === end - 1)) continue;
     const waitedNs = spanNs(history, Math.max(from, waitFrom), Math.min(line, waitTo));
     const settledNs = spanNs(history, Math.max(from, settleFrom), Math.min(line, settleTo));
     const durationNs = history.time(line) - history.time(from) - waitedNs - settledNs;
     yield { from, to: line, ...(Number.isFinite(durationNs) ? { durationNs } : {}) };
-    from = open > 0 ? line : undefined;
+    from = inFlight > 0 ? line : undefined;
   }
 }
 
@@ -55,7 +55,7 @@ const isLonger = (one: Outage, other: Outage): boolean =>
     : one.to - one.from > other.to - other.from;
 
 /** A summary of the outages during the load. */
-export interface Unserved {
+export interface OutageSummary {
   /** From the first op to the end of the load. */
   readonly loadNs: number;
   /** The total duration of the outages. */
@@ -64,13 +64,13 @@ export interface Unserved {
 }
 
 /** Outages shorter than this fraction of the load are ignored as elections or gaps between ops. */
-const partMin = 1 / 50;
+const loadShareMin = 1 / 50;
 
 /** In a very short run, even the normal latency of an op exceeds that fraction. */
 const durationNsMin = 50_000_000;
 
 /** A system that answers in batches is silent between them for about twice its median latency. */
-const latenciesMin = 5;
+const latencyMultipleMin = 5;
 
 function medianLatencyNs(history: History, end: number): number {
   const latencies = Float64Array.from(
@@ -81,16 +81,17 @@ function medianLatencyNs(history: History, end: number): number {
 }
 
 /** Summarizes the outages during the load. Returns undefined if there were none. */
-export function unservedUnderLoad(history: History): Unserved | undefined {
+export function unservedUnderLoad(history: History): OutageSummary | undefined {
   const end = lineAfterLoad(history);
   const [first = end] = history.clientInvocations();
   if (first >= end) return undefined;
   const loadNs = history.time(end - 1) - history.time(first);
-  const long = [...outagesOf(history, end)].filter(
-    ({ durationNs = 0 }) => durationNs > Math.max(durationNsMin, loadNs * partMin),
+  const longOutages = [...outagesOf(history, end)].filter(
+    ({ durationNs = 0 }) => durationNs > Math.max(durationNsMin, loadNs * loadShareMin),
   );
-  const normalNs = long.length === 0 ? 0 : Math.min(latenciesMin * medianLatencyNs(history, end), loadNs / 4);
-  const outages = long.filter(({ durationNs = 0 }) => durationNs > normalNs);
+  const normalNs =
+    longOutages.length === 0 ? 0 : Math.min(latencyMultipleMin * medianLatencyNs(history, end), loadNs / 4);
+  const outages = longOutages.filter(({ durationNs = 0 }) => durationNs > normalNs);
   const longest = longestOf(outages);
   if (longest === undefined) return undefined;
   return { loadNs, unservedNs: outages.reduce((sum, { durationNs = 0 }) => sum + durationNs, 0), longest };

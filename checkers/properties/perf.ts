@@ -1,7 +1,7 @@
 /** Measures outcomes, throughput, and latency, overall and per time window (Jepsen, checker/perf.clj). */
 import { failCode, type History, okCode } from '../../history/history.ts';
 import type { Checker, Verdict } from '../checker.ts';
-import { conclusion } from './object-checker.ts';
+import { verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 
@@ -54,27 +54,27 @@ export function checkPerf(history: History, options: PerfOptions = {}): PerfVerd
     const completion = history.completionOf(invocation);
     const type = completion < 0 ? undefined : history.types[completion];
     if (type === okCode) ok++;
-    const beganNs = history.time(invocation);
-    const latencyNs = type === okCode ? history.time(completion) - beganNs : Number.NaN;
+    const invokedNs = history.time(invocation);
+    const latencyNs = type === okCode ? history.time(completion) - invokedNs : Number.NaN;
     sampleOf(total, f).add(type, latencyNs);
-    if (!Number.isFinite(beganNs)) continue;
-    const index = Math.floor((beganNs - startNs) / windowNs);
+    if (!Number.isFinite(invokedNs)) continue;
+    const index = Math.floor((invokedNs - startNs) / windowNs);
     const window = windows.get(index) ?? new Map<string, Sample>();
     windows.set(index, window);
     sampleOf(window, f).add(type, latencyNs);
   }
   const measures = (samples: ReadonlyMap<string, Sample>, lengthNs: number): Record<string, Measure> =>
     Object.fromEntries([...samples].map(([f, sample]) => [f, sample.measure(lengthNs)]));
-  const inOrder = [...windows].sort(([a], [b]) => a - b);
+  const sortedWindows = [...windows].sort(([a], [b]) => a - b);
   const invoked = history.clientInvocations().length;
   return {
-    ...conclusion(undefined, {
+    ...verdictFrom(undefined, {
       untested: ok === 0 ? `no op succeeded (${invoked} invoked), so nothing was tested` : undefined,
     }),
     durationNs,
     byF: measures(total, durationNs),
     windowNs,
-    windows: inOrder.map(([index, samples]) => ({
+    windows: sortedWindows.map(([index, samples]) => ({
       fromNs: startNs + index * windowNs,
       // The last window ends with the history.
       byF: measures(samples, Math.min(windowNs, endNs - startNs - index * windowNs)),
@@ -121,9 +121,9 @@ class Sample {
 }
 
 function sampleOf(samples: Map<string, Sample>, f: string): Sample {
-  const known = samples.get(f) ?? new Sample();
-  samples.set(f, known);
-  return known;
+  const sample = samples.get(f) ?? new Sample();
+  samples.set(f, sample);
+  return sample;
 }
 
 /** Returns the minimum and maximum time. Timestamps in third-party histories may go backwards. */

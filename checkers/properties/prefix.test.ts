@@ -93,12 +93,12 @@ function isExplained(ops) {
   const fits = (file) =>
     appends.every((append) => append.ends !== 'ok' || file.includes(append)) &&
     file.every((later, place) => file.slice(place).every((earlier) => !(earlier.ended < later.began))) &&
-    reads.every(({ output, began, ended }) => {
+    reads.every(({ output, began: startLine, ended }) => {
       const seen = file.slice(0, output.length);
       return (
         seen.length === output.length &&
         seen.every((append, place) => append.input === output[place] && append.began < ended) &&
-        file.slice(output.length).every((append) => !(append.ended < began))
+        file.slice(output.length).every((append) => !(append.ended < startLine))
       );
     });
   const search = (file) => fits(file) || appends.some((append) => !file.includes(append) && search([...file, append]));

@@ -5,13 +5,13 @@ import { RETURNED } from '../models/calls.ts';
 import { originOf } from './elements.ts';
 import { Findings } from './findings.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   unexpectedInput,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -45,7 +45,7 @@ interface Append {
   readonly call: number;
   readonly value: Value;
   /** The position in the longest read, or Infinity if absent from it. */
-  place: number;
+  position: number;
 }
 
 interface Read {
@@ -70,13 +70,13 @@ function check(object: ObjectCalls): PrefixVerdict {
     values: [],
   } as Read);
 
-  const judging = new PrefixCheck(object, appends, longest);
-  for (const read of reads) judging.look(read);
+  const prefixCheck = new PrefixCheck(object, appends, longest);
+  for (const read of reads) prefixCheck.checkRead(read);
   // If reads contradict each other, the file's order is undefined.
-  if (judging.findings.count('diverging') === 0) judging.lookAtOrder(reads);
-  const { findings } = judging;
+  if (prefixCheck.findings.count('diverging') === 0) prefixCheck.checkOrder(reads);
+  const { findings } = prefixCheck;
   return {
-    ...conclusion(findings.reason(['lost', 'stale', 'reordered', 'diverging', 'doubled', 'unexpected']), {
+    ...verdictFrom(findings.reason(['lost', 'stale', 'reordered', 'diverging', 'doubled', 'unexpected']), {
       untested: reads.length === 0 ? 'nothing was read' : undefined,
     }),
     appendCount: appends.size,
@@ -95,7 +95,7 @@ function appendsIn({ calls }: ObjectCalls): ReadonlyMap<string, Append> {
     const value = calls.input[call]!;
     const id = valueKey(value);
     if (appends.has(id)) unexpectedInput(calls, call, 'a record that is unique within the file');
-    appends.set(id, { call, value, place: Number.POSITIVE_INFINITY });
+    appends.set(id, { call, value, position: Number.POSITIVE_INFINITY });
   }
   return appends;
 }
@@ -113,36 +113,36 @@ class PrefixCheck {
     this.#appends = appends;
     this.#longest = longest;
     this.#ids = longest.values.map(valueKey);
-    for (const [place, id] of this.#ids.entries()) {
+    for (const [position, id] of this.#ids.entries()) {
       const append = appends.get(id);
-      if (append !== undefined) append.place = Math.min(append.place, place);
+      if (append !== undefined) append.position = Math.min(append.position, position);
     }
   }
 
   /** Checks that a read is a prefix of the longest read and has no duplicate or unexpected records. */
-  look(read: Read): void {
+  checkRead(read: Read): void {
     const { calls } = this.#object;
-    const seen = new Set<string>();
-    let differs: number | undefined;
-    for (const [place, value] of read.values.entries()) {
+    const readIds = new Set<string>();
+    let firstDifference: number | undefined;
+    for (const [position, value] of read.values.entries()) {
       const id = valueKey(value);
       const append = this.#appends.get(id);
-      if (id !== this.#ids[place]) differs ??= place;
+      if (id !== this.#ids[position]) firstDifference ??= position;
       if (append === undefined || calls.invocation[append.call]! > calls.completion[read.call]!) {
         this.findings.add('unexpected', () => this.#unexpected(read, value, append));
-      } else if (seen.has(id)) {
+      } else if (readIds.has(id)) {
         this.findings.add('doubled', () => ({
           lines: this.#lines(append.call, read.call),
           sentence: `${this.#readBy(read)} has ${formatValue(value)} twice, although it was appended once.`,
         }));
       }
-      seen.add(id);
+      readIds.add(id);
     }
-    if (differs !== undefined) this.findings.add('diverging', () => this.#diverging(read, differs));
+    if (firstDifference !== undefined) this.findings.add('diverging', () => this.#diverging(read, firstDifference));
   }
 
   /** Checks the position of every acknowledged record against later ops. */
-  lookAtOrder(reads: readonly Read[]): void {
+  checkOrder(reads: readonly Read[]): void {
     const { calls } = this.#object;
     const lengths = new Map(reads.map(({ call, values }) => [call, values.length]));
     /** The acknowledged append with the highest position so far. */
@@ -154,17 +154,17 @@ class PrefixCheck {
       const append = calls.f[call] === 'append' ? this.#appends.get(valueKey(calls.input[call]!)) : undefined;
       if (isReturn) {
         if (append === undefined || calls.fate[call] !== RETURNED) continue;
-        if (append.place === Number.POSITIVE_INFINITY) lost.add(append);
-        else if (last === undefined || append.place > last.place) last = append;
+        if (append.position === Number.POSITIVE_INFINITY) lost.add(append);
+        else if (last === undefined || append.position > last.position) last = append;
         continue;
       }
-      const length = append === undefined ? lengths.get(call) : append.place;
+      const length = append === undefined ? lengths.get(call) : append.position;
       // An incomplete read or an unobserved append proves nothing.
       if (length === undefined || length === Number.POSITIVE_INFINITY) continue;
       for (const each of lost) this.findings.add('lost', () => this.#missing(each, call));
       lost.clear();
       const before = last;
-      if (before === undefined || before.place < length) continue;
+      if (before === undefined || before.position < length) continue;
       this.findings.add(append === undefined ? 'stale' : 'reordered', () => this.#missing(before, call));
     }
   }
@@ -172,34 +172,34 @@ class PrefixCheck {
   /** Describes an acknowledged record that is missing from a later read or does not precede a later append. */
   #missing({ call, value }: Append, later: number) {
     const { history, calls } = this.#object;
-    const began = formatWhen(history, calls.invocation[later]!);
-    const what =
+    const startLine = formatWhen(history, calls.invocation[later]!);
+    const clause =
       calls.f[later] === 'read'
-        ? `the read by process ${calls.process[later]} that began ${began} does not have it`
-        : `it does not precede ${formatValue(calls.input[later]!)}, whose append began ${began}`;
+        ? `the read by process ${calls.process[later]} that began ${startLine} does not have it`
+        : `it does not precede ${formatValue(calls.input[later]!)}, whose append began ${startLine}`;
     return {
       lines: this.#lines(call, later),
-      sentence: `${formatValue(value)} was acknowledged ${formatWhen(history, calls.completion[call]!)}, but ${what}.`,
+      sentence: `${formatValue(value)} was acknowledged ${formatWhen(history, calls.completion[call]!)}, but ${clause}.`,
     };
   }
 
   #unexpected(read: Read, value: Value, append: Append | undefined) {
     const { history, calls } = this.#object;
     const origin = originOf(this.#object, 'append', value);
-    const begun = append === undefined ? -1 : calls.invocation[append.call]!;
-    const why = append === undefined ? origin.what : `its append began later, ${formatWhen(history, begun)}`;
+    const appendLine = append === undefined ? -1 : calls.invocation[append.call]!;
+    const cause = append === undefined ? origin.clause : `its append began later, ${formatWhen(history, appendLine)}`;
     return {
-      lines: [...this.#lines(read.call), begun, ...origin.lines],
-      sentence: `${this.#readBy(read)} has ${formatValue(value)}, but ${why}.`,
+      lines: [...this.#lines(read.call), appendLine, ...origin.lines],
+      sentence: `${this.#readBy(read)} has ${formatValue(value)}, but ${cause}.`,
     };
   }
 
-  #diverging(read: Read, place: number) {
+  #diverging(read: Read, position: number) {
     const longest = this.#longest;
-    const shown = ({ values }: Read): string => formatValue(values[place]!);
+    const recordOf = ({ values }: Read): string => formatValue(values[position]!);
     return {
       lines: this.#lines(longest.call, read.call),
-      sentence: `${this.#readBy(read)} has ${shown(read)} as record ${place}, and the read by process ${this.#object.calls.process[longest.call]} has ${shown(longest)} there.`,
+      sentence: `${this.#readBy(read)} has ${recordOf(read)} as record ${position}, and the read by process ${this.#object.calls.process[longest.call]} has ${recordOf(longest)} there.`,
     };
   }
 
@@ -208,7 +208,7 @@ class PrefixCheck {
     return `The read by process ${calls.process[call]} that ended ${formatWhen(history, calls.completion[call]!)}`;
   }
 
-  #lines(...some: readonly number[]): readonly number[] {
-    return some.flatMap((call) => [this.#object.calls.invocation[call]!, this.#object.calls.completion[call]!]);
+  #lines(...calls: readonly number[]): readonly number[] {
+    return calls.flatMap((call) => [this.#object.calls.invocation[call]!, this.#object.calls.completion[call]!]);
   }
 }

@@ -65,7 +65,7 @@ const inverses: ReadonlyMap<string, string> = new Map([
  * partitions with short gaps count as one.
  */
 function tcpBackoffMs({ faults, time }: PastLoad): number {
-  const awaited = new Set<string>();
+  const pendingInverses = new Set<string>();
   let blockedSinceMs = 0;
   let retransmittedByMs = Number.NEGATIVE_INFINITY;
   faults.forEach(({ f, time: lineNs }, line) => {
@@ -73,9 +73,9 @@ function tcpBackoffMs({ faults, time }: PastLoad): number {
     const inverse = inverses.get(f);
     const isCompletion = line % 2 === 1;
     if (inverse !== undefined) {
-      if (awaited.size === 0 && nowMs > retransmittedByMs) blockedSinceMs = nowMs;
-      awaited.add(inverse);
-    } else if (isCompletion && awaited.delete(f)) {
+      if (pendingInverses.size === 0 && nowMs > retransmittedByMs) blockedSinceMs = nowMs;
+      pendingInverses.add(inverse);
+    } else if (isCompletion && pendingInverses.delete(f)) {
       retransmittedByMs = nowMs + Math.min(nowMs - blockedSinceMs + retransmissionMs.first, retransmissionMs.max);
     }
   });

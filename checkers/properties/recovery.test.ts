@@ -54,14 +54,14 @@ describe('the recovery checker', () => {
 
   test('is invalid if a thread never completes a required kind of op', () => {
     const ops = [phase(0, 'recovery'), op(1, 0, 'ok'), op(2, 1, 'ok'), { ...op(3, 0, 'ok'), f: 'write' }];
-    const judged = (...more: Op[]) =>
+    const verdictOf = (...more: Op[]) =>
       checkRecovery(History.from([...ops, ...more]), { concurrency: 2, recoveryMs: 100, fs: ['read', 'write'] });
-    expect(judged()).toEqual({
+    expect(verdictOf()).toEqual({
       valid: false,
       reason: mentioning('1 of 2 clients ', 'n2', 'each kind', 'read, write', '100 ms'),
       notRecovered: [1],
     });
-    expect(judged({ ...op(9, 1, 'ok'), f: 'write' })).toMatchObject({ valid: true, recoveredAfterMs: 9 });
+    expect(verdictOf({ ...op(9, 1, 'ok'), f: 'write' })).toMatchObject({ valid: true, recoveredAfterMs: 9 });
   });
 
   test('is invalid if a thread recovers late, and reports when', () => {

@@ -4,7 +4,7 @@ import { nameOf } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { idleSettling, lineOfPhase, lineOfSettled } from './phases.ts';
 import type { PastLoad, RecoveryLimits } from './recovery-limits.ts';
-import { isStillGrowing, stillGrowing } from './still-growing.ts';
+import { isStillGrowing, stillGrowingReason } from './still-growing.ts';
 import { describeUnreadKeys } from './unread.ts';
 
 export interface RecoveryOptions {
@@ -49,24 +49,24 @@ export function recovery(options: RecoveryOptions): Checker {
 
 export function checkRecovery(history: History, options: RecoveryOptions): RecoveryVerdict {
   const { concurrency, fs = [], scans = { fs: [], threads: 0 }, ofOne = false } = options;
-  const begun = lineOfPhase(history, 'recovery');
-  if (begun === undefined) {
+  const recoveryLine = lineOfPhase(history, 'recovery');
+  if (recoveryLine === undefined) {
     return { valid: 'unknown', reason: 'the run has no recovery phase, so recovery was not tested', notRecovered: [] };
   }
-  const limits = options.limitsAfter?.(loadBefore(history, begun));
+  const limits = options.limitsAfter?.(loadBefore(history, recoveryLine));
   const recoveryMs = limits?.recoveryMs ?? options.recoveryMs ?? recoveryMsDefault;
   const limitMsOf = (f: string): number => (limits && scans.fs.includes(f) ? limits.scanRecoveryMs : recoveryMs);
-  const missing = Array.from(
+  const missingFs = Array.from(
     { length: concurrency },
     (_, thread) => new Set(fs.filter((f) => thread < scans.threads || !scans.fs.includes(f))),
   );
   // A thread without probes counts as recovered.
-  const firstOkMs = Float64Array.from(missing, ({ size }) => (size === 0 && fs.length > 0 ? 0 : Infinity));
+  const firstOkMs = Float64Array.from(missingFs, ({ size }) => (size === 0 && fs.length > 0 ? 0 : Infinity));
   const overdue = new Set<number>();
-  const serves: boolean[] = [];
+  const hasSucceeded: boolean[] = [];
   const nodeOf = new Map<number, string>();
   const { types, processes, times, length } = history;
-  for (let line = begun; line < length; line++) {
+  for (let line = recoveryLine; line < length; line++) {
     if (!history.isClient(line)) continue;
     const thread = processes[line]! % concurrency;
     const node = history.node(line);
@@ -74,32 +74,32 @@ export function checkRecovery(history: History, options: RecoveryOptions): Recov
     const isOk = types[line] === okCode;
     if (!isOk && !isUnsupported(history.error(line))) continue;
     if (firstOkMs[thread]! < Number.POSITIVE_INFINITY) continue;
-    const afterMs = (times[line]! - times[begun]!) / 1e6;
-    const isAwaited = missing[thread]!.delete(history.f(line));
-    serves[thread] ||= isOk;
-    const isDone = missing[thread]!.size === 0 && serves[thread];
-    if ((isAwaited || isDone) && afterMs > limitMsOf(history.f(line))) overdue.add(thread);
+    const afterMs = (times[line]! - times[recoveryLine]!) / 1e6;
+    const wasMissing = missingFs[thread]!.delete(history.f(line));
+    hasSucceeded[thread] ||= isOk;
+    const isDone = missingFs[thread]!.size === 0 && hasSucceeded[thread];
+    if ((wasMissing || isDone) && afterMs > limitMsOf(history.f(line))) overdue.add(thread);
     if (isDone) firstOkMs[thread] = afterMs;
   }
-  const late = [...firstOkMs.keys()].filter((thread) => overdue.has(thread) || firstOkMs[thread] === Infinity);
-  const msAt = (line: number): number => (times[line]! - times[begun]!) / 1e6;
+  const lateThreads = [...firstOkMs.keys()].filter((thread) => overdue.has(thread) || firstOkMs[thread] === Infinity);
+  const msAt = (line: number): number => (times[line]! - times[recoveryLine]!) / 1e6;
   const [idleFromMs = 0, idleToMs = 0] = idleSettling(history)?.map(msAt) ?? [];
   const lastMs = Math.max(...firstOkMs);
   const slowestMs = lastMs < idleToMs ? lastMs : lastMs - (idleToMs - idleFromMs);
-  const settled = lineOfSettled(history);
-  const apart = settled === undefined ? undefined : history.error(settled);
+  const settledLine = lineOfSettled(history);
+  const settleError = settledLine === undefined ? undefined : history.error(settledLine);
   const recovered = {
     ...(Number.isFinite(slowestMs) ? { recoveredAfterMs: slowestMs } : {}),
-    ...(settled === undefined || apart !== undefined
+    ...(settledLine === undefined || settleError !== undefined
       ? {}
-      : { convergedAfterMs: (times[settled]! - times[begun]!) / 1e6 }),
+      : { convergedAfterMs: (times[settledLine]! - times[recoveryLine]!) / 1e6 }),
     ...(limits?.backoffMs ? { limitMs: limits.recoveryMs, backoffMs: limits.backoffMs } : {}),
   };
   const isGrowing = isStillGrowing(history);
-  const differ = !isGrowing && lineOfPhase(history, 'not-converged') !== undefined;
-  if (ofOne && late.length < concurrency) return { valid: true, ...recovered, notRecovered: late };
-  if (late.length === 0 && (apart === undefined || isGrowing) && !differ) {
-    const reason = isGrowing ? stillGrowing : describeUnreadKeys(history);
+  const readsDiffer = !isGrowing && lineOfPhase(history, 'not-converged') !== undefined;
+  if (ofOne && lateThreads.length < concurrency) return { valid: true, ...recovered, notRecovered: lateThreads };
+  if (lateThreads.length === 0 && (settleError === undefined || isGrowing) && !readsDiffer) {
+    const reason = isGrowing ? stillGrowingReason : describeUnreadKeys(history);
     return {
       ...(reason === undefined ? { valid: true } : { valid: 'unknown', reason }),
       ...recovered,
@@ -107,11 +107,13 @@ export function checkRecovery(history: History, options: RecoveryOptions): Recov
     };
   }
   const reasons = [
-    ...(late.length === 0 ? [] : [sentence(late, firstOkMs, nodeOf, concurrency, recoveryMs, fs)]),
-    ...(apart === undefined ? [] : [`the nodes did not converge after all faults ended: ${nameOf(apart)}`]),
-    ...(differ ? ['final reads still differed between nodes or rounds at the deadline'] : []),
+    ...(lateThreads.length === 0
+      ? []
+      : [describeLateThreads(lateThreads, firstOkMs, nodeOf, concurrency, recoveryMs, fs)]),
+    ...(settleError === undefined ? [] : [`the nodes did not converge after all faults ended: ${nameOf(settleError)}`]),
+    ...(readsDiffer ? ['final reads still differed between nodes or rounds at the deadline'] : []),
   ];
-  return { valid: false, reason: reasons.join('; '), ...recovered, notRecovered: late };
+  return { valid: false, reason: reasons.join('; '), ...recovered, notRecovered: lateThreads };
 }
 
 function loadBefore(history: History, index: number): PastLoad {
@@ -120,18 +122,19 @@ function loadBefore(history: History, index: number): PastLoad {
   return { index, time: history.time(index), faults };
 }
 
-function sentence(
-  late: readonly number[],
+function describeLateThreads(
+  lateThreads: readonly number[],
   firstOkMs: Float64Array,
   nodeOf: ReadonlyMap<number, string>,
   concurrency: number,
   recoveryMs: number,
   fs: readonly string[],
 ): string {
-  const nodes = [...new Set(late.flatMap((thread) => nodeOf.get(thread) ?? []))];
-  const which = `${late.length} of ${concurrency} clients${nodes.length === 0 ? '' : ` (on ${nodes.join(', ')})`}`;
-  const what = fs.length === 0 ? 'had no successful op' : `did not complete an op of each kind (${fs.join(', ')})`;
-  const slow = late.map((thread) => firstOkMs[thread]!).filter(Number.isFinite);
-  const ever = slow.length < late.length ? '' : `; the slowest took ${Math.round(Math.max(...slow))} ms`;
-  return `${which} ${what} within ${recoveryMs} ms of the end of all faults${ever}`;
+  const nodes = [...new Set(lateThreads.flatMap((thread) => nodeOf.get(thread) ?? []))];
+  const clients = `${lateThreads.length} of ${concurrency} clients${nodes.length === 0 ? '' : ` (on ${nodes.join(', ')})`}`;
+  const problem = fs.length === 0 ? 'had no successful op' : `did not complete an op of each kind (${fs.join(', ')})`;
+  const recoveryTimes = lateThreads.map((thread) => firstOkMs[thread]!).filter(Number.isFinite);
+  const slowestClause =
+    recoveryTimes.length < lateThreads.length ? '' : `; the slowest took ${Math.round(Math.max(...recoveryTimes))} ms`;
+  return `${clients} ${problem} within ${recoveryMs} ms of the end of all faults${slowestClause}`;
 }

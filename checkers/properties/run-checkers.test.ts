@@ -17,12 +17,12 @@ function generatedRun(random) {
   const okPercent = { read: random.pick([0, 50, 95, 100, 100]), write: random.pick([0, 50, 95, 100, 100]) };
   const ops = nodeIds.flatMap((node, thread) => {
     const own = [];
-    for (let [began, process] = [1 + thread / 10, thread]; began < endMs; ) {
+    for (let [startLine, process] = [1 + thread / 10, thread]; startLine < endMs; ) {
       const f = random.pick(['read', 'write']);
       const type = random.chance(okPercent[f], 100) ? 'ok' : random.pick(['fail', 'info']);
-      const ended = began + random.between(1, 30);
-      own.push({ thread, node, process, f, type, began, ended });
-      began = ended + random.between(1, 20);
+      const ended = startLine + random.between(1, 30);
+      own.push({ thread, node, process, f, type, began: startLine, ended });
+      startLine = ended + random.between(1, 20);
       if (type === 'info') process += nodeIds.length;
     }
     return own;
@@ -34,8 +34,8 @@ function generatedRun(random) {
   }));
   const nemesis = (ms, f, value) => ({ ms, process: 'nemesis', type: 'info', f, value });
   const lines = [
-    ...ops.flatMap(({ process, node, f, type, began, ended }) => [
-      { ms: began, process, node, f, type: 'invoke', value: null },
+    ...ops.flatMap(({ process, node, f, type, began: startLine, ended }) => [
+      { ms: startLine, process, node, f, type: 'invoke', value: null },
       { ms: ended, process, node, f, type, value: null, ...(type === 'ok' ? {} : { error: 'timeout' }) },
     ]),
     ...kills.flatMap(({ nodes, from, to }) =>
@@ -47,7 +47,7 @@ function generatedRun(random) {
   const history = History.from(
     lines.sort((a, b) => a.ms - b.ms).map((op) => ({ ...op, time: Math.round(op.ms * 1e6) })),
   );
-  return { history, ops, load: ops.filter(({ began }) => began < healMs), kills };
+  return { history, ops, load: ops.filter(({ began: startLine }) => startLine < healMs), kills };
 }
 
 const isOk = ({ type }) => type === 'ok';
@@ -74,7 +74,7 @@ const comparisons = {
   thresholds({ history, load }, random) {
     const [okPercentMin, percentile, msMax] = [random.between(1, 80), random.between(1, 100), random.between(10, 30)];
     const ok = load.filter(isOk);
-    const fast = ok.filter(({ began, ended }) => Math.round(ended - began) <= msMax);
+    const fast = ok.filter(({ began: startLine, ended }) => Math.round(ended - startLine) <= msMax);
     return [
       checkThresholds(history, { okPercentMin, latencies: [{ percentile, msMax }] }),
       100 * ok.length >= okPercentMin * load.length && 100 * fast.length >= percentile * ok.length,
@@ -83,11 +83,11 @@ const comparisons = {
   'availability with a majority'({ history, ops, load, kills }, random) {
     const afterMs = random.between(20, 120) + 0.05;
     // A kill interrupts every node's majority. A restart interrupts only that of the nodes that had none.
-    const isOwed = ({ node, began, ended }) =>
+    const isOwed = ({ node, began: startLine, ended }) =>
       kills.every(({ nodes, from, to }) => {
         const disturbedUntil = nodes.includes(node) || nodes.length > 1 ? to : from;
-        return nodes.length === 0 || ended < from || began > disturbedUntil + afterMs;
-      }) && began > 1 + afterMs;
+        return nodes.length === 0 || ended < from || startLine > disturbedUntil + afterMs;
+      }) && startLine > 1 + afterMs;
     const isDenied = load.some((op) => isOwed(op) && !isOk(op));
     const verdict = checkAvailability(history, { nodeIds, majority: { afterMs } });
     expect(verdict.owed).toBe(load.filter(isOwed).length);

@@ -4,25 +4,25 @@ import { isArray, type Value, valueKey } from '../../history/value.ts';
 export type Pair = readonly [Value, Value];
 
 /** Returns the split of each occurrence of each word, with words in order of first appearance. */
-function placesOf(splits: readonly (readonly Value[])[]): readonly (readonly [word: Value, splits: number[]])[] {
-  const places = new Map<string, [Value, number[]]>();
+function occurrencesOf(splits: readonly (readonly Value[])[]): readonly (readonly [word: Value, splits: number[]])[] {
+  const occurrences = new Map<string, [Value, number[]]>();
   for (const [number, words] of splits.entries()) {
     for (const word of words) {
       const id = valueKey(word);
-      const found = places.get(id);
-      if (found === undefined) places.set(id, [word, [number]]);
-      else found[1].push(number);
+      const existing = occurrences.get(id);
+      if (existing === undefined) occurrences.set(id, [word, [number]]);
+      else existing[1].push(number);
     }
   }
-  return [...places.values()];
+  return [...occurrences.values()];
 }
 
 const functions: Readonly<Record<string, (splits: readonly (readonly Value[])[]) => readonly Pair[]>> = {
-  'word-count': (splits) => placesOf(splits).map(([word, places]) => [word, places.length]),
-  'inverted-index': placesOf,
+  'word-count': (splits) => occurrencesOf(splits).map(([word, occurrences]) => [word, occurrences.length]),
+  'inverted-index': occurrencesOf,
   histogram(splits) {
     const words = new Map<number, number>();
-    for (const [, { length }] of placesOf(splits)) words.set(length, (words.get(length) ?? 0) + 1);
+    for (const [, { length }] of occurrencesOf(splits)) words.set(length, (words.get(length) ?? 0) + 1);
     return [...words];
   },
 };

@@ -4,12 +4,12 @@ import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { Findings } from './findings.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -46,23 +46,24 @@ function check({ history, key, calls }: ObjectCalls): SequentialVerdict {
   for (let call = 0; call < calls.length; call++) {
     if (calls.f[call] !== 'read' || calls.fate[call] !== RETURNED) continue;
     const returned = calls.output[call]!;
-    const told = rowsIn(returned);
-    const rows = told ?? (key !== null && isArray(returned) ? returned : unexpectedResult(calls, call, '[key rows]'));
-    const named = told === undefined ? key : (returned as readonly Value[])[0]!;
-    const found = rows.filter((row) => row !== null).length;
-    counts[found === 0 ? 'none' : found === rows.length ? 'all' : 'some']++;
+    const pairedRows = rowsIn(returned);
+    const rows =
+      pairedRows ?? (key !== null && isArray(returned) ? returned : unexpectedResult(calls, call, '[key rows]'));
+    const readKey = pairedRows === undefined ? key : (returned as readonly Value[])[0]!;
+    const foundCount = rows.filter((row) => row !== null).length;
+    counts[foundCount === 0 ? 'none' : foundCount === rows.length ? 'all' : 'some']++;
     const first = rows.findIndex((row) => row !== null);
     const missing = first < 0 ? -1 : rows.indexOf(null, first);
     if (missing < 0) continue;
-    const [began, ended] = [calls.invocation[call]!, calls.completion[call]!];
+    const [startLine, endLine] = [calls.invocation[call]!, calls.completion[call]!];
     findings.add('out-of-order', () => ({
-      lines: [began, ended],
-      sentence: `Process ${calls.process[call]} read key ${formatValue(named)} ${formatWhen(history, ended)} and found ${formatValue(rows[first]!)} (row ${first + 1} of ${rows.length} in lookup order), but not row ${missing + 1}, which was inserted earlier.`,
+      lines: [startLine, endLine],
+      sentence: `Process ${calls.process[call]} read key ${formatValue(readKey)} ${formatWhen(history, endLine)} and found ${formatValue(rows[first]!)} (row ${first + 1} of ${rows.length} in lookup order), but not row ${missing + 1}, which was inserted earlier.`,
     }));
   }
   const reads = counts.all + counts.some + counts.none;
   return {
-    ...conclusion(findings.reason(['out-of-order']), { untested: reads === 0 ? 'nothing was read' : undefined }),
+    ...verdictFrom(findings.reason(['out-of-order']), { untested: reads === 0 ? 'nothing was read' : undefined }),
     allCount: counts.all,
     someCount: counts.some,
     noneCount: counts.none,

@@ -229,7 +229,8 @@ function byFollowing(history: History, linearizable: boolean) {
   const reads = ops.filter(({ f, ends }) => f === 'read' && ends === 'ok');
   const adds = ops.filter(({ f, ends }) => f === 'add' && ends !== 'fail');
   const list = (output: Value) => output as readonly number[];
-  const firstAdd = (value: Value) => Math.min(...adds.filter(({ input }) => input === value).map(({ began }) => began));
+  const firstAdd = (value: Value) =>
+    Math.min(...adds.filter(({ input }) => input === value).map(({ began: startLine }) => startLine));
 
   const result = {
     attemptCount: 0,
@@ -242,8 +243,8 @@ function byFollowing(history: History, linearizable: boolean) {
     unexpectedCount: 0,
   };
   for (const value of new Set(adds.map(({ input }) => input as number))) {
-    const began = firstAdd(value);
-    const after = reads.filter(({ ended }) => ended > began);
+    const startLine = firstAdd(value);
+    const after = reads.filter(({ ended }) => ended > startLine);
     const having = after.filter(({ output }) => list(output).includes(value));
     const missing = after.filter(({ output }) => !list(output).includes(value));
     const acknowledged = adds.filter(({ input, ends }) => input === value && ends === 'ok').map(({ ended }) => ended);

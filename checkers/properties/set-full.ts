@@ -18,21 +18,21 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { listed, originOf } from './elements.ts';
-import { finalRound, notingSilentReaders, readerOf, withoutFinalRead } from './final-round.ts';
+import { listedElements, originOf } from './elements.ts';
+import { finalRound, readerOf, unknownIfUnread, withFailedReadersNote } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
   checkObjects,
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectsVerdict,
   type ObjectVerdict,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
-import { awaited, isStillGrowing } from './still-growing.ts';
+import { isStillGrowing, pendingElementsReason } from './still-growing.ts';
 
 export interface SetFullOptions {
   /** Whether a stale read is a violation. Defaults to false. */
@@ -83,11 +83,11 @@ export interface StaleElement {
 /** The verdict is unknown if no element is stable or lost. Takes linear time, except for sorting the latencies. */
 export function checkSetFull(history: History, options: SetFullOptions = {}): ObjectsVerdict<SetFullVerdict> {
   const round = finalRound(history, 'ordinary');
-  const final = new Set(round);
+  const finalReadLines = new Set(round);
   const isGrowing = isStillGrowing(history);
-  const verdict = checkObjects(history, (object) => check(object, final, isGrowing, options));
-  const unread = verdict.valid === true ? withoutFinalRead(history, round) : undefined;
-  return notingSilentReaders(history, round, { ...verdict, ...unread });
+  const verdict = checkObjects(history, (object) => check(object, finalReadLines, isGrowing, options));
+  const unread = verdict.valid === true ? unknownIfUnread(history, round) : undefined;
+  return withFailedReadersNote(history, round, { ...verdict, ...unread });
 }
 
 export const setFull = (options: SetFullOptions = {}): Checker => ({
@@ -112,11 +112,11 @@ const duplicatedMax = 100;
 interface Element {
   readonly value: Value;
   /** The line on which its first add began. */
-  readonly begun: number;
+  readonly addLine: number;
   /** The first line on which an add of it was acknowledged. */
   acknowledged: number;
   /** The earliest completion line of a read that returned it. */
-  seen: number;
+  firstReadLine: number;
   /** The last read that returned it, and the start of the unbroken run of such reads that ends there. */
   lastRead: number;
   firstOfRun: number;
@@ -127,7 +127,7 @@ interface Element {
 
 function check(
   object: ObjectCalls,
-  final: ReadonlySet<number>,
+  finalReadLines: ReadonlySet<number>,
   isGrowing: boolean,
   options: SetFullOptions,
 ): SetFullVerdict {
@@ -156,35 +156,35 @@ function check(
   const unexpected = new Map<number, Value>();
   for (let read = 0; read < reads.length; read++) {
     const call = reads[read]!;
-    const [began, ended] = [invocation[call]!, completion[call]!];
-    const who = () => `The read by process ${process[call]} that ended ${formatWhen(history, ended)}`;
+    const [startLine, endLine] = [invocation[call]!, completion[call]!];
+    const describeRead = () => `The read by process ${process[call]} that ended ${formatWhen(history, endLine)}`;
     for (const value of elementsIn(calls.output[call]!) ?? unexpectedResult(calls, call, 'all elements')) {
       const number = numbers.of(value);
       const element = elements[number];
-      if (element === undefined || element.begun > ended) {
+      if (element === undefined || element.addLine > endLine) {
         if (unexpected.has(number)) continue;
         unexpected.set(number, value);
         findings.add('unexpected', () => {
           const origin = originOf(object, 'add', value);
-          const why =
-            element === undefined ? origin.what : `its add began later, ${formatWhen(history, element.begun)}`;
+          const cause =
+            element === undefined ? origin.clause : `its add began later, ${formatWhen(history, element.addLine)}`;
           return {
             ...(element === undefined && origin.variant !== undefined && { variant: origin.variant }),
-            lines: [began, ended, element?.begun ?? NONE, ...origin.lines],
-            sentence: `${who()} returned ${formatValue(value)}, but ${why}.`,
+            lines: [startLine, endLine, element?.addLine ?? NONE, ...origin.lines],
+            sentence: `${describeRead()} returned ${formatValue(value)}, but ${cause}.`,
           };
         });
       } else if (element.lastRead === read) {
         element.times++;
         if (element.timesMax === 1) {
           findings.add('duplicated', () => ({
-            lines: [began, ended],
-            sentence: `${who()} returned ${formatValue(value)} more than once.`,
+            lines: [startLine, endLine],
+            sentence: `${describeRead()} returned ${formatValue(value)} more than once.`,
           }));
         }
         element.timesMax = Math.max(element.timesMax, element.times);
       } else {
-        if (element.seen === NONE || ended < element.seen) element.seen = ended;
+        if (element.firstReadLine === NONE || endLine < element.firstReadLine) element.firstReadLine = endLine;
         if (element.lastRead !== read - 1 || element.lastRead === NONE) element.firstOfRun = read;
         element.lastRead = read;
         element.times = 1;
@@ -195,7 +195,7 @@ function check(
 
   /** For each element, a final read that should have returned it but did not. */
   const missedFinally = new Map<Element, number>();
-  for (const call of reads.filter((read) => final.has(invocation[read]!))) {
+  for (const call of reads.filter((read) => finalReadLines.has(invocation[read]!))) {
     const returned = new Set(elementsIn(calls.output[call]!)!.map((value) => numbers.of(value)));
     elements.forEach((element, number) => {
       const known = knownAt(element);
@@ -213,11 +213,11 @@ function check(
   const stableLatencies: number[] = [];
   const lostLatencies: number[] = [];
   let stableCount = 0;
-  let awaitedCount = 0;
+  let pendingCount = 0;
   let isAcknowledgedLost = false;
   for (const element of elements) {
-    const { value, begun, acknowledged, seen, lastRead } = element;
-    if (seen !== NONE && acknowledged === NONE) recovered.push(value);
+    const { value, addLine, acknowledged, firstReadLine, lastRead } = element;
+    if (firstReadLine !== NONE && acknowledged === NONE) recovered.push(value);
     if (element.timesMax > 1 && duplicatedCount++ < duplicatedMax) {
       duplicated.push({ element: toJson(value), times: element.timesMax });
     }
@@ -225,8 +225,8 @@ function check(
     const finalRead = missedFinally.get(element);
     const missing = lastRead === NONE || lastRead < reads.length - 1 ? reads.length - 1 : element.firstOfRun - 1;
     // A read that began before the add did may miss the element, even if it ended later.
-    const isMissed = missing !== NONE && invocation[reads[missing]!]! > begun;
-    const isStable = isMissed ? lastRead > missing : lastRead !== NONE && lastRead === lastOpen.after(begun);
+    const isMissed = missing !== NONE && invocation[reads[missing]!]! > addLine;
+    const isStable = isMissed ? lastRead > missing : lastRead !== NONE && lastRead === lastOpen.after(addLine);
     if (isStable && finalRead === undefined) {
       stableCount++;
       const absent = isMissed ? invocation[reads[missing]!]! : NONE;
@@ -235,11 +235,11 @@ function check(
       if (absent > known) stale.push({ value, known, absent, latencyNs });
       continue;
     }
-    const lacking = finalRead ?? (isMissed ? reads[missing]! : NONE);
-    const absent = lacking === NONE ? NONE : invocation[lacking]!;
-    const isAwaited = isGrowing && known !== NONE && seen === NONE;
-    if (isAwaited) awaitedCount++;
-    if (known === NONE || absent < known || isAwaited) {
+    const missingRead = finalRead ?? (isMissed ? reads[missing]! : NONE);
+    const absent = missingRead === NONE ? NONE : invocation[missingRead]!;
+    const isPending = isGrowing && known !== NONE && firstReadLine === NONE;
+    if (isPending) pendingCount++;
+    if (known === NONE || absent < known || isPending) {
       neverRead.push(value);
       continue;
     }
@@ -251,23 +251,23 @@ function check(
     findings.add('lost', () => {
       const read = isStable
         ? `the final read of ${readerOf(history, absent)}, which began`
-        : `the last read, which process ${process[lacking]} began`;
+        : `the last read, which process ${process[missingRead]} began`;
       // No read has returned the element since this one.
       const first = isStable
-        ? lacking
-        : (reads.find((call, i) => i > lastRead && invocation[call]! > known) ?? lacking);
+        ? missingRead
+        : (reads.find((call, i) => i > lastRead && invocation[call]! > known) ?? missingRead);
       return {
         // Another node's read that has the element proves nothing if it comes later.
         lines: [
-          begun,
+          addLine,
           known,
           lastRead !== NONE && completion[reads[lastRead]!]! < absent ? present : NONE,
           invocation[first]!,
           completion[first]!,
           absent,
-          completion[lacking]!,
+          completion[missingRead]!,
         ],
-        ...(first !== lacking && { firstShown: completion[first]! }),
+        ...(first !== missingRead && { firstShown: completion[first]! }),
         sentence: `${knownSentence(history, element, known)}, but ${read} ${formatWhen(history, absent)}, did not return it.`,
       };
     });
@@ -276,12 +276,12 @@ function check(
   for (const { value, known, absent } of stale) {
     const element = elements[numbers.of(value)]!;
     findings.add('stale', () => ({
-      lines: [element.begun, known, absent],
+      lines: [element.addLine, known, absent],
       sentence: `${knownSentence(history, element, known)}, but a read that began ${formatWhen(history, absent)} did not return it.`,
     }));
   }
 
-  const wrong = findings.reason([
+  const violation = findings.reason([
     'lost',
     ...(options.allowDuplicates ? [] : ['duplicated']),
     'unexpected',
@@ -291,15 +291,15 @@ function check(
   const stableLatencyNs = quantilesOf(stableLatencies);
   const lostLatencyNs = quantilesOf(lostLatencies);
   return {
-    ...conclusion(wrong, { unknown: awaited(awaitedCount), untested }),
+    ...verdictFrom(violation, { unknown: pendingElementsReason(pendingCount), untested }),
     attemptCount: elements.length,
     stableCount,
     lostCount: lost.length,
-    lost: listed(lost),
+    lost: listedElements(lost),
     neverReadCount: neverRead.length,
-    neverRead: listed(neverRead),
+    neverRead: listedElements(neverRead),
     staleCount: stale.length,
-    stale: listed(stale.map(({ value }) => value)),
+    stale: listedElements(stale.map(({ value }) => value)),
     worstStale: stale.slice(0, worstMax).map(({ value, known, absent, latencyNs }) => ({
       element: toJson(value),
       known,
@@ -309,20 +309,20 @@ function check(
     duplicatedCount,
     duplicated,
     recoveredCount: recovered.length,
-    recovered: listed(recovered),
+    recovered: listedElements(recovered),
     unexpectedCount: unexpected.size,
-    unexpected: listed([...unexpected.values()]),
+    unexpected: listedElements([...unexpected.values()]),
     ...(stableLatencyNs === undefined ? {} : { stableLatencyNs }),
     ...(lostLatencyNs === undefined ? {} : { lostLatencyNs }),
     findings: isAcknowledgedLost ? findings.reported : findings.withVariant('lost', 'vanished'),
   };
 }
 
-const newElement = (value: Value, begun: number): Element => ({
+const newElement = (value: Value, addLine: number): Element => ({
   value,
-  begun,
+  addLine,
   acknowledged: NONE,
-  seen: NONE,
+  firstReadLine: NONE,
   lastRead: NONE,
   firstOfRun: NONE,
   times: 0,
@@ -330,30 +330,30 @@ const newElement = (value: Value, begun: number): Element => ({
 });
 
 /** The line from which an element is known to exist, or NONE. */
-const knownAt = ({ seen, acknowledged }: Element): number =>
-  seen === NONE || (acknowledged !== NONE && acknowledged < seen) ? acknowledged : seen;
+const knownAt = ({ firstReadLine, acknowledged }: Element): number =>
+  firstReadLine === NONE || (acknowledged !== NONE && acknowledged < firstReadLine) ? acknowledged : firstReadLine;
 
 function knownSentence(history: History, { value, acknowledged }: Element, known: number): string {
-  const how = known === acknowledged ? 'acknowledged' : 'read';
-  return `${formatValue(value)} was ${how} ${formatWhen(history, known)}`;
+  const verb = known === acknowledged ? 'acknowledged' : 'read';
+  return `${formatValue(value)} was ${verb} ${formatWhen(history, known)}`;
 }
 
 /** Finds the last-invoked read that was still in flight at a given line. */
 class LastOpenReads {
   /** Candidates in invocation order, with decreasing completion lines. No other read can be the answer. */
   readonly #reads: number[] = [];
-  readonly #endings: readonly number[];
+  readonly #completions: readonly number[];
 
-  constructor(endings: readonly number[]) {
-    this.#endings = endings;
-    for (let read = 0; read < endings.length; read++) {
-      while (this.#reads.length > 0 && endings[this.#reads.at(-1)!]! < endings[read]!) this.#reads.pop();
+  constructor(completions: readonly number[]) {
+    this.#completions = completions;
+    for (let read = 0; read < completions.length; read++) {
+      while (this.#reads.length > 0 && completions[this.#reads.at(-1)!]! < completions[read]!) this.#reads.pop();
       this.#reads.push(read);
     }
   }
 
   after(line: number): number {
-    const count = firstWhere(0, this.#reads.length, (i) => this.#endings[this.#reads[i]!]! <= line);
+    const count = firstWhere(0, this.#reads.length, (i) => this.#completions[this.#reads[i]!]! <= line);
     return count === 0 ? NONE : this.#reads[count - 1]!;
   }
 }

@@ -209,7 +209,7 @@ function byOneRead(ops, final) {
   const output = final.output instanceof ValueSet ? final.output.elements : (final.output as readonly Value[]);
   const read = new Set(output);
   const adds = ops.filter(({ f, ends }) => f === 'add' && ends !== 'fail');
-  const attempted = new Set(adds.filter(({ began }) => began < final.ended).map(({ input }) => input));
+  const attempted = new Set(adds.filter(({ began: startLine }) => startLine < final.ended).map(({ input }) => input));
   const ok = adds.filter(({ ends }) => ends === 'ok');
   const acknowledged = new Set(ok.map(({ input }) => input));
   const lost = new Set(

@@ -9,21 +9,21 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { listed, originOf } from './elements.ts';
-import { checkFinalRound, notingSilentReaders, readerOf, withoutFinalRead } from './final-round.ts';
+import { listedElements, originOf } from './elements.ts';
+import { checkFinalRound, readerOf, unknownIfUnread, withFailedReadersNote } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
   checkObjects,
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectsVerdict,
   type ObjectVerdict,
   Untested,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
-import { awaited, isStillGrowing } from './still-growing.ts';
+import { isStillGrowing, pendingElementsReason } from './still-growing.ts';
 
 /** Lists of elements are truncated to 100 entries. */
 export interface SetVerdict extends ObjectVerdict {
@@ -53,11 +53,12 @@ export interface SetVerdict extends ObjectVerdict {
  */
 export function checkSet(history: History): ObjectsVerdict<SetVerdict> {
   return checkFinalRound(history, (round) => {
-    const final = new Set(round);
+    const finalReadLines = new Set(round);
     const isGrowing = isStillGrowing(history);
     const verdict =
-      withoutFinalRead(history, round) ?? checkObjects(history, (object) => checkFinalReads(object, final, isGrowing));
-    return notingSilentReaders(history, round, verdict);
+      unknownIfUnread(history, round) ??
+      checkObjects(history, (object) => checkFinalReads(object, finalReadLines, isGrowing));
+    return withFailedReadersNote(history, round, verdict);
   });
 }
 
@@ -74,7 +75,7 @@ export const finalSetProperty: Property = {
 
 const NONE = -1;
 
-function checkFinalReads(object: ObjectCalls, final: ReadonlySet<number>, isGrowing: boolean): SetVerdict {
+function checkFinalReads(object: ObjectCalls, finalReadLines: ReadonlySet<number>, isGrowing: boolean): SetVerdict {
   const { calls } = object;
   expectCalls(calls, 'set', ['add', 'read']);
   const reads = [...calls.f.keys()]
@@ -82,7 +83,7 @@ function checkFinalReads(object: ObjectCalls, final: ReadonlySet<number>, isGrow
     .sort((a, b) => calls.completion[b]! - calls.completion[a]!);
   if (reads.length === 0) throw new Untested('the set was never read');
   let worst = checkRead(object, reads[0]!, isGrowing);
-  for (const read of reads.slice(1).filter((call) => final.has(calls.invocation[call]!))) {
+  for (const read of reads.slice(1).filter((call) => finalReadLines.has(calls.invocation[call]!))) {
     if (worst.valid === false) break;
     const other = checkRead(object, read, isGrowing);
     const isWorse = worst.valid === true && (other.valid !== true || other.duplicatedCount > worst.duplicatedCount);
@@ -109,8 +110,8 @@ function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): 
       returnedAddOf.push(NONE);
     }
     addCountOf[element] = (addCountOf[element] ?? 0) + 1;
-    const known = returnedAddOf[element]!;
-    if (isReturned && (known === NONE || calls.completion[call]! < calls.completion[known]!)) {
+    const earliestAdd = returnedAddOf[element]!;
+    if (isReturned && (earliestAdd === NONE || calls.completion[call]! < calls.completion[earliestAdd]!)) {
       returnedAddOf[element] = call;
     }
   }
@@ -141,11 +142,11 @@ function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): 
     findings.add('unexpected', () => {
       const add = element < attemptCount ? calls.invocation[addOf[element]!]! : NONE;
       const origin = originOf(object, 'add', value);
-      const why = add === NONE ? origin.what : `its add began later, ${formatWhen(history, add)}`;
+      const cause = add === NONE ? origin.clause : `its add began later, ${formatWhen(history, add)}`;
       return {
         ...(add === NONE && origin.variant !== undefined && { variant: origin.variant }),
         lines: [readBegan, readEnded, add, ...origin.lines],
-        sentence: `The final read ${formatWhen(history, readEnded)} returned ${formatValue(value)}, but ${why}.`,
+        sentence: `The final read ${formatWhen(history, readEnded)} returned ${formatValue(value)}, but ${cause}.`,
       };
     });
   }
@@ -156,19 +157,21 @@ function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): 
     const add = returnedAddOf[element]!;
     if (add === NONE) continue;
     acknowledgedCount++;
-    const [began, ended] = [calls.invocation[add]!, calls.completion[add]!];
-    if (timesRead[element]! > 0 || ended > readBegan) continue;
+    const [startLine, endLine] = [calls.invocation[add]!, calls.completion[add]!];
+    if (timesRead[element]! > 0 || endLine > readBegan) continue;
     const value = values[element]!;
     lost.push(value);
     if (isGrowing) continue;
     findings.add('lost', () => ({
-      lines: [began, ended, readBegan, readEnded],
-      sentence: `Process ${calls.process[add]} added ${formatValue(value)} ${formatWhen(history, ended)}, but the final read of ${readerOf(history, readBegan)}, which began ${formatWhen(history, readBegan)}, does not have it.`,
+      lines: [startLine, endLine, readBegan, readEnded],
+      sentence: `Process ${calls.process[add]} added ${formatValue(value)} ${formatWhen(history, endLine)}, but the final read of ${readerOf(history, readBegan)}, which began ${formatWhen(history, readBegan)}, does not have it.`,
     }));
   }
 
   return {
-    ...conclusion(findings.reason(['lost', 'unexpected']), { unknown: awaited(isGrowing ? lost.length : 0) }),
+    ...verdictFrom(findings.reason(['lost', 'unexpected']), {
+      unknown: pendingElementsReason(isGrowing ? lost.length : 0),
+    }),
     ...(duplicated.length > 0 && {
       warning: `${plural(duplicated.length, 'element')} appeared in the final read more often than ${duplicated.length === 1 ? 'it was' : 'they were'} added, such as ${formatValue(duplicated[0]!)}, so adds may have been applied twice`,
     }),
@@ -176,13 +179,13 @@ function checkRead(object: ObjectCalls, finalRead: number, isGrowing: boolean): 
     acknowledgedCount,
     okCount,
     lostCount: isGrowing ? 0 : lost.length,
-    lost: isGrowing ? [] : listed(lost),
+    lost: isGrowing ? [] : listedElements(lost),
     unexpectedCount: unexpected.length,
-    unexpected: listed(unexpected),
+    unexpected: listedElements(unexpected),
     recoveredCount: recovered.length,
-    recovered: listed(recovered),
+    recovered: listedElements(recovered),
     duplicatedCount: duplicated.length,
-    duplicated: listed(duplicated),
+    duplicated: listedElements(duplicated),
     findings: findings.reported,
   };
 }

@@ -143,12 +143,12 @@ function isExplained(history) {
   for (const { input } of writes) for (const value of input.seen) mustHappen.add(writeOf(value));
 
   const fits = (happened) => {
-    const isWrong = ({ began, output, ended }) => {
+    const isWrong = ({ began: startLine, output, ended }) => {
       const found = output.map((value) => happened.find(({ input }) => input.value === value));
       if (found.some((write) => write === undefined || write.began > ended)) return true;
       if (new Set(found).size < found.length || found.some((a) => found.some((b) => hasSeen(a, b)))) return true;
       const last = happened.filter((write) => !happened.some((other) => hasSeen(other, write)));
-      return began > finalFrom && !(last.length === found.length && last.every((write) => found.includes(write)));
+      return startLine > finalFrom && !(last.length === found.length && last.every((write) => found.includes(write)));
     };
     return [...mustHappen].every((write) => happened.includes(write)) && !reads.some(isWrong);
   };

@@ -22,13 +22,13 @@ import { type Calls, RETURNED } from '../models/calls.ts';
 import { isFinal } from './final-round.ts';
 import { Findings } from './findings.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   unexpectedInput,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import { lineOfPhase } from './phases.ts';
 import type { Property } from './property.ts';
@@ -45,7 +45,7 @@ export interface SiblingsVerdict extends ObjectVerdict {
 /**
  * Checks a history of these ops:
  *
- * - `write` takes a map with `value`, unique per key, and optionally `seen`, the values that the client had read.
+ * - `write` takes a map with `value`, unique per key, and optionally `superseded`, the values that the client had read.
  * - `read` returns a list of values, either directly or in the field `values`.
  *
  * Takes linear time, except that a read of several values may visit every write since the oldest of them.
@@ -67,7 +67,7 @@ interface Write {
   readonly call: number;
   readonly value: Value;
   /** The writes that it supersedes. */
-  readonly seen: readonly Write[];
+  readonly superseded: readonly Write[];
   isKnown: boolean;
   /** A known write that has seen it. */
   replacedBy: Write | undefined;
@@ -81,34 +81,34 @@ interface Read {
 function check({ history, calls }: ObjectCalls): SiblingsVerdict {
   expectCalls(calls, 'siblings', ['write', 'read']);
   const findings = new Findings<typeof headlines>();
-  const tell = new Explainer(history, calls);
+  const explainer = new Explainer(history, calls);
   const written = writesIn(calls);
   const writes = [...written.values()];
-  const reads = readsIn(calls, written, findings, tell);
-  for (const { writes: found } of reads) for (const write of found) write.isKnown = true;
-  for (const write of writes) if (write.isKnown) for (const old of write.seen) old.replacedBy ??= write;
+  const reads = readsIn(calls, written, findings, explainer);
+  for (const { writes: returned } of reads) for (const write of returned) write.isKnown = true;
+  for (const write of writes) if (write.isKnown) for (const old of write.superseded) old.replacedBy ??= write;
 
   const finalReads = finalReadsIn(history, calls, reads);
   for (const read of reads) {
     const pair = finalReads.includes(read) ? undefined : replacedAmong(read.writes, calls);
-    if (pair !== undefined) findings.add('replaced', () => tell.replaced(read, ...pair));
+    if (pair !== undefined) findings.add('replaced', () => explainer.replaced(read, ...pair));
   }
   for (const read of finalReads) {
     for (const write of read.writes) {
       const { replacedBy } = write;
-      if (replacedBy !== undefined) findings.add('replaced', () => tell.replaced(read, write, replacedBy));
+      if (replacedBy !== undefined) findings.add('replaced', () => explainer.replaced(read, write, replacedBy));
     }
   }
   for (const write of writes) {
     if (!write.isKnown || write.replacedBy !== undefined) continue;
-    const without = finalReads.find((read) => !read.writes.has(write));
-    if (without === undefined) continue;
-    const having = finalReads.find((read) => read.writes.has(write));
-    if (having === undefined) findings.add('lost', () => tell.lost(write, without));
-    else findings.add('differ', () => tell.differ(write, having, without));
+    const readWithout = finalReads.find((read) => !read.writes.has(write));
+    if (readWithout === undefined) continue;
+    const readWith = finalReads.find((read) => read.writes.has(write));
+    if (readWith === undefined) findings.add('lost', () => explainer.lost(write, readWithout));
+    else findings.add('differ', () => explainer.differ(write, readWith, readWithout));
   }
   return {
-    ...conclusion(findings.reason(['lost', 'differ', 'replaced', 'doubled', 'unexpected']), {
+    ...verdictFrom(findings.reason(['lost', 'differ', 'replaced', 'doubled', 'unexpected']), {
       untested: finalReads.length === 0 ? 'there was no final read' : undefined,
     }),
     writeCount: writes.length,
@@ -133,9 +133,9 @@ function writesIn(calls: Calls): ReadonlyMap<string, Write> {
     const id = valueKey(value);
     if (writes.has(id)) unexpectedInput(calls, call, 'a value that is unique for the key');
     // Ignore references to later writes. The read that returned one is already a violation.
-    const seen = values.flatMap((each) => writes.get(valueKey(each)) ?? []);
-    for (const write of seen) seenByAny.add(write);
-    writes.set(id, { call, value, seen, isKnown: calls.fate[call] === RETURNED, replacedBy: undefined });
+    const superseded = values.flatMap((each) => writes.get(valueKey(each)) ?? []);
+    for (const write of superseded) seenByAny.add(write);
+    writes.set(id, { call, value, superseded, isKnown: calls.fate[call] === RETURNED, replacedBy: undefined });
   }
   for (const write of seenByAny) write.isKnown = true;
   return writes;
@@ -145,21 +145,21 @@ function readsIn(
   calls: Calls,
   written: ReadonlyMap<string, Write>,
   findings: Findings<typeof headlines>,
-  tell: Explainer,
+  explainer: Explainer,
 ): readonly Read[] {
   const reads: Read[] = [];
   for (let call = 0; call < calls.length; call++) {
     if (calls.f[call] !== 'read' || calls.fate[call] !== RETURNED) continue;
     const output = calls.output[call]!;
-    const given = fieldOf(output, 'values');
-    const values = (given === undefined ? output : given) ?? [];
+    const valuesField = fieldOf(output, 'values');
+    const values = (valuesField === undefined ? output : valuesField) ?? [];
     if (!isArray(values)) unexpectedResult(calls, call, 'a list of values');
     const writes = new Set<Write>();
     for (const value of values) {
       const write = written.get(valueKey(value));
       if (write === undefined || calls.invocation[write.call]! > calls.completion[call]!) {
-        findings.add('unexpected', () => tell.unexpected(call, value));
-      } else if (writes.has(write)) findings.add('doubled', () => tell.doubled(call, write));
+        findings.add('unexpected', () => explainer.unexpected(call, value));
+      } else if (writes.has(write)) findings.add('doubled', () => explainer.doubled(call, write));
       else writes.add(write);
     }
     reads.push({ call, writes });
@@ -178,14 +178,16 @@ function finalReadsIn(
     return each === 'write' ? Math.max(last, invocation[call]!, completion[call]!) : last;
   }, -1);
   const isFinalRead = ({ call }: Read): boolean => {
-    const began = invocation[call]!;
-    return began > lastWrite && (began > phase || isFinal(history, began) || isFinal(history, completion[call]!));
+    const startLine = invocation[call]!;
+    return (
+      startLine > lastWrite && (startLine > phase || isFinal(history, startLine) || isFinal(history, completion[call]!))
+    );
   };
-  const found = reads.filter(isFinalRead);
-  const readers = found.map(({ call }) => process[call]!);
+  const returned = reads.filter(isFinalRead);
+  const readers = returned.map(({ call }) => process[call]!);
   // A client whose read failed in the last round is not part of that round.
   const lastOfEarlierRound = readers.findLastIndex((reader, i) => readers.includes(reader, i + 1));
-  return found.slice(lastOfEarlierRound + 1);
+  return returned.slice(lastOfEarlierRound + 1);
 }
 
 /** Finds a write in the set that another one transitively supersedes. Returns it with its direct successor. */
@@ -195,7 +197,7 @@ function replacedAmong(writes: ReadonlySet<Write>, { invocation }: Calls): reado
   const visited = new Set(writes);
   // The set grows during iteration.
   for (const write of visited) {
-    for (const old of write.seen) {
+    for (const old of write.superseded) {
       if (writes.has(old)) return [old, write];
       if (invocation[old.call]! > oldest) visited.add(old);
     }
@@ -213,48 +215,49 @@ class Explainer {
     this.#calls = calls;
   }
 
-  lost(write: Write, without: Read) {
+  lost(write: Write, readWithout: Read) {
     const { fate } = this.#calls;
-    const known = fate[write.call] === RETURNED ? `was acknowledged ${this.#ended(write.call)}` : 'had been read';
+    const knownClause =
+      fate[write.call] === RETURNED ? `was acknowledged ${this.#endTime(write.call)}` : 'had been read';
     return {
-      lines: this.#lines(write.call, without.call),
-      sentence: `In the end ${this.#readOf(without.call)}, but ${this.#writeOf(write)} ${known}, and no later write superseded it.`,
+      lines: this.#lines(write.call, readWithout.call),
+      sentence: `In the end ${this.#readOf(readWithout.call)}, but ${this.#writeOf(write)} ${knownClause}, and no later write superseded it.`,
     };
   }
 
-  differ({ call, value }: Write, having: Read, without: Read) {
+  differ({ call, value }: Write, readWith: Read, readWithout: Read) {
     return {
-      lines: this.#lines(call, having.call, without.call),
-      sentence: `In the end ${this.#readOf(without.call)}, without ${formatValue(value)}, but ${this.#readOf(having.call)}.`,
+      lines: this.#lines(call, readWith.call, readWithout.call),
+      sentence: `In the end ${this.#readOf(readWithout.call)}, without ${formatValue(value)}, but ${this.#readOf(readWith.call)}.`,
     };
   }
 
-  replaced({ call }: Read, old: Write, by: Write) {
+  replaced({ call }: Read, old: Write, replacement: Write) {
     return {
-      lines: this.#lines(call, old.call, by.call),
-      sentence: `${this.#found(call, old.value)} was replaced: ${this.#writeOf(by)} had seen it.`,
+      lines: this.#lines(call, old.call, replacement.call),
+      sentence: `${this.#describeFound(call, old.value)} was replaced: ${this.#writeOf(replacement)} had seen it.`,
     };
   }
 
   doubled(call: number, write: Write) {
     return {
       lines: this.#lines(call, write.call),
-      sentence: `${this.#found(call, write.value)} appears twice although it was written once.`,
+      sentence: `${this.#describeFound(call, write.value)} appears twice although it was written once.`,
     };
   }
 
   unexpected(call: number, value: Value) {
     return {
       lines: this.#lines(call),
-      sentence: `${this.#found(call, value)} had not been written, or its write had failed.`,
+      sentence: `${this.#describeFound(call, value)} had not been written, or its write had failed.`,
     };
   }
 
-  #lines(...some: readonly number[]): readonly number[] {
-    return some.flatMap((call) => [this.#calls.invocation[call]!, this.#calls.completion[call]!]);
+  #lines(...calls: readonly number[]): readonly number[] {
+    return calls.flatMap((call) => [this.#calls.invocation[call]!, this.#calls.completion[call]!]);
   }
 
-  #ended(call: number): string {
+  #endTime(call: number): string {
     return formatWhen(this.#history, this.#calls.completion[call]!);
   }
 
@@ -262,15 +265,15 @@ class Explainer {
     return `the write of ${formatValue(value)} by process ${this.#calls.process[call]}`;
   }
 
-  #found(call: number, value: Value): string {
-    return `Process ${this.#calls.process[call]} read ${this.#shown(call)} ${this.#ended(call)}, in which ${formatValue(value)}`;
+  #describeFound(call: number, value: Value): string {
+    return `Process ${this.#calls.process[call]} read ${this.#formatOutput(call)} ${this.#endTime(call)}, in which ${formatValue(value)}`;
   }
 
   #readOf(call: number): string {
-    return `process ${this.#calls.process[call]} read ${this.#shown(call)} ${this.#ended(call)}`;
+    return `process ${this.#calls.process[call]} read ${this.#formatOutput(call)} ${this.#endTime(call)}`;
   }
 
-  #shown(call: number): string {
+  #formatOutput(call: number): string {
     const output = this.#calls.output[call]!;
     return formatValue(fieldOf(output, 'values') ?? output);
   }

@@ -27,7 +27,7 @@ export interface StatsVerdict extends Verdict, Counts {
 const triesMin = 10;
 
 /** The maximum length of a quoted error. */
-const errorMax = 200;
+const errorLengthMax = 200;
 
 /**
  * Reports the outcomes and latencies of client ops. The verdict is unknown if no op succeeded, overall or for some `f`.
@@ -59,7 +59,7 @@ export function checkStats(history: History, { mustSucceed = false }: StatsOptio
         counts: { invoke: 0, ok: 0, fail: 0, info: 0, refused: 0 },
         latencies: [],
         unsupported: 0,
-        underLoad: 0,
+        invokedUnderLoad: 0,
         okUnderLoad: 0,
       };
       tallyOf[f] = tally;
@@ -69,7 +69,7 @@ export function checkStats(history: History, { mustSucceed = false }: StatsOptio
     const outcome = outcomeOf(completion < 0 ? infoCode : types[completion]!);
     tally.counts.invoke++;
     tally.counts[outcome]++;
-    if (line < heal) tally.underLoad++;
+    if (line < heal) tally.invokedUnderLoad++;
     if (line < heal && outcome === 'ok') tally.okUnderLoad++;
     total.invoke++;
     total[outcome]++;
@@ -82,9 +82,14 @@ export function checkStats(history: History, { mustSucceed = false }: StatsOptio
     if (latency >= 0) tally.latencies.push(latency);
   }
   const reason = reasonOf(history, total, tallies, mustSucceed);
-  const otherwise = mustSucceed && total.invoke > 0 ? false : 'unknown';
+  const failingValidity = mustSucceed && total.invoke > 0 ? false : 'unknown';
   const byF = Object.fromEntries([...tallies].map(([f, tally]) => [f, summaryOf(tally)]));
-  return { valid: reason === undefined ? true : otherwise, ...(reason === undefined ? {} : { reason }), ...total, byF };
+  return {
+    valid: reason === undefined ? true : failingValidity,
+    ...(reason === undefined ? {} : { reason }),
+    ...total,
+    byF,
+  };
 }
 
 interface Tally {
@@ -92,7 +97,7 @@ interface Tally {
   readonly latencies: number[];
   unsupported: number;
   /** The number of ops invoked before the heal, and how many of them succeeded. */
-  underLoad: number;
+  invokedUnderLoad: number;
   okUnderLoad: number;
 }
 
@@ -110,17 +115,19 @@ function reasonOf(
   if (!succeededUnderLoad(history)) return 'no op succeeded before the heal, so nothing was tested';
   // A failed precondition shows that the system served the request.
   const isAnswered = ({ counts, unsupported }: Tally): boolean => (mustSucceed ? counts.refused : unsupported) > 0;
-  const never = [...tallies].filter(
+  const neverSucceeded = [...tallies].filter(
     ([, tally]) => tally.counts.ok === 0 && tally.counts.invoke >= triesMin && !isAnswered(tally),
   );
-  if (never.length > 0)
-    return never.map(([f, { counts }]) => `no ${f} succeeded (${counts.invoke} invoked)`).join(', ');
+  if (neverSucceeded.length > 0)
+    return neverSucceeded.map(([f, { counts }]) => `no ${f} succeeded (${counts.invoke} invoked)`).join(', ');
   // Recovery probes do not count, because they use separate keys.
-  const late = [...tallies].filter(
-    ([, tally]) => tally.okUnderLoad === 0 && tally.underLoad >= triesMin && !isAnswered(tally),
+  const failedUnderLoad = [...tallies].filter(
+    ([, tally]) => tally.okUnderLoad === 0 && tally.invokedUnderLoad >= triesMin && !isAnswered(tally),
   );
-  if (mustSucceed || late.length === 0) return undefined;
-  return late.map(([f, { underLoad }]) => `no ${f} succeeded before the heal (${underLoad} invoked)`).join(', ');
+  if (mustSucceed || failedUnderLoad.length === 0) return undefined;
+  return failedUnderLoad
+    .map(([f, { invokedUnderLoad }]) => `no ${f} succeeded before the heal (${invokedUnderLoad} invoked)`)
+    .join(', ');
 }
 
 /** Returns a clause that names the most frequent error, or an empty string if there were no errors. */
@@ -130,12 +137,12 @@ function commonestError(history: History): string {
     const completion = history.completionOf(line);
     const error = completion < 0 ? undefined : history.error(completion);
     if (error !== undefined && error !== null) {
-      const words = typeof error === 'string' ? error : formatValue(error);
-      counts.set(words, (counts.get(words) ?? 0) + 1);
+      const text = typeof error === 'string' ? error : formatValue(error);
+      counts.set(text, (counts.get(text) ?? 0) + 1);
     }
   }
   const [first] = [...counts].sort(([, a], [, b]) => b - a);
-  return first === undefined ? '' : `, most often with the error ${JSON.stringify(first[0].slice(0, errorMax))}`;
+  return first === undefined ? '' : `, most often with the error ${JSON.stringify(first[0].slice(0, errorLengthMax))}`;
 }
 
 /** Whether an op succeeded before the `heal` phase, if any. Later ops only observe the final state. */

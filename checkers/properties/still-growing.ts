@@ -8,20 +8,20 @@ import { elementsIn, valueKey } from '../../history/value.ts';
 import { isOk } from './final-round.ts';
 import { lineOfPhase } from './phases.ts';
 
-export const stillGrowing = 'the set was still growing at the deadline: extend it with --settle-timeout';
+export const stillGrowingReason = 'the set was still growing at the deadline: extend it with --settle-timeout';
 
 /** The reason for an unknown verdict if `count` elements are missing from a growing set. Undefined if none is. */
-export const awaited = (count: number): string | undefined =>
-  count === 0 ? undefined : `${plural(count, 'element')} had not appeared, but ${stillGrowing}`;
+export const pendingElementsReason = (count: number): string | undefined =>
+  count === 0 ? undefined : `${plural(count, 'element')} had not appeared, but ${stillGrowingReason}`;
 
 /**
  * Whether the rounds of final reads ended at their deadline, the last one added elements, and no reader has seen an element
  * disappear since the heal. Takes time linear in what those reads returned.
  */
 export function isStillGrowing(history: History): boolean {
-  const begin = lineOfPhase(history, 'final-reads');
-  if (begin === undefined || lineOfPhase(history, 'not-converged') === undefined) return false;
-  const recovery = lineOfPhase(history, 'recovery') ?? begin;
+  const startLine = lineOfPhase(history, 'final-reads');
+  if (startLine === undefined || lineOfPhase(history, 'not-converged') === undefined) return false;
+  const recovery = lineOfPhase(history, 'recovery') ?? startLine;
   /** Each reader's latest elements, and whether they are more than those of its previous final read. */
   const latest = new Map<
     string,
@@ -34,7 +34,7 @@ export function isStillGrowing(history: History): boolean {
     const reader = `${history.process(line)} ${history.node(line)} ${history.keyIds[line]}`;
     const [before, elements] = [latest.get(reader), new Set(read.map((each) => valueKey(each)))];
     if (before !== undefined && [...before.elements].some((element) => !elements.has(element))) return false;
-    const hasGrown = before !== undefined && before.line > begin && elements.size > before.elements.size;
+    const hasGrown = before !== undefined && before.line > startLine && elements.size > before.elements.size;
     latest.set(reader, { line, elements, hasGrown });
   }
   return [...latest.values()].some(({ hasGrown }) => hasGrown);

@@ -30,25 +30,25 @@ const nameOf = ({ percentile }: LatencyLimit): string => (percentile === 100 ? '
 export function checkThresholds(history: History, options: ThresholdOptions): ThresholdsVerdict {
   const { okPercentMin, latencies = [] } = options;
   const end = lineOfHeal(history);
-  const times: number[] = [];
-  let [asked, succeeded] = [0, 0];
+  const latenciesMs: number[] = [];
+  let [invoked, succeeded] = [0, 0];
   for (const line of history.clientInvocations()) {
     if (line >= end) break;
     const completion = history.completionOf(line);
     const type = completion < 0 ? undefined : history.types[completion];
     const error = type === failCode ? history.error(completion) : undefined;
     if (isUnsupported(error)) continue;
-    asked++;
+    invoked++;
     if (type === okCode || isRefusal(error)) succeeded++;
-    if (type === okCode) times.push((history.time(completion) - history.time(line)) / 1e6);
+    if (type === okCode) latenciesMs.push((history.time(completion) - history.time(line)) / 1e6);
   }
-  const sorted = Float64Array.from(times).sort();
+  const sorted = Float64Array.from(latenciesMs).sort();
   const rank = (percentile: number): number => sorted[Math.max(0, Math.ceil((sorted.length * percentile) / 100) - 1)]!;
   const measured = sorted.length === 0 ? [] : latencies.map((limit) => ({ limit, ms: rank(limit.percentile) }));
-  const okPercent = asked === 0 ? null : (100 * succeeded) / asked;
-  const wrong = [
+  const okPercent = invoked === 0 ? null : (100 * succeeded) / invoked;
+  const violations = [
     ...(okPercentMin !== undefined && okPercent !== null && okPercent < okPercentMin
-      ? [`${succeeded} of ${asked} ops succeeded (${rounded(okPercent)}%), below the minimum of ${okPercentMin}%`]
+      ? [`${succeeded} of ${invoked} ops succeeded (${rounded(okPercent)}%), below the minimum of ${okPercentMin}%`]
       : []),
     ...measured
       .filter(({ limit, ms }) => ms > limit.msMax)
@@ -56,13 +56,14 @@ export function checkThresholds(history: History, options: ThresholdOptions): Th
         ({ limit, ms }) => `the ${nameOf(limit)} latency was ${rounded(ms)} ms, above the limit of ${limit.msMax} ms`,
       ),
   ];
-  const found = {
+  const measurements = {
     okPercent: okPercent === null ? null : rounded(okPercent),
     latencyMs: Object.fromEntries(measured.map(({ limit, ms }) => [nameOf(limit), rounded(ms)])),
   };
-  if (wrong.length > 0) return { valid: false, reason: wrong.join('; '), ...found };
-  if (sorted.length === 0) return { valid: 'unknown', reason: 'no op succeeded, so nothing was measured', ...found };
-  return { valid: true, ...found };
+  if (violations.length > 0) return { valid: false, reason: violations.join('; '), ...measurements };
+  if (sorted.length === 0)
+    return { valid: 'unknown', reason: 'no op succeeded, so nothing was measured', ...measurements };
+  return { valid: true, ...measurements };
 }
 
 /** Rounds down, so that a rate just below the minimum never appears to meet it. */

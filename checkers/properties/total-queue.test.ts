@@ -239,7 +239,7 @@ function byTrying(history: History, exactlyOnce: boolean) {
   const missing: number[] = [];
   for (const value of [0, 1, 2, 3]) {
     const tries = enqueues.filter(({ input }) => input === value);
-    const begun = Math.min(...tries.map(({ began }) => began));
+    const begun = Math.min(...tries.map(({ began: startLine }) => startLine));
     const acknowledged = tries.filter(({ ends }) => ends === 'ok').map(({ ended }) => ended);
     const out = takes.flatMap((take) =>
       outOf(take)
@@ -253,7 +253,7 @@ function byTrying(history: History, exactlyOnce: boolean) {
     recoveredCount += Math.max(0, Math.min(known, tries.length) - acknowledged.length);
     missing.push(...acknowledged.sort((a, b) => a - b).slice(known));
   }
-  const lastDrain = Math.max(-1, ...drains.map(({ began }) => began));
+  const lastDrain = Math.max(-1, ...drains.map(({ began: startLine }) => startLine));
   const gone = missing.filter((line) => line < lastDrain).length;
   const lostCount = crashed.some(({ f }) => f === 'drain') ? 0 : Math.max(0, gone - crashed.length);
   const isWrong = lostCount > 0 || unexpectedCount > 0 || (exactlyOnce && duplicatedCount > 0);

@@ -4,15 +4,15 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { CRASHED, RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
-import { listed, originOf } from './elements.ts';
+import { listedElements, originOf } from './elements.ts';
 import { Findings } from './findings.ts';
 import {
-  conclusion,
   expectCalls,
   type ObjectCalls,
   type ObjectVerdict,
   objectChecker,
   unexpectedResult,
+  verdictFrom,
 } from './object-checker.ts';
 import type { Property } from './property.ts';
 
@@ -74,12 +74,12 @@ export const totalQueueProperty: Property = {
 interface Element {
   readonly value: Value;
   /** The invocation line of its first enqueue that did not fail, or Infinity. */
-  readonly begun: number;
+  readonly enqueueLine: number;
   attempts: number;
   /** The call numbers of its acknowledged enqueues. */
   readonly acknowledged: number[];
   /** The lines on which it was dequeued. */
-  readonly out: number[];
+  readonly dequeued: number[];
 }
 
 function check(object: ObjectCalls, { exactlyOnce = false }: TotalQueueOptions): TotalQueueVerdict {
@@ -89,9 +89,9 @@ function check(object: ObjectCalls, { exactlyOnce = false }: TotalQueueOptions):
 
   const numbers = new ValueNumbers();
   const elements: Element[] = [];
-  const elementOf = (value: Value, begun: number): Element => {
+  const elementOf = (value: Value, enqueueLine: number): Element => {
     const number = numbers.of(value);
-    if (number === elements.length) elements.push({ value, begun, attempts: 0, acknowledged: [], out: [] });
+    if (number === elements.length) elements.push({ value, enqueueLine, attempts: 0, acknowledged: [], dequeued: [] });
     return elements[number]!;
   };
   let attemptCount = 0;
@@ -118,9 +118,9 @@ function check(object: ObjectCalls, { exactlyOnce = false }: TotalQueueOptions):
     if (f[call] === 'drain' || foundNothing) drains.push(call);
     // A drain may record its elements as separate dequeues and return only a status.
     if (foundNothing || (f[call] === 'drain' && nameOf(result) !== undefined)) continue;
-    const out = f[call] === 'dequeue' ? [result] : elementsIn(result);
-    if (out === undefined) unexpectedResult(calls, call, 'a list of what was left in the queue');
-    for (const value of out) elementOf(value, Number.POSITIVE_INFINITY).out.push(completion[call]!);
+    const dequeued = f[call] === 'dequeue' ? [result] : elementsIn(result);
+    if (dequeued === undefined) unexpectedResult(calls, call, 'a list of what was left in the queue');
+    for (const value of dequeued) elementOf(value, Number.POSITIVE_INFINITY).dequeued.push(completion[call]!);
   }
 
   const findings = new Findings<typeof headlines>();
@@ -130,72 +130,77 @@ function check(object: ObjectCalls, { exactlyOnce = false }: TotalQueueOptions):
   const missing: { value: Value; call: number }[] = [];
   let acknowledgedCount = 0;
   let okCount = 0;
-  for (const { value, begun, attempts, acknowledged, out } of elements) {
+  for (const { value, enqueueLine, attempts, acknowledged, dequeued } of elements) {
     acknowledgedCount += acknowledged.length;
-    out.sort((a, b) => a - b);
+    dequeued.sort((a, b) => a - b);
     acknowledged.sort((a, b) => completion[a]! - completion[b]!);
-    const early = out.filter((line) => line < begun);
-    const known = out.length - early.length;
-    okCount += Math.min(known, attempts);
-    for (const line of early) {
+    const earlyDequeues = dequeued.filter((line) => line < enqueueLine);
+    const dequeueCount = dequeued.length - earlyDequeues.length;
+    okCount += Math.min(dequeueCount, attempts);
+    for (const line of earlyDequeues) {
       unexpected.push(value);
       findings.add('unexpected', () => {
         const origin = originOf(object, 'enqueue', value);
-        const why = Number.isFinite(begun) ? `its enqueue began later, ${formatWhen(history, begun)}` : origin.what;
+        const cause = Number.isFinite(enqueueLine)
+          ? `its enqueue began later, ${formatWhen(history, enqueueLine)}`
+          : origin.clause;
         return {
-          lines: [history.invocationOf(line), line, Number.isFinite(begun) ? begun : -1, ...origin.lines],
-          sentence: `Process ${history.process(line)} took out ${formatValue(value)} ${formatWhen(history, line)}, but ${why}.`,
+          lines: [history.invocationOf(line), line, Number.isFinite(enqueueLine) ? enqueueLine : -1, ...origin.lines],
+          sentence: `Process ${history.process(line)} took out ${formatValue(value)} ${formatWhen(history, line)}, but ${cause}.`,
         };
       });
     }
-    for (let extra = attempts; extra < known; extra++) {
+    for (let extra = attempts; extra < dequeueCount; extra++) {
       duplicated.push(value);
-      const [first, last] = [out[early.length]!, out[early.length + extra]!];
-      const often = attempts === 1 ? 'once' : `${attempts} times`;
+      const [first, last] = [dequeued[earlyDequeues.length]!, dequeued[earlyDequeues.length + extra]!];
+      const timesText = attempts === 1 ? 'once' : `${attempts} times`;
       findings.add('duplicated', () => ({
-        lines: [begun, first, last],
-        sentence: `${formatValue(value)}, which was enqueued ${often}, was dequeued ${formatWhen(history, first)} and again ${formatWhen(history, last)}.`,
+        lines: [enqueueLine, first, last],
+        sentence: `${formatValue(value)}, which was enqueued ${timesText}, was dequeued ${formatWhen(history, first)} and again ${formatWhen(history, last)}.`,
       }));
     }
-    for (let extra = acknowledged.length; extra < Math.min(known, attempts); extra++) recovered.push(value);
+    for (let extra = acknowledged.length; extra < Math.min(dequeueCount, attempts); extra++) recovered.push(value);
     // Equal elements are assumed to come out in the order in which they were acknowledged: the last ones are lost.
-    for (const call of acknowledged.slice(known)) missing.push({ value, call });
+    for (const call of acknowledged.slice(dequeueCount)) missing.push({ value, call });
   }
 
   const drained = drains.length > 0;
   const drain = drains.at(-1) ?? -1;
-  const gone = drained ? missing.filter(({ call }) => completion[call]! < invocation[drain]!) : [];
+  const missingAtDrain = drained ? missing.filter(({ call }) => completion[call]! < invocation[drain]!) : [];
   const crashedDrain = crashed.find((call) => f[call] === 'drain');
-  const takers = crashedDrain !== undefined ? gone.length : Math.min(crashed.length, gone.length);
-  const lostCount = gone.length - takers;
-  const others =
-    takers === 0 ? '' : `; crashed calls can account for at most ${takers} of the ${gone.length} missing elements`;
-  for (const { value, call } of gone.slice(0, lostCount)) {
+  const takenByCrashed =
+    crashedDrain !== undefined ? missingAtDrain.length : Math.min(crashed.length, missingAtDrain.length);
+  const lostCount = missingAtDrain.length - takenByCrashed;
+  const crashedClause =
+    takenByCrashed === 0
+      ? ''
+      : `; crashed calls can account for at most ${takenByCrashed} of the ${missingAtDrain.length} missing elements`;
+  for (const { value, call } of missingAtDrain.slice(0, lostCount)) {
     findings.add('lost', () => ({
       lines: [invocation[call]!, completion[call]!, invocation[drain]!, completion[drain]!],
-      sentence: `${formatValue(value)} was enqueued ${formatWhen(history, completion[call]!)} and never dequeued, although the queue was empty ${formatWhen(history, completion[drain]!)}${others}.`,
+      sentence: `${formatValue(value)} was enqueued ${formatWhen(history, completion[call]!)} and never dequeued, although the queue was empty ${formatWhen(history, completion[drain]!)}${crashedClause}.`,
     }));
   }
   const unknown =
     missing.length > 0 && !drained
       ? `${missing.length} elements were not dequeued, but the queue was never drained, so they may still be in it`
-      : crashedDrain !== undefined && gone.length > crashed.filter((call) => f[call] === 'dequeue').length
-        ? `${gone.length} elements were not dequeued, but the drain on line ${history.line(invocation[crashedDrain]!)} crashed and may have taken them`
+      : crashedDrain !== undefined && missingAtDrain.length > crashed.filter((call) => f[call] === 'dequeue').length
+        ? `${missingAtDrain.length} elements were not dequeued, but the drain on line ${history.line(invocation[crashedDrain]!)} crashed and may have taken them`
         : undefined;
   return {
-    ...conclusion(findings.reason(['lost', 'unexpected', ...(exactlyOnce ? ['duplicated'] : [])]), { unknown }),
+    ...verdictFrom(findings.reason(['lost', 'unexpected', ...(exactlyOnce ? ['duplicated'] : [])]), { unknown }),
     attemptCount,
     acknowledgedCount,
     okCount,
     unexpectedCount: unexpected.length,
-    unexpected: listed(unexpected),
+    unexpected: listedElements(unexpected),
     duplicatedCount: duplicated.length,
-    duplicated: listed(duplicated),
+    duplicated: listedElements(duplicated),
     missingCount: missing.length,
     missing: missing.slice(0, 100).map(({ value }) => toJson(value)),
     lostCount,
     recoveredCount: recovered.length,
-    recovered: listed(recovered),
+    recovered: listedElements(recovered),
     crashedCount: crashed.length,
     drained,
     findings: findings.reported,

@@ -5,7 +5,7 @@ import { formatWhen } from '../event-times.ts';
 import { RETURNED } from '../models/calls.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
-import { conclusion, expectCalls, type ObjectCalls, type ObjectVerdict, objectChecker } from './object-checker.ts';
+import { expectCalls, type ObjectCalls, type ObjectVerdict, objectChecker, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
 
 export interface UniqueIdsVerdict extends ObjectVerdict {
@@ -67,7 +67,7 @@ function check({ history, calls }: ObjectCalls): UniqueIdsVerdict {
   const idOf = (id: number) => output[firstCall[id]!]!;
   const range = rangeOf(firstCall.map((call) => output[call]!));
   return {
-    ...conclusion(findings.reason(['duplicated'])),
+    ...verdictFrom(findings.reason(['duplicated'])),
     attemptedCount: calls.length,
     acknowledgedCount,
     duplicatedCount: duplicated.length,
@@ -81,10 +81,10 @@ function check({ history, calls }: ObjectCalls): UniqueIdsVerdict {
 function rangeOf<Item>(ids: readonly Item[]): readonly [Item, Item] | undefined {
   const isNumber = (id: Item): boolean => typeof id === 'bigint' || typeof id === 'number';
   if (ids.length === 0 || !(ids.every(isNumber) || ids.every((id) => typeof id === 'string'))) return undefined;
-  let [least, greatest] = [ids[0] as Item, ids[0] as Item];
+  let [min, max] = [ids[0] as Item, ids[0] as Item];
   for (const id of ids) {
-    if (id < least) least = id;
-    if (id > greatest) greatest = id;
+    if (id < min) min = id;
+    if (id > max) max = id;
   }
-  return [least, greatest];
+  return [min, max];
 }

@@ -9,7 +9,7 @@ import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
 import { Findings } from './findings.ts';
-import { allKeysChecker, conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from './object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
 import type { Property } from './property.ts';
 
 export interface WriteSkewVerdict extends ObjectVerdict {
@@ -43,31 +43,31 @@ function check(history: History): WriteSkewVerdict {
   const numbers = new ValueNumbers();
   const keys = numbers.values;
   const inserts: number[] = [];
-  const firstOf: number[] = [];
+  const firstInsertOf: number[] = [];
   const findings = new Findings<typeof headlines>();
   for (const line of history.clientInvocations()) {
     const key = keyOf(history, line);
     const number = numbers.of(key);
     if (number === inserts.length) {
       inserts.push(0);
-      firstOf.push(line);
+      firstInsertOf.push(line);
     }
     const completion = history.completionOf(line);
     if (completion < 0 || history.types[completion] !== okCode) continue;
     inserts[number]!++;
-    if (inserts[number] === 1) firstOf[number] = line;
+    if (inserts[number] === 1) firstInsertOf[number] = line;
     if (inserts[number] !== 2) continue;
-    const first = firstOf[number]!;
-    const account = (insert: number): string =>
+    const first = firstInsertOf[number]!;
+    const describeInsert = (insert: number): string =>
       `process ${history.process(insert)} inserted ${formatValue(history.value(insert))} ${formatWhen(history, history.completionOf(insert))}`;
     findings.add('write-skew', () => ({
       lines: [first, history.completionOf(first), line, completion],
-      sentence: `For key ${formatValue(key)}, ${account(first)} and ${account(line)}, although each first checked that no row existed.`,
+      sentence: `For key ${formatValue(key)}, ${describeInsert(first)} and ${describeInsert(line)}, although each first checked that no row existed.`,
     }));
   }
   const illegal = [...keys.keys()].filter((number) => inserts[number]! > 1);
   return {
-    ...conclusion(findings.reason(['write-skew'])),
+    ...verdictFrom(findings.reason(['write-skew'])),
     keyCount: keys.length,
     legalCount: inserts.filter((count) => count === 1).length,
     illegalCount: illegal.length,

@@ -7,13 +7,13 @@ import type { Evidence } from './evidence.ts';
 import type { Transactions } from './transactions.ts';
 
 /** The maximum number of examples kept for each anomaly. */
-const casesMax = 8;
+const examplesMax = 8;
 
 /** The examples of each anomaly. */
-export type Found = Map<string, Evidence[]>;
+export type ExamplesByAnomaly = Map<string, Evidence[]>;
 
 export class AnomalySearch {
-  readonly found: Found = new Map();
+  readonly examples: ExamplesByAnomaly = new Map();
   protected readonly transactions: Transactions;
 
   constructor(transactions: Transactions) {
@@ -21,17 +21,17 @@ export class AnomalySearch {
   }
 
   /** Adds an example. `describe` may be a method, because a closure over a loop variable allocates for every micro-op. */
-  protected note<Ids extends number[]>(anomaly: string, describe: (...ids: Ids) => Evidence, ...ids: Ids): void {
-    const cases = this.found.get(anomaly);
-    if (cases === undefined) this.found.set(anomaly, [describe.apply(this, ids)]);
-    else if (cases.length < casesMax) cases.push(describe.apply(this, ids));
+  protected report<Ids extends number[]>(anomaly: string, describe: (...ids: Ids) => Evidence, ...ids: Ids): void {
+    const existing = this.examples.get(anomaly);
+    if (existing === undefined) this.examples.set(anomaly, [describe.apply(this, ids)]);
+    else if (existing.length < examplesMax) existing.push(describe.apply(this, ids));
   }
 
   protected fateOf(microOp: number): number {
     return this.transactions.fate[this.transactions.microOps.transaction[microOp]!]!;
   }
 
-  protected isOwn(one: number, other: number): boolean {
+  protected isSameTransaction(one: number, other: number): boolean {
     const { transaction } = this.transactions.microOps;
     return transaction[one] === transaction[other];
   }

@@ -37,21 +37,21 @@ export function checkClosedPredicate(history: History, options: TransactionalOpt
   const ops = rowOpsOf(timeline);
   const rows = rowsOf(timeline, ops);
   const evidence = new Map<string, Evidence[]>();
-  const conclude = (doubts: readonly string[], undecided: readonly string[], isEmpty: boolean) =>
+  const verdictOf = (inconclusiveReasons: readonly string[], undecided: readonly string[], isEmpty: boolean) =>
     buildVerdict(
       {
         models,
         transactions: timeline.length,
         evidence,
-        doubts,
+        inconclusiveReasons,
         undecided,
         isEmpty,
-        linesOf: (some) => linesOf(timeline, some),
+        linesOf: (ids) => linesOf(timeline, ids),
       },
       () => ({ openPairs: 0 }),
     );
   if (!hasKnownStart(timeline)) {
-    return conclude(
+    return verdictOf(
       ['The initial rows are unknown: one init op must succeed before any transaction begins.'],
       [],
       false,
@@ -65,7 +65,7 @@ export function checkClosedPredicate(history: History, options: TransactionalOpt
     }
   });
   for (let reader = 0; reader < timeline.length; reader++) {
-    const linked = new Set<number>();
+    const addedEdges = new Set<number>();
     for (const inference of inferencesOf(reader, ops, rows)) {
       const { read, write } = inference;
       if ('anomaly' in inference) {
@@ -87,10 +87,10 @@ export function checkClosedPredicate(history: History, options: TransactionalOpt
         kind,
         write: { writer },
       } = inference;
-      const flag = read.by === undefined ? 0 : BY_PREDICATE;
+      const flag = read.predicateRead === undefined ? 0 : BY_PREDICATE;
       const edge = 8 * writer + kind + flag;
-      if (linked.has(edge)) continue;
-      linked.add(edge);
+      if (addedEdges.has(edge)) continue;
+      addedEdges.add(edge);
       const [from, to] = kind === RW ? [reader, writer] : [writer, reader];
       all.add(from, to, kind, 2 * read.key + flag);
       if (kind !== RW || flag === 0) items.add(from, to, kind, 2 * read.key + flag);
@@ -99,22 +99,22 @@ export function checkClosedPredicate(history: History, options: TransactionalOpt
 
   const order = orderOf(timeline, requiredOrder(models));
   const explain = explainer(ops, rows);
-  const [ofItems, graph] = [findCycles(items.build(order), options.budget), all.build(order)];
-  const ofAll = findCycles(graph, options.budget);
-  for (const [anomaly, cycles] of new Map([...ofAll.cycles, ...ofItems.cycles])) {
-    const name = ofItems.cycles.has(anomaly) ? anomaly : withoutItem(anomaly);
+  const [itemCycles, graph] = [findCycles(items.build(order), options.budget), all.build(order)];
+  const allCycles = findCycles(graph, options.budget);
+  for (const [anomaly, cycles] of new Map([...allCycles.cycles, ...itemCycles.cycles])) {
+    const name = itemCycles.cycles.has(anomaly) ? anomaly : withoutItem(anomaly);
     evidence.set(
       name,
       cycles.map((cycle) => cycleEvidence(timeline, cycle, explain)),
     );
   }
-  const doubts = rows
+  const ambiguities = rows
     .flatMap(({ changes }, key) => (changes.length > 1 ? [key] : []))
     .slice(0, 1)
     .map(
       (key) => `The order of the versions of ${nameOfKey(ops, key)} is unknown, because it was changed more than once.`,
     );
-  return conclude(doubts, [...ofItems.undecided, ...ofAll.undecided.map(withoutItem)], !hasSteps(graph));
+  return verdictOf(ambiguities, [...itemCycles.undecided, ...allCycles.undecided.map(withoutItem)], !hasSteps(graph));
 }
 
 const withoutItem = (anomaly: string): string => anomaly.replace('-item', '');
@@ -135,7 +135,7 @@ const explainer =
   (ops: RowOps, rows: readonly Row[]): ExplainStep =>
   ({ from, to, kind, reason }, earlier, later) => {
     const id = reason >> 1;
-    const [key, name, isOfPredicate] = [ops.keys[id]!, nameOfKey(ops, id), (reason & BY_PREDICATE) !== 0];
+    const [key, name, isPredicateRead] = [ops.keys[id]!, nameOfKey(ops, id), (reason & BY_PREDICATE) !== 0];
     if (kind === WW) return { because: `${later} changed ${name}, which ${earlier} created`, key, witnesses: [] };
     const [reader, writer] = kind === RW ? [from, to] : [to, from];
     const { read, write } = inferencesOf(reader, ops, rows).find(
@@ -144,7 +144,7 @@ const explainer =
         each.kind === kind &&
         each.write.writer === writer &&
         each.read.key === id &&
-        (each.read.by !== undefined) === isOfPredicate,
+        (each.read.predicateRead !== undefined) === isPredicateRead,
     )!;
     const [result, change] = [describeRead(read, name), describeWrite(write!.value, 'it')];
     const because =
@@ -152,5 +152,5 @@ const explainer =
         ? `${earlier} ${result}, so it missed that ${later} ${change}`
         : `${later} ${result}, so it saw that ${earlier} ${change}`;
     const creator = rows[id]!.initial?.writer;
-    return { because, key, witnesses: creator === undefined ? [] : [creator], isOfPredicate };
+    return { because, key, witnesses: creator === undefined ? [] : [creator], isPredicateRead };
   };

@@ -1,21 +1,21 @@
 /** Searches for cycles in one strongly connected component. */
 import { lastUpTo } from '../binary-search.ts';
 import { numberComponents } from '../strong-components.ts';
-import { allow, type Subgraph } from './components.ts';
+import { kindFilter, type Subgraph } from './components.ts';
 import {
   ANTI,
   type Automaton,
-  bridging,
+  bridgingAutomaton,
   type CycleClass,
   classOf,
-  closing,
+  closingAutomaton,
   DEAD,
   FORWARD,
+  FROM_JUNCTION,
   firstRoleOf,
   ORDERED,
   type Orders,
   ordersOf,
-  PASSES,
   rolesOf,
 } from './cycle-classes.ts';
 import {
@@ -56,7 +56,7 @@ const shallowDepth = 3;
 const shallowShare = 1 / 4;
 
 /** The maximum number of start edges to try after the budget has run out. */
-const looseTriesMax = 8;
+const fallbackTriesMax = 8;
 
 export interface Outcome {
   /** A cycle of the requested class or a more severe one, if any was found. */
@@ -73,7 +73,7 @@ const REMOVED = kindsEnd - 1;
 const NOT_FOUND = -1;
 const OUT_OF_BUDGET = -2;
 
-interface Found {
+interface FoundCycle {
   readonly steps: readonly CycleStep[];
   readonly isShortest: boolean;
 }
@@ -83,42 +83,42 @@ class SimpleCycleFilter {
   /** The steps of the accepted walk. */
   steps: readonly CycleStep[] = [];
   /** The length of the shortest rejected walk. */
-  rejected = Number.POSITIVE_INFINITY;
+  shortestRejected = Number.POSITIVE_INFINITY;
   private readonly stepsTo: (end: number) => readonly CycleStep[];
 
   constructor(stepsTo: (end: number) => readonly CycleStep[]) {
     this.stepsTo = stepsTo;
   }
 
-  takes(end: number): boolean {
+  accepts(end: number): boolean {
     this.steps = this.stepsTo(end);
-    const isTaken = isSimple(this.steps);
-    if (!isTaken) this.rejected = Math.min(this.rejected, this.steps.length);
-    return isTaken;
+    const isAccepted = isSimple(this.steps);
+    if (!isAccepted) this.shortestRejected = Math.min(this.shortestRejected, this.steps.length);
+    return isAccepted;
   }
 }
 
 /** Node ids are local to the component, but the returned steps use the ids of the whole graph. */
 export class ComponentSearch {
   private readonly graph: Graph;
-  private readonly whole: Int32Array;
+  private readonly originalIds: Int32Array;
   private readonly order: Order | undefined;
   private readonly orders: Orders;
-  private left = 0;
+  private remainingBudget = 0;
   /** For each (node, state) pair: the last walk that visited it, its parent, and the edge from that parent. */
   private visited = new Int32Array(0);
   private parent = new Int32Array(0);
-  private via = new Int32Array(0);
+  private parentEdge = new Int32Array(0);
   private visit = 0;
   private queue: number[] = [];
   private nextQueue: number[] = [];
-  private unadjacent: Int32Array | undefined;
+  private nonadjacentComponents: Int32Array | undefined;
 
-  constructor({ graph, whole }: Subgraph, order: Order | undefined, orders: Orders) {
+  constructor({ graph, originalIds }: Subgraph, order: Order | undefined, orders: Orders) {
     this.graph = graph;
-    this.whole = whole;
-    const counts = orders === '-realtime' || (orders === '-process' && order?.kind === PROCESS);
-    this.order = counts ? order : undefined;
+    this.originalIds = originalIds;
+    const usesOrder = orders === '-realtime' || (orders === '-process' && order?.kind === PROCESS);
+    this.order = usesOrder ? order : undefined;
     this.orders = orders;
   }
 
@@ -129,21 +129,21 @@ export class ComponentSearch {
   search(cycleClass: CycleClass, budget: number): Outcome {
     const candidates = this.candidates(cycleClass);
     if (candidates.length === 0) return { decided: true, spent: 0 };
-    this.left = budget * shallowShare;
-    const shallow = this.shallow(cycleClass, candidates);
-    this.left = Math.max(this.left, 0) + budget * (1 - shallowShare);
+    this.remainingBudget = budget * shallowShare;
+    const shallow = this.searchShallow(cycleClass, candidates);
+    this.remainingBudget = Math.max(this.remainingBudget, 0) + budget * (1 - shallowShare);
     if (shallow !== undefined) return this.outcome(shallow.steps, shallow.isShortest, budget);
-    const reaching = cycleClass === 'G-single-item' ? this.reaching(candidates) : candidates;
+    const reaching = cycleClass === 'G-single-item' ? this.candidatesOnCycles(candidates) : candidates;
     if (reaching?.length === 0) return this.outcome(undefined, true, budget);
-    const { steps, isShortest, isComplete } = this.deep(cycleClass, reaching ?? candidates);
+    const { steps, isShortest, isComplete } = this.searchDeep(cycleClass, reaching ?? candidates);
     if (steps !== undefined || isComplete) return this.outcome(steps, isShortest, budget);
-    const some = this.anyCycle(cycleClass, candidates);
-    this.left = 0;
-    return { ...this.outcome(some, false, budget), decided: cycleClass !== 'G-single-item' };
+    const fallback = this.anyCycle(cycleClass, candidates);
+    this.remainingBudget = 0;
+    return { ...this.outcome(fallback, false, budget), decided: cycleClass !== 'G-single-item' };
   }
 
   private outcome(steps: readonly CycleStep[] | undefined, isShortest: boolean, budget: number): Outcome {
-    const spent = budget - Math.max(this.left, 0);
+    const spent = budget - Math.max(this.remainingBudget, 0);
     return { decided: true, spent, ...(steps && { cycle: this.cycleOf(steps, isShortest) }) };
   }
 
@@ -158,14 +158,14 @@ export class ComponentSearch {
     const first = firstRoleOf(cycleClass);
     const candidates: number[] = [];
     if (!graph.kind.some((kind) => (roles[kind]! & first) !== 0)) return candidates;
-    const unadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
+    const isNonadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
     const component = this.componentsFor(cycleClass, roles, done);
     for (let node = 0; node < graph.transactions; node++) {
       for (let edge = graph.start[node]!; edge < graph.start[node + 1]!; edge++) {
         const role = roles[graph.kind[edge]!]!;
         if ((role & first) === 0 || (role === (FORWARD | ORDERED) && isOrderStep(graph.kind[edge]!))) continue;
         if (done?.[edge] === 1) continue;
-        const to = graph.target[edge]! + (unadjacent ? graph.nodes : 0);
+        const to = graph.target[edge]! + (isNonadjacent ? graph.nodes : 0);
         if (component === undefined || component[node] === component[to]) candidates.push(edge);
       }
     }
@@ -176,16 +176,18 @@ export class ComponentSearch {
   private componentsFor(cycleClass: CycleClass, roles: Uint8Array, done?: Uint8Array): Int32Array | undefined {
     if (cycleClass === 'G0' || cycleClass === 'G1c') {
       const kind =
-        done === undefined ? this.graph.kind : this.graph.kind.map((its, edge) => (done[edge] === 1 ? REMOVED : its));
+        done === undefined
+          ? this.graph.kind
+          : this.graph.kind.map((edgeKind, edge) => (done[edge] === 1 ? REMOVED : edgeKind));
       return numberComponents(
         { ...this.graph, kind },
-        allow((its) => roles[its] !== 0),
+        kindFilter((edgeKind) => roles[edgeKind] !== 0),
       ).of;
     }
     if (done !== undefined) return this.withoutAdjacent(cycleClass === 'G2-item' ? 'allowed' : 'gone', done);
     if (cycleClass === 'G2-item') return undefined;
-    this.unadjacent ??= this.withoutAdjacent('gone', new Uint8Array(this.graph.kind.length));
-    return this.unadjacent;
+    this.nonadjacentComponents ??= this.withoutAdjacent('gone', new Uint8Array(this.graph.kind.length));
+    return this.nonadjacentComponents;
   }
 
   /**
@@ -196,72 +198,72 @@ export class ComponentSearch {
   private withoutAdjacent(done: 'gone' | 'allowed', isDone: Uint8Array): Int32Array {
     const { nodes, start, target, kind } = this.graph;
     const roles = rolesOf('G2-item', this.orders);
-    const doubled = new Int32Array(2 * nodes + 1);
+    const productStart = new Int32Array(2 * nodes + 1);
     const edges = start[nodes]!;
-    const itsTarget = new Int32Array(2 * edges + nodes);
+    const productTarget = new Int32Array(2 * edges + nodes);
     let count = 0;
     for (let node = 0; node < nodes; node++) {
       for (let edge = start[node]!; edge < start[node + 1]!; edge++) {
         const role = roles[kind[edge]!]!;
         if ((role & ANTI) !== 0) {
           if (done === 'gone' && isDone[edge] === 1) continue;
-          itsTarget[count++] = target[edge]! + (done === 'gone' || isDone[edge] === 1 ? nodes : 0);
-        } else if ((role & PASSES) !== 0) itsTarget[count++] = target[edge]!;
+          productTarget[count++] = target[edge]! + (done === 'gone' || isDone[edge] === 1 ? nodes : 0);
+        } else if ((role & FROM_JUNCTION) !== 0) productTarget[count++] = target[edge]!;
       }
-      itsTarget[count++] = nodes + node;
-      doubled[node + 1] = count;
+      productTarget[count++] = nodes + node;
+      productStart[node + 1] = count;
     }
     for (let node = 0; node < nodes; node++) {
       for (let edge = start[node]!; edge < start[node + 1]!; edge++) {
         const role = roles[kind[edge]!]!;
-        if ((role & FORWARD) !== 0) itsTarget[count++] = target[edge]!;
-        else if ((role & PASSES) !== 0) itsTarget[count++] = nodes + target[edge]!;
+        if ((role & FORWARD) !== 0) productTarget[count++] = target[edge]!;
+        else if ((role & FROM_JUNCTION) !== 0) productTarget[count++] = nodes + target[edge]!;
       }
-      doubled[nodes + node + 1] = count;
+      productStart[nodes + node + 1] = count;
     }
     const product: Graph = {
       transactions: 2 * nodes,
       nodes: 2 * nodes,
-      start: doubled,
-      target: itsTarget.subarray(0, count),
+      start: productStart,
+      target: productTarget.subarray(0, count),
       kind: new Uint8Array(count),
       reason: new Int32Array(0),
       order: undefined,
     };
     return numberComponents(
       product,
-      allow(() => true),
+      kindFilter(() => true),
     ).of;
   }
 
   /**
    * Finds a shortest cycle by iterative deepening. Returns undefined if there is no short one or the budget runs out.
    */
-  private shallow(cycleClass: CycleClass, candidates: readonly number[]): Found | undefined {
+  private searchShallow(cycleClass: CycleClass, candidates: readonly number[]): FoundCycle | undefined {
     const { graph, order } = this;
-    const local = rolesOf(cycleClass, this.orders).map((role, kind) => (isOrderStep(kind) ? 0 : role));
-    const closers = [false, true].map((ordered) => closing(cycleClass, this.orders, ordered));
+    const dataRoles = rolesOf(cycleClass, this.orders).map((role, kind) => (isOrderStep(kind) ? 0 : role));
+    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, this.orders, ordered));
     const canClose = this.orders === '' || graph.kind.some((kind) => (kind & (BY_PROCESS | BY_REALTIME)) !== 0);
-    const bridge = bridging(cycleClass);
-    let doubtful = Number.POSITIVE_INFINITY;
+    const bridge = bridgingAutomaton(cycleClass);
+    let shortestRejected = Number.POSITIVE_INFINITY;
     for (let depth = 1; depth <= shallowDepth; depth++) {
       if (canClose) {
         for (const edge of candidates) {
-          const automaton = closers[(local[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
-          const around = new SimpleCycleFilter((end) => this.closed(edge, end, automaton));
-          const end = this.walk(graph.target[edge]!, this.sourceOf(edge), local, automaton, depth, around);
+          const automaton = closingAutomata[(dataRoles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
+          const filter = new SimpleCycleFilter((end) => this.closedCycle(edge, end, automaton));
+          const end = this.walk(graph.target[edge]!, this.sourceOf(edge), dataRoles, automaton, depth, filter);
           if (end === OUT_OF_BUDGET) return undefined;
-          doubtful = Math.min(doubtful, around.rejected);
-          if (end >= 0) return { steps: around.steps, isShortest: around.steps.length <= doubtful };
+          shortestRejected = Math.min(shortestRejected, filter.shortestRejected);
+          if (end >= 0) return { steps: filter.steps, isShortest: filter.steps.length <= shortestRejected };
         }
       }
       if (order === undefined) continue;
       for (let node = 0; node < graph.transactions; node++) {
-        const around = new SimpleCycleFilter((end) => this.bridged(end, bridge));
-        const end = this.walk(node, NOT_FOUND, local, bridge, depth, around);
+        const filter = new SimpleCycleFilter((end) => this.bridgedCycle(end, bridge));
+        const end = this.walk(node, NOT_FOUND, dataRoles, bridge, depth, filter);
         if (end === OUT_OF_BUDGET) return undefined;
-        doubtful = Math.min(doubtful, around.rejected);
-        if (end >= 0) return { steps: around.steps, isShortest: around.steps.length <= doubtful };
+        shortestRejected = Math.min(shortestRejected, filter.shortestRejected);
+        if (end >= 0) return { steps: filter.steps, isShortest: filter.steps.length <= shortestRejected };
       }
     }
     return undefined;
@@ -272,52 +274,58 @@ export class ComponentSearch {
    * that lie only on cycles through explored edges are pruned periodically. This pays off in components with long cycles,
    * where a few transactions lie on all of them.
    */
-  private deep(
+  private searchDeep(
     cycleClass: CycleClass,
     candidates: readonly number[],
-  ): Partial<Found> & { isShortest: boolean; isComplete: boolean } {
+  ): Partial<FoundCycle> & { isShortest: boolean; isComplete: boolean } {
     const { graph } = this;
     const roles = rolesOf(cycleClass, this.orders);
-    const closers = [false, true].map((ordered) => closing(cycleClass, this.orders, ordered));
+    const closingAutomata = [false, true].map((ordered) => closingAutomaton(cycleClass, this.orders, ordered));
     const tried = new Uint8Array(graph.kind.length);
     const done = new Uint8Array(graph.kind.length);
     const pruningCost = 2 * (graph.kind.length + graph.nodes);
-    let pruneBelow = this.left - 2 * pruningCost;
-    let left = candidates;
+    let pruneBelow = this.remainingBudget - 2 * pruningCost;
+    let remaining = candidates;
     let steps: readonly CycleStep[] | undefined;
-    let doubtful = Number.POSITIVE_INFINITY;
-    for (let i = 0; i < left.length; i++) {
-      if (this.left < pruneBelow) {
-        left = this.candidates(cycleClass, done).filter((edge) => tried[edge] === 0);
+    let shortestRejected = Number.POSITIVE_INFINITY;
+    for (let i = 0; i < remaining.length; i++) {
+      if (this.remainingBudget < pruneBelow) {
+        remaining = this.candidates(cycleClass, done).filter((edge) => tried[edge] === 0);
         i = 0;
-        this.left -= pruningCost;
-        pruneBelow = this.left - 2 * pruningCost;
-        if (left.length === 0) break;
+        this.remainingBudget -= pruningCost;
+        pruneBelow = this.remainingBudget - 2 * pruningCost;
+        if (remaining.length === 0) break;
       }
-      const edge = left[i]!;
-      const automaton = closers[(roles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
+      const edge = remaining[i]!;
+      const automaton = closingAutomata[(roles[graph.kind[edge]!]! & ORDERED) !== 0 ? 1 : 0]!;
       const depthMax = steps === undefined ? graph.nodes : steps.length - 2;
-      const around = new SimpleCycleFilter((end) => this.closed(edge, end, automaton));
-      const end = this.walk(graph.target[edge]!, this.sourceOf(edge), roles, automaton, depthMax, around);
+      const filter = new SimpleCycleFilter((end) => this.closedCycle(edge, end, automaton));
+      const end = this.walk(graph.target[edge]!, this.sourceOf(edge), roles, automaton, depthMax, filter);
       if (end === OUT_OF_BUDGET) return { ...(steps && { steps }), isShortest: false, isComplete: false };
       tried[edge] = 1;
-      if (end >= 0) steps = around.steps;
-      if (end >= 0 || around.rejected === Number.POSITIVE_INFINITY) done[edge] = 1;
-      doubtful = Math.min(doubtful, around.rejected);
+      if (end >= 0) steps = filter.steps;
+      if (end >= 0 || filter.shortestRejected === Number.POSITIVE_INFINITY) done[edge] = 1;
+      shortestRejected = Math.min(shortestRejected, filter.shortestRejected);
     }
-    return { ...(steps && { steps }), isShortest: steps === undefined || steps.length <= doubtful, isComplete: true };
+    return {
+      ...(steps && { steps }),
+      isShortest: steps === undefined || steps.length <= shortestRejected,
+      isComplete: true,
+    };
   }
 
   /** Finds any cycle of this or a more severe class, ignoring the budget. */
   private anyCycle(cycleClass: CycleClass, candidates: readonly number[]): CycleStep[] | undefined {
     const { graph } = this;
     const roles = rolesOf(cycleClass, this.orders);
-    const unadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
-    const loose = unadjacent ? closing('G-nonadjacent-item', '', false, false) : closing('G1c', '', false);
-    this.left = Number.POSITIVE_INFINITY;
-    for (const edge of candidates.slice(0, looseTriesMax)) {
-      const end = this.walk(graph.target[edge]!, this.sourceOf(edge), roles, loose, graph.nodes * loose.states);
-      if (end >= 0) return toSimpleCycle(this.closed(edge, end, loose));
+    const isNonadjacent = cycleClass === 'G-single-item' || cycleClass === 'G-nonadjacent-item';
+    const relaxed = isNonadjacent
+      ? closingAutomaton('G-nonadjacent-item', '', false, false)
+      : closingAutomaton('G1c', '', false);
+    this.remainingBudget = Number.POSITIVE_INFINITY;
+    for (const edge of candidates.slice(0, fallbackTriesMax)) {
+      const end = this.walk(graph.target[edge]!, this.sourceOf(edge), roles, relaxed, graph.nodes * relaxed.states);
+      if (end >= 0) return toSimpleCycle(this.closedCycle(edge, end, relaxed));
     }
     return undefined;
   }
@@ -326,40 +334,44 @@ export class ComponentSearch {
    * Returns the candidates whose target reaches their source without rw edges, or undefined if that would exceed the
    * budget. Tests 32 candidates at a time with bit masks, in the topological order of the components.
    */
-  private reaching(candidates: readonly number[]): number[] | undefined {
+  private candidatesOnCycles(candidates: readonly number[]): number[] | undefined {
     const { graph } = this;
     const roles = rolesOf('G-single-item', this.orders);
-    const allowed = allow((kind) => (roles[kind]! & (FORWARD | PASSES)) !== 0);
-    const { of, count } = numberComponents(graph, allowed);
-    const undecided = candidates.filter((edge) => of[graph.target[edge]!]! >= of[this.sourceOf(edge)]!);
+    const allowed = kindFilter((kind) => (roles[kind]! & (FORWARD | FROM_JUNCTION)) !== 0);
+    const { of: componentOf, count } = numberComponents(graph, allowed);
+    const undecided = candidates.filter(
+      (edge) => componentOf[graph.target[edge]!]! >= componentOf[this.sourceOf(edge)]!,
+    );
     const batches = Math.ceil(undecided.length / 32);
-    if (batches * (graph.kind.length + graph.nodes) > this.left / 2) return undefined;
-    this.left -= batches * (graph.kind.length + graph.nodes);
-    const byComponent = Int32Array.from({ length: graph.nodes }, (_, node) => node).sort((a, b) => of[b]! - of[a]!);
+    if (batches * (graph.kind.length + graph.nodes) > this.remainingBudget / 2) return undefined;
+    this.remainingBudget -= batches * (graph.kind.length + graph.nodes);
+    const byComponent = Int32Array.from({ length: graph.nodes }, (_, node) => node).sort(
+      (a, b) => componentOf[b]! - componentOf[a]!,
+    );
     const reached = new Int32Array(count);
     const result: number[] = [];
     for (let batch = 0; batch < batches; batch++) {
       const edges = undecided.slice(batch * 32, batch * 32 + 32);
       reached.fill(0);
       edges.forEach((edge, bit) => {
-        reached[of[graph.target[edge]!]!]! |= 1 << bit;
+        reached[componentOf[graph.target[edge]!]!]! |= 1 << bit;
       });
       for (const node of byComponent) {
-        const mask = reached[of[node]!]!;
+        const mask = reached[componentOf[node]!]!;
         if (mask === 0) continue;
         for (let edge = graph.start[node]!; edge < graph.start[node + 1]!; edge++) {
-          if (allowed[graph.kind[edge]!] === 1) reached[of[graph.target[edge]!]!]! |= mask;
+          if (allowed[graph.kind[edge]!] === 1) reached[componentOf[graph.target[edge]!]!]! |= mask;
         }
       }
       edges.forEach((edge, bit) => {
-        if ((reached[of[this.sourceOf(edge)]!]! & (1 << bit)) !== 0) result.push(edge);
+        if ((reached[componentOf[this.sourceOf(edge)]!]! & (1 << bit)) !== 0) result.push(edge);
       });
     }
     return result;
   }
 
   /**
-   * Searches breadth first from `from`, for at most `depthMax` steps, for a walk that the automaton and `around`
+   * Searches breadth first from `from`, for at most `depthMax` steps, for a walk that the automaton and `filter`
    * accept. The walk must end at `goal` or, if `goal` is NOT_FOUND, at a transaction that precedes `from` in the order.
    * Returns the final (node, state) pair as one number, NOT_FOUND, or OUT_OF_BUDGET.
    */
@@ -369,17 +381,17 @@ export class ComponentSearch {
     roles: Uint8Array,
     automaton: Automaton,
     depthMax: number,
-    around?: SimpleCycleFilter,
+    filter?: SimpleCycleFilter,
   ): number {
     const { transactions, nodes, start, target, kind } = this.graph;
     const { next, accepts, states } = automaton;
     if (this.visited.length < nodes * states) {
       this.visited = new Int32Array(nodes * states);
       this.parent = new Int32Array(nodes * states);
-      this.via = new Int32Array(nodes * states);
+      this.parentEdge = new Int32Array(nodes * states);
       this.visit = 0;
     }
-    const { visited, parent, via } = this;
+    const { visited, parent, parentEdge } = this;
     const visit = ++this.visit;
     let queue = this.queue;
     let nextQueue = this.nextQueue;
@@ -400,13 +412,13 @@ export class ComponentSearch {
           isOnward = false;
           i = 0;
         }
-        const at = queue[i]!;
-        const state = at % states;
-        const node = (at - state) / states;
+        const index = queue[i]!;
+        const state = index % states;
+        const node = (index - state) / states;
         if (node >= transactions !== isOnward) continue;
         const end = start[node + 1]!;
-        this.left -= end - start[node]! + 1;
-        if (this.left < 0) return OUT_OF_BUDGET;
+        this.remainingBudget -= end - start[node]! + 1;
+        if (this.remainingBudget < 0) return OUT_OF_BUDGET;
         for (let edge = start[node]!; edge < end; edge++) {
           const role = roles[kind[edge]!]!;
           const nextState = role === 0 ? DEAD : next[state * 32 + role]!;
@@ -417,14 +429,14 @@ export class ComponentSearch {
           if (visited[reached] === visit || (to === from && to < transactions)) continue;
           const isGoal = goal >= 0 ? to === goal : to < transactions && this.comesBefore(to, from);
           if (isGoal && accepts[nextState]) {
-            parent[reached] = at;
-            via[reached] = edge;
-            if (around === undefined || around.takes(reached)) return reached;
+            parent[reached] = index;
+            parentEdge[reached] = edge;
+            if (filter === undefined || filter.accepts(reached)) return reached;
           }
           if (to === goal) continue;
           visited[reached] = visit;
-          parent[reached] = at;
-          via[reached] = edge;
+          parent[reached] = index;
+          parentEdge[reached] = edge;
           if (isOnward) queue.push(reached);
           else nextQueue.push(reached);
         }
@@ -435,31 +447,31 @@ export class ComponentSearch {
     return NOT_FOUND;
   }
 
-  /** Returns `from` if it is a transaction, or else the transactions that the junction leads to, except `without`. */
-  private startNodes(from: number, without: number): readonly number[] {
+  /** Returns `from` if it is a transaction, or else the transactions that the junction leads to, except `excluded`. */
+  private startNodes(from: number, excluded: number): readonly number[] {
     const { transactions, start, target } = this.graph;
     if (from < transactions) return [from];
-    const behind = new Set([from]);
-    for (const node of behind) {
+    const reachable = new Set([from]);
+    for (const node of reachable) {
       if (node < transactions) continue;
       for (let edge = start[node]!; edge < start[node + 1]!; edge++)
-        if (target[edge] !== without) behind.add(target[edge]!);
+        if (target[edge] !== excluded) reachable.add(target[edge]!);
     }
-    this.left -= behind.size;
-    return [...behind].filter((node) => node < transactions);
+    this.remainingBudget -= reachable.size;
+    return [...reachable].filter((node) => node < transactions);
   }
 
   private comesBefore(node: number, other: number): boolean {
-    return this.order !== undefined && precedes(this.order, this.whole[node]!, this.whole[other]!);
+    return this.order !== undefined && precedes(this.order, this.originalIds[node]!, this.originalIds[other]!);
   }
 
   /** Returns the cycle formed by the candidate edge and the walk that ended at `end`. */
-  private closed(candidate: number, end: number, { states }: Automaton): CycleStep[] {
+  private closedCycle(candidate: number, end: number, { states }: Automaton): CycleStep[] {
     return this.stepsOver([candidate, ...this.edgesTo(end)], Math.floor(end / states));
   }
 
   /** Returns the cycle formed by a walk and the order step back to its start. */
-  private bridged(end: number, { states }: Automaton): CycleStep[] {
+  private bridgedCycle(end: number, { states }: Automaton): CycleStep[] {
     const edges = this.edgesTo(end);
     const steps = this.stepsOver(edges, Math.floor(end / states));
     const { kind } = this.order!;
@@ -468,17 +480,17 @@ export class ComponentSearch {
 
   private edgesTo(end: number): number[] {
     const edges: number[] = [];
-    for (let at = end; this.parent[at]! >= 0; at = this.parent[at]!) edges.push(this.via[at]!);
+    for (let index = end; this.parent[index]! >= 0; index = this.parent[index]!) edges.push(this.parentEdge[index]!);
     return edges.reverse();
   }
 
   /** Converts consecutive edges into steps between transactions, collapsing junctions. */
   private stepsOver(edges: readonly number[], last: number): CycleStep[] {
-    const { graph, whole } = this;
-    const begins = edges.filter((edge) => !isOnward(graph, edge));
-    return begins.map((edge, i) => ({
-      from: whole[this.sourceOf(edge)]!,
-      to: whole[i + 1 < begins.length ? this.sourceOf(begins[i + 1]!) : last]!,
+    const { graph, originalIds } = this;
+    const firstEdges = edges.filter((edge) => !isOnward(graph, edge));
+    return firstEdges.map((edge, i) => ({
+      from: originalIds[this.sourceOf(edge)]!,
+      to: originalIds[i + 1 < firstEdges.length ? this.sourceOf(firstEdges[i + 1]!) : last]!,
       kind: graph.kind[edge]!,
       reason: graph.reason[edge]!,
     }));
@@ -509,15 +521,15 @@ function toSimpleCycle(walk: readonly CycleStep[]): CycleStep[] {
   let steps = [...walk];
   for (;;) {
     const firstAt = new Map<number, number>();
-    const again = steps.findIndex(({ from }, i) => {
+    const repeatIndex = steps.findIndex(({ from }, i) => {
       if (firstAt.has(from)) return true;
       firstAt.set(from, i);
       return false;
     });
-    if (again < 0) return steps;
-    const at = firstAt.get(steps[again]!.from)!;
-    const inner = steps.slice(at, again);
+    if (repeatIndex < 0) return steps;
+    const index = firstAt.get(steps[repeatIndex]!.from)!;
+    const inner = steps.slice(index, repeatIndex);
     const isAdjacent = (inner[0]!.kind & RW) !== 0 && (inner.at(-1)!.kind & RW) !== 0;
-    steps = inner.length > 1 && !isAdjacent ? inner : [...steps.slice(0, at), ...steps.slice(again)];
+    steps = inner.length > 1 && !isAdjacent ? inner : [...steps.slice(0, index), ...steps.slice(repeatIndex)];
   }
 }

@@ -9,22 +9,22 @@ import { type Graph, kindsEnd, NO_REASON, type Order, RW, WR, WW } from './graph
  * result is empty for an acyclic graph. Linear, including the graph's implicit order.
  */
 export function nodesOnOrAfterCycles(graph: Graph): Int32Array {
-  return sorted(graph).left;
+  return kahnSort(graph).left;
 }
 
 /** Returns the transactions in topological order, or undefined if there is a cycle. Linear. */
 export function topologicalOrder(graph: Graph): Int32Array | undefined {
-  const { left, free } = sorted(graph);
-  return left.length > 0 ? undefined : free.filter((node) => node < graph.transactions);
+  const { left: unsorted, free: sortedNodes } = kahnSort(graph);
+  return unsorted.length > 0 ? undefined : sortedNodes.filter((node) => node < graph.transactions);
 }
 
-function sorted({ transactions, nodes, start, target, order }: Graph): { left: Int32Array; free: Int32Array } {
-  const before = int32Column(nodes);
-  for (const to of target) before[to]!++;
-  const free = int32Column(nodes);
-  let freed = 0;
+function kahnSort({ transactions, nodes, start, target, order }: Graph): { left: Int32Array; free: Int32Array } {
+  const inDegree = int32Column(nodes);
+  for (const to of target) inDegree[to]!++;
+  const sortedNodes = int32Column(nodes);
+  let sortedCount = 0;
   const release = (node: number): void => {
-    if (--before[node]! < 0) free[freed++] = node;
+    if (--inDegree[node]! < 0) sortedNodes[sortedCount++] = node;
   };
   // `pending` counts the unsorted transactions that directly precede each position in the order. `reached` is the
   // position up to which each lane has been released.
@@ -35,21 +35,21 @@ function sorted({ transactions, nodes, start, target, order }: Graph): { left: I
   };
   if (order !== undefined) {
     for (let t = 0; t < transactions; t++) {
-      before[t]!++;
+      inDegree[t]!++;
       if (order.after[t]! < order.end[t]!) pending[order.after[t]!]!++;
     }
   }
   for (let node = 0; node < nodes; node++) release(node);
   if (order !== undefined) {
-    for (let place = 0; place < transactions; ) {
-      const end = order.end[order.sequence[place]!]!;
-      reached[end] = place;
+    for (let position = 0; position < transactions; ) {
+      const end = order.end[order.sequence[position]!]!;
+      reached[end] = position;
       advance(end);
-      place = end;
+      position = end;
     }
   }
-  for (let i = 0; i < freed; i++) {
-    const node = free[i]!;
+  for (let i = 0; i < sortedCount; i++) {
+    const node = sortedNodes[i]!;
     const edgesEnd = start[node + 1]!;
     for (let edge = start[node]!; edge < edgesEnd; edge++) release(target[edge]!);
     if (order === undefined || node >= transactions) continue;
@@ -57,13 +57,13 @@ function sorted({ transactions, nodes, start, target, order }: Graph): { left: I
     const end = order.end[node]!;
     if (after < end && --pending[after]! === 0 && reached[end] === after) advance(end);
   }
-  const left = int32Column(nodes - freed);
-  for (let node = 0, at = 0; node < nodes; node++) if (before[node]! >= 0) left[at++] = node;
-  return { left, free };
+  const unsorted = int32Column(nodes - sortedCount);
+  for (let node = 0, at = 0; node < nodes; node++) if (inDegree[node]! >= 0) unsorted[at++] = node;
+  return { left: unsorted, free: sortedNodes };
 }
 
 /** Returns a filter that allows the kinds that satisfy `predicate`. */
-export function allow(predicate: (kind: number) => boolean): Allowed {
+export function kindFilter(predicate: (kind: number) => boolean): Allowed {
   const allowed = new Uint8Array(kindsEnd);
   for (let kind = 0; kind < kindsEnd; kind++) allowed[kind] = predicate(kind) ? 1 : 0;
   return allowed;
@@ -74,12 +74,12 @@ export function allow(predicate: (kind: number) => boolean): Allowed {
  * nodes in ascending order.
  */
 export function cyclicComponents(graph: Graph, allowed: Allowed): Int32Array[] {
-  const { of, count } = numberComponents(graph, allowed);
+  const { of: componentOf, count } = numberComponents(graph, allowed);
   const transactions = int32Column(count);
   const sizes = int32Column(count);
   for (let node = 0; node < graph.nodes; node++) {
-    sizes[of[node]!]!++;
-    if (node < graph.transactions) transactions[of[node]!]!++;
+    sizes[componentOf[node]!]!++;
+    if (node < graph.transactions) transactions[componentOf[node]!]!++;
   }
   const cyclic: (Int32Array | undefined)[] = [];
   for (let component = 0; component < count; component++) {
@@ -87,7 +87,7 @@ export function cyclicComponents(graph: Graph, allowed: Allowed): Int32Array[] {
   }
   sizes.fill(0);
   for (let node = 0; node < graph.nodes; node++) {
-    const component = of[node]!;
+    const component = componentOf[node]!;
     const members = cyclic[component];
     if (members !== undefined) members[sizes[component]!++] = node;
   }
@@ -101,19 +101,19 @@ export function cyclicComponents(graph: Graph, allowed: Allowed): Int32Array[] {
 export interface Subgraph {
   readonly graph: Graph;
   /** Each node's id in the original graph, or -1 for the junctions that represent the order. */
-  readonly whole: Int32Array;
+  readonly originalIds: Int32Array;
 }
 
 /** Extracts subgraphs from one graph. */
 export class SubgraphExtractor {
   private readonly graph: Graph;
-  private readonly numbers: Int32Array;
-  private readonly best: Uint8Array;
+  private readonly localIds: Int32Array;
+  private readonly bestKind: Uint8Array;
 
   constructor(graph: Graph) {
     this.graph = graph;
-    this.numbers = int32Column(graph.nodes).fill(-1);
-    this.best = uint8Column(graph.nodes);
+    this.localIds = int32Column(graph.nodes).fill(-1);
+    this.bestKind = uint8Column(graph.nodes);
   }
 
   /**
@@ -123,39 +123,39 @@ export class SubgraphExtractor {
    * edge that depends on an assumption never supersedes one that does not.
    */
   extract(nodes: Int32Array, allowed: Allowed): Subgraph {
-    const { graph, numbers, best } = this;
+    const { graph, localIds, bestKind } = this;
     let transactions = 0;
     nodes.forEach((node, number) => {
-      numbers[node] = number;
+      localIds[node] = number;
       if (node < graph.transactions) transactions++;
     });
     const chain = graph.order === undefined ? undefined : chainOf(graph.order, nodes.subarray(0, transactions));
     const count = nodes.length + (chain === undefined ? 0 : transactions);
     const start = int32Column(count + 1);
-    let most = chain === undefined ? 0 : 3 * transactions;
-    for (const node of nodes) most += graph.start[node + 1]! - graph.start[node]!;
-    const target = int32Column(most);
-    const kind = uint8Column(most);
-    const reason = int32Column(most).fill(NO_REASON);
+    let edgesMax = chain === undefined ? 0 : 3 * transactions;
+    for (const node of nodes) edgesMax += graph.start[node + 1]! - graph.start[node]!;
+    const target = int32Column(edgesMax);
+    const kind = uint8Column(edgesMax);
+    const reason = int32Column(edgesMax).fill(NO_REASON);
     let edges = 0;
     nodes.forEach((node, number) => {
       const end = graph.start[node + 1]!;
       for (let edge = graph.start[node]!; edge < end; edge++) {
         const to = graph.target[edge]!;
-        const itsKind = graph.kind[edge]!;
-        if (allowed[itsKind] === 0 || numbers[to]! < 0 || !isPlainDependency(itsKind)) continue;
-        if (best[to] === 0 || itsKind < best[to]!) best[to] = itsKind;
+        const edgeKind = graph.kind[edge]!;
+        if (allowed[edgeKind] === 0 || localIds[to]! < 0 || !isPlainDependency(edgeKind)) continue;
+        if (bestKind[to] === 0 || edgeKind < bestKind[to]!) bestKind[to] = edgeKind;
       }
       for (let edge = graph.start[node]!; edge < end; edge++) {
         const to = graph.target[edge]!;
-        const itsKind = graph.kind[edge]!;
-        if (allowed[itsKind] === 0 || numbers[to]! < 0 || isRedundant(itsKind, best[to]!)) continue;
-        target[edges] = numbers[to]!;
-        kind[edges] = itsKind;
+        const edgeKind = graph.kind[edge]!;
+        if (allowed[edgeKind] === 0 || localIds[to]! < 0 || isRedundant(edgeKind, bestKind[to]!)) continue;
+        target[edges] = localIds[to]!;
+        kind[edges] = edgeKind;
         reason[edges] = graph.reason[edge]!;
         edges++;
       }
-      for (let edge = graph.start[node]!; edge < end; edge++) best[graph.target[edge]!] = 0;
+      for (let edge = graph.start[node]!; edge < end; edge++) bestKind[graph.target[edge]!] = 0;
       if (chain !== undefined && number < transactions && chain.entry[number]! >= 0) {
         target[edges] = nodes.length + chain.entry[number]!;
         kind[edges++] = graph.order!.kind;
@@ -163,13 +163,13 @@ export class SubgraphExtractor {
       start[number + 1] = edges;
     });
     for (let link = 0; link < count - nodes.length; link++) {
-      target[edges++] = numbers[chain!.sequence[link]!]!;
-      if (chain!.goesOn[link] === 1) target[edges++] = nodes.length + link + 1;
+      target[edges++] = localIds[chain!.sequence[link]!]!;
+      if (chain!.continuesLane[link] === 1) target[edges++] = nodes.length + link + 1;
       start[nodes.length + link + 1] = edges;
     }
-    const whole = int32Column(count).fill(-1);
-    whole.set(nodes);
-    for (const node of nodes) numbers[node] = -1;
+    const originalIds = int32Column(count).fill(-1);
+    originalIds.set(nodes);
+    for (const node of nodes) localIds[node] = -1;
     return {
       graph: {
         transactions,
@@ -180,7 +180,7 @@ export class SubgraphExtractor {
         reason: reason.subarray(0, edges),
         order: undefined,
       },
-      whole,
+      originalIds,
     };
   }
 }
@@ -189,31 +189,31 @@ interface Chain {
   /** The transactions, grouped by lane. */
   readonly sequence: Int32Array;
   /** Whether the next link is in the same lane. */
-  readonly goesOn: Uint8Array;
+  readonly continuesLane: Uint8Array;
   /** For each input transaction, the first link that it precedes, or -1. */
   readonly entry: Int32Array;
 }
 
 /** Restricts the order to `transactions`, which must be in ascending order. */
-function chainOf({ place, after, end }: Order, transactions: Int32Array): Chain {
+function chainOf({ position, after, end }: Order, transactions: Int32Array): Chain {
   const sequence = transactions.slice();
-  if (transactions.some((t) => place[t] !== t)) sequence.sort((a, b) => place[a]! - place[b]!);
-  const goesOn = uint8Column(sequence.length);
+  if (transactions.some((t) => position[t] !== t)) sequence.sort((a, b) => position[a]! - position[b]!);
+  const continuesLane = uint8Column(sequence.length);
   for (let link = 0; link + 1 < sequence.length; link++) {
-    if (end[sequence[link]!] === end[sequence[link + 1]!]) goesOn[link] = 1;
+    if (end[sequence[link]!] === end[sequence[link + 1]!]) continuesLane[link] = 1;
   }
   const entry = transactions.map((t) => {
-    const link = firstWhere(0, sequence.length, (i) => place[sequence[i]!]! >= after[t]!);
-    return link < sequence.length && place[sequence[link]!]! < end[t]! ? link : -1;
+    const link = firstWhere(0, sequence.length, (i) => position[sequence[i]!]! >= after[t]!);
+    return link < sequence.length && position[sequence[link]!]! < end[t]! ? link : -1;
   });
-  return { sequence, goesOn, entry };
+  return { sequence, continuesLane, entry };
 }
 
 const isPlainDependency = (kind: number): boolean => kind === WW || kind === WR || kind === RW;
 
-/** Whether an edge of `kind` is redundant next to an unconditional edge of kind `best` (0 if there is none). */
-function isRedundant(kind: number, best: number): boolean {
+/** Whether an edge of `kind` is redundant next to an unconditional edge of kind `bestKind` (0 if there is none). */
+function isRedundant(kind: number, bestKind: number): boolean {
   const dependency = kind & (WW | WR | RW);
-  if (best === 0 || dependency === 0) return false;
-  return dependency > best || (dependency === best && kind !== dependency);
+  if (bestKind === 0 || dependency === 0) return false;
+  return dependency > bestKind || (dependency === bestKind && kind !== dependency);
 }

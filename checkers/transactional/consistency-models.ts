@@ -323,17 +323,17 @@ export function implies(model: string, other: string): boolean {
  */
 export function prohibitedAnomalies(model: string): readonly string[] {
   const canonical = canonicalOf(model);
-  const known = prohibited.get(canonical);
-  if (known !== undefined) return known;
+  const cached = prohibitedCache.get(canonical);
+  if (cached !== undefined) return cached;
   const models = reachable([canonical], impliedModels);
   const proscribed = [...models].flatMap((each) => proscribedAnomalies[each] ?? []);
   const all = sorted(reachable(proscribed, implyingAnomalies));
-  prohibited.set(canonical, all);
+  prohibitedCache.set(canonical, all);
   return all;
 }
 
 /** A cache by canonical name, because every check asks several times, however small its history. */
-const prohibited = new Map<string, readonly string[]>();
+const prohibitedCache = new Map<string, readonly string[]>();
 
 export interface ImpossibleModels {
   /** The weakest models that are ruled out. */
@@ -343,23 +343,23 @@ export interface ImpossibleModels {
 }
 
 /**
- * Returns the sorted display names of the models that these anomalies rule out. `others` lists additional models that
+ * Returns the sorted display names of the models that these anomalies rule out. `otherModels` lists additional models that
  * are known to be ruled out.
  *
  * @throws RangeError if an anomaly is unknown, because it would otherwise rule out nothing and look like a valid
  * history
  */
-export function impossibleModels(anomalies: Iterable<string>, others: readonly string[] = []): ImpossibleModels {
+export function impossibleModels(anomalies: Iterable<string>, otherModels: readonly string[] = []): ImpossibleModels {
   const found = [...anomalies];
   for (const name of found) if (!knownAnomalies.has(name)) throw new RangeError(`unknown anomaly "${name}"`);
   const proscribing = [...reachable(found, impliedAnomalies)].flatMap((each) => proscribingModels[each] ?? []);
-  const impossible = reachable([...proscribing, ...others.map(canonicalOf)], strongerModels);
+  const impossible = reachable([...proscribing, ...otherModels.map(canonicalOf)], strongerModels);
   const isWeakest = (model: string): boolean =>
     [...reachable([model], impliedModels)].every((weaker) => weaker === model || !impossible.has(weaker));
-  const named = (models: readonly string[]): string[] => sorted(models.map(friendlyModel));
+  const displayNames = (models: readonly string[]): string[] => sorted(models.map(friendlyModel));
   return {
-    not: named([...impossible].filter(isWeakest)),
-    alsoNot: named([...impossible].filter((model) => !isWeakest(model))),
+    not: displayNames([...impossible].filter(isWeakest)),
+    alsoNot: displayNames([...impossible].filter((model) => !isWeakest(model))),
   };
 }
 

@@ -17,8 +17,8 @@ import {
   BY_COMMITTED_READS,
   BY_PROCESS,
   BY_REALTIME,
+  JUNCTION_EDGE,
   kindsEnd,
-  ONWARD,
   PROCESS,
   REALTIME,
   RW,
@@ -41,13 +41,13 @@ const allOrders: readonly Orders[] = ['', '-process', '-realtime'];
  * that need no stronger order. Real-time order includes process order.
  */
 export function atLeastAsSevere(cycleClass: CycleClass, orders: Orders): readonly string[] {
-  const worse = cycleClasses.slice(0, cycleClasses.indexOf(cycleClass) + 1);
-  const fewer = allOrders.slice(0, allOrders.indexOf(orders) + 1);
-  return worse.flatMap((each) => fewer.map((some) => each + some));
+  const severeClasses = cycleClasses.slice(0, cycleClasses.indexOf(cycleClass) + 1);
+  const weakerOrders = allOrders.slice(0, allOrders.indexOf(orders) + 1);
+  return severeClasses.flatMap((each) => weakerOrders.map((suffix) => each + suffix));
 }
 
 /** Bit flags for an edge's role in a cycle class. This one marks an edge out of a junction. */
-export const PASSES = 1;
+export const FROM_JUNCTION = 1;
 /** A step that is not rw. */
 export const FORWARD = 2;
 export const READS = 4;
@@ -59,20 +59,20 @@ const rolesEnd = 32;
 /** Returns the role flags for each edge kind, or 0 for kinds that the class does not allow. */
 export function rolesOf(cycleClass: CycleClass, orders: Orders): Uint8Array {
   const kinds = cycleClass === 'G0' ? WW : cycleClass === 'G1c' ? WW | WR : WW | WR | RW;
-  const resting = orders === '' ? 0 : orders === '-process' ? BY_PROCESS : BY_PROCESS | BY_REALTIME;
+  const allowedAssumptions = orders === '' ? 0 : orders === '-process' ? BY_PROCESS : BY_PROCESS | BY_REALTIME;
   const steps = orders === '' ? 0 : orders === '-process' ? PROCESS : PROCESS | REALTIME;
   const roles = new Uint8Array(kindsEnd);
   for (let kind = 0; kind < kindsEnd; kind++) {
-    const rests = kind & (BY_PROCESS | BY_REALTIME);
-    const onReads = (kind & BY_COMMITTED_READS) !== 0;
+    const assumptions = kind & (BY_PROCESS | BY_REALTIME);
+    const assumesCommittedReads = (kind & BY_COMMITTED_READS) !== 0;
     const step = kind & (WW | WR | RW | PROCESS | REALTIME);
-    if ((rests & ~resting) !== 0 || (onReads && cycleClass === 'G0')) continue;
-    if (kind === ONWARD) roles[kind] = PASSES;
+    if ((assumptions & ~allowedAssumptions) !== 0 || (assumesCommittedReads && cycleClass === 'G0')) continue;
+    if (kind === JUNCTION_EDGE) roles[kind] = FROM_JUNCTION;
     else if (kind === PROCESS || kind === REALTIME) {
       if ((step & steps) !== 0) roles[kind] = FORWARD | ORDERED;
     } else if ((step === WW || step === WR || step === RW) && (step & kinds) !== 0) {
-      const reads = step === WR || (step === WW && onReads) ? READS : 0;
-      roles[kind] = (step === RW ? ANTI : FORWARD) | reads | (rests === 0 ? 0 : ORDERED);
+      const reads = step === WR || (step === WW && assumesCommittedReads) ? READS : 0;
+      roles[kind] = (step === RW ? ANTI : FORWARD) | reads | (assumptions === 0 ? 0 : ORDERED);
     }
   }
   return roles;
@@ -105,7 +105,7 @@ function automaton(
   const next = new Uint8Array(states * rolesEnd).fill(DEAD);
   for (let state = 0; state < states; state++) {
     for (let role = 1; role < rolesEnd; role++) {
-      next[state * rolesEnd + role] = (role & PASSES) !== 0 ? state : (step(state, role) ?? DEAD);
+      next[state * rolesEnd + role] = (role & FROM_JUNCTION) !== 0 ? state : (step(state, role) ?? DEAD);
     }
   }
   return { initial, next, accepts: Array.from({ length: states }, (_, state) => accepts(state)), states };
@@ -113,19 +113,29 @@ function automaton(
 
 /**
  * Returns an automaton for paths that close a cycle whose first edge has the class's first role. `ordered` says whether
- * that edge already depends on an order, as some edge of a suffixed class must. If `several` is false,
+ * that edge already depends on an order, as some edge of a suffixed class must. If `needsSeveralRw` is false,
  * G-nonadjacent-item also accepts a single rw.
  */
-export function closing(cycleClass: CycleClass, orders: Orders, ordered: boolean, several = true): Automaton {
-  const seen = (state: number, role: number): number => ((role & ORDERED) !== 0 ? state | ORDERED_SEEN : state);
-  const enough = (state: number): boolean => orders === '' || (state & ORDERED_SEEN) !== 0;
+export function closingAutomaton(
+  cycleClass: CycleClass,
+  orders: Orders,
+  ordered: boolean,
+  needsSeveralRw = true,
+): Automaton {
+  const trackOrder = (state: number, role: number): number => ((role & ORDERED) !== 0 ? state | ORDERED_SEEN : state);
+  const hasRequiredOrder = (state: number): boolean => orders === '' || (state & ORDERED_SEEN) !== 0;
   const initial = ordered ? ORDERED_SEEN : 0;
   switch (cycleClass) {
     case 'G0':
     case 'G1c':
-      return automaton(initial, 2, seen, enough);
+      return automaton(initial, 2, trackOrder, hasRequiredOrder);
     case 'G-single-item':
-      return automaton(initial, 2, (state, role) => ((role & ANTI) !== 0 ? undefined : seen(state, role)), enough);
+      return automaton(
+        initial,
+        2,
+        (state, role) => ((role & ANTI) !== 0 ? undefined : trackOrder(state, role)),
+        hasRequiredOrder,
+      );
     case 'G-nonadjacent-item': {
       // The first edge is rw, so the path can neither start nor end with rw.
       const [LAST, SEVERAL] = [2, 4];
@@ -133,27 +143,28 @@ export function closing(cycleClass: CycleClass, orders: Orders, ordered: boolean
         initial | LAST,
         8,
         (state, role) => {
-          if ((role & ANTI) === 0) return seen(state & ~LAST, role);
-          return (state & LAST) === 0 ? seen(state | LAST | SEVERAL, role) : undefined;
+          if ((role & ANTI) === 0) return trackOrder(state & ~LAST, role);
+          return (state & LAST) === 0 ? trackOrder(state | LAST | SEVERAL, role) : undefined;
         },
-        (state) => enough(state) && (state & LAST) === 0 && (!several || (state & SEVERAL) !== 0),
+        (state) => hasRequiredOrder(state) && (state & LAST) === 0 && (!needsSeveralRw || (state & SEVERAL) !== 0),
       );
     }
     case 'G2-item': {
       // Require rw directly after the first edge. Every cycle of this class has such a pair to start from.
-      const FREE = 2;
+      const PAIR_SEEN = 2;
       return automaton(
         initial,
         4,
-        (state, role) => ((state & FREE) === 0 && (role & ANTI) === 0 ? undefined : seen(state | FREE, role)),
-        (state) => enough(state) && (state & FREE) !== 0,
+        (state, role) =>
+          (state & PAIR_SEEN) === 0 && (role & ANTI) === 0 ? undefined : trackOrder(state | PAIR_SEEN, role),
+        (state) => hasRequiredOrder(state) && (state & PAIR_SEEN) !== 0,
       );
     }
   }
 }
 
 /** Returns an automaton for paths from any node that become a cycle of the class when one order step closes them. */
-export function bridging(cycleClass: CycleClass): Automaton {
+export function bridgingAutomaton(cycleClass: CycleClass): Automaton {
   switch (cycleClass) {
     case 'G0':
       return automaton(
@@ -203,10 +214,10 @@ export function bridging(cycleClass: CycleClass): Automaton {
 /** Classifies a cycle by the kinds of its steps. Returns undefined if it contains no data dependency. */
 export function classOf(kinds: readonly number[]): CycleClass | undefined {
   const isAnti = kinds.map((kind) => (kind & RW) !== 0);
-  const anti = isAnti.filter((is) => is).length;
-  if (anti === 1) return 'G-single-item';
-  if (anti > 1) {
-    return isAnti.some((is, i) => is && isAnti[(i + 1) % isAnti.length]) ? 'G2-item' : 'G-nonadjacent-item';
+  const rwCount = isAnti.filter((isRw) => isRw).length;
+  if (rwCount === 1) return 'G-single-item';
+  if (rwCount > 1) {
+    return isAnti.some((isRw, i) => isRw && isAnti[(i + 1) % isAnti.length]) ? 'G2-item' : 'G-nonadjacent-item';
   }
   if (kinds.some((kind) => (kind & (WR | BY_COMMITTED_READS)) !== 0)) return 'G1c';
   return kinds.some((kind) => (kind & WW) !== 0) ? 'G0' : undefined;

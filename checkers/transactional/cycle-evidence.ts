@@ -14,7 +14,7 @@ export interface StepReason {
   readonly key: Value;
   /** The ids of other transactions that are needed to infer the dependency. */
   readonly witnesses: readonly number[];
-  readonly isOfPredicate?: boolean;
+  readonly isPredicateRead?: boolean;
 }
 
 /** Explains a WW, WR, or RW step, given the display names of its two transactions. */
@@ -24,20 +24,20 @@ export type ExplainStep = (step: CycleStep, earlier: string, later: string) => S
 const stepsShown = 50;
 
 /** Builds the evidence for a cycle. Its transactions are named T1, T2, and so on, starting at the first step. */
-export function cycleEvidence(transactions: Timeline, cycle: Cycle, tell: ExplainStep): Evidence {
+export function cycleEvidence(transactions: Timeline, cycle: Cycle, explainStep: ExplainStep): Evidence {
   const { length } = cycle.steps;
-  const all = new Set(cycle.steps.map(({ from }) => from));
+  const involved = new Set(cycle.steps.map(({ from }) => from));
   const isShown = (i: number): boolean => i < stepsShown || i >= length - stepsShown;
   const steps: StepEvidence[] = [];
   const explanation: string[] = [];
   cycle.steps.forEach((step, i) => {
     const [earlier, later] = [`T${i + 1}`, `T${((i + 1) % length) + 1}`];
-    const reason = (step.kind & (WW | WR | RW)) === 0 ? undefined : tell(step, earlier, later);
-    for (const witness of reason?.witnesses ?? []) all.add(witness);
+    const reason = (step.kind & (WW | WR | RW)) === 0 ? undefined : explainStep(step, earlier, later);
+    for (const witness of reason?.witnesses ?? []) involved.add(witness);
     if (!isShown(i)) return;
-    const why = reason?.because ?? orderReason(transactions, step, earlier, later);
-    const because = `${earlier} < ${later}, because ${why}`;
-    const restsOn = restsOnOf(step.kind);
+    const cause = reason?.because ?? orderReason(transactions, step, earlier, later);
+    const because = `${earlier} < ${later}, because ${cause}`;
+    const restsOn = assumedOrderOf(step.kind);
     steps.push({
       from: transactions.invocation[step.from]!,
       to: transactions.invocation[step.to]!,
@@ -45,7 +45,7 @@ export function cycleEvidence(transactions: Timeline, cycle: Cycle, tell: Explai
       because,
       ...(restsOn === undefined ? {} : { restsOn }),
       ...(reason === undefined ? {} : { key: toJson(reason.key) }),
-      ...(reason?.isOfPredicate ? { predicate: true } : {}),
+      ...(reason?.isPredicateRead ? { predicate: true } : {}),
     });
     explanation.push(i + 1 < length ? `${because}.` : `However, ${because}: a contradiction.`);
     if (!isShown(i + 1))
@@ -55,7 +55,7 @@ export function cycleEvidence(transactions: Timeline, cycle: Cycle, tell: Explai
   });
   return {
     ops: steps.map(({ from }) => from),
-    minimal: linesOf(transactions, all),
+    minimal: linesOf(transactions, involved),
     ...explainedBy(explanation),
     steps,
     length,
@@ -74,7 +74,7 @@ function nameOf(kind: number): StepKind {
   return (kind & PROCESS) !== 0 ? 'process' : 'realtime';
 }
 
-function restsOnOf(kind: number): 'process' | 'realtime' | undefined {
+function assumedOrderOf(kind: number): 'process' | 'realtime' | undefined {
   if ((kind & BY_REALTIME) !== 0) return 'realtime';
   return (kind & BY_PROCESS) !== 0 ? 'process' : undefined;
 }
@@ -91,13 +91,13 @@ export function timeReason(
   { history, process, invocation, completion }: Timeline,
   from: number,
   to: number,
-  isOfProcess: boolean,
+  isProcessOrder: boolean,
   earlier: string,
   later: string,
 ): string {
-  if (isOfProcess) return `process ${process[from]} executed ${earlier} before ${later}`;
+  if (isProcessOrder) return `process ${process[from]} executed ${earlier} before ${later}`;
   const [returned, invoked] = [completion[from]!, invocation[to]!];
-  const ago = history.time(invoked) - history.time(returned);
-  const by = ago > 0 ? ` ${durationOf(ago)} before` : ' before';
-  return `${earlier} completed (line ${history.line(returned)})${by} ${later} was invoked (line ${history.line(invoked)})`;
+  const gapNs = history.time(invoked) - history.time(returned);
+  const gapText = gapNs > 0 ? ` ${durationOf(gapNs)} before` : ' before';
+  return `${earlier} completed (line ${history.line(returned)})${gapText} ${later} was invoked (line ${history.line(invoked)})`;
 }

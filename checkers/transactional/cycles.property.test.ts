@@ -9,7 +9,7 @@ import {
   BY_REALTIME,
   type Graph,
   GraphBuilder,
-  ONWARD,
+  JUNCTION_EDGE,
   type Order,
   PROCESS,
   precedes,
@@ -72,7 +72,7 @@ const small: fc.Arbitrary<Small> = fc
     for (const [sources, targets, kind] of joined) {
       const junction = builder.junction();
       for (const from of sources) if (from < length) builder.add(from, junction, kind);
-      for (const to of targets) if (to < length) builder.add(junction, to, ONWARD);
+      for (const to of targets) if (to < length) builder.add(junction, to, JUNCTION_EDGE);
       for (const from of sources) {
         for (const to of targets) if (from < length && to < length) addStep(from, to, kind);
       }
@@ -161,9 +161,9 @@ describe('findCycles on small graphs', () => {
       [2, second, RW],
       [0, 1, WW],
       [3, 1, WW],
-      [first, 0, ONWARD],
-      [first, 2, ONWARD],
-      [second, 3, ONWARD],
+      [first, 0, JUNCTION_EDGE],
+      [first, 2, JUNCTION_EDGE],
+      [second, 3, JUNCTION_EDGE],
     ] as const)
       builder.add(from, to, kind);
     const [cycle] = findCycles(builder.build()).cycles.get('G2-item')!;

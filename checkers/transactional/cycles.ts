@@ -9,7 +9,7 @@
  * cycle may not be the shortest, and G-single-item may remain undecided.
  */
 import { ComponentSearch, type Cycle } from './component-search.ts';
-import { allow, cyclicComponents, nodesOnOrAfterCycles, type Subgraph, SubgraphExtractor } from './components.ts';
+import { cyclicComponents, kindFilter, nodesOnOrAfterCycles, type Subgraph, SubgraphExtractor } from './components.ts';
 import { atLeastAsSevere, type CycleClass, cycleClasses, type Orders, rolesOf } from './cycle-classes.ts';
 import { BY_PROCESS, BY_REALTIME, type Graph, PROCESS, REALTIME } from './graph.ts';
 
@@ -30,32 +30,39 @@ export const defaultBudget = 300_000_000;
 const defaultMinimumShare = 50_000;
 
 /** Finds the cycles in `graph`. Linear if there are none, and otherwise bounded by `budget`. */
-export function findCycles(graph: Graph, budget = defaultBudget, leastShare = defaultMinimumShare): CycleFindings {
+export function findCycles(graph: Graph, budget = defaultBudget, minimumShare = defaultMinimumShare): CycleFindings {
   const found = new Map<string, Cycle[]>();
-  const open = new Set<string>();
-  const all = allow(() => true);
+  const undecidedAnomalies = new Set<string>();
+  const allKinds = kindFilter(() => true);
   const candidateNodes = nodesOnOrAfterCycles(graph);
   if (candidateNodes.length === 0) return { cycles: found, undecided: [] };
-  const rest = new SubgraphExtractor(graph).extract(candidateNodes, all);
-  const components = cyclicComponents(rest.graph, all);
-  const extractor = new SubgraphExtractor(rest.graph);
+  const cyclicPart = new SubgraphExtractor(graph).extract(candidateNodes, allKinds);
+  const components = cyclicComponents(cyclicPart.graph, allKinds);
+  const extractor = new SubgraphExtractor(cyclicPart.graph);
   const orders = ordersIn(graph);
   const total = components.reduce((sum, component) => sum + component.length, 0);
   const isWanted = (anomaly: string): boolean => (found.get(anomaly)?.length ?? 0) < examplesMax;
   for (const component of components) {
-    const wanted = orders.flatMap((each) => cycleClasses.map((cycleClass) => cycleClass + each)).filter(isWanted);
+    const wanted = orders.flatMap((suffix) => cycleClasses.map((cycleClass) => cycleClass + suffix)).filter(isWanted);
     if (wanted.length === 0) break;
-    const part = partOf(rest, extractor.extract(component, all));
-    const here = searchComponent(graph, part, orders, new Set(wanted), (budget / total) * component.length, leastShare);
-    for (const cycle of here.cycles.values()) {
-      const others = found.get(cycle.anomaly);
-      if (others === undefined) found.set(cycle.anomaly, [cycle]);
-      else if (others.length < examplesMax) others.push(cycle);
+    const part = partOf(cyclicPart, extractor.extract(component, allKinds));
+    const componentFindings = searchComponent(
+      graph,
+      part,
+      orders,
+      new Set(wanted),
+      (budget / total) * component.length,
+      minimumShare,
+    );
+    for (const cycle of componentFindings.cycles.values()) {
+      const examples = found.get(cycle.anomaly);
+      if (examples === undefined) found.set(cycle.anomaly, [cycle]);
+      else if (examples.length < examplesMax) examples.push(cycle);
     }
-    for (const anomaly of here.open) open.add(anomaly);
+    for (const anomaly of componentFindings.undecided) undecidedAnomalies.add(anomaly);
   }
   for (const cycles of found.values()) cycles.sort((a, b) => a.steps.length - b.steps.length);
-  return { cycles: found, undecided: [...open] };
+  return { cycles: found, undecided: [...undecidedAnomalies] };
 }
 
 /** Returns the suffixes for the orders that the graph uses, starting with the empty suffix. */
@@ -70,19 +77,22 @@ function ordersIn(graph: Graph): readonly Orders[] {
 
 /** Maps the nodes of `inner`, a subgraph of `part`, back to the original graph. */
 function partOf(part: Subgraph, inner: Subgraph): Subgraph {
-  return { graph: inner.graph, whole: inner.whole.map((node) => (node < 0 ? node : part.whole[node]!)) };
+  return {
+    graph: inner.graph,
+    originalIds: inner.originalIds.map((node) => (node < 0 ? node : part.originalIds[node]!)),
+  };
 }
 
 interface ComponentFindings {
   /** The shortest cycle of each anomaly. */
   readonly cycles: ReadonlyMap<string, Cycle>;
-  readonly open: readonly string[];
+  readonly undecided: readonly string[];
 }
 
-interface Unproven {
+interface PendingSearch {
   readonly search: ComponentSearch;
   readonly cycleClass: CycleClass;
-  readonly each: Orders;
+  readonly suffix: Orders;
 }
 
 /**
@@ -95,46 +105,47 @@ function searchComponent(
   orders: readonly Orders[],
   wanted: ReadonlySet<string>,
   budget: number,
-  leastShare: number,
+  minimumShare: number,
 ): ComponentFindings {
   const cycles = new Map<string, Cycle>();
-  let unproven: Unproven[] = [];
-  let left = budget;
-  const seek = ({ search, cycleClass, each }: Unproven, share: number): void => {
+  let pending: PendingSearch[] = [];
+  let remainingBudget = budget;
+  const runSearch = ({ search, cycleClass, suffix }: PendingSearch, share: number): void => {
     const { cycle, decided, spent } = search.search(cycleClass, share);
-    left -= spent;
-    if (!decided || cycle?.shortest === false) unproven.push({ search, cycleClass, each });
+    remainingBudget -= spent;
+    if (!decided || cycle?.shortest === false) pending.push({ search, cycleClass, suffix });
     if (cycle === undefined) return;
-    const known = cycles.get(cycle.anomaly);
-    if (known === undefined || isBetter(cycle, known)) cycles.set(cycle.anomaly, cycle);
+    const existing = cycles.get(cycle.anomaly);
+    if (existing === undefined || isBetter(cycle, existing)) cycles.set(cycle.anomaly, cycle);
   };
 
   const extractor = new SubgraphExtractor(part.graph);
-  for (const each of orders) {
-    const roles = rolesOf('G2-item', each);
-    const allowed = allow((kind) => roles[kind] !== 0);
+  for (const suffix of orders) {
+    const roles = rolesOf('G2-item', suffix);
+    const allowed = kindFilter((kind) => roles[kind] !== 0);
     const components = cyclicComponents(part.graph, allowed);
     const total = components.reduce((sum, component) => sum + component.length, 0);
     for (const component of components) {
       const share = (budget / orders.length / cycleClasses.length) * (component.length / total);
-      const search = new ComponentSearch(partOf(part, extractor.extract(component, allowed)), graph.order, each);
+      const search = new ComponentSearch(partOf(part, extractor.extract(component, allowed)), graph.order, suffix);
       for (const cycleClass of cycleClasses) {
-        if (wanted.has(cycleClass + each)) seek({ search, cycleClass, each }, Math.max(Math.floor(share), leastShare));
+        if (wanted.has(cycleClass + suffix))
+          runSearch({ search, cycleClass, suffix }, Math.max(Math.floor(share), minimumShare));
       }
     }
   }
-  const again = unproven;
-  unproven = [];
-  again.forEach((one, i) => {
-    const share = Math.floor(left / (again.length - i));
-    if (share > leastShare) seek(one, share);
-    else unproven.push(one);
+  const retries = pending;
+  pending = [];
+  retries.forEach((one, i) => {
+    const share = Math.floor(remainingBudget / (retries.length - i));
+    if (share > minimumShare) runSearch(one, share);
+    else pending.push(one);
   });
-  const unanswered = unproven.filter(
-    ({ cycleClass, each }) => !atLeastAsSevere(cycleClass, each).some((name) => cycles.has(name)),
+  const undecidedSearches = pending.filter(
+    ({ cycleClass, suffix }) => !atLeastAsSevere(cycleClass, suffix).some((name) => cycles.has(name)),
   );
-  return { cycles, open: [...new Set(unanswered.map(({ cycleClass, each }) => cycleClass + each))] };
+  return { cycles, undecided: [...new Set(undecidedSearches.map(({ cycleClass, suffix }) => cycleClass + suffix))] };
 }
 
-const isBetter = (cycle: Cycle, known: Cycle): boolean =>
-  cycle.steps.length < known.steps.length || (cycle.steps.length === known.steps.length && cycle.shortest);
+const isBetter = (cycle: Cycle, existing: Cycle): boolean =>
+  cycle.steps.length < existing.steps.length || (cycle.steps.length === existing.steps.length && cycle.shortest);

@@ -53,7 +53,7 @@ describe('a component with thousands of transactions', () => {
     const order = {
       kind: REALTIME,
       sequence,
-      place: sequence,
+      position: sequence,
       after: sequence.map((t) => Math.min(size, t + 20)),
       end: new Int32Array(size).fill(size),
     };

@@ -30,7 +30,7 @@ export const BY_REALTIME = 64;
 export const BY_COMMITTED_READS = 128;
 
 /** The kind of an edge out of a junction. */
-export const ONWARD = 0;
+export const JUNCTION_EDGE = 0;
 
 /** An exclusive upper bound on edge kinds. */
 export const kindsEnd = 256;
@@ -62,7 +62,7 @@ export interface Order {
   /** All transactions, grouped by lane and in invocation order within each lane. */
   readonly sequence: Int32Array;
   /** Each transaction's index in `sequence`. */
-  readonly place: Int32Array;
+  readonly position: Int32Array;
   /** The start of the suffix that each transaction precedes, or the end of its lane if it precedes nothing. */
   readonly after: Int32Array;
   /** The exclusive end of each transaction's lane. */
@@ -70,9 +70,9 @@ export interface Order {
 }
 
 /** Whether transaction a precedes transaction b. */
-export function precedes({ after, end, place }: Order, a: number, b: number): boolean {
-  const there = place[b]!;
-  return after[a]! <= there && there < end[a]!;
+export function precedes({ after, end, position }: Order, a: number, b: number): boolean {
+  const index = position[b]!;
+  return after[a]! <= index && index < end[a]!;
 }
 
 /** Edges are stored in chunks that double in size up to `chunkMax`. */
@@ -124,11 +124,11 @@ export class GraphBuilder {
       this.chunks.push(chunk);
       this.used = 0;
     }
-    const at = this.used++;
-    chunk.from[at] = from;
-    chunk.to[at] = to;
-    chunk.kind[at] = kind;
-    chunk.reason[at] = reason;
+    const index = this.used++;
+    chunk.from[index] = from;
+    chunk.to[index] = to;
+    chunk.kind[index] = kind;
+    chunk.reason[index] = reason;
   }
 
   /** Builds the graph from the edges added so far and an optional implicit order. Linear. */
@@ -169,9 +169,9 @@ export class GraphBuilder {
  * gives the transaction of each.
  */
 export function onlyCommon(transaction: Int32Array, readers: Int32Array, writers: readonly number[]): number {
-  const writing = new Set(writers);
+  const writerSet = new Set(writers);
   const common = new Set<number>();
-  for (const reader of readers) if (writing.has(transaction[reader]!)) common.add(transaction[reader]!);
+  for (const reader of readers) if (writerSet.has(transaction[reader]!)) common.add(transaction[reader]!);
   const [first] = common;
   return common.size === 1 ? first! : -1;
 }

@@ -35,17 +35,17 @@ export function checkListAppend(history: History, options: TransactionalOptions 
   const models = options.consistencyModels ?? defaultModels;
   const order = requiredOrder(models);
   const reads = new LongestReads();
-  const transactions = transactionsOf(history, 'lists', (microOp, key, list) => reads.see(microOp, key, list));
+  const transactions = transactionsOf(history, 'lists', (microOp, key, list) => reads.add(microOp, key, list));
   const appends = new AppendIndex(transactions);
   const versionOrders = versionOrdersOf(transactions, appends, reads);
   const evidence = appendAnomalies(transactions, appends, versionOrders);
   const graph = dependenciesOf(transactions, appends, versionOrders).build(orderOf(transactions, order));
   const { cycles, undecided } = findCycles(graph, options.budget);
-  const tell = appendStepExplainer(transactions, versionOrders);
+  const explainStep = appendStepExplainer(transactions, versionOrders);
   for (const [anomaly, found] of cycles) {
     evidence.set(
       anomaly,
-      found.map((cycle) => cycleEvidence(transactions, cycle, tell)),
+      found.map((cycle) => cycleEvidence(transactions, cycle, explainStep)),
     );
   }
   const findings: Findings = {
@@ -54,12 +54,12 @@ export function checkListAppend(history: History, options: TransactionalOptions 
     evidence,
     undecided,
     isEmpty: !hasSteps(graph),
-    doubts: ambiguitiesOf(transactions, appends),
+    inconclusiveReasons: ambiguitiesOf(transactions, appends),
     linesOf: (order) => Array.from(order, (t) => transactions.invocation[t]!),
   };
   const search = (): Proof => {
     // Reads reveal all relevant version orders, so any topological order of an acyclic graph is a serial order.
-    if (evidence.size === 0 && findings.doubts.length === 0 && undecided.length === 0) {
+    if (evidence.size === 0 && findings.inconclusiveReasons.length === 0 && undecided.length === 0) {
       const serial = topologicalOrder(graph);
       if (serial !== undefined) return { order: serial.filter((t) => transactions.fate[t] !== ABORTED), openPairs: 0 };
     }
@@ -72,9 +72,9 @@ export function checkListAppend(history: History, options: TransactionalOptions 
 
 function ambiguitiesOf({ microOps, invocation, keys, values }: Transactions, { ambiguous }: AppendIndex): string[] {
   return [...ambiguous].slice(0, 1).map(([key, [first, second]]) => {
-    const [line, again] = [first, second].map((m) => invocation[microOps.transaction[m]!]!);
+    const [line, secondLine] = [first, second].map((m) => invocation[microOps.transaction[m]!]!);
     const element = formatValue(values[microOps.value[first]!]!, 40);
-    const others = ambiguous.size > 1 ? ` (${ambiguous.size} keys have duplicates)` : '';
-    return `${element} was appended to key ${formatValue(keys[key]!, 40)} twice, by ops ${line} and ${again}, so its writer is ambiguous${others}.`;
+    const countClause = ambiguous.size > 1 ? ` (${ambiguous.size} keys have duplicates)` : '';
+    return `${element} was appended to key ${formatValue(keys[key]!, 40)} twice, by ops ${line} and ${secondLine}, so its writer is ambiguous${countClause}.`;
   });
 }

@@ -13,16 +13,16 @@ export function realTimeOrder({ length, invocation, completion, fate }: Timeline
   const sequence = int32Column(length);
   const after = int32Column(length).fill(length);
   const lines = completion.length === 0 ? 0 : Math.max(invocation[length - 1]!, maxOf(completion)) + 1;
-  const completes = int32Column(lines).fill(-1);
+  const completedAt = int32Column(lines).fill(-1);
   for (let t = 0; t < length; t++) {
     sequence[t] = t;
-    if (fate[t] === COMMITTED) completes[completion[t]!] = t;
+    if (fate[t] === COMMITTED) completedAt[completion[t]!] = t;
   }
   for (let line = 0, invoked = 0; line < lines; line++) {
     if (invoked < length && invocation[invoked] === line) invoked++;
-    if (completes[line]! >= 0) after[completes[line]!] = invoked;
+    if (completedAt[line]! >= 0) after[completedAt[line]!] = invoked;
   }
-  return { kind: REALTIME, sequence, place: sequence, after, end: int32Column(length).fill(length) };
+  return { kind: REALTIME, sequence, position: sequence, after, end: int32Column(length).fill(length) };
 }
 
 function maxOf(column: Int32Array): number {
@@ -39,7 +39,7 @@ export function processOrder({ length, process, fate }: Timeline): Order {
   const sequence = int32Column(length);
   for (let t = 0; t < length; t++) sequence[t] = t;
   sequence.sort((a, b) => process[a]! - process[b]! || a - b);
-  const place = int32Column(length);
+  const position = int32Column(length);
   const after = int32Column(length);
   const end = int32Column(length);
   for (let laneStart = 0; laneStart < length; ) {
@@ -47,19 +47,19 @@ export function processOrder({ length, process, fate }: Timeline): Order {
     while (laneEnd < length && process[sequence[laneEnd]!] === process[sequence[laneStart]!]) laneEnd++;
     for (let p = laneStart; p < laneEnd; p++) {
       const t = sequence[p]!;
-      place[t] = p;
+      position[t] = p;
       after[t] = fate[t] === COMMITTED ? p + 1 : laneEnd;
       end[t] = laneEnd;
     }
     laneStart = laneEnd;
   }
-  return { kind: PROCESS, sequence, place, after, end };
+  return { kind: PROCESS, sequence, position, after, end };
 }
 
 /** Builds the requested order, if any. */
-export function orderOf(transactions: Timeline, wanted: RequiredOrder): Order | undefined {
-  if (wanted === undefined) return undefined;
-  return wanted === 'realtime' ? realTimeOrder(transactions) : processOrder(transactions);
+export function orderOf(transactions: Timeline, required: RequiredOrder): Order | undefined {
+  if (required === undefined) return undefined;
+  return required === 'realtime' ? realTimeOrder(transactions) : processOrder(transactions);
 }
 
 /** Whether any transaction precedes another. */

@@ -7,7 +7,7 @@ import type { TransactionalVerdict } from './evidence.ts';
 import { hasSteps, orderOf } from './order.ts';
 import type { Observed } from './proof/observed.ts';
 import { orderByVisibility, type Proof, prove } from './proof/prove.ts';
-import { replayed } from './proof/replay.ts';
+import { orderByReplay } from './proof/replay.ts';
 import { cyclicVersions } from './rw-register/cyclic-versions.ts';
 import { registerAnomalies } from './rw-register/register-anomalies.ts';
 import { RegisterExplainer } from './rw-register/register-explanations.ts';
@@ -57,15 +57,15 @@ export function rwRegister(options: RwRegisterOptions = {}): Checker {
  */
 export function checkRwRegister(history: History, options: RwRegisterOptions = {}): TransactionalVerdict {
   const models = options.consistencyModels ?? defaultModels;
-  const wanted = requiredOrder(models);
-  const sources = sourcesOf(options, wanted);
+  const required = requiredOrder(models);
+  const sources = sourcesOf(options, required);
   const transactions = transactionsOf(history, 'registers', undefined, options.initial);
   const versions = versionsOf(transactions);
-  const linesOf = (some: Int32Array): readonly number[] => Array.from(some, (t) => transactions.invocation[t]!);
+  const linesOf = (ids: Int32Array): readonly number[] => Array.from(ids, (t) => transactions.invocation[t]!);
   const evidence = registerAnomalies(transactions, versions, sources.byReads);
-  const doubts = ambiguitiesOf(transactions, versions);
+  const inconclusiveReasons = ambiguitiesOf(transactions, versions);
   const observed = observedRegisters(transactions, versions);
-  const known = { models, transactions: transactions.length, evidence, doubts, linesOf };
+  const commonFindings = { models, transactions: transactions.length, evidence, inconclusiveReasons, linesOf };
   // If an order explains the history, it has no prohibited cycles, unless the user's assertions about keys add edges.
   const isAsserted = [sources.writesFollowReads, sources.process, sources.realTime].includes('asserted');
   const isDefinite = !isAsserted && versions.ambiguous.size === 0 && isConnected(observed);
@@ -74,28 +74,33 @@ export function checkRwRegister(history: History, options: RwRegisterOptions = {
     isDefinite && sources.byReads && !hasProhibited(evidence, models) && hasDependency(observed, versions);
   const order =
     (mayDecide ? orderByVisibility(observed, models) : undefined) ??
-    (mayReplay ? replayed(observed, models) : undefined);
+    (mayReplay ? orderByReplay(observed, models) : undefined);
   if (order !== undefined) {
-    return buildVerdict({ ...known, undecided: [], isEmpty: false }, () => ({ order, openPairs: 0 }), options.order);
+    return buildVerdict(
+      { ...commonFindings, undecided: [], isEmpty: false },
+      () => ({ order, openPairs: 0 }),
+      options.order,
+    );
   }
-  const graphs = registerGraphs(transactions, versions, sources, orderOf(transactions, wanted));
-  const words = new RegisterExplainer(transactions, versions, sources);
+  const graphs = registerGraphs(transactions, versions, sources, orderOf(transactions, required));
+  const explainer = new RegisterExplainer(transactions, versions, sources);
   const { cycles, undecided } = findCycles(graphs.transactions, options.budget);
   for (const [anomaly, found] of cycles) {
     evidence.set(
       anomaly,
-      found.map((cycle) => cycleEvidence(transactions, cycle, words.explainStep)),
+      found.map((cycle) => cycleEvidence(transactions, cycle, explainer.explainStep)),
     );
   }
-  const cyclic = graphs.versions === undefined ? [] : cyclicVersions(transactions, versions, graphs.versions, words);
+  const cyclic =
+    graphs.versions === undefined ? [] : cyclicVersions(transactions, versions, graphs.versions, explainer);
   if (cyclic.length > 0) evidence.set('cyclic-versions', cyclic);
   const search = (): Proof =>
     prove(transactions, 'registers', observed, models, {
       budget: options.budget,
-      findsBreaches: options.inference,
+      findsViolations: options.inference,
       isReplayed: mayReplay,
     });
-  return buildVerdict({ ...known, undecided, isEmpty: !hasSteps(graphs.transactions) }, search, options.order);
+  return buildVerdict({ ...commonFindings, undecided, isEmpty: !hasSteps(graphs.transactions) }, search, options.order);
 }
 
 /** Whether any transaction read another's write. */
@@ -106,14 +111,14 @@ const hasDependency = ({ readOf, readOp, writes }: Observed, { previous }: Regis
   readOf.some((version, read) => version < writes && previous[readOp[read]!]! < 0);
 
 /** Selects the sources of version order. An order is inferred only if a requested model guarantees it. */
-function sourcesOf(options: RwRegisterOptions, wanted: RequiredOrder): Sources {
+function sourcesOf(options: RwRegisterOptions, required: RequiredOrder): Sources {
   const byReads = options.inference ?? true;
-  const source = (isAsserted: boolean | undefined, isPromised: boolean): Source =>
-    isAsserted === true ? 'asserted' : byReads && isPromised ? 'inferred' : undefined;
+  const source = (isAsserted: boolean | undefined, isGuaranteed: boolean): Source =>
+    isAsserted === true ? 'asserted' : byReads && isGuaranteed ? 'inferred' : undefined;
   return {
     writesFollowReads: source(options.writesFollowReads, true),
-    process: source(options.sequentialKeys, wanted !== undefined),
-    realTime: source(options.linearizableKeys, wanted === 'realtime'),
+    process: source(options.sequentialKeys, required !== undefined),
+    realTime: source(options.linearizableKeys, required === 'realtime'),
     byReads,
   };
 }
@@ -121,21 +126,22 @@ function sourcesOf(options: RwRegisterOptions, wanted: RequiredOrder): Sources {
 /** Describes the first value that was read and has more than one possible writer. */
 function ambiguitiesOf(
   { microOps, invocation, keys, values }: Transactions,
-  { ambiguous, initial, key, value, of, previous }: RegisterVersions,
+  { ambiguous, initial, key, value, versionOf, previous }: RegisterVersions,
 ): string[] {
   if (ambiguous.size === 0) return [];
   const found = new Set<number>();
   for (let m = 0; m < microOps.length; m++) {
     // A read that repeats the transaction's previous read or write adds no information.
-    if (microOps.kind[m] === READ && (previous[m]! < 0 || of[previous[m]!] !== of[m])) found.add(of[m]!);
+    if (microOps.kind[m] === READ && (previous[m]! < 0 || versionOf[previous[m]!] !== versionOf[m]))
+      found.add(versionOf[m]!);
   }
   const read = [...ambiguous].filter(([version]) => found.has(version));
   return read.slice(0, 1).map(([version, [first, second]]) => {
-    const [line, again] = [first, second].map((m) => invocation[microOps.transaction[m]!]!);
+    const [line, secondLine] = [first, second].map((m) => invocation[microOps.transaction[m]!]!);
     const name = `key ${formatValue(keys[key[version]!]!, 40)}`;
-    const others = read.length > 1 ? ` (${read.length} values are ambiguous)` : '';
+    const countClause = read.length > 1 ? ` (${read.length} values are ambiguous)` : '';
     return initial[key[version]!] === version
-      ? `${formatValue(values[value[version]!]!, 40)} was written to ${name} by op ${line}, so it is indistinguishable from the initial value${others}.`
-      : `${formatValue(values[value[version]!]!, 40)} was written to ${name} twice, by ops ${line} and ${again}, so its writer is ambiguous${others}.`;
+      ? `${formatValue(values[value[version]!]!, 40)} was written to ${name} by op ${line}, so it is indistinguishable from the initial value${countClause}.`
+      : `${formatValue(values[value[version]!]!, 40)} was written to ${name} twice, by ops ${line} and ${secondLine}, so its writer is ambiguous${countClause}.`;
   });
 }

@@ -84,16 +84,17 @@ export type OnListRead = (microOp: number, key: number, list: readonly Value[]) 
 export function transactionsOf(
   history: History,
   shape: ReadShape,
-  seeList?: OnListRead,
+  onListRead?: OnListRead,
   initial: Value = null,
 ): Transactions {
   const timeline = timelineOf(history);
-  if (history.packed !== undefined && shape === 'registers' && initial === null) return adopt(timeline, history.packed);
+  if (history.packed !== undefined && shape === 'registers' && initial === null)
+    return fromPacked(timeline, history.packed);
   const { length, invocation, completion, fate } = timeline;
   const start = int32Column(length + 1);
   for (let t = 0; t < length; t++) {
     const line = invocation[t]!;
-    if (history.keyIds[line] !== -1) throw onIndependentKey(line);
+    if (history.keyIds[line] !== -1) throw independentKeyError(line);
     start[t + 1] = start[t]! + microOpsOn(history, microOpsLine(history, line, completion[t]!, fate[t]!)).length;
   }
 
@@ -111,25 +112,25 @@ export function transactionsOf(
     const list = microOpsOn(history, line);
     for (let i = 0, m = start[t]!; i < list.length; i++, m++) {
       const microOp = list[i]!;
-      const wanted = isArray(microOp) && microOp.length >= 2 ? kindOf(microOp[0]!, shape) : NO_KIND;
-      if (wanted === NO_KIND) throw mismatch(line, microOp, shape);
-      const given = (microOp as readonly Value[])[2] ?? null;
+      const microOpKind = isArray(microOp) && microOp.length >= 2 ? kindOf(microOp[0]!, shape) : NO_KIND;
+      if (microOpKind === NO_KIND) throw mismatchError(line, microOp, shape);
+      const operand = (microOp as readonly Value[])[2] ?? null;
       transaction[m] = t;
-      kind[m] = wanted;
+      kind[m] = microOpKind;
       key[m] = keys.of((microOp as readonly Value[])[1]!);
-      if (wanted !== READ) {
-        value[m] = values.of(given);
+      if (microOpKind !== READ) {
+        value[m] = values.of(operand);
       } else if (line === invocation[t]) {
         value[m] = UNKNOWN;
         size[m] = UNKNOWN;
       } else if (shape === 'registers') {
-        value[m] = values.of(given);
+        value[m] = values.of(operand);
       } else {
-        if (given !== null && !isArray(given)) throw mismatch(line, microOp, shape);
-        const found = given === null ? 0 : given.length;
-        size[m] = found;
-        value[m] = found === 0 ? UNKNOWN : values.of(given![found - 1]!);
-        if (found > 0) seeList?.(m, key[m]!, given!);
+        if (operand !== null && !isArray(operand)) throw mismatchError(line, microOp, shape);
+        const listLength = operand === null ? 0 : operand.length;
+        size[m] = listLength;
+        value[m] = listLength === 0 ? UNKNOWN : values.of(operand![listLength - 1]!);
+        if (listLength > 0) onListRead?.(m, key[m]!, operand!);
       }
     }
   }
@@ -138,12 +139,12 @@ export function transactionsOf(
     microOps: { length: count, start, transaction, kind, key, value, size },
     keys: keys.values,
     values: values.values,
-    numberOf: (given) => values.find(given),
+    numberOf: (operand) => values.find(operand),
   };
 }
 
 /** Shares the columns of a packed history, whose ids for nil and for an unread value are NIL and UNKNOWN. */
-function adopt(timeline: Timeline, packed: PackedTransactions): Transactions {
+function fromPacked(timeline: Timeline, packed: PackedTransactions): Transactions {
   const { start, transaction, isWrite, key, value, keys, values } = packed;
   const { length } = key;
   const kind = uint8Column(length);
@@ -157,7 +158,7 @@ function adopt(timeline: Timeline, packed: PackedTransactions): Transactions {
     microOps: { length, start, transaction, kind, key, value, size },
     keys: keys.values,
     values: values.values,
-    numberOf: (given) => values.find(given),
+    numberOf: (operand) => values.find(operand),
   };
 }
 
@@ -210,11 +211,11 @@ function kindOf(f: Value, shape: ReadShape): number {
   return name === 'w' || name === 'write' ? WRITE : NO_KIND;
 }
 
-function onIndependentKey(line: number): ModelMismatch {
+function independentKeyError(line: number): ModelMismatch {
   return new ModelMismatch(line, `op ${line} is on an independent key; expected transactions, which name their keys`);
 }
 
-function mismatch(line: number, microOp: Value, shape: ReadShape): ModelMismatch {
+function mismatchError(line: number, microOp: Value, shape: ReadShape): ModelMismatch {
   const expected =
     shape === 'lists' ? '["append" key element] or ["r" key list]' : '["w" key value] or ["r" key value]';
   return new ModelMismatch(line, `op ${line} has the micro-op ${formatValue(microOp, 40)}; expected ${expected}`);

@@ -48,7 +48,7 @@ export interface Findings {
   /** Maps transaction ids to the history indexes of their invocations. */
   readonly linesOf: (transactions: Int32Array) => readonly number[];
   /** One sentence for each reason why the check was incomplete. Any entry prevents a valid verdict. */
-  readonly doubts: readonly string[];
+  readonly inconclusiveReasons: readonly string[];
 }
 
 export const hasProhibited = (evidence: Findings['evidence'], models: readonly string[]): boolean =>
@@ -64,59 +64,61 @@ export type Prover = () => Proof;
  * undecided, the search for an order ran out of budget, the graph is empty, or the check was incomplete. `not` and `alsoNot` reflect all anomalies found,
  * including allowed ones.
  */
-export function buildVerdict(findings: Findings, prove: Prover, showsOrder = false): TransactionalVerdict {
-  const { models, transactions, isEmpty, doubts } = findings;
+export function buildVerdict(findings: Findings, prove: Prover, includesOrder = false): TransactionalVerdict {
+  const { models, transactions, isEmpty, inconclusiveReasons } = findings;
   const prohibited = new Set(models.flatMap((model) => prohibitedAnomalies(model)));
-  const isBad = (anomaly: string): boolean => prohibited.has(anomaly);
+  const isProhibited = (anomaly: string): boolean => prohibited.has(anomaly);
   const proof = hasProhibited(findings.evidence, models) ? undefined : prove();
-  const violation = proof?.breach;
+  const violation = proof?.violation;
   const evidence = new Map(findings.evidence);
   // It is a case of `internal`, so it is named only if the verdict depends on it.
-  const others = [...evidence.keys()].filter((anomaly) => anomaly !== 'missed-own-write');
-  if (!isBad('missed-own-write') || others.some(isBad)) evidence.delete('missed-own-write');
+  const otherAnomalies = [...evidence.keys()].filter((anomaly) => anomaly !== 'missed-own-write');
+  if (!isProhibited('missed-own-write') || otherAnomalies.some(isProhibited)) evidence.delete('missed-own-write');
   if (violation !== undefined) evidence.set(violation.anomaly, [violation.evidence]);
   const found = [...evidence.keys()].sort();
-  const bad = found.filter((anomaly) => isBad(anomaly) || anomaly === violation?.anomaly);
+  const violations = found.filter((anomaly) => isProhibited(anomaly) || anomaly === violation?.anomaly);
   const isProved = proof?.order !== undefined;
-  const undecided = isProved ? [] : findings.undecided.filter(isBad).sort();
+  const undecided = isProved ? [] : findings.undecided.filter(isProhibited).sort();
   const exhausted = proof?.exhausted;
   const proven =
-    doubts.length > 0 ? undefined : exhausted?.ordered.find((model) => !hasProhibited(findings.evidence, [model]));
-  const isOpen = undecided.length > 0 || exhausted !== undefined || isEmpty || doubts.length > 0;
-  const valid: Validity = bad.length > 0 ? false : isOpen ? 'unknown' : true;
+    inconclusiveReasons.length > 0
+      ? undefined
+      : exhausted?.ordered.find((model) => !hasProhibited(findings.evidence, [model]));
+  const isInconclusive = undecided.length > 0 || exhausted !== undefined || isEmpty || inconclusiveReasons.length > 0;
+  const valid: Validity = violations.length > 0 ? false : isInconclusive ? 'unknown' : true;
   const { not, alsoNot } = valid === true ? { not: [], alsoNot: [] } : impossibleModels(found, violation?.models);
   const details = {
     models,
     transactions,
-    anomalies: isEmpty ? [...bad, nothingTested].sort() : bad,
-    otherAnomalies: found.filter((anomaly) => !bad.includes(anomaly)),
+    anomalies: isEmpty ? [...violations, nothingTested].sort() : violations,
+    otherAnomalies: found.filter((anomaly) => !violations.includes(anomaly)),
     not,
     alsoNot,
     undecided,
     evidence: Object.fromEntries(evidence),
   };
   if (valid === true) {
-    const rests = { proof: isProved ? 'order' : 'none', openPairs: proof!.openPairs } as const;
-    const order = showsOrder && proof?.order !== undefined ? { order: findings.linesOf(proof.order) } : {};
-    return { valid, ...rests, ...details, ...order };
+    const proofFields = { proof: isProved ? 'order' : 'none', openPairs: proof!.openPairs } as const;
+    const order = includesOrder && proof?.order !== undefined ? { order: findings.linesOf(proof.order) } : {};
+    return { valid, ...proofFields, ...details, ...order };
   }
-  const reason = reasonOf(valid, bad, undecided, { ...findings, evidence }, exhausted);
+  const reason = reasonOf(valid, violations, undecided, { ...findings, evidence }, exhausted);
   if (proven === undefined || isEmpty) return { valid, reason, ...details };
   return { valid, reason: `${reason}; the history is ${proven}, which is weaker`, proven, ...details };
 }
 
 function reasonOf(
   valid: Validity,
-  bad: readonly string[],
+  violations: readonly string[],
   undecided: readonly string[],
-  { evidence, models, doubts, isEmpty }: Findings,
+  { evidence, models, inconclusiveReasons, isEmpty }: Findings,
   exhausted: Exhausted | undefined,
 ): string {
   if (valid === false) {
-    const [first] = evidence.get(bad[0]!)!;
-    return `not ${models.join(', ')}: ${bad.join(', ')}. ${explanationOf(first!).join(' ')}`;
+    const [first] = evidence.get(violations[0]!)!;
+    return `not ${models.join(', ')}: ${violations.join(', ')}. ${explanationOf(first!).join(' ')}`;
   }
-  if (doubts.length > 0) return doubts.join(' ');
+  if (inconclusiveReasons.length > 0) return inconclusiveReasons.join(' ');
   if (exhausted !== undefined && !isEmpty) {
     const { budget, models } = exhausted;
     return `the budget of ${displayCount(budget)} edge visits ran out before ${models.join(' and ')} could be decided (raise it with --budget)`;

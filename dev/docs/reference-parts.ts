@@ -8,7 +8,7 @@ import { defaultSpec, nodeIdsOf } from '../../harness/spec.ts';
 import type { Workload } from '../../harness/test-parts.ts';
 import { consistencyModels } from '../../history-check/object-workloads.ts';
 import { transactionModelsByName } from '../../history-check/transaction-workloads.ts';
-import { judgedWorkloads } from '../../history-check/workloads.ts';
+import { checkableWorkloads } from '../../history-check/workloads.ts';
 import { errorCodes } from '../../node-contract/message.ts';
 import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
 import { commandsPart, optionsPart } from './command-parts.ts';
@@ -85,7 +85,7 @@ const parts: Readonly<Record<string, (registry: Registry) => string>> = {
   'checked-workloads': () =>
     markdownTable([
       ['`--workload`', 'ops', 'description'],
-      ...[...judgedWorkloads.values()].map(({ name, fs, summary }) => [code(name), fs.join(', '), summary]),
+      ...[...checkableWorkloads.values()].map(({ name, fs, summary }) => [code(name), fs.join(', '), summary]),
     ]),
   'object-models': () =>
     markdownTable([['`--model`', 'meaning'], ...consistencyModels.map(({ name, summary }) => [code(name), summary])]),

@@ -4,15 +4,15 @@ import { type Validity, worst } from '../../checkers/checker.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { History } from '../../history/history.ts';
 import { HistoryError, MalformedHistory, NoHistory } from '../../history/malformed.ts';
-import { type CustomWorkloads, judgedWorkloads, judgeOf, modelsNamed } from '../../history-check/workloads.ts';
+import { type CustomWorkloads, checkableWorkloads, createChecker, modelsNamed } from '../../history-check/workloads.ts';
 import type { CheckedFile } from '../../reports/html/history-report.ts';
 import { readOptions } from '../options/read-options.ts';
 import type { GivenOptions, LibraryOptions } from '../options/table.ts';
 import { type Controls, splitControls } from '../progress.ts';
 import { checkWritable } from '../runs/writable.ts';
-import { type CheckPlan, checkSource, noLines } from './check-source.ts';
-import { type CheckedHistory, notJudged, type RefusedHistory, reportedFile } from './checked-history.ts';
-import { factsOf, givenOf } from './given.ts';
+import { type CheckPlan, checkSource, emptyHistory } from './check-source.ts';
+import { type CheckedHistory, notChecked, type RefusedHistory, reportedFile } from './checked-history.ts';
+import { factsOf, groupFacts } from './given.ts';
 import { mergedSource, namesOf, type Source, sourcesOf } from './sources.ts';
 
 /** The options of `ftest check`. `initial`, `total`, `accounts`, and `model` are text, as on the command line. */
@@ -44,16 +44,16 @@ export async function checkFiles(input: CheckFilesOptions): Promise<CheckedHisto
   if (!Array.isArray(paths) || paths.length === 0)
     throw new BadInput("files must be a list of paths, such as ['history.edn']", { code: 'invalid-value' });
   if (options.html !== undefined) checkWritable('--html', options.html);
-  const own = await ownOf(options);
+  const custom = await loadCustomWorkloads(options);
   const models = options.model === undefined ? [] : modelsNamed(options.model);
-  const given = givenOf(factsOf(options), 'flags');
+  const facts = groupFacts(factsOf(options), 'flags');
   // Reject misspelt names before reading anything large.
-  if (options.workload !== undefined) judgeOf(options.workload, models, given, own);
-  const each = paths.flatMap(sourcesOf);
+  if (options.workload !== undefined) createChecker(options.workload, models, facts, custom);
+  const separateSources = paths.flatMap(sourcesOf);
   if (paths.filter((path) => path === '-').length > 1)
     throw new BadInput('stdin (-) can be given only once', { code: 'conflict' });
-  const sources = options.merge ? [mergedSource(paths, each)] : each;
-  const plan = { ...session, options, evidence, models, given, own, warned: new Set<string>() };
+  const sources = options.merge ? [mergedSource(paths, separateSources)] : separateSources;
+  const plan = { ...session, options, evidence, models, facts, custom, warnedOptions: new Set<string>() };
   const { files, reported } = await checkEach(sources, plan);
   if (files.length === 0) throw new BadInput(`no histories found in ${paths.join(', ')}`, { code: 'invalid-history' });
   if (options.html !== undefined) {
@@ -68,14 +68,14 @@ async function checkEach(sources: readonly Source[], plan: CheckPlan) {
   const files: (CheckedHistory | RefusedHistory)[] = [];
   const reported: CheckedFile[] = [];
   const skipped: string[] = [];
-  const singleClients: boolean[] = [];
+  const singleClientFlags: boolean[] = [];
   for (const source of sources) {
     try {
-      const judged = await checkSource(source, plan);
-      files.push(judged.checked);
-      if (options.html !== undefined) reported.push(reportedFile(judged.checked, judged.history));
-      if (source.run === undefined) singleClients.push(isOfOneClient(judged.history));
-      emit({ type: 'checked', ...judged });
+      const result = await checkSource(source, plan);
+      files.push(result.checked);
+      if (options.html !== undefined) reported.push(reportedFile(result.checked, result.history));
+      if (source.run === undefined) singleClientFlags.push(hasOneClient(result.history));
+      emit({ type: 'checked', ...result });
     } catch (error) {
       if (isNoHistory(source, error)) {
         // A file in an unsupported container or encoding may still hold a history, so report its error.
@@ -83,17 +83,17 @@ async function checkEach(sources: readonly Source[], plan: CheckPlan) {
         else emit({ type: 'notice', message: `skipped: ${error.message}` });
         continue;
       }
-      if (sources.length === 1 || !isRefusal(error)) throw error;
+      if (sources.length === 1 || !isInputError(error)) throw error;
       const refused = refusedHistory(source, error);
       files.push(refused);
       const verdict = { valid: refused.valid, reason: refused.error };
-      reported.push({ name: refused.file, history: noLines, verdict, ...notJudged });
+      reported.push({ name: refused.file, history: emptyHistory, verdict, ...notChecked });
       emit({ type: 'refused', refused });
     }
   }
   if (skipped.length > 0)
     emit({ type: 'notice', message: `skipped files that are not histories: ${namesOf(skipped)}` });
-  if (singleClients.length > 1 && !singleClients.includes(false)) {
+  if (singleClientFlags.length > 1 && !singleClientFlags.includes(false)) {
     const message =
       'each of these files has only one client: if they are logs of one run, use --merge to check them together';
     emit({ type: 'notice', message });
@@ -102,17 +102,17 @@ async function checkEach(sources: readonly Source[], plan: CheckPlan) {
 }
 
 /** Loads custom workloads only if they may be needed, because loading a config file takes longer than most checks. */
-async function ownOf({ config, workload }: GivenOptions<'check'>): Promise<CustomWorkloads> {
-  if (config === undefined && (workload === undefined || judgedWorkloads.has(workload))) return new Map();
-  const [{ findConfig }, { customJudgedWorkloads: ownJudged }] = await Promise.all([
+async function loadCustomWorkloads({ config, workload }: GivenOptions<'check'>): Promise<CustomWorkloads> {
+  if (config === undefined && (workload === undefined || checkableWorkloads.has(workload))) return new Map();
+  const [{ findConfig }, { customCheckableWorkloads }] = await Promise.all([
     import('../config/config.ts'),
     import('../../history-check/custom-workloads.ts'),
   ]);
-  const own = await findConfig(config);
-  return ownJudged(own?.workloads ?? [], own?.models ?? []);
+  const custom = await findConfig(config);
+  return customCheckableWorkloads(custom?.workloads ?? [], custom?.models ?? []);
 }
 
-function isOfOneClient({ processes }: History): boolean {
+function hasOneClient({ processes }: History): boolean {
   const first = processes.find((process) => process >= 0);
   return first !== undefined && processes.every((process) => process < 0 || process === first);
 }
@@ -122,12 +122,12 @@ const isNoHistory = (source: Source, error: unknown): error is MalformedHistory 
   (error instanceof NoHistory ||
     (source.found === 'by-content' && error instanceof MalformedHistory && error.line === 1));
 
-type Refusal = MalformedHistory | HistoryError | BadInput;
+type InputError = MalformedHistory | HistoryError | BadInput;
 
-const isRefusal = (error: unknown): error is Refusal =>
+const isInputError = (error: unknown): error is InputError =>
   error instanceof MalformedHistory || error instanceof HistoryError || error instanceof BadInput;
 
-function refusedHistory(source: Source, error: Refusal): RefusedHistory {
+function refusedHistory(source: Source, error: InputError): RefusedHistory {
   const refused = { file: source.name, valid: 'unknown', error: error.message } as const;
   if (error instanceof MalformedHistory) return { ...refused, line: error.line, column: error.column };
   return error instanceof HistoryError ? { ...refused, line: error.line } : refused;

@@ -7,15 +7,20 @@ import { History } from '../../history/history.ts';
 import { NoHistory } from '../../history/malformed.ts';
 import { CheckAbandoned } from '../../history-check/check-abandoned.ts';
 import { decide } from '../../history-check/decide.ts';
-import type { Judge, SuppliedFacts } from '../../history-check/judge.ts';
+import type { HistoryChecker, SuppliedFacts } from '../../history-check/judge.ts';
 import { runCheckers } from '../../history-check/judge-history.ts';
 import type { OpNames } from '../../history-check/prepare.ts';
-import { readChecked } from '../../history-check/read-history.ts';
+import { readPrepared } from '../../history-check/read-history.ts';
 import { withinTime } from '../../history-check/time-limit.ts';
-import { type CustomWorkloads, judgedWorkloads, judgeFor, workloadOfRun } from '../../history-check/workloads.ts';
+import {
+  type CustomWorkloads,
+  checkableWorkloads,
+  createCheckerFor,
+  workloadOfRun,
+} from '../../history-check/workloads.ts';
 import type { GivenOptions } from '../options/table.ts';
 import type { Session } from '../progress.ts';
-import { type CheckedHistory, checkedHistory, type Found, orderOf } from './checked-history.ts';
+import { type CheckedHistory, type CheckOutcome, checkedHistory, orderOf } from './checked-history.ts';
 import type { Source } from './sources.ts';
 
 /** The settings shared by all histories of one call. */
@@ -24,10 +29,10 @@ export interface CheckPlan extends Session {
   /** Whether to compute the evidence for a violation. */
   readonly evidence: boolean | 'explanation' | 'story';
   readonly models: readonly string[];
-  readonly given: SuppliedFacts;
-  readonly own: CustomWorkloads;
+  readonly facts: SuppliedFacts;
+  readonly custom: CustomWorkloads;
   /** The options that have already caused a warning. */
-  readonly warned: Set<string>;
+  readonly warnedOptions: Set<string>;
 }
 
 export interface JudgedHistory {
@@ -35,36 +40,36 @@ export interface JudgedHistory {
   /** The history that the indexes in the evidence refer to. */
   readonly history: History;
   /** Absent if nothing was checked, or if the run's own checkers were used. @internal */
-  readonly judge?: Judge;
+  readonly judge?: HistoryChecker;
 }
 
 /** `performance` would add a millisecond to the start of every check. */
 const nowMs = (): number => process.uptime() * 1000;
 
 /** A placeholder for a history that could not be read completely. */
-export const noLines = History.from([]);
+export const emptyHistory = History.from([]);
 
 export async function checkSource(source: Source, plan: CheckPlan): Promise<JudgedHistory> {
-  const found = await examine(source, plan);
-  const { history = noLines, judge } = found;
-  return { checked: checkedHistory(source, found, plan.options), history, ...(judge && { judge }) };
+  const outcome = await readAndCheck(source, plan);
+  const { history = emptyHistory, checker } = outcome;
+  return { checked: checkedHistory(source, outcome, plan.options), history, ...(checker && { judge: checker }) };
 }
 
-async function examine(source: Source, plan: CheckPlan): Promise<Found> {
+async function readAndCheck(source: Source, plan: CheckPlan): Promise<CheckOutcome> {
   const { options, emit } = plan;
   const deadline = new Deadline(options.timeoutMs, plan.signal);
-  const beganMs = nowMs();
-  const elapsedMs = (): number => Math.round(nowMs() - beganMs);
+  const startMs = nowMs();
+  const elapsedMs = (): number => Math.round(nowMs() - startMs);
   emit({ type: 'reading', file: source.name, bytes: 0 });
   try {
-    const lines = await readChecked(source, {
+    const lines = await readPrepared(source, {
       order: orderOf(source, options),
       workload: opNamesOf(source, plan),
       key: options.key,
       models: plan.models,
-      initial: plan.given.objects.initial,
+      initial: plan.facts.objects.initial,
       onProgress(bytes) {
-        if (deadline.isOver()) throw new CheckAbandoned(`${deadline.cause()} while the history was read`);
+        if (deadline.hasExpired()) throw new CheckAbandoned(`${deadline.cause()} while the history was read`);
         emit({ type: 'reading', file: source.name, bytes });
       },
     });
@@ -73,7 +78,7 @@ async function examine(source: Source, plan: CheckPlan): Promise<Found> {
       throw new NoHistory(source.name, 1, 1, 'a history', 'no ops');
     }
     const parseMs = elapsedMs();
-    return { ...(await judgeLines(source, lines, plan, deadline)), parseMs, checkMs: elapsedMs() - parseMs };
+    return { ...(await checkLines(source, lines, plan, deadline)), parseMs, checkMs: elapsedMs() - parseMs };
   } catch (error) {
     if (!(error instanceof CheckAbandoned)) throw error;
     return { verdict: { valid: 'unknown', reason: error.message }, parseMs: elapsedMs() };
@@ -81,44 +86,44 @@ async function examine(source: Source, plan: CheckPlan): Promise<Found> {
 }
 
 /** Returns the workload to whose op names the reader should normalize. A run's own checkers need the recorded names. */
-function opNamesOf({ run }: Source, { options: { workload }, own }: CheckPlan): string | OpNames | undefined {
-  if (workload !== undefined) return judgedWorkloads.has(workload) ? workload : own.get(workload);
+function opNamesOf({ run }: Source, { options: { workload }, custom }: CheckPlan): string | OpNames | undefined {
+  if (workload !== undefined) return checkableWorkloads.has(workload) ? workload : custom.get(workload);
   return run === undefined ? undefined : (workloadOfRun(run.spec.workload) ?? { fs: [] });
 }
 
-async function judgeLines(
+async function checkLines(
   { name: file, run, logs }: Source,
   lines: TimeOrder,
   plan: CheckPlan,
   deadline: Deadline,
-): Promise<Omit<Found, 'parseMs'>> {
-  const { options, models, given, own, emit } = plan;
+): Promise<Omit<CheckOutcome, 'parseMs'>> {
+  const { options, models, facts, custom, emit } = plan;
   const { history } = lines;
   // A run's own checker knows only the standard accounts.
   const hasOtherAccounts = run?.spec.workload === 'bank' && (options.total ?? options.accounts) !== undefined;
   const workload = options.workload ?? (hasOtherAccounts ? 'bank' : run && workloadOfRun(run.spec.workload));
   if (run !== undefined && workload === undefined) {
-    const { judgeByRun } = await import('./judge-run.ts');
-    const verdict = await judgeByRun(history, run, (work) => deadline.limit(work));
+    const { checkWithRunCheckers } = await import('./judge-run.ts');
+    const verdict = await checkWithRunCheckers(history, run, (work) => deadline.limit(work));
     const notes = Object.values(verdict.checkers ?? {}).flatMap(({ warning }) => warning ?? []);
-    return { verdict, byRun: run.spec.workload, history, notes };
+    return { verdict, runWorkload: run.spec.workload, history, notes };
   }
   // The availability of a run depends on its faults and on the target's guarantees.
-  const ofRun =
+  const runChecker =
     run && workload === 'availability' ? (await import('./judge-run.ts')).availabilityOfRun(run) : undefined;
   const steps = decide(lines, {
     file,
     workload,
     models,
-    given,
-    judgeOf(name) {
-      const judge = judgeFor(history, name, models, given, own);
-      reportIdleOptions(judge, plan);
-      const checker = ofRun ?? judge;
-      return { ...judge, check: (checked, effort) => deadline.limit(() => checker.check(checked, effort)) };
+    facts,
+    checkerOf(name) {
+      const checker = createCheckerFor(history, name, models, facts, custom);
+      reportIneffectiveOptions(checker, plan);
+      const effectiveChecker = runChecker ?? checker;
+      return { ...checker, check: (checked, limits) => deadline.limit(() => effectiveChecker.check(checked, limits)) };
     },
-    isKeyOpen: options.key === undefined,
-    isOrderOpen: options.order === undefined && run === undefined && logs === undefined,
+    isKeyUnspecified: options.key === undefined,
+    isOrderUnspecified: options.order === undefined && run === undefined && logs === undefined,
     isRun: run !== undefined,
     isStrict: options.strict === true,
   });
@@ -126,61 +131,67 @@ async function judgeLines(
   const onProgress = (done: number, total: number): void =>
     void emit({ type: 'checking', file, lines: history.length, share: total === 0 ? undefined : done / total });
   onProgress(0, 0);
-  const effort = {
+  const searchLimits = {
     observeFailedCas,
     linearization,
     evidence: plan.evidence,
     ...(budget === undefined ? {} : { budget }),
     ...(workers === undefined ? {} : { workers }),
     onProgress,
-    isOverdue: () => deadline.isOver(),
+    isOverdue: () => deadline.hasExpired(),
   };
-  const answer = await runCheckers(steps, effort, file);
-  return { ...answer, verdict: deadline.explain(answer.verdict) };
+  const decision = await runCheckers(steps, searchLimits, file);
+  return { ...decision, verdict: deadline.explain(decision.verdict) };
 }
 
 /**
  * Rejects `--linearization` if the checker cannot produce an order, and warns once about each option that has no
  * effect.
  */
-function reportIdleOptions({ workload, model, fs }: Judge, { options, warned, emit }: CheckPlan): void {
-  const held = model === null ? workload : `${workload} under ${model}`;
+function reportIneffectiveOptions(
+  { workload, model, fs }: HistoryChecker,
+  { options, warnedOptions, emit }: CheckPlan,
+): void {
+  const subject = model === null ? workload : `${workload} under ${model}`;
   const hasOrder =
-    model === 'linearizable' || model === 'sequential' || judgedWorkloads.get(workload)?.kind === 'transactions';
+    model === 'linearizable' || model === 'sequential' || checkableWorkloads.get(workload)?.kind === 'transactions';
   if (options.linearization && !hasOrder) {
     throw new BadInput(
-      `--linearization needs the model linearizable or sequential, or a transactional workload, and does not work with ${held}`,
+      `--linearization needs the model linearizable or sequential, or a transactional workload, and does not work with ${subject}`,
       { code: 'unsupported' },
     );
   }
-  const idle = [
+  const ineffective = [
     ...(options.budget !== undefined && !hasOrder && model !== 'strong-session-causal' ? ['--budget'] : []),
     ...(options.workers !== undefined && model !== 'linearizable' ? ['--workers'] : []),
     ...(options.observeFailedCas && !fs.includes('cas') ? ['--observe-failed-cas'] : []),
-  ].filter((option) => !warned.has(option));
-  if (idle.length === 0) return;
-  for (const option of idle) warned.add(option);
-  emit({ type: 'warning', message: `${displayList(idle)} ${idle.length > 1 ? 'have' : 'has'} no effect on ${held}` });
+  ].filter((option) => !warnedOptions.has(option));
+  if (ineffective.length === 0) return;
+  for (const option of ineffective) warnedOptions.add(option);
+  emit({
+    type: 'warning',
+    message: `${displayList(ineffective)} ${ineffective.length > 1 ? 'have' : 'has'} no effect on ${subject}`,
+  });
 }
 
 /** Stops the work on one history when the timeout expires or the caller aborts. */
 class Deadline {
   readonly #timeoutMs: number;
   readonly #signal: AbortSignal;
-  readonly #beganMs = nowMs();
+  readonly #startMs = nowMs();
 
   constructor(timeoutMs: number | undefined, signal: AbortSignal) {
     this.#timeoutMs = timeoutMs ?? Number.POSITIVE_INFINITY;
     this.#signal = signal;
   }
 
-  isOver(): boolean {
-    return this.#signal.aborted || nowMs() - this.#beganMs > this.#timeoutMs;
+  hasExpired(): boolean {
+    return this.#signal.aborted || nowMs() - this.#startMs > this.#timeoutMs;
   }
 
   /** Runs synchronous work, and throws CheckAbandoned if it outlasts the timeout. */
   limit<Result>(work: () => Result): Result {
-    return withinTime(this.#beganMs + this.#timeoutMs - nowMs(), this.cause(), work);
+    return withinTime(this.#startMs + this.#timeoutMs - nowMs(), this.cause(), work);
   }
 
   cause(): string {
@@ -189,7 +200,7 @@ class Deadline {
 
   /** Adds the cause to a verdict that the deadline may have left unknown. */
   explain(verdict: Verdict): Verdict {
-    if (verdict.valid !== 'unknown' || !this.isOver()) return verdict;
+    if (verdict.valid !== 'unknown' || !this.hasExpired()) return verdict;
     return { ...verdict, reason: verdict.reason === undefined ? this.cause() : `${this.cause()}; ${verdict.reason}` };
   }
 }

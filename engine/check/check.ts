@@ -9,14 +9,14 @@ import type { SessionVerdict } from '../../checkers/session/session.ts';
 import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import type { History } from '../../history/history.ts';
 import { decide } from '../../history-check/decide.ts';
-import type { JudgedWorkload, SuppliedFacts } from '../../history-check/judge.ts';
+import type { CheckableWorkload, SuppliedFacts } from '../../history-check/judge.ts';
 import { runCheckersSync } from '../../history-check/judge-history.ts';
 import { consistencyModels, workloadOfModel } from '../../history-check/object-workloads.ts';
-import { historyFacts } from '../../history-check/options.ts';
-import { arranged } from '../../history-check/read-history.ts';
-import { judgedWorkloads, judgeFor, modelsNamed } from '../../history-check/workloads.ts';
+import { factNames } from '../../history-check/options.ts';
+import { prepareInOrder } from '../../history-check/read-history.ts';
+import { checkableWorkloads, createCheckerFor, modelsNamed } from '../../history-check/workloads.ts';
 import { readOptions, reportUnknown, warn } from '../options/read-options.ts';
-import { type Facts, givenOf } from './given.ts';
+import { type Facts, groupFacts } from './given.ts';
 
 /** The options that apply to every history. They mean the same as the flags of `ftest check`. */
 export interface CheckOptions {
@@ -103,13 +103,13 @@ export function check(recorded: History, options?: AnyOptions): Verdict {
     observeFailedCas,
     ...rest
   } = options ?? ({} as AnyOptions);
-  const effort = readOptions('check', { order, key, strict, linearization, observeFailedCas });
+  const settings = readOptions('check', { order, key, strict, linearization, observeFailedCas });
   const models = [model].flat().flatMap((name) => modelsNamed(name));
-  const facts = givenOf(factsIn(rest, workload), 'fields');
-  const own = typeof workload === 'object' ? customWorkload(workload, models, facts) : undefined;
-  const given = own === undefined ? facts : givenOf({}, 'fields');
-  const lines = arranged(recorded, 'history', {
-    order: effort.order ?? 'line',
+  const facts = groupFacts(factsIn(rest, workload), 'fields');
+  const custom = typeof workload === 'object' ? customWorkload(workload, models, facts) : undefined;
+  const suppliedFacts = custom === undefined ? facts : groupFacts({}, 'fields');
+  const lines = prepareInOrder(recorded, 'history', {
+    order: settings.order ?? 'line',
     workload,
     key,
     initial: rest.initial,
@@ -117,18 +117,19 @@ export function check(recorded: History, options?: AnyOptions): Verdict {
   });
   const steps = decide(lines, {
     file: 'the history',
-    workload: own?.name ?? (workload as string | undefined),
+    workload: custom?.name ?? (workload as string | undefined),
     models,
-    given,
-    judgeOf: (name) => judgeFor(lines.history, name, models, given, own && new Map([[name, own]])),
-    isKeyOpen: key === undefined,
-    isOrderOpen: order === undefined,
+    facts: suppliedFacts,
+    checkerOf: (name) =>
+      createCheckerFor(lines.history, name, models, suppliedFacts, custom && new Map([[name, custom]])),
+    isKeyUnspecified: key === undefined,
+    isOrderUnspecified: order === undefined,
     isRun: false,
-    isStrict: effort.strict === true,
+    isStrict: settings.strict === true,
   });
   return runCheckersSync(steps, {
-    observeFailedCas: effort.observeFailedCas === true,
-    linearization: effort.linearization === true,
+    observeFailedCas: settings.observeFailedCas === true,
+    linearization: settings.linearization === true,
     evidence,
     ...(budget === undefined ? {} : { budget }),
     onProgress() {},
@@ -144,26 +145,26 @@ type AnyOptions = InferredOptions & Partial<CheckHistoryOptions> & Facts & { rea
 const otherFields = 'workload model evidence budget order key strict linearization observeFailedCas'.split(' ');
 
 /** For compatibility, objects accept these transaction options and ignore them. */
-const ofTransactions = ['sequentialKeys', 'linearizableKeys', 'writesFollowReads', 'inference'];
+const transactionFields = ['sequentialKeys', 'linearizableKeys', 'writesFollowReads', 'inference'];
 
 function factsIn(fields: object, workload: string | Model | undefined): Facts {
-  const isObject = typeof workload === 'object' || judgedWorkloads.get(workload ?? '')?.kind === 'object';
-  const known = Object.entries(fields).filter(([field]) => {
-    if (!historyFacts.includes(field)) reportUnknown(field, [...historyFacts, ...otherFields]);
-    else if (isObject && ofTransactions.includes(field)) warn(`${field} has no effect on objects`);
+  const isObject = typeof workload === 'object' || checkableWorkloads.get(workload ?? '')?.kind === 'object';
+  const entries = Object.entries(fields).filter(([field]) => {
+    if (!factNames.includes(field)) reportUnknown(field, [...factNames, ...otherFields]);
+    else if (isObject && transactionFields.includes(field)) warn(`${field} has no effect on objects`);
     else return true;
     return false;
   });
-  return Object.fromEntries(known);
+  return Object.fromEntries(entries);
 }
 
 /**
  * Wraps a custom model as a workload. The register-only consistency models read just its options, so the caller's
  * options are merged into them.
  */
-function customWorkload(model: Model, [consistency]: readonly string[], { objects }: SuppliedFacts): JudgedWorkload {
-  const isOfRegisters = consistencyModels.find(({ name }) => name === consistency)?.workloads !== undefined;
-  const held = isOfRegisters ? { ...model, options: { ...model.options, ...objects } } : model;
-  const all = consistencyModels.map(({ name }) => name);
-  return { ...workloadOfModel(held, all), name: `custom ${model.name}` };
+function customWorkload(model: Model, [consistency]: readonly string[], { objects }: SuppliedFacts): CheckableWorkload {
+  const isRegisterOnly = consistencyModels.find(({ name }) => name === consistency)?.workloads !== undefined;
+  const configuredModel = isRegisterOnly ? { ...model, options: { ...model.options, ...objects } } : model;
+  const modelNames = consistencyModels.map(({ name }) => name);
+  return { ...workloadOfModel(configuredModel, modelNames), name: `custom ${model.name}` };
 }

@@ -4,7 +4,7 @@ import { checkConvergence } from '../../checkers/properties/convergence.ts';
 import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import type { Headline } from '../../harness/results.ts';
 import type { History } from '../../history/history.ts';
-import type { Judge } from '../../history-check/judge.ts';
+import type { HistoryChecker } from '../../history-check/judge.ts';
 import { type ProofKind, proofOf } from '../../history-check/proof.ts';
 import { headlineOf } from '../../reports/explain/headline.ts';
 import type { CheckedFile } from '../../reports/html/history-report.ts';
@@ -65,11 +65,11 @@ export interface RefusedHistory {
 }
 
 /** The outcome of checking one history. */
-export interface Found {
+export interface CheckOutcome {
   readonly verdict: Verdict;
-  readonly judge?: Judge;
+  readonly checker?: HistoryChecker;
   /** The run's workload, if its own checkers were used. */
-  readonly byRun?: string;
+  readonly runWorkload?: string;
   readonly parseMs: number;
   readonly checkMs?: number;
   readonly history?: History;
@@ -79,29 +79,29 @@ export interface Found {
 export const orderOf = ({ logs }: Source, { order }: GivenOptions<'check'>): 'line' | 'time' =>
   order ?? (logs === undefined ? 'line' : 'time');
 
-export function checkedHistory(source: Source, found: Found, options: GivenOptions<'check'>): CheckedHistory {
-  const { verdict, judge, byRun, parseMs, checkMs = 0, history, notes = [] } = found;
+export function checkedHistory(source: Source, outcome: CheckOutcome, options: GivenOptions<'check'>): CheckedHistory {
+  const { verdict, checker, runWorkload, parseMs, checkMs = 0, history, notes = [] } = outcome;
   const { valid, reason } = verdict;
   const evidence = Object.fromEntries(Object.entries(verdict).filter(([field]) => !topLevelFields.has(field)));
-  const workload = byRun ?? judge?.workload ?? null;
-  const { anomalies, not, alsoNot } = (valid === false ? judge?.ruledOut(verdict) : undefined) ?? nothingRuledOut;
+  const workload = runWorkload ?? checker?.workload ?? null;
+  const { anomalies, not, alsoNot } = (valid === false ? checker?.ruledOut(verdict) : undefined) ?? nothingRuledOut;
   const checkers = (verdict.checkers ?? { [workload ?? 'history']: verdict }) as Readonly<Record<string, Verdict>>;
   // Diverged replicas explain a violation of any model. A run's own checkers already follow the target's guarantees.
-  const causes = (ops: History) => (byRun === undefined ? { convergence: checkConvergence(ops) } : {});
+  const causes = (ops: History) => (runWorkload === undefined ? { convergence: checkConvergence(ops) } : {});
   const headline =
     valid === false && history !== undefined
       ? headlineOf({ checkers: { ...checkers, ...causes(history) } }, history)
       : undefined;
   const recorded = source.run?.results?.valid;
-  const says = options.workload !== undefined ? 'option' : source.run !== undefined ? 'run' : 'ops';
+  const workloadSource = options.workload !== undefined ? 'option' : source.run !== undefined ? 'run' : 'ops';
   return {
     file: source.name,
     valid,
     ...(reason === undefined ? {} : { reason }),
     ...(headline === undefined ? {} : { headline }),
     workload,
-    workloadFrom: workload === null ? null : says,
-    model: judge?.model ?? null,
+    workloadFrom: workload === null ? null : workloadSource,
+    model: checker?.model ?? null,
     order: orderOf(source, options),
     anomalies,
     not,
@@ -110,7 +110,7 @@ export function checkedHistory(source: Source, found: Found, options: GivenOptio
     parseMs,
     checkMs,
     ...(notes.length === 0 ? {} : { notes }),
-    ...(judge === undefined ? {} : proofFields(verdict, judge)),
+    ...(checker === undefined ? {} : proofFields(verdict, checker)),
     evidence,
     ...(history?.cutAtLine === undefined ? {} : { cutAtLine: history.cutAtLine }),
     ...(recorded === undefined ? {} : { recorded }),
@@ -129,19 +129,19 @@ const topLevelFields: ReadonlySet<string> = new Set([
   'openPairs',
 ]);
 
-function proofFields(verdict: Verdict, judge: Judge): Pick<CheckedHistory, 'proof' | 'openPairs'> {
-  const proof = proofOf(verdict, judge);
+function proofFields(verdict: Verdict, checker: HistoryChecker): Pick<CheckedHistory, 'proof' | 'openPairs'> {
+  const proof = proofOf(verdict, checker);
   const { openPairs } = verdict as Partial<TransactionalVerdict>;
   return { ...(proof === undefined ? {} : { proof }), ...(openPairs === undefined ? {} : { openPairs }) };
 }
 
 const nothingRuledOut = { anomalies: [], not: [], alsoNot: [] } as const;
 
-export const notJudged = { workload: 'not known', model: 'not checked', checkMs: 0 } as const;
+export const notChecked = { workload: 'not known', model: 'not checked', checkMs: 0 } as const;
 
 export function reportedFile(checked: CheckedHistory, history: History): CheckedFile {
   const { file: name, valid, reason, headline, ops, anomalies, not, alsoNot, evidence, checkMs } = checked;
-  const workload = checked.workload ?? notJudged.workload;
+  const workload = checked.workload ?? notChecked.workload;
   const model =
     checked.model ?? (checked.workloadFrom === 'run' ? 'the checkers of its run' : 'defined by the workload');
   const ruledOut = { anomalies, not, alsoNot };

@@ -19,7 +19,7 @@ import { readValue } from './read-value.ts';
 
 const pollEveryMs = 200;
 const reportEveryMs = 5000;
-const pieceBytes = 1 << 16;
+const chunkBytes = 1 << 16;
 
 export interface FollowOptions {
   /** The initial value of all registers, as JSON or EDN. */
@@ -51,29 +51,29 @@ export async function followHistory(path: string, options: FollowOptions): Promi
   }
   const registers = new IncrementalRegisterChecker(initial);
   const history = new GrowingHistory(path);
-  let found: IncrementalFailure | undefined;
-  let announcedMs = performance.now();
-  for await (const piece of path === '-' ? linesOfInput(signal) : linesOfFile(path, signal)) {
-    if (piece.length > 0) for (const op of history.add(piece)) registers.push(op);
-    found = registers.check();
-    if (found !== undefined) break;
-    if (performance.now() - announcedMs < reportEveryMs) continue;
-    announcedMs = performance.now();
+  let firstFailure: IncrementalFailure | undefined;
+  let reportedAtMs = performance.now();
+  for await (const batch of path === '-' ? linesOfInput(signal) : linesOfFile(path, signal)) {
+    if (batch.length > 0) for (const op of history.add(batch)) registers.push(op);
+    firstFailure = registers.check();
+    if (firstFailure !== undefined) break;
+    if (performance.now() - reportedAtMs < reportEveryMs) continue;
+    reportedAtMs = performance.now();
     onProgress({ valid: limitedByGaps({ valid: true }, history.gaps).valid, ops: registers.ops, keys: registers.keys });
   }
   const { ops, succeeded, keys, undecided, isFull } = registers;
   const { lines } = history;
-  const why = found?.verdict.reason ?? whyUnknown(registers);
-  const checked = found !== undefined ? false : undecided > 0 || isFull || succeeded === 0 ? 'unknown' : true;
+  const checkReason = firstFailure?.verdict.reason ?? unknownReason(registers);
+  const validity = firstFailure !== undefined ? false : undecided > 0 || isFull || succeeded === 0 ? 'unknown' : true;
   const { valid, reason } = limitedByGaps(
-    { valid: checked, ...(why === undefined ? {} : { reason: why }) },
+    { valid: validity, ...(checkReason === undefined ? {} : { reason: checkReason }) },
     history.gaps,
   );
-  const failure = valid === false && found !== undefined ? { ...found, line: lines } : null;
+  const failure = valid === false && firstFailure !== undefined ? { ...firstFailure, line: lines } : null;
   return { file: path, valid, ...(reason === undefined ? {} : { reason }), lines, ops, keys, undecided, failure };
 }
 
-const obstacles: Readonly<Record<Obstacle, string>> = {
+const obstacleTexts: Readonly<Record<Obstacle, string>> = {
   overlap: 'ops overlap continuously',
   'repeated-values': 'values repeat',
   'possible-values': 'too many values remain possible',
@@ -81,23 +81,23 @@ const obstacles: Readonly<Record<Obstacle, string>> = {
   budget: 'the search budget ran out',
 };
 
-function whyUnknown({ succeeded, undecided, obstacle, isFull }: IncrementalRegisterChecker): string | undefined {
+function unknownReason({ succeeded, undecided, obstacle, isFull }: IncrementalRegisterChecker): string | undefined {
   if (succeeded === 0) return 'no op succeeded';
   if (isFull) return 'there are too many registers to follow: check the finished history without --follow';
   if (obstacle === undefined) return undefined;
   const subject = undecided > 1 ? 'in the first of them ' : '';
-  return `${plural(undecided, 'register')} could not be followed, because ${subject}${obstacles[obstacle]}: check the finished history without --follow`;
+  return `${plural(undecided, 'register')} could not be followed, because ${subject}${obstacleTexts[obstacle]}: check the finished history without --follow`;
 }
 
 /** Splits a byte stream into complete lines. */
-class Lines {
-  #rest = '';
+class LineSplitter {
+  #partialLine = '';
   /** Replacing invalid bytes could make different values equal. */
   readonly #decoder = new TextDecoder('utf-8', { fatal: true });
 
-  take(bytes: Uint8Array): readonly string[] {
-    const parts = (this.#rest + this.#text(bytes)).split('\n');
-    this.#rest = parts.pop()!;
+  push(bytes: Uint8Array): readonly string[] {
+    const parts = (this.#partialLine + this.#text(bytes)).split('\n');
+    this.#partialLine = parts.pop()!;
     return parts;
   }
 
@@ -114,15 +114,15 @@ class Lines {
 
   /** Returns the last line if it has no line break. */
   end(): readonly string[] {
-    return this.#rest.trim() === '' ? [] : [this.#rest];
+    return this.#partialLine.trim() === '' ? [] : [this.#partialLine];
   }
 }
 
 async function* linesOfInput(signal: AbortSignal): AsyncGenerator<readonly string[]> {
-  const lines = new Lines();
+  const lines = new LineSplitter();
   signal.addEventListener('abort', () => process.stdin.destroy(), { once: true });
   try {
-    for await (const bytes of process.stdin) yield lines.take(bytes as Uint8Array);
+    for await (const bytes of process.stdin) yield lines.push(bytes as Uint8Array);
     yield lines.end();
   } catch (error) {
     if (!signal.aborted) throw error;
@@ -139,22 +139,22 @@ async function* linesOfFile(path: string, signal: AbortSignal): AsyncGenerator<r
     throw new BadInput(`${path} is compressed: check it without --follow`, { code: 'unsupported' });
   const results = join(dirname(file), 'results.json');
   const isRun = existsSync(join(dirname(file), 'test.json'));
-  const opened = openSync(file, 'r');
-  const buffer = Buffer.alloc(pieceBytes);
-  const lines = new Lines();
+  const fd = openSync(file, 'r');
+  const buffer = Buffer.alloc(chunkBytes);
+  const lines = new LineSplitter();
   try {
     while (!signal.aborted) {
       // Test this before reading, so that no line written before the results is missed.
-      const isOver = isRun && existsSync(results);
-      const count = readSync(opened, buffer);
-      if (count > 0) yield lines.take(buffer.subarray(0, count));
-      else if (isOver) return;
+      const hasRunEnded = isRun && existsSync(results);
+      const count = readSync(fd, buffer);
+      if (count > 0) yield lines.push(buffer.subarray(0, count));
+      else if (hasRunEnded) return;
       else {
         yield [];
         await sleep(pollEveryMs, undefined, { signal }).catch(() => {});
       }
     }
   } finally {
-    closeSync(opened);
+    closeSync(fd);
   }
 }

@@ -14,7 +14,7 @@ type AllFacts = ModelOptions & SuppliedFacts['transactions'] & PropertyOptions;
 export type Facts = { readonly [Field in keyof AllFacts]?: AllFacts[Field] | undefined };
 
 /** Sorts the facts by the kind of checker that uses them. */
-export function givenOf(facts: Facts, spelling: Spelling): SuppliedFacts {
+export function groupFacts(facts: Facts, spelling: Spelling): SuppliedFacts {
   const pick = (...fields: readonly (keyof Facts)[]): object =>
     Object.fromEntries(fields.filter((field) => facts[field] !== undefined).map((field) => [field, facts[field]]));
   return {

@@ -13,15 +13,15 @@ import { createRegistry } from '../registry.ts';
 export const availabilityOfRun = ({ spec }: RecordedRun): Checker =>
   availabilityOf(spec, createRegistry().targets.get(spec.target));
 
-/** Runs the checkers of the run's workload, each through `inTime`. Throws a BadInput if the workload is unknown. */
-export async function judgeByRun(
+/** Runs the checkers of the run's workload, each through `withDeadline`. Throws a BadInput if the workload is unknown. */
+export async function checkWithRunCheckers(
   history: History,
   run: RecordedRun,
-  inTime: <Result>(work: () => Result) => Result,
+  withDeadline: <Result>(work: () => Result) => Result,
 ): Promise<Verdict> {
   const { spec, path } = run;
-  const known = spec.program === undefined ? workloads.get(spec.workload) : undefined;
-  const workload = known ?? (await registryOf(spec)).workloads.get(spec.workload);
+  const builtIn = spec.program === undefined ? workloads.get(spec.workload) : undefined;
+  const workload = builtIn ?? (await registryOf(spec)).workloads.get(spec.workload);
   if (workload === undefined) {
     throw new BadInput(
       `${path} uses the unknown workload ${spec.workload}: pass --workload, or --config with the file that defines it`,
@@ -30,8 +30,10 @@ export async function judgeByRun(
   }
   const nodeIds = nodeIdsOf(spec);
   const parts = workload.create({ spec, nodeIds });
-  const judges = [...parts.checkers, ...(parts.wholeRun ? [] : [availabilityOfRun(run)]), ...thresholdsOf(spec)];
-  const verdicts = judges.map((checker) => [checker.name, inTime(() => checkSafely(checker, history))] as const);
+  const runCheckers = [...parts.checkers, ...(parts.wholeRun ? [] : [availabilityOfRun(run)]), ...thresholdsOf(spec)];
+  const verdicts = runCheckers.map(
+    (checker) => [checker.name, withDeadline(() => checkSafely(checker, history))] as const,
+  );
   // These verdicts depend on more than the history, so the stored ones apply.
   const stored = Object.entries(run.results?.checkers ?? {}).filter(
     ([name]) => name === 'assertions' || name === 'final-checks' || (name === 'commands' && parts.wholeRun),

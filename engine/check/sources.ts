@@ -44,7 +44,7 @@ export function sourcesOf(path: string): readonly Source[] {
     );
   }
   if (!stat.isDirectory()) return [{ name: path, input: path, found: false }];
-  const sources = within(path);
+  const sources = sourcesWithin(path);
   if (sources.length > 0) return sources;
   throw new BadInput(`${path} is empty: expected histories, or a run with a test.json`, { code: 'file-access' });
 }
@@ -57,7 +57,7 @@ interface Folder {
 }
 
 /** Searches depth first, in the order of names. */
-function within(root: string): readonly Source[] {
+function sourcesWithin(root: string): readonly Source[] {
   const sources: Source[] = [];
   const stack: (Source | Folder)[] = [{ path: root, isInJepsenRun: false }];
   for (let next = stack.pop(); next !== undefined; next = stack.pop()) {
@@ -77,26 +77,27 @@ function contentsOf({ path: folder, isInJepsenRun }: Folder): readonly (Source |
   const contents = entries.flatMap((entry): readonly (Source | Folder)[] => {
     const { name } = entry;
     const path = join(folder, name);
-    if (isReport && (isClientFolder(name) || besideClients.test(name))) return [];
+    if (isReport && (isClientFolder(name) || etcdSideFiles.test(name))) return [];
     if (entry.isDirectory()) return [{ path, isInJepsenRun: isInJepsenRun || isJepsen }];
     const isFile = entry.isFile() || (entry.isSymbolicLink() && statSync(path, { throwIfNoEntry: false })?.isFile());
-    if (!isFile || (isJepsen && besideHistory.has(name))) return [];
-    if (isInJepsenRun && !name.startsWith('history.')) return [{ name: path, input: nothing(), found: 'by-content' }];
+    if (!isFile || (isJepsen && jepsenSideFiles.has(name))) return [];
+    if (isInJepsenRun && !name.startsWith('history.'))
+      return [{ name: path, input: emptyInput(), found: 'by-content' }];
     return [{ name: path, input: path, found: historyFile.test(name) ? 'by-name' : 'by-content' }];
   });
   return isReport ? [reportIn(folder), ...contents] : contents;
 }
 
 /** An empty input, for a file that should only be listed as skipped. */
-async function* nothing(): AsyncGenerator<Uint8Array, void, void> {}
+async function* emptyInput(): AsyncGenerator<Uint8Array, void, void> {}
 
 const jepsenHistory = /^history\.edn(?:\.gz)?$/;
 
 /** The files that Jepsen writes next to history.edn: copies of the ops, and its results. */
-const besideHistory = new Set(['history.txt', 'jepsen.log', 'test.jepsen', 'results.edn', 'test.fressian']);
+const jepsenSideFiles = new Set(['history.txt', 'jepsen.log', 'test.jepsen', 'results.edn', 'test.fressian']);
 
 /** The parts of an etcd report that no client recorded: data folders, the visualization, and settings. */
-const besideClients = /^(?:server-.*|history\.html|traffic\.json)$/;
+const etcdSideFiles = /^(?:server-.*|history\.html|traffic\.json)$/;
 
 const reportIn = (folder: string): Source => ({
   name: join(folder, 'client-*/operations.json'),
@@ -123,12 +124,12 @@ function runIn(folder: string, isFound: boolean): Source {
     return { name: folder, input: run.historyPath, run, found };
   } catch (error) {
     if (!isFound || !(error instanceof NotARun)) throw error;
-    return { name: folder, input: refusing(error.message), found };
+    return { name: folder, input: failingInput(error.message), found };
   }
 }
 
 /** An input that fails when it is read. */
-const refusing = (message: string): AsyncIterable<Uint8Array> => ({
+const failingInput = (message: string): AsyncIterable<Uint8Array> => ({
   [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new BadInput(message, { code: 'not-a-run' })) }),
 });
 
@@ -142,7 +143,7 @@ export function mergedSource(paths: readonly string[], logs: readonly Source[]):
 }
 
 /** Formats base names as `a, b, and 3 more`. */
-export function namesOf(paths: readonly string[], most = 40): string {
-  const names = paths.slice(0, most).map((path) => basename(path));
-  return paths.length > most ? `${names.join(', ')}, and ${paths.length - most} more` : names.join(', ');
+export function namesOf(paths: readonly string[], countMax = 40): string {
+  const names = paths.slice(0, countMax).map((path) => basename(path));
+  return paths.length > countMax ? `${names.join(', ')}, and ${paths.length - countMax} more` : names.join(', ');
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { withinTime } from '../../history-check/time-limit.ts';
-import { judgedWorkloads } from '../../history-check/workloads.ts';
+import { checkableWorkloads } from '../../history-check/workloads.ts';
 import { checkFiles } from './check-files.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ftest-verdicts-'));
@@ -37,15 +37,15 @@ test('the timeout stops the checker of any workload, even if it never looks at t
     for (;;);
   };
   for (const name of ['list-append', 'unique-ids']) {
-    const workload = judgedWorkloads.get(name);
-    const { judge } = workload;
-    workload.judge = (...args) => ({ ...judge(...args), check: endless });
+    const workload = checkableWorkloads.get(name);
+    const { createChecker } = workload;
+    workload.createChecker = (...args) => ({ ...createChecker(...args), check: endless });
     try {
       const result = await checkText(transactions([['append', 1, 1]]), { workload: name, timeoutMs: 50 });
       expect(result.valid).toBe('unknown');
       expect(JSON.stringify(result)).toEqual(mentioning('timeout of 0.05 s'));
     } finally {
-      workload.judge = judge;
+      workload.createChecker = createChecker;
     }
   }
 });

@@ -6,7 +6,7 @@ import type { AnySystem } from '../../harness/systems/container-system.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
 import type { TargetDefinition } from '../../harness/systems/validate-target.ts';
 import type { Nemesis, Workload } from '../../harness/test-parts.ts';
-import { judgedWorkloads } from '../../history-check/workloads.ts';
+import { checkableWorkloads } from '../../history-check/workloads.ts';
 import { nemeses as knownNemeses } from '../../nemesis/index.ts';
 import { services } from '../../node-contract/services/index.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
@@ -47,10 +47,13 @@ export function defineConfig(config: Config): Required<Config> {
     throw invalid(`${part} must be an array, got ${shown(given[part])}`);
   }
   const { workloads = [], nemeses = [], models = [] } = config;
-  checkParts('workload', 'defineWorkload', 'create', workloads, [...knownWorkloads.keys(), ...judgedWorkloads.keys()]);
+  checkParts('workload', 'defineWorkload', 'create', workloads, [
+    ...knownWorkloads.keys(),
+    ...checkableWorkloads.keys(),
+  ]);
   checkParts('nemesis', 'defineNemesis', 'create', nemeses, [...knownNemeses.keys()]);
   checkParts('model', 'defineModel', 'compile', models, [
-    ...judgedWorkloads.keys(),
+    ...checkableWorkloads.keys(),
     ...workloads.map(({ name }) => name),
   ]);
   const targets = (config.targets ?? []).map((target, index) => checkTarget(target, index, workloads));

@@ -104,7 +104,7 @@ async function rowOf(
   const ruledOut = new Map<string, Results>();
   const add = async (results: Results, storeIt: () => Promise<TestedRun>): Promise<void> => {
     runs.push(results);
-    const news = levels.filter((level) => !ruledOut.has(level) && judge(results, level) === false);
+    const news = levels.filter((level) => !ruledOut.has(level) && validityAt(results, level) === false);
     if (news.length === 0) return;
     const stored = (await storeIt()).results;
     for (const level of news) ruledOut.set(level, stored);
@@ -131,7 +131,7 @@ async function rowOf(
   const cells = levels.map((model): ScorecardCell => {
     const witness = ruledOut.get(model);
     if (witness === undefined)
-      return { model, valid: runs.every((run) => judge(run, model) === true) ? true : 'unknown' };
+      return { model, valid: runs.every((run) => validityAt(run, model) === true) ? true : 'unknown' };
     return { model, valid: false, seed: witness.seed, why: describeVerdict(witness), report: witness.report };
   });
   const kept = cells.filter(({ valid }) => valid === true).map(({ model }) => model);
@@ -150,7 +150,7 @@ async function rowOf(
 }
 
 /** Derives whether a run satisfies a model from its single transactional verdict. */
-function judge({ checkers, stats, interrupted }: Results, level: string): Validity {
+function validityAt({ checkers, stats, interrupted }: Results, level: string): Validity {
   const verdict = Object.values(checkers).find((one): one is TransactionalVerdict => isTransactional(one));
   if (verdict === undefined) return 'unknown';
   const model = canonicalModel(level);

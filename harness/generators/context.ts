@@ -2,7 +2,7 @@
  * The state of a run as generators see it. Each run has one `RunContext`, which the interpreter mutates as ops start
  * and complete. Narrowed contexts are live views of it, so a generator must not keep a context after a call.
  */
-import { proofsOf, type RequestedNemesis } from '../../checkers/properties/faults.ts';
+import { characteristicFaults, type RequestedNemesis } from '../../checkers/properties/faults.ts';
 import type { Process } from '../../history/op.ts';
 import { type Random, randomStream } from '../random.ts';
 import type { ClusterView, Context, OpDraft, Thread } from './generator.ts';
@@ -48,7 +48,8 @@ export class RunContext implements Context {
   }
 
   faultBegan(f: string): void {
-    for (const nemesis of this.#nemeses) if (proofsOf(nemesis).includes(f)) this.idleNemeses.delete(nemesis.name);
+    for (const nemesis of this.#nemeses)
+      if (characteristicFaults(nemesis).includes(f)) this.idleNemeses.delete(nemesis.name);
   }
 
   get freeCount(): number {

@@ -71,8 +71,8 @@ interface Candidate {
 const evidenceMax = 400;
 
 /** Returns the headline, or undefined if there is no violation. Linear in the length of the history. */
-export function headlineOf(judged: CheckedResults, lines: Lines): Headline | undefined {
-  const found = simplestViolation(judged, lines);
+export function headlineOf(results: CheckedResults, lines: Lines): Headline | undefined {
+  const found = simplestViolation(results, lines);
   if (found === undefined) return undefined;
   const { violationKind: violation, checker, code, evidence } = found;
   const ops = opsOf(found, lines);
@@ -92,7 +92,7 @@ export function headlineOf(judged: CheckedResults, lines: Lines): Headline | und
   const context = hasWindow && windows.length > 0 && describeContext(faultsWithin(windows, from, to));
   const stretch = timeRangeOf(found, lines);
   const certainNs = stretch && (found.timeNs ?? certainUntilNs(lines, lineAt(lines, stretch.toNs)));
-  const before = stretch && describeRecentEvents(nodes, stretch, judged.nodeChanges ?? [], windows, certainNs);
+  const before = stretch && describeRecentEvents(nodes, stretch, results.nodeChanges ?? [], windows, certainNs);
   return {
     line: `${violation.name}${named}${on}`,
     evidence: cut(displayText(evidence), evidenceMax),
@@ -122,10 +122,10 @@ function opsOf({ lines: shown, timeNs }: Candidate, lines: Lines): readonly Span
  * if the whole run is needed.
  */
 export function evidenceExtent(
-  judged: CheckedResults,
+  results: CheckedResults,
   lines: Lines,
 ): { readonly lines: readonly number[]; readonly endNs: number | undefined } | undefined {
-  const found = simplestViolation(judged, lines);
+  const found = simplestViolation(results, lines);
   if (found === undefined) return undefined;
   if (found.timeNs !== undefined) return { lines: [], endNs: found.timeNs ?? undefined };
   const ops = opsOf(found, lines);
@@ -165,17 +165,17 @@ const nodesMax = 3;
  * Picks the violation that is easiest to understand: diverged replicas first, because they explain wrong reads, then
  * client-visible anomalies, then invariants, then the remaining checks.
  */
-function simplestViolation(judged: CheckedResults, lines: Lines): Candidate | undefined {
-  const bad = Object.entries(judged.checkers).filter(([, { valid }]) => valid === false);
+function simplestViolation(results: CheckedResults, lines: Lines): Candidate | undefined {
+  const bad = Object.entries(results.checkers).filter(([, { valid }]) => valid === false);
   return (
-    fromDivergence(judged) ??
+    fromDivergence(results) ??
     first(bad, ([checker, verdict]) => (secondaryCheckers.has(checker) ? undefined : fromFindings(checker, verdict))) ??
-    first(bad, ([checker, verdict]) => fromTransactions(checker, verdict, judged, lines)) ??
-    fromLinearizability(judged, lines) ??
-    first(bad, ([checker, verdict]) => fromStaleness(checker, verdict, judged, lines)) ??
-    fromAssertions(judged) ??
+    first(bad, ([checker, verdict]) => fromTransactions(checker, verdict, results, lines)) ??
+    fromLinearizability(results, lines) ??
+    first(bad, ([checker, verdict]) => fromStaleness(checker, verdict, results, lines)) ??
+    fromAssertions(results) ??
     first(bad, ([checker, verdict]) => (isCustom(checker) ? fromReason(checker, verdict, lines) : undefined)) ??
-    fromInvariants(judged, lines) ??
+    fromInvariants(results, lines) ??
     first(
       causesFirst(bad),
       ([checker, verdict]) => fromFindings(checker, verdict) ?? fromReason(checker, verdict, lines),
@@ -254,7 +254,7 @@ function fromFindings(checker: string, verdict: Verdict): Candidate | undefined 
 function fromTransactions(
   checker: string,
   verdict: Verdict,
-  judged: CheckedResults,
+  results: CheckedResults,
   lines: Lines,
 ): Candidate | undefined {
   if (verdict.valid !== false || !isTransactional(verdict)) return undefined;
@@ -278,7 +278,7 @@ function fromTransactions(
     const { isLost, isUnseen, evidence, writer, reader } = missed;
     const nodes = [reader.node].filter((node) => node !== undefined);
     const shownBy = [writer.completion ?? writer.index, reader.completion ?? reader.index];
-    const isGone = isUnseen && isRestartBetween(writer, reader, judged, lines);
+    const isGone = isUnseen && isRestartBetween(writer, reader, results, lines);
     const violation = isLost ? lostWrite : isGone ? missingAfterRestart : staleRead;
     return { violationKind: violation, checker, code: anomaly, evidence, lines: shownBy, nodes };
   }
@@ -322,8 +322,8 @@ function endsOf({ ops }: Evidence, lines: Lines): readonly number[] {
 }
 
 /** Describes a linearizability violation. It gets a specific name if the checker identified the conflicting ops. */
-function fromLinearizability(judged: CheckedResults, lines: Lines): Candidate | undefined {
-  const { checkers, nodeChanges = [] } = judged;
+function fromLinearizability(results: CheckedResults, lines: Lines): Candidate | undefined {
+  const { checkers, nodeChanges = [] } = results;
   const [first] = violationsOf({ checkers });
   if (first === undefined || explanationOf(first.failure).length === 0) return undefined;
   const { checker, failure } = first;
@@ -338,7 +338,7 @@ function fromLinearizability(judged: CheckedResults, lines: Lines): Candidate | 
   if (clash === undefined) return { ...common, violationKind: notLinearizable, evidence, nodes };
   if (clash.kind === 'never-written') return { ...common, violationKind: phantomRead, evidence, nodes };
   if (clash.kind === 'failed-write') return { ...common, violationKind: failedWriteSeen, evidence, nodes };
-  const violation = kindOfOverwritten(clash, failure, judged, lines);
+  const violation = kindOfOverwritten(clash, failure, results, lines);
   const split = violation === staleRead ? describeSplitBrain(nodeChanges, lines, completion) : '';
   return { ...common, violationKind: violation, evidence: `${evidence}${split}`, nodes };
 }
@@ -365,7 +365,7 @@ function describeSplitBrain(changes: readonly NodeChange[], lines: Lines, line: 
 function kindOfOverwritten(
   { op, by }: Clash,
   { key }: KeyFailure,
-  judged: CheckedResults,
+  results: CheckedResults,
   lines: Lines,
 ): ViolationKind {
   const spans = readSpans(lines, (line) => valuesEqual(line.key ?? null, key));
@@ -394,7 +394,7 @@ function kindOfOverwritten(
   const isOldToTheEnd = reads.length >= least && reads.slice(-least).every(({ output }) => valuesEqual(output, seen));
   if (!isKnown && isOldToTheEnd) return lostWrite;
   const isBack = reads.some(({ index, output }) => index > op && valuesEqual(output, newer));
-  return !isBack && isRestartBetween(replacing, impossible, judged, lines) ? missingAfterRestart : staleRead;
+  return !isBack && isRestartBetween(replacing, impossible, results, lines) ? missingAfterRestart : staleRead;
 }
 
 /**
@@ -421,7 +421,12 @@ function isRestartBetween(write: Span, missing: Span, { nodeChanges = [] }: Chec
 }
 
 /** Describes a bounded-staleness violation. The verdict names only the read, so this searches for the missed write. */
-function fromStaleness(checker: string, verdict: Verdict, judged: CheckedResults, lines: Lines): Candidate | undefined {
+function fromStaleness(
+  checker: string,
+  verdict: Verdict,
+  results: CheckedResults,
+  lines: Lines,
+): Candidate | undefined {
   const { completion, staleMsMax } = verdict;
   if (typeof completion !== 'number' || typeof staleMsMax !== 'number' || completion >= lines.length) return undefined;
   const { key = null } = lines.op(completion);
@@ -448,7 +453,7 @@ function fromStaleness(checker: string, verdict: Verdict, judged: CheckedResults
   const isBack = spans.some(
     ({ index, f, output }) => index > read.index && f === 'read' && valuesEqual(output, write.input),
   );
-  const violation = !isBack && isRestartBetween(write, read, judged, lines) ? missingAfterRestart : tooOld;
+  const violation = !isBack && isRestartBetween(write, read, results, lines) ? missingAfterRestart : tooOld;
   return { ...common, violationKind: violation, evidence, lines: [write.index, completion] };
 }
 

@@ -5,12 +5,12 @@ import type { Workload } from '../../harness/test-parts.ts';
 import { stream } from '../run-memory.ts';
 import { afterFinalReads, eventualParts } from './eventual.ts';
 
-const counterWorkload = (name: string, least: number, summary: string): Workload => ({
+const counterWorkload = (name: string, deltaMin: number, summary: string): Workload => ({
   name,
   summary,
   service: 'counter',
   create: () => ({
-    ...eventualParts(each((context) => ({ f: 'add', value: context.stream(stream).between(least, 4) }))),
+    ...eventualParts(each((context) => ({ f: 'add', value: context.stream(stream).between(deltaMin, 4) }))),
     checkers: [afterFinalReads(eventualCounter)],
   }),
 });

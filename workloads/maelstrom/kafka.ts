@@ -11,7 +11,7 @@ import { programRecoveryMs } from '../../harness/systems/program-system.ts';
 import type { Workload } from '../../harness/test-parts.ts';
 import type { Op, Process } from '../../history/op.ts';
 import { entriesOf, type Value } from '../../history/value.ts';
-import { consumed, finalPolls, kafkaParts, polledBy } from '../kafka.ts';
+import { finalPolls, kafkaParts, logProgress, polledBy } from '../kafka.ts';
 import { stream } from '../run-memory.ts';
 import { withMaelstromDefaults } from './defaults.ts';
 
@@ -19,39 +19,39 @@ import { withMaelstromDefaults } from './defaults.ts';
 const opsPerAssignment = 20;
 
 /** An op that a process must perform before it takes more from the generator. */
-type Next =
+type FollowUp =
   | { readonly f: 'commit'; readonly offsets: Readonly<Record<string, Value>> }
   | { readonly f: 'committed'; readonly keys: readonly string[] };
 
-function committing(generator: Generator, next: ReadonlyMap<Process, Next>): Generator {
+function withCommits(generator: Generator, followUps: ReadonlyMap<Process, FollowUp>): Generator {
   return {
     op(context) {
       for (const thread of context.free) {
         const process = context.process(thread);
-        const due = next.get(process);
-        if (due === undefined) continue;
-        const rest = new Map(next);
+        const followUp = followUps.get(process);
+        if (followUp === undefined) continue;
+        const rest = new Map(followUps);
         rest.delete(process);
-        const value = due.f === 'commit' ? due.offsets : due.keys;
-        return [{ f: due.f, value, process }, committing(generator, rest)];
+        const value = followUp.f === 'commit' ? followUp.offsets : followUp.keys;
+        return [{ f: followUp.f, value, process }, withCommits(generator, rest)];
       }
       if (context.free.length > 0 && context.stream(stream).chance(1, opsPerAssignment)) {
         return [{ f: 'assign', value: [] }, this];
       }
       const emission = generator.op(context);
-      return emission === null ? null : ([emission[0], committing(emission[1], next)] as typeof emission);
+      return emission === null ? null : ([emission[0], withCommits(emission[1], followUps)] as typeof emission);
     },
     update(context, event) {
       const rest = generator.update(context, event);
-      const due = event.type === 'ok' ? nextAfter(context, event) : undefined;
-      if (due === undefined) return rest === generator ? this : committing(rest, next);
-      return committing(rest, new Map(next).set(event.process, due));
+      const followUp = event.type === 'ok' ? followUpOf(context, event) : undefined;
+      if (followUp === undefined) return rest === generator ? this : withCommits(rest, followUps);
+      return withCommits(rest, new Map(followUps).set(event.process, followUp));
     },
   };
 }
 
-function nextAfter(context: Context, event: Op): Next | undefined {
-  const { positions } = consumed(context);
+function followUpOf(context: Context, event: Op): FollowUp | undefined {
+  const { positions } = logProgress(context);
   const { f, process, value } = event;
   if (f === 'assign') {
     const keys = [...(positions.get(process)?.keys() ?? [])];
@@ -60,17 +60,17 @@ function nextAfter(context: Context, event: Op): Next | undefined {
   }
   if (f === 'committed') {
     // A node may list the last committed offset or the next one. Resuming at it skips nothing in either case.
-    const place = (entriesOf(value) ?? []).map(
+    const offsets = (entriesOf(value) ?? []).map(
       ([key, offset]) => [key as string, isOffset(offset) ? offset : 0] as const,
     );
-    positions.set(process, new Map(place));
+    positions.set(process, new Map(offsets));
   }
   if (f !== 'poll' || polledBy(event).length === 0) return undefined;
-  const last = polledBy(event).flatMap(([key, messages]) => {
+  const lastOffsets = polledBy(event).flatMap(([key, messages]) => {
     const end = (messages as readonly (readonly [Offset, Value])[]).at(-1);
     return end === undefined ? [] : [[key as string, end[0]] as const];
   });
-  return last.length === 0 ? undefined : { f: 'commit', offsets: Object.fromEntries(last) };
+  return lastOffsets.length === 0 ? undefined : { f: 'commit', offsets: Object.fromEntries(lastOffsets) };
 }
 
 export const maelstromKafkaWorkload: Workload = {
@@ -81,7 +81,7 @@ export const maelstromKafkaWorkload: Workload = {
     const { generator, probes, ...parts } = kafkaParts(withMaelstromDefaults(spec));
     return {
       ...parts,
-      generator: committing(generator, new Map()),
+      generator: withCommits(generator, new Map()),
       // Skip the send probe, because its extra log would appear in the replies of programs that return all logs.
       probes: probes.filter(({ f }) => f === 'poll'),
       // As in Maelstrom, a client of every node polls: a message is safe if any of them returns it.

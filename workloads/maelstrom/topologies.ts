@@ -11,22 +11,22 @@ export function neighbours(name: TopologyName, nodes: readonly string[]): Topolo
     case 'grid':
       return grid(nodes);
     case 'line':
-      return linked(nodes, (i) => [i - 1, i + 1]);
+      return topologyOf(nodes, (i) => [i - 1, i + 1]);
     case 'total':
-      return linked(nodes, (i) => [...nodes.keys()].filter((other) => other !== i));
+      return topologyOf(nodes, (i) => [...nodes.keys()].filter((other) => other !== i));
     default:
       return tree(nodes, name === 'tree' ? 2 : Number(name.slice(4)));
   }
 }
 
 /** Builds a topology from neighbour indexes, ignoring those that are out of range. */
-const linked = (nodes: readonly string[], to: (node: number) => readonly number[]): Topology =>
-  Object.fromEntries(nodes.map((node, i) => [node, to(i).flatMap((other) => nodes[other] ?? [])]));
+const topologyOf = (nodes: readonly string[], neighboursOf: (node: number) => readonly number[]): Topology =>
+  Object.fromEntries(nodes.map((node, i) => [node, neighboursOf(i).flatMap((other) => nodes[other] ?? [])]));
 
 /** Arranges the nodes row by row in a square. The last row may be short. */
 function grid(nodes: readonly string[]): Topology {
   const side = Math.ceil(Math.sqrt(nodes.length));
-  return linked(nodes, (i) => [
+  return topologyOf(nodes, (i) => [
     i + side,
     i - side,
     ...(i % side === side - 1 ? [] : [i + 1]),
@@ -36,7 +36,7 @@ function grid(nodes: readonly string[]): Topology {
 
 /** Arranges the nodes breadth-first: the children of node i are i * width + 1 to i * width + width. */
 const tree = (nodes: readonly string[], width: number): Topology =>
-  linked(nodes, (i) => [
+  topologyOf(nodes, (i) => [
     ...(i === 0 ? [] : [Math.floor((i - 1) / width)]),
     ...Array.from({ length: width }, (_, child) => i * width + 1 + child),
   ]);

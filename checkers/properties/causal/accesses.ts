@@ -60,7 +60,7 @@ export class Accesses {
     for (const line of history.clientInvocations()) {
       const completion = history.completionOf(line);
       const isOk = history.types[completion] === okCode;
-      const [found, written] = effectsOf(history, line, isOk ? completion : NONE);
+      const [readValue, written] = effectsOf(history, line, isOk ? completion : NONE);
       if (history.types[completion] === failCode) continue;
       let process = processes.get(history.processes[line]!);
       if (process === undefined) {
@@ -72,8 +72,8 @@ export class Accesses {
       if (this.conditional.has(process.reads.at(-1) ?? NONE)) this.sessions.push([process.reads.pop()!]);
       const first = this.length;
       let last = process.last;
-      if (found !== undefined && !(found === null && options.nilReadIsUnknown && written === undefined)) {
-        last = this.#add(line, false, found, last);
+      if (readValue !== undefined && !(readValue === null && options.nilReadIsUnknown && written === undefined)) {
+        last = this.#add(line, false, readValue, last);
         process.reads.push(last);
         if (!isOk) this.conditional.add(last);
       }
@@ -150,26 +150,26 @@ export class Accesses {
     if (link !== null && nameOf(link) !== 'init' && positions !== undefined) {
       const target = positions.get(this.#values.of(link));
       if (target === undefined) this.brokenLinks.push(completion);
-      else if (first < this.length && !this.#isAt(this.previous[first]!, link)) this.linked[first] = target;
+      else if (first < this.length && !this.#hasPosition(this.previous[first]!, link)) this.linked[first] = target;
     }
     if (position !== null) this.#positions.set(key, (positions ?? new Map()).set(this.#values.of(position), last));
   }
 
   /** Several ops can share a position. If the process's previous op is one of them, the link refers to it. */
-  #isAt(access: number, position: Value): boolean {
-    const own = access === NONE ? undefined : this.history.extra(this.end(access))?.position;
-    return own !== undefined && this.#values.of(own) === this.#values.of(position);
+  #hasPosition(access: number, position: Value): boolean {
+    const ownPosition = access === NONE ? undefined : this.history.extra(this.end(access))?.position;
+    return ownPosition !== undefined && this.#values.of(ownPosition) === this.#values.of(position);
   }
 
   /** An unknown initial value is taken to be the first value that was read before any write of it began. */
   #findInitialValues(initial: Value | undefined): void {
     const { history } = this;
-    const given = initialValueByKey(initial, history.keys);
+    const initialValueOf = initialValueByKey(initial, history.keys);
     const nilOrZero = [this.#values.of(null), this.#values.of(0)];
     for (let read = 0; read < this.length; read++) {
       const key = this.key[read]!;
       if (this.isWrite[read] || this.#initial[key] !== undefined) continue;
-      const value = given(history.key(this.line[read]!) ?? null) ?? null;
+      const value = initialValueOf(history.key(this.line[read]!) ?? null) ?? null;
       if (initial === undefined) this.#initial[key] = nilOrZero;
       else if (!isUnknown(value)) this.#initial[key] = [this.#values.of(value)];
       else if (!this.conditional.has(read)) {
@@ -182,17 +182,17 @@ export class Accesses {
   }
 }
 
-/** The value that an op found, and the value that it wrote. `returned` is its ok line, or NONE. */
+/** The value that an op found, and the value that it wrote. `okLine` is its ok line, or NONE. */
 function effectsOf(
   history: History,
   line: number,
-  returned: number,
+  okLine: number,
 ): readonly [found?: Value | undefined, written?: Value] {
   const f = history.f(line);
   const input = history.value(line);
   if (!causalFs.includes(f)) throw unknownCall(f, line, 'causal', causalFs);
   if (f === 'write') return [undefined, input];
-  if (f !== 'cas') return returned === NONE ? [] : [history.value(returned)];
+  if (f !== 'cas') return okLine === NONE ? [] : [history.value(okLine)];
   if (isArray(input) && input.length === 2) return [input[0]!, input[1]!];
   throw new UncheckableOp(`the op is a cas of ${formatValue(input)}; expected a pair [expected, new]`, line);
 }

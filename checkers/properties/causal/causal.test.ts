@@ -103,7 +103,10 @@ describe('the causal checker', () => {
       expect(valid, `seed ${seed}`).toBe(isCausalMemory(ops));
       if (failure === undefined || values === 3) continue;
       // The ops that the explanation names are a violation by themselves.
-      expect(isCausalMemory(ops.filter(({ began }) => failure.conflict.includes(began))), `seed ${seed}`).toBe(false);
+      expect(
+        isCausalMemory(ops.filter(({ began: startLine }) => failure.conflict.includes(startLine))),
+        `seed ${seed}`,
+      ).toBe(false);
     }
     expect(Math.min(counts.true, counts.false)).toBeGreaterThan(seeds(200).length / 10);
     expect(counts.unknown).toBeLessThan(seeds(200).length / 10);

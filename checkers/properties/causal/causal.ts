@@ -20,7 +20,7 @@ import { formatWhen } from '../../event-times.ts';
 import { explainedBy, explanationOf } from '../../explained.ts';
 import { failedWriteClause } from '../../models/failed-writes.ts';
 import { Findings } from '../findings.ts';
-import { checkAllKeys, conclusion, type KeyedVerdict, type ObjectVerdict, type Undecided } from '../object-checker.ts';
+import { checkAllKeys, type KeyedVerdict, type ObjectVerdict, type Undecided, verdictFrom } from '../object-checker.ts';
 import type { Property } from '../property.ts';
 import { Accesses, type CausalOptions, causalFs, INITIAL, NONE, UNWRITTEN } from './accesses.ts';
 import { type CausalFailure, Explanation } from './explain.ts';
@@ -89,7 +89,7 @@ function verdictOn(accesses: Accesses): CausalVerdict {
   const reads = accesses.sessions.flat().filter((read) => !accesses.conditional.has(read));
   const untested = reads.length === 0 ? 'nothing was read' : undefined;
   const verdict: CausalFindings = {
-    ...conclusion(findings.reason(['not-causal', 'broken-link']), { unknown, untested }),
+    ...verdictFrom(findings.reason(['not-causal', 'broken-link']), { unknown, untested }),
     readCount: reads.length,
     errorCount: failures.length + accesses.brokenLinks.length,
     findings: findings.reported,
@@ -109,11 +109,11 @@ function decide(accesses: Accesses): { readonly failures: readonly CausalFailure
   const sources = Int32Array.from(accesses.isWrite, (isWrite, read) => (isWrite ? NONE : accesses.sourceOf(read)));
   const ambiguous = accesses.sessions.flat().filter((read) => sources[read] === NONE);
   // Ignoring a read only removes constraints, so a violation among the other reads is certain.
-  const failures = explained(violationsOf(accesses, sources));
+  const failures = explainAll(violationsOf(accesses, sources));
   if (failures.length > 0 || ambiguous.length === 0) return { failures };
 
   const likeliest = ambiguous.map((read) => likeliestSource(accesses, read));
-  const choose = (choice: number): boolean => {
+  const applyChoice = (choice: number): boolean => {
     ambiguous.forEach((read, i) => {
       const candidates = accesses.sourcesOf(read);
       sources[read] = candidates[(likeliest[i]! + choice) % candidates.length]!;
@@ -121,19 +121,19 @@ function decide(accesses: Accesses): { readonly failures: readonly CausalFailure
     });
     return choice === 0;
   };
-  const repeated = describeRepeat(accesses, ambiguous[0]!);
-  for (let choice = 0; choose(choice); choice++) {
+  const repeatText = describeRepeat(accesses, ambiguous[0]!);
+  for (let choice = 0; applyChoice(choice); choice++) {
     if (choice * accesses.length > choiceBudget) {
       return {
         failures: [],
-        unknown: `${repeated}, so a read of it does not identify its source; write distinct values`,
+        unknown: `${repeatText}, so a read of it does not identify its source; write distinct values`,
       };
     }
     if (violationsOf(accesses, sources).length === 0) return { failures: [] };
   }
-  choose(0);
-  const preface = `${repeated}, and every choice of sources for the reads of repeated values is contradictory. This is one of them.`;
-  const [example] = explained(violationsOf(accesses, sources));
+  applyChoice(0);
+  const preface = `${repeatText}, and every choice of sources for the reads of repeated values is contradictory. This is one of them.`;
+  const [example] = explainAll(violationsOf(accesses, sources));
   return { failures: [{ ...example!, ...explainedBy([preface, ...explanationOf(example!)]) }] };
 }
 
@@ -157,7 +157,7 @@ function describeRepeat(accesses: Accesses, read: number): string {
 /** A violation whose explanation is computed on demand. */
 type Violation = () => CausalFailure;
 
-const explained = (violations: readonly Violation[]): CausalFailure[] =>
+const explainAll = (violations: readonly Violation[]): CausalFailure[] =>
   violations.map((explain) => explain()).sort((a, b) => a.conflict.at(-1)! - b.conflict.at(-1)!);
 
 function violationsOf(accesses: Accesses, sources: Int32Array): readonly Violation[] {
@@ -169,7 +169,7 @@ function violationsOf(accesses: Accesses, sources: Int32Array): readonly Violati
   const views = new Views(order, sorted);
   const violations: Violation[] = [];
   for (const reads of accesses.sessions) {
-    if (views.explain(reads)) continue;
+    if (views.hasView(reads)) continue;
     if (violations.push(() => new Explanation(order).withoutView(views, reads)) === failuresMax) break;
   }
   return violations;

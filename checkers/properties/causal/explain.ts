@@ -44,14 +44,18 @@ export class Explanation {
   unwritten(read: number): CausalFailure {
     const value = this.#order.accesses.value[read]!;
     const failed = failedWriteClause(this.#order.accesses.history, this.#keyOf(read), value);
-    const sentence = `${this.#did(read)}, but nothing ever wrote ${formatValue(value)}${failed}.`;
+    const sentence = `${this.#describeAccess(read)}, but nothing ever wrote ${formatValue(value)}${failed}.`;
     return { ...this.#failure(read, [], sentence), firstValue: value };
   }
 
   cycle(access: number): CausalFailure {
     const steps = pathIn(this.#pastOf([access], NONE), access, (to) => to === access);
     const { from, to } = steps.find(({ kind }) => kind === 'read')!;
-    return this.#failure(to, steps, `${this.#did(to)}, but ${this.#write(from)} causally follows that read.`);
+    return this.#failure(
+      to,
+      steps,
+      `${this.#describeAccess(to)}, but ${this.#describeWrite(from)} causally follows that read.`,
+    );
   }
 
   /** Explains why no view explains `reads`, by the bad patterns of Bouajjani and others, POPL 2017, section 7. */
@@ -62,22 +66,23 @@ export class Explanation {
       const returned = source[read]!;
       if (returned === NONE) continue;
       const past = this.#pastOf([read], read);
-      const rivals = [...past.keys()].filter(
+      const otherWrites = [...past.keys()].filter(
         (other) => accesses.isWrite[other] && accesses.key[other] === accesses.key[read] && other !== returned,
       );
-      if (rivals.length === 0) continue;
-      const beforeRivals = returned === INITIAL ? undefined : this.#pastOf(rivals, read);
-      if (beforeRivals !== undefined && !beforeRivals.has(returned)) {
-        const steps = rivals.map((from): Step => ({ from, to: returned, kind: 'view', read }));
+      if (otherWrites.length === 0) continue;
+      const pastOfOtherWrites = returned === INITIAL ? undefined : this.#pastOf(otherWrites, read);
+      if (pastOfOtherWrites !== undefined && !pastOfOtherWrites.has(returned)) {
+        const steps = otherWrites.map((from): Step => ({ from, to: returned, kind: 'view', read }));
         this.#viewSteps.set(returned, [...(this.#viewSteps.get(returned) ?? []), ...steps]);
         continue;
       }
-      const isRival = new Set(rivals);
-      const overwriting = beforeRivals === undefined ? [] : pathIn(beforeRivals, returned, (to) => isRival.has(to));
-      const rival = overwriting.at(-1)?.to ?? rivals[0]!;
+      const otherWriteSet = new Set(otherWrites);
+      const overwriting =
+        pastOfOtherWrites === undefined ? [] : pathIn(pastOfOtherWrites, returned, (to) => otherWriteSet.has(to));
+      const overwriter = overwriting.at(-1)?.to ?? otherWrites[0]!;
       const overwritten = returned === INITIAL ? 'the initial value' : formatValue(accesses.value[read]!);
-      const sentence = `${this.#did(read)}, but ${this.#write(rival)} precedes that read and overwrote ${overwritten}.`;
-      return this.#failure(read, [...overwriting, ...pathIn(past, rival, (to) => to === read)], sentence);
+      const sentence = `${this.#describeAccess(read)}, but ${this.#describeWrite(overwriter)} precedes that read and overwrote ${overwritten}.`;
+      return this.#failure(read, [...overwriting, ...pathIn(past, overwriter, (to) => to === read)], sentence);
     }
     throw new Error('a process has no view, but none of its reads is contradicted');
   }
@@ -90,7 +95,7 @@ export class Explanation {
     const { accesses, source } = this.#order;
     const past = new Map<number, Step>();
     const queue = [...goals];
-    const reach = (step: Step): void => {
+    const visit = (step: Step): void => {
       if (step.from < 0 || past.has(step.from)) return;
       past.set(step.from, step);
       queue.push(step.from);
@@ -101,24 +106,26 @@ export class Explanation {
         expanded.add(access);
         const from = accesses.previous[access]!;
         if (from !== NONE && !past.has(from)) past.set(from, { from, to: access, kind: 'process' });
-        reach({ from: accesses.linked[access]!, to: access, kind: 'link' });
-        reach({ from: source[access]!, to: access, kind: 'read' });
-        for (const step of this.#viewSteps.get(access) ?? []) if (step.read! > after) reach(step);
+        visit({ from: accesses.linked[access]!, to: access, kind: 'link' });
+        visit({ from: source[access]!, to: access, kind: 'read' });
+        for (const step of this.#viewSteps.get(access) ?? []) if (step.read! > after) visit(step);
       }
     }
     return past;
   }
 
   #failure(read: number, path: readonly Step[], contradiction: string): CausalFailure {
-    const justified = new Map<Step, readonly Step[]>();
+    const justifications = new Map<Step, readonly Step[]>();
     const steps = [...path];
     for (const step of steps) {
-      if (step.read === undefined || justified.has(step)) continue;
+      if (step.read === undefined || justifications.has(step)) continue;
       const reasons = pathIn(this.#pastOf([step.read], step.read), step.from, (to) => to === step.read);
-      justified.set(step, reasons);
+      justifications.set(step, reasons);
       for (const reason of reasons) steps.push(reason);
     }
-    const premises = [...justified].sort(([a], [b]) => b.read! - a.read!).flatMap(([step, why]) => [...why, step]);
+    const premises = [...justifications]
+      .sort(([a], [b]) => b.read! - a.read!)
+      .flatMap(([step, reasons]) => [...reasons, step]);
     const involved = new Set([read, ...steps.flatMap(({ from, to, read = from }) => [from, to, read])]);
     // A cas of unknown outcome counts only because another op read its write.
     const witnesses: Step[] = [];
@@ -149,17 +156,17 @@ export class Explanation {
   #sentence({ from, to, kind, read }: Step): string {
     switch (kind) {
       case 'process':
-        return `${this.#did(from)}, and then ${this.#action(to)}.`;
+        return `${this.#describeAccess(from)}, and then ${this.#action(to)}.`;
       case 'link':
-        return `${this.#did(to)}, linked to the op in which process ${this.#processOf(from)} ${this.#action(from)}.`;
+        return `${this.#describeAccess(to)}, linked to the op in which process ${this.#processOf(from)} ${this.#action(from)}.`;
       case 'read':
-        return `${this.#did(to)}, which is ${this.#write(from)}.`;
+        return `${this.#describeAccess(to)}, which is ${this.#describeWrite(from)}.`;
       case 'view':
-        return `${this.#did(read!)}, so in its view ${this.#write(from)} precedes ${this.#write(to)}.`;
+        return `${this.#describeAccess(read!)}, so in its view ${this.#describeWrite(from)} precedes ${this.#describeWrite(to)}.`;
     }
   }
 
-  #did(access: number): string {
+  #describeAccess(access: number): string {
     return `Process ${this.#processOf(access)} ${this.#action(access)}`;
   }
 
@@ -167,17 +174,17 @@ export class Explanation {
   #action(access: number): string {
     const { isWrite, value } = this.#order.accesses;
     const key = this.#keyOf(access);
-    const where = key === null ? '' : ` ${isWrite[access] ? 'to' : 'from'} key ${formatValue(key)}`;
-    return `${isWrite[access] ? 'wrote' : 'read'} ${formatValue(value[access]!)}${where} ${this.#when(access)}`;
+    const keyClause = key === null ? '' : ` ${isWrite[access] ? 'to' : 'from'} key ${formatValue(key)}`;
+    return `${isWrite[access] ? 'wrote' : 'read'} ${formatValue(value[access]!)}${keyClause} ${this.#formatTime(access)}`;
   }
 
   /** `the write of 4 by process 2 at 12.4 s` */
-  #write(write: number): string {
+  #describeWrite(write: number): string {
     const value = formatValue(this.#order.accesses.value[write]!);
-    return `the write of ${value} by process ${this.#processOf(write)} ${this.#when(write)}`;
+    return `the write of ${value} by process ${this.#processOf(write)} ${this.#formatTime(write)}`;
   }
 
-  #when(access: number): string {
+  #formatTime(access: number): string {
     return formatWhen(this.#order.accesses.history, this.#order.accesses.end(access));
   }
 
@@ -206,14 +213,14 @@ function necessaryReads(views: Views, reads: readonly number[]): readonly number
   let necessary: readonly number[] = [];
   let candidates = reads;
   while (necessary.length < minimizedMax) {
-    if (!views.explain(necessary)) return necessary;
-    const enough = firstWhere(
+    if (!views.hasView(necessary)) return necessary;
+    const prefixLength = firstWhere(
       1,
       candidates.length,
-      (count) => !views.explain([...candidates.slice(0, count), ...necessary]),
+      (count) => !views.hasView([...candidates.slice(0, count), ...necessary]),
     );
-    necessary = [candidates[enough - 1]!, ...necessary];
-    candidates = candidates.slice(0, enough - 1);
+    necessary = [candidates[prefixLength - 1]!, ...necessary];
+    candidates = candidates.slice(0, prefixLength - 1);
   }
   return [...candidates, ...necessary];
 }

@@ -47,9 +47,9 @@ const IGNORED = 0;
 const WRITE = 1;
 const OWN_READ = 2;
 
-/** Columns are indexed by place in the topological order, except for `#place` and the two that are indexed by key. */
+/** Columns are indexed by place in the topological order, except for `#positionOf` and the two that are indexed by key. */
 export class Views {
-  readonly #place: Int32Array;
+  readonly #positionOf: Int32Array;
   readonly #kind: Uint8Array;
   readonly #key: Int32Array;
   readonly #predecessors: Int32Array;
@@ -60,37 +60,37 @@ export class Views {
   readonly #visitOf: Int32Array;
   #visits = 0;
   /** For each key, the source that a placed read is waiting for, and a linked list of the writes that this blocks. */
-  readonly #awaited: Int32Array;
+  readonly #awaitedSource: Int32Array;
   readonly #firstBlocked: Int32Array;
   readonly #nextBlocked: Int32Array;
 
   constructor(order: CausalOrder, sorted: Int32Array) {
     const { length, keys, key, isWrite } = order.accesses;
-    const place = new Int32Array(length);
-    sorted.forEach((access, at) => {
-      place[access] = at;
+    const positionOf = new Int32Array(length);
+    sorted.forEach((access, position) => {
+      positionOf[access] = position;
     });
-    this.#place = place;
+    this.#positionOf = positionOf;
     this.#kind = Uint8Array.from(sorted, (access) => (isWrite[access] ? WRITE : IGNORED));
     this.#key = sorted.map((access) => key[access]!);
     this.#predecessors = Int32Array.from({ length: length * edgesPerAccess }, (_, i) => {
       const earlier = predecessorOf(order, sorted[Math.floor(i / edgesPerAccess)]!, i % edgesPerAccess);
-      return earlier < 0 ? earlier : place[earlier]!;
+      return earlier < 0 ? earlier : positionOf[earlier]!;
     });
     const firstWrite = new Int32Array(keys).fill(length);
     const nextWrite = new Int32Array(length);
-    for (let at = length - 1; at >= 0; at--) {
-      nextWrite[at] = firstWrite[this.#key[at]!]!;
-      if (this.#kind[at] === WRITE) firstWrite[this.#key[at]!] = at;
+    for (let position = length - 1; position >= 0; position--) {
+      nextWrite[position] = firstWrite[this.#key[position]!]!;
+      if (this.#kind[position] === WRITE) firstWrite[this.#key[position]!] = position;
     }
-    this.#overwriter = nextWrite.map((_, at) => {
-      const source = this.#sourceAt(at);
-      return source === NONE ? length : source === INITIAL ? firstWrite[this.#key[at]!]! : nextWrite[source]!;
+    this.#overwriter = nextWrite.map((_, position) => {
+      const source = this.#sourceAt(position);
+      return source === NONE ? length : source === INITIAL ? firstWrite[this.#key[position]!]! : nextWrite[source]!;
     });
     this.#successorsLeft = new Int32Array(length);
     this.#visitOf = new Int32Array(length);
     this.#ready = new Int32Array(length);
-    this.#awaited = new Int32Array(keys).fill(NONE);
+    this.#awaitedSource = new Int32Array(keys).fill(NONE);
     this.#firstBlocked = new Int32Array(keys).fill(NONE);
     this.#nextBlocked = new Int32Array(length);
   }
@@ -100,26 +100,28 @@ export class Views {
    * from the first write that one of them missed is rearranged. That part grows if it is too small, so a valid history
    * costs time linear in the process's causal past within that part, and a violation time linear in the history.
    */
-  explain(reads: readonly number[]): boolean {
-    const places = reads.map((read) => this.#place[read]!).filter((at) => this.#sourceAt(at) !== NONE);
-    const stale = places.filter((at) => this.#overwriter[at]! < at);
+  hasView(reads: readonly number[]): boolean {
+    const positions = reads
+      .map((read) => this.#positionOf[read]!)
+      .filter((position) => this.#sourceAt(position) !== NONE);
+    const stale = positions.filter((position) => this.#overwriter[position]! < position);
     if (stale.length === 0) return true;
-    const last = places.at(-1)!;
-    let first = stale.reduce((least, at) => Math.min(least, this.#overwriter[at]!), last);
+    const last = positions.at(-1)!;
+    let first = stale.reduce((least, position) => Math.min(least, this.#overwriter[position]!), last);
     for (; ; first = Math.max(0, first - 3 * (last - first))) {
-      for (const at of places) this.#kind[at] = OWN_READ;
-      const isArranged = this.#arrange(places, first);
-      for (const at of places) {
-        this.#kind[at] = IGNORED;
-        this.#awaited[this.#key[at]!] = NONE;
-        this.#firstBlocked[this.#key[at]!] = NONE;
+      for (const position of positions) this.#kind[position] = OWN_READ;
+      const isArranged = this.#arrange(positions, first);
+      for (const position of positions) {
+        this.#kind[position] = IGNORED;
+        this.#awaitedSource[this.#key[position]!] = NONE;
+        this.#firstBlocked[this.#key[position]!] = NONE;
       }
       if (isArranged || first === 0) return isArranged;
     }
   }
 
-  #sourceAt(at: number): number {
-    return this.#predecessors[at * edgesPerAccess + 2]!;
+  #sourceAt(position: number): number {
+    return this.#predecessors[position * edgesPerAccess + 2]!;
   }
 
   /**
@@ -127,20 +129,20 @@ export class Views {
    * writes can follow the last read in the view, so they need no place.
    */
   #pastOf(reads: readonly number[], first: number): number[] {
-    const [predecessors, left, visitOf] = [this.#predecessors, this.#successorsLeft, this.#visitOf];
+    const [predecessors, successorsLeft, visitOf] = [this.#predecessors, this.#successorsLeft, this.#visitOf];
     const visit = ++this.#visits;
     const past: number[] = [];
-    const reach = (at: number): void => {
-      if (at < first || visitOf[at] === visit) return;
-      visitOf[at] = visit;
-      left[at] = 0;
-      past.push(at);
+    const enqueue = (position: number): void => {
+      if (position < first || visitOf[position] === visit) return;
+      visitOf[position] = visit;
+      successorsLeft[position] = 0;
+      past.push(position);
     };
-    for (const at of reads) reach(at);
+    for (const position of reads) enqueue(position);
     for (let next = 0; next < past.length; next++) {
       for (let i = past[next]! * edgesPerAccess; i < (past[next]! + 1) * edgesPerAccess; i++) {
-        reach(predecessors[i]!);
-        if (predecessors[i]! >= first) left[predecessors[i]!]!++;
+        enqueue(predecessors[i]!);
+        if (predecessors[i]! >= first) successorsLeft[predecessors[i]!]!++;
       }
     }
     return past;
@@ -151,45 +153,49 @@ export class Views {
    * anything else blocks nothing, so it is always safe to do that first, and no backtracking is needed.
    */
   #arrange(reads: readonly number[], first: number): boolean {
-    const [kind, key, predecessors, left] = [this.#kind, this.#key, this.#predecessors, this.#successorsLeft];
-    const [ready, awaited, firstBlocked, nextBlocked] = [
+    const [kind, key, predecessors, successorsLeft] = [this.#kind, this.#key, this.#predecessors, this.#successorsLeft];
+    const [ready, awaitedSource, firstBlocked, nextBlocked] = [
       this.#ready,
-      this.#awaited,
+      this.#awaitedSource,
       this.#firstBlocked,
       this.#nextBlocked,
     ];
     const past = this.#pastOf(reads, first);
     let readyCount = 0;
-    for (const at of past) if (left[at] === 0) ready[readyCount++] = at;
+    for (const position of past) if (successorsLeft[position] === 0) ready[readyCount++] = position;
     let nextRead = NONE;
     for (let unplaced = past.length; unplaced > 0; ) {
-      let at: number;
+      let position: number;
       if (readyCount > 0) {
-        at = ready[--readyCount]!;
-        if (kind[at] === OWN_READ) {
-          nextRead = at;
+        position = ready[--readyCount]!;
+        if (kind[position] === OWN_READ) {
+          nextRead = position;
           continue;
         }
-        const k = key[at]!;
-        if (kind[at] === WRITE && awaited[k] !== NONE) {
-          if (awaited[k] !== at) {
-            nextBlocked[at] = firstBlocked[k]!;
-            firstBlocked[k] = at;
+        const k = key[position]!;
+        if (kind[position] === WRITE && awaitedSource[k] !== NONE) {
+          if (awaitedSource[k] !== position) {
+            nextBlocked[position] = firstBlocked[k]!;
+            firstBlocked[k] = position;
             continue;
           }
           for (let write = firstBlocked[k]!; write !== NONE; write = nextBlocked[write]!) ready[readyCount++] = write;
-          awaited[k] = firstBlocked[k] = NONE;
+          awaitedSource[k] = firstBlocked[k] = NONE;
         }
       } else {
-        at = nextRead;
+        position = nextRead;
         nextRead = NONE;
-        if (at === NONE || (awaited[key[at]!] !== NONE && awaited[key[at]!] !== this.#sourceAt(at))) return false;
-        awaited[key[at]!] = this.#sourceAt(at);
+        if (
+          position === NONE ||
+          (awaitedSource[key[position]!] !== NONE && awaitedSource[key[position]!] !== this.#sourceAt(position))
+        )
+          return false;
+        awaitedSource[key[position]!] = this.#sourceAt(position);
       }
       unplaced--;
-      for (let i = at * edgesPerAccess; i < (at + 1) * edgesPerAccess; i++) {
+      for (let i = position * edgesPerAccess; i < (position + 1) * edgesPerAccess; i++) {
         const earlier = predecessors[i]!;
-        if (earlier >= first && --left[earlier]! === 0) ready[readyCount++] = earlier;
+        if (earlier >= first && --successorsLeft[earlier]! === 0) ready[readyCount++] = earlier;
       }
     }
     return true;

@@ -53,12 +53,12 @@ export function checkCycles(
       };
     });
 
-  const inherit = (reader: number, writer: number): void => {
+  const propagateLatest = (reader: number, writer: number): void => {
     if (latest[writer]! <= latest[reader]!) return;
     latest[reader] = latest[writer]!;
     const [op, source] = [ops[reader]!, ops[latest[writer]!]!];
     // If the writer itself began too late, the finding is `polled-before-sent`.
-    if (op.ends !== OK || source.invocation < op.completion || ops[writer]!.invocation > op.completion) return;
+    if (op.outcome !== OK || source.invocation < op.completion || ops[writer]!.invocation > op.completion) return;
     findings.add('G1c-realtime', () => ({
       lines: [op, ops[writer]!, source].flatMap(linesOf),
       sentence: `In an op that ended ${formatWhen(history, op.completion)}, ${describeEdge(reader)}. That transaction cannot have committed yet: its polls depend on a message that process ${source.process} began to send ${formatWhen(history, source.invocation)}.`,
@@ -82,7 +82,7 @@ export function checkCycles(
           continue;
         }
         if (state[writer] === ON_PATH) addCycle(writer);
-        else inherit(reader, writer);
+        else propagateLatest(reader, writer);
       }
       cursor[reader]!++;
     }

@@ -27,7 +27,7 @@ interface Witness {
   readonly offset: Offset | undefined;
   readonly message: number;
   readonly op: LogOp;
-  readonly did: 'sent' | 'polled';
+  readonly verb: 'sent' | 'polled';
   /** The crashed transaction that sent the message, if `op` only shows that it committed. */
   readonly crashed?: LogOp;
 }
@@ -36,15 +36,15 @@ interface Witness {
 interface Reader {
   next: Offset;
   /** The empty polls since it last got a message of this log. */
-  empty: { readonly first: LogOp; last: LogOp; count: number } | undefined;
+  emptyPolls: { readonly first: LogOp; last: LogOp; count: number } | undefined;
 }
 
 interface Log {
   /** The messages that final polls must return. */
-  readonly due: Witness[];
+  readonly required: Witness[];
   first: Witness | undefined;
   last: Witness | undefined;
-  isAsked: boolean;
+  isRequested: boolean;
   /** Indexed by process. */
   readonly readers: Map<number, Reader>;
   /** A poll that asked for the first message, and got a later one. */
@@ -62,7 +62,7 @@ export function lineOfFinalPolls(history: History, { ops }: LogOps): number | un
 
 export interface FinalPollsOptions {
   /** The result of `lineOfFinalPolls`. */
-  readonly begin: number;
+  readonly startLine: number;
   readonly oneReaderIsEnough: boolean;
   /** For each message, 1 if any poll returned it. */
   readonly isPolled: Uint8Array;
@@ -82,7 +82,7 @@ export const checkFinalPolls = (
   logOps: LogOps,
   findings: Findings<typeof headlines>,
   options: FinalPollsOptions,
-): readonly Unverified[] => new FinalPolls(history, logOps, findings, options).judge();
+): readonly Unverified[] => new FinalPolls(history, logOps, findings, options).check();
 
 class FinalPolls {
   readonly #history: History;
@@ -94,7 +94,7 @@ class FinalPolls {
   readonly #isReturned: Uint8Array;
   readonly #crashed = new Set<number>();
   #hasOkPoll = false;
-  #namesOffsets = false;
+  #hasExplicitOffsets = false;
 
   constructor(history: History, logOps: LogOps, findings: Findings<typeof headlines>, options: FinalPollsOptions) {
     this.#history = history;
@@ -104,64 +104,64 @@ class FinalPolls {
     this.#isReturned = new Uint8Array(logOps.messages.count);
   }
 
-  judge(): readonly Unverified[] {
-    this.#collectDue();
-    this.#followReaders();
+  check(): readonly Unverified[] {
+    this.#collectRequired();
+    this.#trackReaders();
     // ftest's final polls, which name their offsets, cover every log unless time runs out. Another tool may leave out a
     // log whose messages were all polled earlier.
-    const coversAll = this.#namesOffsets || !this.#hasOkPoll;
+    const coversAll = this.#hasExplicitOffsets || !this.#hasOkPoll;
     const heal = lineOfHeal(this.#history);
     const unverified: Unverified[] = [];
     for (const [key, log] of this.#logs) {
-      const missing = log.due.filter(({ message }) => this.#isReturned[message] === 0);
-      this.#judgeBeginning(log);
+      const missing = log.required.filter(({ message }) => this.#isReturned[message] === 0);
+      this.#checkBeginning(log);
       if (this.#checkEnd(log, missing)) continue;
       // Stored runs of earlier versions never poll the log that only the recovery probes use.
-      if (!log.isAsked && log.due.every(({ op }) => op.invocation > heal)) continue;
-      const open =
-        coversAll || log.isAsked
+      if (!log.isRequested && log.required.every(({ op }) => op.invocation > heal)) continue;
+      const unverifiedMessages =
+        coversAll || log.isRequested
           ? missing
           : missing.filter(({ message, crashed }) => !crashed && !this.#options.isPolled[message]);
-      if (open.length > 0) unverified.push({ key, count: open.length });
+      if (unverifiedMessages.length > 0) unverified.push({ key, count: unverifiedMessages.length });
     }
     return unverified;
   }
 
-  #collectDue(): void {
+  #collectRequired(): void {
     const { ops, sends, polls, messages } = this.#logOps;
-    const isDue = new Uint8Array(messages.count);
-    const note = (op: LogOp, did: Witness['did'], accesses: Accesses, access: number): void => {
+    const requiredLevel = new Uint8Array(messages.count);
+    const addRequired = (op: LogOp, verb: Witness['verb'], accesses: Accesses, access: number): void => {
       const message = accesses.message[access]!;
       const offset = messages.slotOffsets[accesses.slot[access]!];
       // 1: known without an offset. 2: known with one.
       const level = offset === undefined ? 1 : 2;
-      if (isDue[message]! >= level) return;
+      if (requiredLevel[message]! >= level) return;
       const log = this.#logOf(messages.keys[messages.keyOf[message]!]!);
-      const witness = { offset, message, op, did };
-      if (isDue[message] === 0) log.due.push(witness);
-      isDue[message] = level;
+      const witness = { offset, message, op, verb };
+      if (requiredLevel[message] === 0) log.required.push(witness);
+      requiredLevel[message] = level;
       if (offset === undefined) return;
       if (log.first === undefined || offset < log.first.offset!) log.first = witness;
       if (log.last === undefined || offset > log.last.offset!) log.last = witness;
     };
     for (const op of ops) {
-      if (op.ends !== OK || op.completion > this.#options.begin) continue;
-      for (let send = op.sendsFrom; send < op.sendsTo; send++) note(op, 'sent', sends, send);
-      for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) note(op, 'polled', polls, poll);
+      if (op.outcome !== OK || op.completion > this.#options.startLine) continue;
+      for (let send = op.sendsFrom; send < op.sendsTo; send++) addRequired(op, 'sent', sends, send);
+      for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) addRequired(op, 'polled', polls, poll);
     }
     // A transaction is atomic, so one polled message shows that all of its messages are in their logs.
     const committed = new Set<LogOp>();
     for (const op of ops) {
-      for (let poll = op.pollsFrom; poll < op.pollsTo && op.ends === OK; poll++) {
+      for (let poll = op.pollsFrom; poll < op.pollsTo && op.outcome === OK; poll++) {
         const crashed = ops[this.#options.writerOf(polls.message[poll]!)];
         // Any op with several sends is a transaction, because Jepsen calls one that has no poll a `send`.
-        if (crashed?.ends !== CRASHED || committed.has(crashed)) continue;
+        if (crashed?.outcome !== CRASHED || committed.has(crashed)) continue;
         committed.add(crashed);
         for (const message of sends.message.slice(crashed.sendsFrom, crashed.sendsTo)) {
-          if (isDue[message] !== 0 || message === polls.message[poll]) continue;
-          isDue[message] = 1;
+          if (requiredLevel[message] !== 0 || message === polls.message[poll]) continue;
+          requiredLevel[message] = 1;
           const log = this.#logOf(messages.keys[messages.keyOf[message]!]!);
-          log.due.push({ offset: undefined, message, op, did: 'polled', crashed });
+          log.required.push({ offset: undefined, message, op, verb: 'polled', crashed });
         }
       }
     }
@@ -170,71 +170,78 @@ class FinalPolls {
   #logOf(key: string): Log {
     let log = this.#logs.get(key);
     if (log === undefined) {
-      log = { due: [], first: undefined, last: undefined, isAsked: false, readers: new Map(), lateStart: undefined };
+      log = {
+        required: [],
+        first: undefined,
+        last: undefined,
+        isRequested: false,
+        readers: new Map(),
+        lateStart: undefined,
+      };
       this.#logs.set(key, log);
     }
     return log;
   }
 
-  #followReaders(): void {
+  #trackReaders(): void {
     /** For each process, the keys that it reads from the beginning. */
     const rewound = new Map<number, ReadonlySet<string>>();
     for (const op of this.#logOps.ops) {
-      if (op.invocation < this.#options.begin) continue;
-      const { process, ends, assignment } = op;
-      if (ends === CRASHED) this.#crashed.add(process);
+      if (op.invocation < this.#options.startLine) continue;
+      const { process, outcome, assignment } = op;
+      if (outcome === CRASHED) this.#crashed.add(process);
       if (assignment === undefined) {
-        this.#followPoll(op, rewound.get(process) ?? []);
+        this.#trackPoll(op, rewound.get(process) ?? []);
         continue;
       }
-      if (assignment.fromBeginning) for (const key of assignment.keys) this.#logOf(key).isAsked = true;
-      if (ends === OK) rewound.set(process, assignment.fromBeginning ? assignment.keys : new Set());
+      if (assignment.fromBeginning) for (const key of assignment.keys) this.#logOf(key).isRequested = true;
+      if (outcome === OK) rewound.set(process, assignment.fromBeginning ? assignment.keys : new Set());
     }
   }
 
-  #followPoll(op: LogOp, assigned: Iterable<string>): void {
-    const asked = offsetsAskedBy(this.#history, op);
-    if (asked.size > 0) this.#namesOffsets = true;
-    for (const key of asked.keys()) this.#logOf(key).isAsked = true;
-    if (op.ends !== OK) return;
+  #trackPoll(op: LogOp, assigned: Iterable<string>): void {
+    const requested = offsetsRequestedBy(this.#history, op);
+    if (requested.size > 0) this.#hasExplicitOffsets = true;
+    for (const key of requested.keys()) this.#logOf(key).isRequested = true;
+    if (op.outcome !== OK) return;
     if (op.pollsTo > op.pollsFrom) {
       this.#hasOkPoll = true;
-      this.#followMessages(op, asked);
+      this.#trackMessages(op, requested);
     } else if (this.#history.f(op.invocation) === 'poll') {
       // Only an empty poll counts against a log: one with messages of other logs may simply have been full.
       this.#hasOkPoll = true;
-      for (const key of asked.size > 0 ? asked.keys() : assigned) {
+      for (const key of requested.size > 0 ? requested.keys() : assigned) {
         const reader = readerOf(this.#logOf(key), op.process);
-        reader.next = asked.get(key) ?? reader.next;
-        reader.empty ??= { first: op, last: op, count: 0 };
-        reader.empty.last = op;
-        reader.empty.count++;
+        reader.next = requested.get(key) ?? reader.next;
+        reader.emptyPolls ??= { first: op, last: op, count: 0 };
+        reader.emptyPolls.last = op;
+        reader.emptyPolls.count++;
       }
     }
   }
 
-  #followMessages(op: LogOp, asked: ReadonlyMap<string, Offset>): void {
+  #trackMessages(op: LogOp, requested: ReadonlyMap<string, Offset>): void {
     const { polls, messages } = this.#logOps;
-    const begun = new Set<string>();
+    const startedKeys = new Set<string>();
     for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
       const message = polls.message[poll]!;
       const key = messages.keys[messages.keyOf[message]!]!;
       const log = this.#logOf(key);
       const reader = readerOf(log, op.process);
       this.#isReturned[message] = 1;
-      reader.empty = undefined;
+      reader.emptyPolls = undefined;
       if (polls.slot[poll] === NONE) continue;
       const offset = messages.slotOffsets[polls.slot[poll]!]!;
       reader.next = nextOffset(offset);
-      if (begun.has(key)) continue;
-      begun.add(key);
-      const [from, first] = [asked.get(key), log.first?.offset];
+      if (startedKeys.has(key)) continue;
+      startedKeys.add(key);
+      const [from, first] = [requested.get(key), log.first?.offset];
       if (from === undefined || first === undefined) continue;
       if (from <= first && offset > first) log.lateStart ??= { op, from, offset };
     }
   }
 
-  #judgeBeginning({ first, lateStart }: Log): void {
+  #checkBeginning({ first, lateStart }: Log): void {
     if (first === undefined || lateStart === undefined) return;
     if (this.#options.oneReaderIsEnough && this.#isReturned[first.message] === 1) return;
     const { op, from, offset } = lateStart;
@@ -247,64 +254,67 @@ class FinalPolls {
 
   /** Returns whether the end of the log is lost. */
   #checkEnd({ readers, last }: Log, missing: readonly Witness[]): boolean {
-    const patient = [...readers].filter(([, { empty }]) => empty !== undefined && this.#hasWaited(empty));
-    const awaits = ({ next, empty }: Reader, { offset, op }: Witness): boolean =>
+    const timedOutReaders = [...readers].filter(
+      ([, { emptyPolls }]) => emptyPolls !== undefined && this.#hasWaited(emptyPolls),
+    );
+    const isWaitingFor = ({ next, emptyPolls }: Reader, { offset, op }: Witness): boolean =>
       (offset === undefined || offset >= next) &&
       // Empty polls count only once the message is known to be in the log.
-      (op.completion < empty!.first.invocation || this.#waitedNs(empty!, op) >= timeoutNs);
-    for (const [process, reader] of patient) {
-      const lost = missing.filter((witness) => awaits(reader, witness));
+      (op.completion < emptyPolls!.first.invocation || this.#waitedNs(emptyPolls!, op) >= timeoutNs);
+    for (const [process, reader] of timedOutReaders) {
+      const lost = missing.filter((witness) => isWaitingFor(reader, witness));
       // The successor of a crashed process may have got the message from the same node.
       const mustSeeAll = !this.#options.oneReaderIsEnough && !this.#crashed.has(process);
-      const witness = lost.at(-1) ?? (mustSeeAll && last !== undefined && awaits(reader, last) ? last : undefined);
+      const witness =
+        lost.at(-1) ?? (mustSeeAll && last !== undefined && isWaitingFor(reader, last) ? last : undefined);
       if (witness === undefined) continue;
-      const empty = reader.empty!;
-      const waitedNs = this.#waitedNs(empty, witness.op);
-      const waited = Number.isFinite(waitedNs) ? `for ${Math.floor(waitedNs / 1e9)} s` : `${empty.count} times`;
+      const emptyPolls = reader.emptyPolls!;
+      const waitedNs = this.#waitedNs(emptyPolls, witness.op);
+      const waited = Number.isFinite(waitedNs) ? `for ${Math.floor(waitedNs / 1e9)} s` : `${emptyPolls.count} times`;
       const scope =
         lost.length === 0
           ? 'Another reader got it.'
           : `No final poll returned ${lost.length === 1 ? 'it' : `it or ${plural(lost.length - 1, 'other message')} of this key`}.`;
       this.#findings.add('lost-end', () => ({
-        lines: [witness.crashed ?? [], witness.op, empty.last].flat().flatMap(linesOf),
-        focus: this.#logOps.messages.focusOn([witness.message], empty.last, 'the message is missing'),
-        sentence: `${this.#describe(witness)}, but process ${process} polled for it ${waited} and got nothing, last ${formatWhen(this.#history, empty.last.completion)}. ${scope}`,
+        lines: [witness.crashed ?? [], witness.op, emptyPolls.last].flat().flatMap(linesOf),
+        focus: this.#logOps.messages.focusOn([witness.message], emptyPolls.last, 'the message is missing'),
+        sentence: `${this.#describe(witness)}, but process ${process} polled for it ${waited} and got nothing, last ${formatWhen(this.#history, emptyPolls.last.completion)}. ${scope}`,
       }));
       return true;
     }
     return false;
   }
 
-  #hasWaited(empty: NonNullable<Reader['empty']>): boolean {
-    const waitedNs = this.#waitedNs(empty);
-    return Number.isFinite(waitedNs) ? waitedNs >= timeoutNs : empty.count >= pollsMax;
+  #hasWaited(emptyPolls: NonNullable<Reader['emptyPolls']>): boolean {
+    const waitedNs = this.#waitedNs(emptyPolls);
+    return Number.isFinite(waitedNs) ? waitedNs >= timeoutNs : emptyPolls.count >= pollsMax;
   }
 
   /** The time that the empty polls cover. With `witness`, only the time since that op completed counts. */
-  #waitedNs({ first, last }: NonNullable<Reader['empty']>, witness?: LogOp): number {
+  #waitedNs({ first, last }: NonNullable<Reader['emptyPolls']>, witness?: LogOp): number {
     const since = Math.max(first.invocation, witness?.completion ?? 0);
     return this.#history.time(last.invocation) - this.#history.time(since);
   }
 
-  #describe({ op, did, message, offset, crashed }: Witness): string {
+  #describe({ op, verb, message, offset, crashed }: Witness): string {
     if (crashed !== undefined)
       return `Process ${crashed.process} sent ${this.#logOps.messages.describe(message)} in a transaction of unknown outcome, and process ${op.process} polled another of its messages ${formatWhen(this.#history, op.completion)}`;
-    const place = offset === undefined ? '' : ` at offset ${offset}`;
-    return `Process ${op.process} ${did} ${this.#logOps.messages.describe(message)}${place} ${formatWhen(this.#history, op.completion)}`;
+    const offsetClause = offset === undefined ? '' : ` at offset ${offset}`;
+    return `Process ${op.process} ${verb} ${this.#logOps.messages.describe(message)}${offsetClause} ${formatWhen(this.#history, op.completion)}`;
   }
 }
 
 function readerOf({ readers }: Log, process: number): Reader {
   let reader = readers.get(process);
   if (reader === undefined) {
-    reader = { next: 0, empty: undefined };
+    reader = { next: 0, emptyPolls: undefined };
     readers.set(process, reader);
   }
   return reader;
 }
 
 /** The offsets of an invocation `[["poll" nil {key offset}]]`. Jepsen's polls name none. */
-function offsetsAskedBy(history: History, { invocation }: LogOp): ReadonlyMap<string, Offset> {
+function offsetsRequestedBy(history: History, { invocation }: LogOp): ReadonlyMap<string, Offset> {
   if (history.f(invocation) !== 'poll') return new Map();
   const offsets = (history.value(invocation) as readonly (readonly Value[])[] | null)?.[0]?.[2] ?? null;
   return new Map((entriesOf(offsets) ?? []).flatMap(([key, from]) => (isOffset(from) ? [[keyName(key), from]] : [])));

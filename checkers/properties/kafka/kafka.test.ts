@@ -397,14 +397,14 @@ describe('the kafka checker', () => {
 
   test('a long chain of transactions, each polling the next to begin, does not overflow the stack', () => {
     const count = sized(15_000, 1_000_000);
-    const [begins, ends]: [Line[], Line[]] = [[], []];
+    const [begins, outcome]: [Line[], Line[]] = [[], []];
     for (let i = 0; i < count; i++) {
       const polled = i + 1 < count ? [poll('x', [count - i - 2, i + 1])] : [];
       const [begin, end] = did(i, 'ok', 'txn', ...polled, send('x', i, count - i - 1));
       begins.push(begin!);
-      ends.push(end!);
+      outcome.push(end!);
     }
-    expect(check(begins.concat(ends))).toMatchObject({ valid: true, polledCount: count - 1 });
+    expect(check(begins.concat(outcome))).toMatchObject({ valid: true, polledCount: count - 1 });
   });
 
   test('detects a polled message that was never sent', () => {
@@ -453,8 +453,8 @@ describe('the kafka checker', () => {
         simulatedHistories((draw) => new PlayedLogs(draw, fault), 30),
         ({ history, object }) => {
           const ops = plainOps(history);
-          fc.pre(ops.every(({ ends }) => ends === 'ok' || (fault === 'leaks' && ends === 'fail')));
-          fc.pre(ops.some(({ ends }) => ends === 'ok'));
+          fc.pre(ops.every(({ ends: outcome }) => outcome === 'ok' || (fault === 'leaks' && outcome === 'fail')));
+          fc.pre(ops.some(({ ends: outcome }) => outcome === 'ok'));
           const verdict = checkKafka(history) as KafkaVerdict;
           expect(verdict.valid).toBe(!object.wasFaulty);
           if (!object.wasFaulty) return;

@@ -36,7 +36,7 @@ import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
 import { addTo } from '../../group-by.ts';
 import { Findings } from '../findings.ts';
-import { allKeysChecker, conclusion, type ObjectVerdict } from '../object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, verdictFrom } from '../object-checker.ts';
 import { lineOfPhase } from '../phases.ts';
 import type { Property } from '../property.ts';
 import { checkCycles } from './cycles.ts';
@@ -96,7 +96,7 @@ export interface KafkaVerdict extends ObjectVerdict {
  * An op's `rebalance-log` field, a list of maps with `keys`, names the keys that were reassigned during the op.
  */
 export const kafka = (options: KafkaOptions = {}): Checker =>
-  allKeysChecker('kafka', (history) => new Judge(history).judge(options));
+  allKeysChecker('kafka', (history) => new KafkaCheck(history).check(options));
 
 export const kafkaProperty: Property = {
   name: 'kafka',
@@ -107,7 +107,7 @@ export const kafkaProperty: Property = {
   headlines,
 };
 
-const alwaysWrong = [
+const violationKinds = [
   'inconsistent-offsets',
   'duplicate',
   'G1a',
@@ -126,7 +126,7 @@ const alwaysWrong = [
   'int-nonmonotonic-poll',
   'int-nonmonotonic-send',
 ];
-const neverWrong = ['int-send-skip', 'subscribed-poll-skip', 'subscribed-nonmonotonic-poll'];
+const allowedKinds = ['int-send-skip', 'subscribed-poll-skip', 'subscribed-nonmonotonic-poll'];
 
 const unseenMax = 32;
 /** The maximum number of messages or offsets in a finding. */
@@ -153,7 +153,7 @@ interface Client {
   sent: Map<number, Position>;
 }
 
-class Judge {
+class KafkaCheck {
   readonly #history: History;
   readonly #logOps: LogOps;
   readonly #ops: readonly LogOp[];
@@ -191,50 +191,50 @@ class Judge {
     this.#writer = new Int32Array(messages.count).fill(NONE);
     this.#firstWriter = new Int32Array(messages.count).fill(NONE);
     this.#hasSeveralWriters = new Uint8Array(messages.count);
-    ops.forEach(({ sendsFrom, sendsTo, ends }, op) => {
+    ops.forEach(({ sendsFrom, sendsTo, outcome }, op) => {
       for (let send = sendsFrom; send < sendsTo; send++) {
         const message = sends.message[send]!;
-        const known = ops[this.#writer[message]!];
-        if (known === undefined) this.#firstWriter[message] = op;
-        if (known === undefined || (known.ends === FAIL && ends !== FAIL)) this.#writer[message] = op;
-        else if (ends !== FAIL) this.#hasSeveralWriters[message] = 1;
+        const knownWriter = ops[this.#writer[message]!];
+        if (knownWriter === undefined) this.#firstWriter[message] = op;
+        if (knownWriter === undefined || (knownWriter.outcome === FAIL && outcome !== FAIL)) this.#writer[message] = op;
+        else if (outcome !== FAIL) this.#hasSeveralWriters[message] = 1;
       }
     });
   }
 
-  judge({ finalPolls = false, oneReaderIsEnough = !isBuiltInWorkload(this.#history) }: KafkaOptions): KafkaVerdict {
+  check({ finalPolls = false, oneReaderIsEnough = !isBuiltInWorkload(this.#history) }: KafkaOptions): KafkaVerdict {
     this.#checkOffsets();
     this.#checkSources();
     const writerOf = (message: number): number => (this.#hasSeveralWriters[message] ? NONE : this.#writer[message]!);
     checkCycles(this.#history, this.#logOps, this.#committed, writerOf, this.#findings);
     this.#checkOrder();
     const possiblyLostCount = this.#checkLost();
-    const begin = lineOfFinalPolls(this.#history, this.#logOps);
-    const unfinished =
-      begin === undefined
+    const startLine = lineOfFinalPolls(this.#history, this.#logOps);
+    const finalPollsReason =
+      startLine === undefined
         ? undefined
-        : this.#checkFinalPolls({ begin, oneReaderIsEnough, writerOf, isPolled: this.#isPolled });
-    const unseen = this.#judgeUnseen(finalPolls);
-    const wrong = finalPolls ? [...alwaysWrong, 'unseen'] : alwaysWrong;
-    const found = [...alwaysWrong, ...neverWrong, 'unseen'].filter((kind) => this.#findings.count(kind) > 0);
+        : this.#checkFinalPolls({ startLine, oneReaderIsEnough, writerOf, isPolled: this.#isPolled });
+    const unseen = this.#checkUnseen(finalPolls);
+    const prohibited = finalPolls ? [...violationKinds, 'unseen'] : violationKinds;
+    const foundKinds = [...violationKinds, ...allowedKinds, 'unseen'].filter((kind) => this.#findings.count(kind) > 0);
     const unknown =
       possiblyLostCount > 0
         ? `${possiblyLostCount} acknowledged messages were never polled, although later ones were; crashed polls may have returned them`
-        : unfinished;
-    const verdict = conclusion(this.#findings.reason(wrong), { unknown });
+        : finalPollsReason;
+    const verdict = verdictFrom(this.#findings.reason(prohibited), { unknown });
     const unseenCount = this.#findings.count('unseen');
-    const why = begin === undefined ? ', because the history has no final polls' : ' by the final polls';
-    const caveat = `${plural(unseenCount, 'acknowledged message')} ${unseenCount === 1 ? 'was' : 'were'} never verified${why}`;
+    const cause = startLine === undefined ? ', because the history has no final polls' : ' by the final polls';
+    const caveat = `${plural(unseenCount, 'acknowledged message')} ${unseenCount === 1 ? 'was' : 'were'} never verified${cause}`;
     return {
       ...verdict,
       ...(verdict.valid === true && unseenCount > 0 ? { reason: caveat } : {}),
       keyCount: this.#logs.logs.length,
       acknowledgedCount: this.#countOk(this.#sends, ({ sendsFrom, sendsTo }) => [sendsFrom, sendsTo]),
       polledCount: this.#countOk(this.#polls, ({ pollsFrom, pollsTo }) => [pollsFrom, pollsTo]),
-      counts: Object.fromEntries(found.map((kind) => [kind, this.#findings.count(kind)])),
-      badErrorTypes: found.filter((kind) => wrong.includes(kind)),
+      counts: Object.fromEntries(foundKinds.map((kind) => [kind, this.#findings.count(kind)])),
+      badErrorTypes: foundKinds.filter((kind) => prohibited.includes(kind)),
       possiblyLostCount,
-      hasFinalPolls: begin !== undefined,
+      hasFinalPolls: startLine !== undefined,
       unseen,
       findings: this.#findings.reported,
     };
@@ -255,28 +255,28 @@ class Judge {
     const { logs, firstIndex, lastIndex } = this.#logs;
     logs.forEach(({ offsets, messages }, key) => {
       const name = this.#messages.keys[key]!;
-      const places = new Map<number, Offset[]>();
-      messages.forEach((standing, index) => {
+      const offsetsByMessage = new Map<number, Offset[]>();
+      messages.forEach((messagesAtOffset, index) => {
         const offset = offsets[index]!;
-        for (const message of standing) {
+        for (const message of messagesAtOffset) {
           if (firstIndex[message] === lastIndex[message]) continue;
-          addTo(places, message, offset);
+          addTo(offsetsByMessage, message, offset);
         }
-        if (standing.length < 2) return;
+        if (messagesAtOffset.length < 2) return;
         this.#findings.add('inconsistent-offsets', () => ({
-          lines: standing.slice(0, namedMax).flatMap((message) => this.#witnessOf(message, index)),
-          focus: this.#messages.focusOn(standing.slice(0, namedMax)),
-          sentence: `Offset ${offset} of key ${name} held ${this.#values(standing, ' and also ')}.`,
+          lines: messagesAtOffset.slice(0, namedMax).flatMap((message) => this.#witnessOf(message, index)),
+          focus: this.#messages.focusOn(messagesAtOffset.slice(0, namedMax)),
+          sentence: `Offset ${offset} of key ${name} held ${this.#formatMessages(messagesAtOffset, ' and also ')}.`,
         }));
       });
-      for (const [message, at] of places) {
+      for (const [message, at] of offsetsByMessage) {
         this.#findings.add('duplicate', () => ({
           lines: [
             ...this.#linesOfWriter(message),
             ...at.slice(0, namedMax).flatMap((offset) => this.#witnessOf(message, offsets.indexOf(offset))),
           ],
           focus: this.#messages.focusOn([message]),
-          sentence: `${this.#value(message)} was at the offsets ${at.join(' and ')} of key ${name}.`,
+          sentence: `${this.#formatMessage(message)} was at the offsets ${at.join(' and ')} of key ${name}.`,
         }));
       }
     });
@@ -288,35 +288,36 @@ class Judge {
       for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
         const message = this.#polls.message[poll]!;
         const isTooLate = (writer: number): boolean => this.#ops[writer]!.invocation > lastLineOf(op);
-        const known = this.#writer[message]!;
+        const knownWriter = this.#writer[message]!;
         // If a failed send was retried after this poll, the poll saw the failed one.
-        const writer = known !== NONE && isTooLate(known) ? this.#firstWriter[message]! : known;
-        const what = () => `Process ${op.process} polled ${this.#messages.describe(message)} ${this.#ended(op)}`;
+        const writer = knownWriter !== NONE && isTooLate(knownWriter) ? this.#firstWriter[message]! : knownWriter;
+        const describePoll = () =>
+          `Process ${op.process} polled ${this.#messages.describe(message)} ${this.#endTime(op)}`;
         if (writer === number) {
           this.#findings.add('precommitted-read', () => ({
             lines: linesOf(op),
             focus: this.#messages.focusOn([message]),
-            sentence: `${what()}, in the transaction that sent it.`,
+            sentence: `${describePoll()}, in the transaction that sent it.`,
           }));
         } else if (writer === NONE) {
           this.#findings.add('unexpected', () => ({
             lines: linesOf(op),
-            focus: this.#messages.focusOn([message], op, `no client sent ${this.#value(message)}`),
-            sentence: `${what()}, but no client sent it.`,
+            focus: this.#messages.focusOn([message], op, `no client sent ${this.#formatMessage(message)}`),
+            sentence: `${describePoll()}, but no client sent it.`,
           }));
         } else if (isTooLate(writer)) {
           const sender = this.#ops[writer]!;
           this.#findings.add('polled-before-sent', () => ({
             lines: [...linesOf(op), ...linesOf(sender)],
-            focus: this.#messages.focusOn([message], op, `${this.#value(message)} had not been sent yet`),
-            sentence: `${what()}, before process ${sender.process} began to send it ${formatWhen(this.#history, sender.invocation)}.`,
+            focus: this.#messages.focusOn([message], op, `${this.#formatMessage(message)} had not been sent yet`),
+            sentence: `${describePoll()}, before process ${sender.process} began to send it ${formatWhen(this.#history, sender.invocation)}.`,
           }));
-        } else if (this.#ops[writer]!.ends === FAIL && op.ends === OK) {
+        } else if (this.#ops[writer]!.outcome === FAIL && op.outcome === OK) {
           const failed = this.#ops[writer]!;
           this.#findings.add('G1a', () => ({
             lines: [...linesOf(failed), ...linesOf(op)],
-            focus: this.#messages.focusOn([message], op, `the send of ${this.#value(message)} failed`),
-            sentence: `${what()}, but the op of process ${failed.process} that sent it failed ${this.#ended(failed)}.`,
+            focus: this.#messages.focusOn([message], op, `the send of ${this.#formatMessage(message)} failed`),
+            sentence: `${describePoll()}, but the op of process ${failed.process} that sent it failed ${this.#endTime(failed)}.`,
           }));
         }
       }
@@ -333,26 +334,26 @@ class Judge {
         clients.set(op.process, client);
       }
       if (op.assignment !== undefined) {
-        if (op.ends !== FAIL) this.#assign(client, op, op.assignment);
+        if (op.outcome !== FAIL) this.#assign(client, op, op.assignment);
         return;
       }
-      if (op.pollsTo > op.pollsFrom) this.#judgePolls(client, op);
-      if (op.sendsTo > op.sendsFrom) this.#judgeSends(client, op, this.#committed[number] === 1);
+      if (op.pollsTo > op.pollsFrom) this.#checkPolls(client, op);
+      if (op.sendsTo > op.sendsFrom) this.#checkSends(client, op, this.#committed[number] === 1);
     });
   }
 
   /** Applies an assignment. A process keeps its position in the logs that remain assigned to it. */
   #assign(client: Client, op: LogOp, { isSubscription, keys, fromBeginning }: Assignment): void {
-    const kept = (positions: Map<number, Position>) =>
+    const retainAssigned = (positions: Map<number, Position>) =>
       new Map([...positions].filter(([key]) => keys.has(this.#messages.keys[key]!)));
     client.isSubscribed = isSubscription;
-    client.polled = kept(client.polled);
-    client.sent = kept(client.sent);
+    client.polled = retainAssigned(client.polled);
+    client.sent = retainAssigned(client.sent);
     if (!fromBeginning) return;
     for (const name of keys) client.polled.set(this.#messages.key(name), { index: BEGINNING, message: NONE, op });
   }
 
-  #judgePolls(client: Client, op: LogOp): void {
+  #checkPolls(client: Client, op: LogOp): void {
     const last = new Map<number, number>();
     for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
       const key = this.#messages.keyOf[this.#polls.message[poll]!]!;
@@ -371,7 +372,7 @@ class Judge {
       this.#comparePolls(this.#polledUpTo(before, op), op, poll, mayMove ? 'subscribed-' : 'int-');
     }
     // A failed transaction's messages are polled again, and a crashed process is replaced.
-    if (op.ends !== OK) return;
+    if (op.outcome !== OK) return;
     for (const [key, poll] of last) client.polled.set(key, this.#polledUpTo(poll, op));
   }
 
@@ -389,8 +390,12 @@ class Judge {
       }
       this.#findings.add(`${prefix}poll-skip`, () => ({
         lines: lines(),
-        focus: this.#messages.focusOn([message, before.message], op, `skips ${this.#between(message, from, index)}`),
-        sentence: `${this.#describeAccess(op, message, 'polled', before)}, skipping ${this.#between(message, from, index)}.`,
+        focus: this.#messages.focusOn(
+          [message, before.message],
+          op,
+          `skips ${this.#describeBetween(message, from, index)}`,
+        ),
+        sentence: `${this.#describeAccess(op, message, 'polled', before)}, skipping ${this.#describeBetween(message, from, index)}.`,
       }));
       return;
     }
@@ -401,20 +406,20 @@ class Judge {
     }));
   }
 
-  #judgeSends(client: Client, op: LogOp, isCommitted: boolean): void {
+  #checkSends(client: Client, op: LogOp, isCommitted: boolean): void {
     const last = new Map<number, Position>();
     for (let send = op.sendsFrom; send < op.sendsTo; send++) {
       const message = this.#sends.message[send]!;
       const key = this.#messages.keyOf[message]!;
       // An offset is meaningful only if the message is known to be in the log, for example because it was polled.
       const index = this.#indexOf(message, isCommitted ? this.#sends.slot[send]! : NONE);
-      const within = last.get(key);
-      const before = within ?? (op.ends === FAIL ? undefined : client.sent.get(key));
+      const previousInOp = last.get(key);
+      const before = previousInOp ?? (op.outcome === FAIL ? undefined : client.sent.get(key));
       const position = { index, message, op };
       last.set(key, position);
-      if (before !== undefined) this.#compareSends(before, position, within === undefined ? '' : 'int-');
+      if (before !== undefined) this.#compareSends(before, position, previousInOp === undefined ? '' : 'int-');
     }
-    if (op.ends === FAIL) return;
+    if (op.outcome === FAIL) return;
     for (const [key, position] of last) client.sent.set(key, position);
   }
 
@@ -431,7 +436,7 @@ class Judge {
     } else if (prefix === 'int-') {
       this.#findings.add('int-send-skip', () => ({
         lines: lines(),
-        sentence: `${this.#describeAccess(op, message, 'sent', before)}, separated from it by ${this.#between(message, from, index)}.`,
+        sentence: `${this.#describeAccess(op, message, 'sent', before)}, separated from it by ${this.#describeBetween(message, from, index)}.`,
       }));
     }
   }
@@ -445,7 +450,7 @@ class Judge {
     const bounds = new Int32Array(logs.length).fill(NONE);
     const furthest: LogOp[] = [];
     for (const op of this.#ops) {
-      if (op.ends !== OK) continue;
+      if (op.outcome !== OK) continue;
       for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
         const message = this.#polls.message[poll]!;
         const key = this.#messages.keyOf[message]!;
@@ -455,7 +460,7 @@ class Judge {
       }
     }
     const isSkipped = this.#skips.map(runningSums);
-    const mayBeWithCrashed = this.#ops.some(({ mayHavePolled }) => mayHavePolled);
+    const hasCrashedPolls = this.#ops.some(({ mayHavePolled }) => mayHavePolled);
     let possiblyLostCount = 0;
     for (let message = 0; message < this.#messages.count; message++) {
       const key = this.#messages.keyOf[message]!;
@@ -463,33 +468,37 @@ class Judge {
       const writer = this.#writer[message]!;
       if (this.#isPolled[message] === 1 || index === NONE || index > bounds[key]!) continue;
       if (this.#committed[writer] !== 1) continue;
-      if (mayBeWithCrashed && isSkipped[key]![index] === 0) {
+      if (hasCrashedPolls && isSkipped[key]![index] === 0) {
         possiblyLostCount++;
         continue;
       }
       const [op, reader] = [this.#ops[writer]!, furthest[key]!];
       this.#findings.add('lost-write', () => ({
         lines: [...linesOf(op), ...linesOf(reader)],
-        focus: this.#messages.focusOn([message], reader, `is past ${this.#value(message)}, which no poll returned`),
-        sentence: `Process ${op.process} sent ${this.#messages.describe(message)} ${this.#ended(op)}, and it was never polled, although process ${reader.process} polled a later message of that key ${this.#ended(reader)}.`,
+        focus: this.#messages.focusOn(
+          [message],
+          reader,
+          `is past ${this.#formatMessage(message)}, which no poll returned`,
+        ),
+        sentence: `Process ${op.process} sent ${this.#messages.describe(message)} ${this.#endTime(op)}, and it was never polled, although process ${reader.process} polled a later message of that key ${this.#endTime(reader)}.`,
       }));
     }
     return possiblyLostCount;
   }
 
   /** Unless `isStrict`, it skips ftest's recovery probes, which only test that a send succeeds. Final polls report their loss. */
-  #judgeUnseen(isStrict: boolean): KafkaVerdict['unseen'] {
+  #checkUnseen(isStrict: boolean): KafkaVerdict['unseen'] {
     const probesFrom = (isStrict ? undefined : lineOfPhase(this.#history, 'recovery')) ?? this.#history.length;
     const unseen = new Map<number, number[]>();
     for (let message = 0; message < this.#messages.count; message++) {
       const op = this.#ops[this.#writer[message]!];
-      if (this.#isPolled[message] === 1 || op?.ends !== OK || op.invocation > probesFrom) continue;
+      if (this.#isPolled[message] === 1 || op?.outcome !== OK || op.invocation > probesFrom) continue;
       const key = this.#messages.keyOf[message]!;
       addTo(unseen, key, message);
       this.#findings.add('unseen', () => ({
         lines: linesOf(op),
         focus: this.#messages.focusOn([message], op, 'never polled'),
-        sentence: `Process ${op.process} sent ${this.#messages.describe(message)} ${this.#ended(op)}, and it was never polled.`,
+        sentence: `Process ${op.process} sent ${this.#messages.describe(message)} ${this.#endTime(op)}, and it was never polled.`,
       }));
     }
     return [...unseen].map(([key, messages]) => ({
@@ -501,14 +510,14 @@ class Judge {
 
   /** Counts the distinct messages of successful ops. */
   #countOk({ message }: Accesses, range: (op: LogOp) => readonly [number, number]): number {
-    const isIn = new Uint8Array(this.#messages.count);
+    const isCounted = new Uint8Array(this.#messages.count);
     let count = 0;
     for (const op of this.#ops) {
-      if (op.ends !== OK) continue;
+      if (op.outcome !== OK) continue;
       const [from, to] = range(op);
       for (let access = from; access < to; access++) {
-        count += 1 - isIn[message[access]!]!;
-        isIn[message[access]!] = 1;
+        count += 1 - isCounted[message[access]!]!;
+        isCounted[message[access]!] = 1;
       }
     }
     return count;
@@ -532,27 +541,27 @@ class Judge {
     return { index: this.#pollIndex(poll), message: this.#polls.message[poll]!, op };
   }
 
-  #describeAccess(op: LogOp, message: number, did: string, before: Position): string {
-    const after = before.message === NONE ? 'the start of the log' : this.#value(before.message);
-    return `Process ${op.process} ${did} ${this.#messages.describe(message)} ${this.#ended(op)} after ${after}`;
+  #describeAccess(op: LogOp, message: number, verb: string, before: Position): string {
+    const after = before.message === NONE ? 'the start of the log' : this.#formatMessage(before.message);
+    return `Process ${op.process} ${verb} ${this.#messages.describe(message)} ${this.#endTime(op)} after ${after}`;
   }
 
-  #between(message: number, from: number, to: number): string {
-    const standing = this.#logs.logs[this.#messages.keyOf[message]!]!.messages[from]!;
-    const first = this.#values(standing, ' or ');
+  #describeBetween(message: number, from: number, to: number): string {
+    const messagesAtOffset = this.#logs.logs[this.#messages.keyOf[message]!]!.messages[from]!;
+    const first = this.#formatMessages(messagesAtOffset, ' or ');
     return to === from + 1 ? first : `${to - from} messages, starting with ${first}`;
   }
 
-  #values(messages: readonly number[], conjunction: string): string {
-    const named = messages.slice(0, namedMax).map((message) => this.#value(message));
+  #formatMessages(messages: readonly number[], conjunction: string): string {
+    const named = messages.slice(0, namedMax).map((message) => this.#formatMessage(message));
     return messages.length > namedMax ? `${named.join(conjunction)}, and more` : named.join(conjunction);
   }
 
-  #value(message: number): string {
+  #formatMessage(message: number): string {
     return formatValue(this.#messages.values[message]!);
   }
 
-  #ended(op: LogOp): string {
+  #endTime(op: LogOp): string {
     return formatWhen(this.#history, lastLineOf(op));
   }
 
@@ -563,9 +572,9 @@ class Judge {
         if (message[at] === wanted && this.#logs.indexOfSlot[slot[at]!] === index) return true;
       return false;
     };
-    const shows = ({ sendsFrom, sendsTo, pollsFrom, pollsTo }: LogOp): boolean =>
+    const isWitness = ({ sendsFrom, sendsTo, pollsFrom, pollsTo }: LogOp): boolean =>
       isAmong(this.#sends, sendsFrom, sendsTo) || isAmong(this.#polls, pollsFrom, pollsTo);
-    const op = this.#ops.find((one) => one.ends === OK && shows(one)) ?? this.#ops.find(shows);
+    const op = this.#ops.find((one) => one.outcome === OK && isWitness(one)) ?? this.#ops.find(isWitness);
     return op === undefined ? [] : linesOf(op);
   }
 

@@ -29,7 +29,7 @@ export interface LogOp {
   readonly completion: number;
   readonly process: number;
   /** OK, FAIL, or CRASHED. */
-  readonly ends: number;
+  readonly outcome: number;
   /** The op's half-open range in `sends`. */
   readonly sendsFrom: number;
   readonly sendsTo: number;
@@ -100,7 +100,7 @@ export class Messages {
     return key;
   }
 
-  of(key: number, value: Value): number {
+  numberOf(key: number, value: Value): number {
     const { values, messages } = this.#numbers[key]!;
     const number = values.of(value);
     if (number === messages.length) {
@@ -144,8 +144,8 @@ export interface LogOps {
 }
 
 /** Ops that neither send nor poll. */
-const idle = ['crash', 'debug-topic-partitions', 'commit', 'committed'];
-const known = ['send', 'poll', 'txn', 'assign', 'subscribe', ...idle];
+const ignoredFs = ['crash', 'debug-topic-partitions', 'commit', 'committed'];
+const known = ['send', 'poll', 'txn', 'assign', 'subscribe', ...ignoredFs];
 
 /**
  * Decodes the ops that send, poll, assign, or subscribe, in invocation order and linear time. Keys are compared by
@@ -161,24 +161,24 @@ export function logOpsOf(history: History): LogOps {
     if (!known.includes(f)) {
       throw unknownCall(f, invocation, 'kafka', known);
     }
-    if (idle.includes(f)) continue;
+    if (ignoredFs.includes(f)) continue;
     const completion = history.completionOf(invocation);
     const type = completion < 0 ? undefined : history.types[completion];
-    const ends = type === okCode ? OK : type === failCode ? FAIL : CRASHED;
+    const outcome = type === okCode ? OK : type === failCode ? FAIL : CRASHED;
     const last = completion < 0 ? invocation : completion;
     const isAssignment = f === 'assign' || f === 'subscribe';
     const [sendsFrom, pollsFrom] = [sends.message.length, polls.message.length];
-    const unknownPolls = isAssignment ? 0 : take(history, invocation, last, { messages, sends, polls });
+    const unknownPolls = isAssignment ? 0 : recordMicroOps(history, invocation, last, { messages, sends, polls });
     ops.push({
       invocation,
       completion,
       process: history.processes[invocation]!,
-      ends,
+      outcome,
       sendsFrom,
       sendsTo: sends.message.length,
       pollsFrom,
       pollsTo: polls.message.length,
-      mayHavePolled: ends === CRASHED && unknownPolls > 0,
+      mayHavePolled: outcome === CRASHED && unknownPolls > 0,
       assignment: isAssignment ? assignmentOf(history, invocation, last, f === 'subscribe') : undefined,
       rebalanced: rebalancedIn(history, last),
     });
@@ -187,7 +187,7 @@ export function logOpsOf(history: History): LogOps {
 }
 
 /** Records what an op sent and polled. Returns the number of polls whose results are not known. */
-function take(
+function recordMicroOps(
   history: History,
   invocation: number,
   last: number,
@@ -197,25 +197,25 @@ function take(
   const microOps = microOpsOf(history, invocation, isCompleted ? last : invocation);
   let unknownPolls = 0;
   for (let i = 0; i < microOps.length; i++) {
-    const [name, what = null, value = null] = microOps[i]!;
+    const [name, argument = null, value = null] = microOps[i]!;
     if (nameOf(name) === 'send') {
-      const key = messages.key(keyName(what));
+      const key = messages.key(keyName(argument));
       // A completed send has [offset value], and otherwise just the value.
       const isPair = isCompleted && isArray(value) && value.length === 2;
       const slot = isPair ? messages.slot(key, value[0]!) : NONE;
-      sends.push(messages.of(key, isPair ? value[1]! : value), slot, i);
+      sends.push(messages.numberOf(key, isPair ? value[1]! : value), slot, i);
       continue;
     }
-    const polled = entriesOf(what);
+    const polled = entriesOf(argument);
     if (polled === undefined) unknownPolls++;
-    for (const [keyed, pairs] of polled ?? []) {
+    for (const [keyValue, pairs] of polled ?? []) {
       // Go writes null for an empty list.
       if (pairs === null) continue;
-      if (!isArray(pairs)) refusePolled(invocation, pairs);
-      const key = messages.key(keyName(keyed));
+      if (!isArray(pairs)) throwInvalidPoll(invocation, pairs);
+      const key = messages.key(keyName(keyValue));
       for (const pair of pairs) {
-        if (!isArray(pair) || pair.length !== 2) refusePolled(invocation, pairs);
-        polls.push(messages.of(key, pair[1]!), messages.slot(key, pair[0]!), i);
+        if (!isArray(pair) || pair.length !== 2) throwInvalidPoll(invocation, pairs);
+        polls.push(messages.numberOf(key, pair[1]!), messages.slot(key, pair[0]!), i);
       }
     }
   }
@@ -225,8 +225,8 @@ function take(
 function microOpsOf(history: History, invocation: number, line: number): readonly (readonly Value[])[] {
   const value = history.value(line);
   if (isArray(value) && value.every(isMicroOp)) return value as readonly (readonly Value[])[];
-  const what = `the ${history.f(invocation)} is of ${formatValue(value)}`;
-  throw new UncheckableOp(`${what}; expected a list of sends and polls`, line);
+  const argument = `the ${history.f(invocation)} is of ${formatValue(value)}`;
+  throw new UncheckableOp(`${argument}; expected a list of sends and polls`, line);
 }
 
 function isMicroOp(each: Value): boolean {
@@ -234,7 +234,7 @@ function isMicroOp(each: Value): boolean {
   return name === 'send' || name === 'poll';
 }
 
-function refusePolled(invocation: number, pairs: Value): never {
+function throwInvalidPoll(invocation: number, pairs: Value): never {
   throw new UncheckableOp(`the op polled ${formatValue(pairs)}; expected a list of [offset value]`, invocation);
 }
 

@@ -25,12 +25,12 @@ export interface Logs {
  */
 export function committedOps({ ops, sends, polls, messages }: LogOps): Uint8Array {
   const isPolled = new Uint8Array(messages.count);
-  for (const { ends, pollsFrom, pollsTo } of ops) {
-    if (ends !== OK) continue;
+  for (const { outcome, pollsFrom, pollsTo } of ops) {
+    if (outcome !== OK) continue;
     for (let poll = pollsFrom; poll < pollsTo; poll++) isPolled[polls.message[poll]!] = 1;
   }
-  return Uint8Array.from(ops, ({ ends, sendsFrom, sendsTo }) => {
-    if (ends !== CRASHED) return ends === OK ? 1 : 0;
+  return Uint8Array.from(ops, ({ outcome, sendsFrom, sendsTo }) => {
+    if (outcome !== CRASHED) return outcome === OK ? 1 : 0;
     for (let send = sendsFrom; send < sendsTo; send++) if (isPolled[sends.message[send]!] === 1) return 1;
     return 0;
   });
@@ -42,29 +42,29 @@ export function committedOps({ ops, sends, polls, messages }: LogOps): Uint8Arra
  */
 export function logsOf({ ops, sends, polls, messages }: LogOps, committed: Uint8Array): Logs {
   const { slotKeys, slotOffsets } = messages;
-  const standing: (number[] | undefined)[] = new Array<undefined>(slotKeys.length).fill(undefined);
-  const stand = ({ message, slot }: Accesses, access: number): void => {
-    const at = slot[access]!;
-    if (at === NONE) return;
-    const others = standing[at];
-    if (others === undefined) standing[at] = [message[access]!];
-    else if (others.at(-1) !== message[access]) others.push(message[access]!);
+  const messagesBySlot: (number[] | undefined)[] = new Array<undefined>(slotKeys.length).fill(undefined);
+  const addToSlot = ({ message, slot }: Accesses, access: number): void => {
+    const slotId = slot[access]!;
+    if (slotId === NONE) return;
+    const existing = messagesBySlot[slotId];
+    if (existing === undefined) messagesBySlot[slotId] = [message[access]!];
+    else if (existing.at(-1) !== message[access]) existing.push(message[access]!);
   };
   const neverSent = new Uint8Array(messages.count);
-  for (const { ends, sendsFrom, sendsTo } of ops) {
-    for (let send = sendsFrom; send < sendsTo; send++) neverSent[sends.message[send]!] = ends === FAIL ? 1 : 0;
+  for (const { outcome, sendsFrom, sendsTo } of ops) {
+    for (let send = sendsFrom; send < sendsTo; send++) neverSent[sends.message[send]!] = outcome === FAIL ? 1 : 0;
   }
-  ops.forEach(({ ends, sendsFrom, sendsTo, pollsFrom, pollsTo }, op) => {
-    if (committed[op] === 1) for (let send = sendsFrom; send < sendsTo; send++) stand(sends, send);
+  ops.forEach(({ outcome, sendsFrom, sendsTo, pollsFrom, pollsTo }, op) => {
+    if (committed[op] === 1) for (let send = sendsFrom; send < sendsTo; send++) addToSlot(sends, send);
     for (let poll = pollsFrom; poll < pollsTo; poll++) {
       // A failed poll may have returned a message that was never in the log.
-      if (ends !== FAIL || neverSent[polls.message[poll]!] === 0) stand(polls, poll);
+      if (outcome !== FAIL || neverSent[polls.message[poll]!] === 0) addToSlot(polls, poll);
     }
   });
 
   const slotsOf = messages.keys.map((): number[] => []);
-  standing.forEach((inside, slot) => {
-    if (inside !== undefined) slotsOf[slotKeys[slot]!]!.push(slot);
+  messagesBySlot.forEach((slotMessages, slot) => {
+    if (slotMessages !== undefined) slotsOf[slotKeys[slot]!]!.push(slot);
   });
   const indexOfSlot = new Int32Array(slotKeys.length).fill(NONE);
   const firstIndex = new Int32Array(messages.count).fill(NONE);
@@ -73,13 +73,13 @@ export function logsOf({ ops, sends, polls, messages }: LogOps, committed: Uint8
     slots.sort((a, b) => compareOffsets(slotOffsets[a]!, slotOffsets[b]!));
     slots.forEach((slot, index) => {
       indexOfSlot[slot] = index;
-      if (standing[slot]!.length > 1) standing[slot] = [...new Set(standing[slot])];
-      for (const message of standing[slot]!) {
+      if (messagesBySlot[slot]!.length > 1) messagesBySlot[slot] = [...new Set(messagesBySlot[slot])];
+      for (const message of messagesBySlot[slot]!) {
         if (firstIndex[message] === NONE) firstIndex[message] = index;
         lastIndex[message] = index;
       }
     });
-    return { offsets: slots.map((slot) => slotOffsets[slot]!), messages: slots.map((slot) => standing[slot]!) };
+    return { offsets: slots.map((slot) => slotOffsets[slot]!), messages: slots.map((slot) => messagesBySlot[slot]!) };
   });
   return { logs, indexOfSlot, firstIndex, lastIndex };
 }

@@ -12,7 +12,7 @@ import type { History } from '../../../history/history.ts';
 import type { Checker } from '../../checker.ts';
 import { formatWhen } from '../../event-times.ts';
 import { Findings } from '../findings.ts';
-import { allKeysChecker, conclusion, type ObjectVerdict } from '../object-checker.ts';
+import { allKeysChecker, type ObjectVerdict, verdictFrom } from '../object-checker.ts';
 import type { Property } from '../property.ts';
 import { CRASHED, type LogOp, logOpsOf, NONE, OK } from './log-ops.ts';
 import { committedOps, logsOf } from './logs.ts';
@@ -23,7 +23,7 @@ export interface ProcessedVerdict extends ObjectVerdict {
 }
 
 /** Takes O(n log n) time. */
-export const processedOnce: Checker = allKeysChecker('processed-once', judge);
+export const processedOnce: Checker = allKeysChecker('processed-once', check);
 
 const headlines = {
   doubled: { name: 'Message processed twice', at: 'all' },
@@ -39,18 +39,18 @@ export const processedOnceProperty: Property = {
   headlines,
 };
 
-function judge(history: History): ProcessedVerdict {
+function check(history: History): ProcessedVerdict {
   const logOps = logOpsOf(history);
   const { polls, messages } = logOps;
   const findings = new Findings<typeof headlines>();
   const transactions = logOps.ops.filter(({ invocation }) => history.f(invocation) === 'txn');
-  const crashes = transactions.filter(({ ends }) => ends === CRASHED).map(({ invocation }) => invocation);
+  const crashes = transactions.filter(({ outcome }) => outcome === CRASHED).map(({ invocation }) => invocation);
 
   /** For each message, the committed transaction that polled it. */
   const processedBy: (LogOp | undefined)[] = new Array<undefined>(messages.count).fill(undefined);
   let processedCount = 0;
   for (const op of transactions) {
-    if (op.ends !== OK) continue;
+    if (op.outcome !== OK) continue;
     for (let poll = op.pollsFrom; poll < op.pollsTo; poll++) {
       const message = polls.message[poll] as number;
       const first = processedBy[message];
@@ -87,7 +87,7 @@ function judge(history: History): ProcessedVerdict {
   }
   const unknown = processedCount === 0 ? 'no transaction processed a message' : undefined;
   return {
-    ...conclusion(findings.reason(['doubled', 'skipped']), { unknown }),
+    ...verdictFrom(findings.reason(['doubled', 'skipped']), { unknown }),
     processedCount,
     findings: findings.reported,
   };

@@ -53,17 +53,17 @@ export interface PlainOp {
 }
 
 export function plainOps(history: History): PlainOp[] {
-  return [...history.clientInvocations()].map((began) => {
-    const completion = history.completionOf(began);
+  return [...history.clientInvocations()].map((startLine) => {
+    const completion = history.completionOf(startLine);
     const type = completion < 0 ? 'info' : history.type(completion);
     const ends = type === 'ok' || type === 'fail' ? type : 'info';
     return {
-      f: history.f(began),
-      key: history.key(began) ?? null,
-      input: history.value(began),
+      f: history.f(startLine),
+      key: history.key(startLine) ?? null,
+      input: history.value(startLine),
       output: ends === 'ok' ? history.value(completion) : null,
-      process: history.processes[began]!,
-      began,
+      process: history.processes[startLine]!,
+      began: startLine,
       ended: ends === 'info' ? Number.POSITIVE_INFINITY : completion,
       ends,
     };

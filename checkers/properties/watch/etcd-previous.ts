@@ -11,7 +11,7 @@ export function storedValueOf(stored: EtcdValue | undefined): string {
 type Field = 'PrevValue' | 'IsCreate';
 
 /** Returns the field that contradicts the key's previous event. `IsCreate` is undefined if it was not recorded. */
-export function wrongAfter(
+export function contradictedField(
   before: WatchEvent,
   { PrevValue }: EtcdEvent,
   isCreate: boolean | undefined,
@@ -46,11 +46,11 @@ export class FirstEvents {
     isCreate: boolean | undefined,
   ): readonly [Field | undefined, WatchEvent | undefined] {
     const changes = this.#known.byTopic.get(keyTopic(key)) ?? [];
-    const at = firstIndexFrom(changes, revision);
-    const before = changes[at - 1];
+    const index = firstIndexFrom(changes, revision);
+    const before = changes[index - 1];
     // The order of two changes within one revision is not known.
     const isAmbiguous =
-      changes[at + 1]?.revision === revision || (before && changes[at - 2]?.revision === before.revision);
+      changes[index + 1]?.revision === revision || (before && changes[index - 2]?.revision === before.revision);
     if (isAmbiguous || (before === undefined && this.#firstRevision > 1)) return [undefined, before];
     const last = before ?? { key, value: null, revision: 1 };
     const attempts = this.#attempts.get(key);
@@ -63,7 +63,7 @@ export class FirstEvents {
     }
     const mayHaveFlipped = last.value === null ? attempts !== undefined : attempts?.has(null) || this.#leased.has(key);
     const isExcused = PrevValue === undefined && mayHaveFlipped && this.#hasGap(last.revision + 1, revision);
-    return [isExcused ? undefined : wrongAfter(last, event, isCreate), before];
+    return [isExcused ? undefined : contradictedField(last, event, isCreate), before];
   }
 
   /** Whether no write was acknowledged for some revision in [from, to). */

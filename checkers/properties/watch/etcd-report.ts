@@ -17,7 +17,7 @@ import { exchangesOf } from '../../models/etcd/exchanges.ts';
 import { ModelMismatch } from '../../models/model.ts';
 import { objectsOf } from '../../models/objects.ts';
 import type { Findings } from '../findings.ts';
-import { FirstEvents, storedValueOf, wrongAfter } from './etcd-previous.ts';
+import { contradictedField, FirstEvents, storedValueOf } from './etcd-previous.ts';
 import type { headlines } from './headlines.ts';
 import {
   type Change,
@@ -45,10 +45,10 @@ export function checkEtcdWatches(history: History, requests: History): WatchVerd
         changes: branchOf(request, hasFailed).flatMap(changeOf),
       }));
     const { Txn, Revision } = response;
-    const done = branchOf(request, Txn?.Failure).filter(
+    const applied = branchOf(request, Txn?.Failure).filter(
       ({ Type }, i) => Type !== 'delete-operation' || Txn?.Results?.[i]?.Deleted !== undefined,
     );
-    return [{ line: end, revision: Revision || undefined, changes: done.flatMap(changeOf) }];
+    return [{ line: end, revision: Revision || undefined, changes: applied.flatMap(changeOf) }];
   });
   const leased = new Set<Value>(
     exchanges.flatMap(({ request }) =>
@@ -58,11 +58,11 @@ export function checkEtcdWatches(history: History, requests: History): WatchVerd
   const firstRevision = firstRevisionOf(exchanges);
   const recorded = [...history.clientInvocations()].flatMap((line) => {
     if (line < requests.length) return [];
-    const refuse = (what: string): never => {
-      throw new ModelMismatch(line, `the watches of an etcd report do not support ${what}`);
+    const throwUnsupported = (feature: string): never => {
+      throw new ModelMismatch(line, `the watches of an etcd report do not support ${feature}`);
     };
-    if (history.f(line) !== etcdWatchF) refuse('a request that follows them');
-    const record = readShape(history.value(line), watchShape, 'Watch', refuse);
+    if (history.f(line) !== etcdWatchF) throwUnsupported('a request that follows them');
+    const record = readShape(history.value(line), watchShape, 'Watch', throwUnsupported);
     return [{ record, watch: watchOf(record, line) }];
   });
   const prefixes = recorded.flatMap(({ record: { Request } }) => (Request?.WithPrefix ? [Request.Key ?? ''] : []));
@@ -129,7 +129,7 @@ function checkPrevious(
     const delivered = latest.get(event.key);
     latest.set(event.key, event);
     const [field, before] = delivered
-      ? [wrongAfter(delivered, each, isCreate), delivered]
+      ? [contradictedField(delivered, each, isCreate), delivered]
       : first.check(event, each, isCreate);
     if (field === undefined) continue;
     const fact = before === undefined ? 'the writes before that revision' : describeEvent(before);

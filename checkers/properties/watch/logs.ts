@@ -13,7 +13,7 @@ import type { History } from '../../../history/history.ts';
 import { fieldOf, formatValue, isArray, nameOf, type Value, valueKey } from '../../../history/value.ts';
 import { Findings } from '../findings.ts';
 import type { FindingKind } from '../headlines.ts';
-import { conclusion, type ObjectVerdict, UncheckableOp, unknownCall } from '../object-checker.ts';
+import { type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from '../object-checker.ts';
 import type { headlines } from './headlines.ts';
 
 interface Write {
@@ -82,22 +82,22 @@ export function checkWatchLogs(history: History): ObjectVerdict {
     if (f === 'final-watch') finalRevisions.add(revision);
   }
 
-  const all = [...watchers.values()].sort((a, b) => a.revision - b.revision);
-  for (const [i, watcher] of all.entries()) {
+  const sortedWatchers = [...watchers.values()].sort((a, b) => a.revision - b.revision);
+  for (const [i, watcher] of sortedWatchers.entries()) {
     checkAgainstWrites(watcher, writes, report);
-    if (i > 0) compare(all[i - 1]!, watcher, report);
+    if (i > 0) compare(sortedWatchers[i - 1]!, watcher, report);
   }
-  const eventCount = all.reduce((sum, { log }) => sum + log.length, 0);
-  const ends = [...finalRevisions].sort((a, b) => a - b).join(', ');
+  const eventCount = sortedWatchers.reduce((sum, { log }) => sum + log.length, 0);
+  const finalRevisionText = [...finalRevisions].sort((a, b) => a - b).join(', ');
   return {
-    ...conclusion(findings.reason(kinds), {
+    ...verdictFrom(findings.reason(kinds), {
       unknown:
         finalRevisions.size > 1
-          ? `the final watches ended at different revisions (${ends}), so their last events could not be compared`
+          ? `the final watches ended at different revisions (${finalRevisionText}), so their last events could not be compared`
           : undefined,
       untested: eventCount === 0 ? 'no watch delivered an event, so nothing was tested' : undefined,
     }),
-    watcherCount: all.length,
+    watcherCount: sortedWatchers.length,
     eventCount,
     findings: findings.reported.toSorted((a, b) => kinds.indexOf(a.kind) - kinds.indexOf(b.kind)),
   };
@@ -105,7 +105,7 @@ export function checkWatchLogs(history: History): ObjectVerdict {
 
 /** Checks that a log has written values, each once, and every write that completed before one of them began. */
 function checkAgainstWrites({ name, log }: Watcher, writes: ReadonlyMap<string, Write>, report: Report): void {
-  const seen = new Set<string>();
+  const receivedIds = new Set<string>();
   let latest: (Write & Entry) | undefined;
   for (const entry of log) {
     const { id, line } = entry;
@@ -113,15 +113,15 @@ function checkAgainstWrites({ name, log }: Watcher, writes: ReadonlyMap<string, 
     const received = `${name} received ${displayValue(entry.value)}`;
     if (write === undefined || write.invocation > line)
       report('unexpected', [line], `${received}, but no such write can have taken effect.`);
-    else if (seen.has(id)) report('duplicate', [write.invocation, line], `${received} twice.`);
+    else if (receivedIds.has(id)) report('duplicate', [write.invocation, line], `${received} twice.`);
     else if (latest !== undefined && write.completion < latest.invocation) {
       const sentence = `${received} after ${displayValue(latest.value)}, although its write completed before that of ${displayValue(latest.value)} began.`;
       report('reordered', [write.completion, latest.invocation, line], sentence);
     } else if (latest === undefined || write.invocation > latest.invocation) latest = { ...write, ...entry };
-    seen.add(id);
+    receivedIds.add(id);
   }
   for (const [id, { value, completion }] of writes) {
-    if (latest === undefined || seen.has(id) || completion > latest.invocation) continue;
+    if (latest === undefined || receivedIds.has(id) || completion > latest.invocation) continue;
     const sentence = `${name} never received ${displayValue(value)}, but it received ${displayValue(latest.value)}, which was written later.`;
     report('skipped', [completion, latest.invocation, latest.line], sentence);
     return;
@@ -134,9 +134,9 @@ function compare(behind: Watcher, ahead: Watcher, report: Report): void {
   for (let i = 0; i < length; i++) {
     const [one, other] = [behind.log[i], ahead.log[i]];
     if (one?.id === other?.id) continue;
-    const had = ({ name, revision }: Watcher, entry: Entry | undefined): string =>
+    const describeEntry = ({ name, revision }: Watcher, entry: Entry | undefined): string =>
       `${name} ${entry === undefined ? `reached revision ${revision} without it` : `received ${displayValue(entry.value)}`}`;
-    const sentence = `The watchers disagree about event number ${i + 1}. ${had(behind, one)}. ${had(ahead, other)}.`;
+    const sentence = `The watchers disagree about event number ${i + 1}. ${describeEntry(behind, one)}. ${describeEntry(ahead, other)}.`;
     report('diverged', [one?.line ?? behind.line, other?.line ?? ahead.line], sentence);
     return;
   }

@@ -16,7 +16,7 @@ import { firstWhere } from '../../binary-search.ts';
 import { addTo } from '../../group-by.ts';
 import { Findings } from '../findings.ts';
 import type { FindingKind } from '../headlines.ts';
-import { conclusion, type ObjectVerdict } from '../object-checker.ts';
+import { type ObjectVerdict, verdictFrom } from '../object-checker.ts';
 import type { headlines } from './headlines.ts';
 
 /** A put, or a delete if `value` is null. */
@@ -113,7 +113,7 @@ export function watchVerdict(
   const eventCount = responses.reduce((sum, { events = [] }) => sum + events.length, 0);
   const untested = eventCount === 0 ? 'no watch delivered an event, so nothing was tested' : undefined;
   return {
-    ...conclusion(findings.reason(kinds), { unknown, untested }),
+    ...verdictFrom(findings.reason(kinds), { unknown, untested }),
     watchCount: watches.length,
     eventCount,
     compactedCount: responses.filter(({ compacted }) => compacted !== undefined).length,
@@ -191,7 +191,7 @@ function knownChanges(
   }
 
   /** Adds the event to the known changes, or returns the reason why it cannot have happened. */
-  const objectionTo = (event: WatchEvent, line: number): string | undefined => {
+  const addOrReject = (event: WatchEvent, line: number): string | undefined => {
     const { revision } = event;
     const id = idOf(event);
     const known = revisions.get(revision);
@@ -217,22 +217,22 @@ function knownChanges(
   for (const watch of watches) {
     for (const { line, events = [] } of watch.responses) {
       for (const event of events) {
-        const objection = objectionTo(event, line);
-        if (objection === undefined) continue;
+        const rejection = addOrReject(event, line);
+        if (rejection === undefined) continue;
         findings.add('unexpected', () => ({
           lines: [watch.line, line, revisions.get(event.revision)?.line ?? -1],
-          sentence: `${watch.name} delivered ${describeEvent(event)}, but ${objection}.`,
+          sentence: `${watch.name} delivered ${describeEvent(event)}, but ${rejection}.`,
         }));
       }
     }
   }
   // If only one write explains a revision, all of its puts belong to that revision, even those that no watch delivered.
-  const placed = new Map<Write, number>();
+  const revisionByWrite = new Map<Write, number>();
   for (const { revision, line, changes, candidates: [write, ...others] = [] } of revisions.values()) {
     if (write === undefined || others.length > 0) continue;
     for (const change of write.changes) if (change.value !== null) changes.set(idOf(change), change);
-    const earlier = placed.get(write);
-    placed.set(write, revision);
+    const earlier = revisionByWrite.get(write);
+    revisionByWrite.set(write, revision);
     if (earlier === undefined) continue;
     findings.add('unexpected', () => ({
       lines: [write.line, revisions.get(earlier)!.line, line],
@@ -250,21 +250,23 @@ function checkOrder(watch: Watch, { topicsOf }: Streams, findings: Findings<type
   const delivered = new Set<string>();
   let [last, bookmark] = [0, 0];
   for (const { line, events = [], progress, compacted } of watch.responses) {
-    const report = (kind: FindingKind<typeof headlines>, what: string): void =>
-      findings.add(kind, () => ({ lines: [watch.line, line], sentence: `${name} ${what}.` }));
+    const report = (kind: FindingKind<typeof headlines>, clause: string): void =>
+      findings.add(kind, () => ({ lines: [watch.line, line], sentence: `${name} ${clause}.` }));
     const before = last;
     for (const event of events) {
       const { revision } = event;
       const id = eventIdOf(event);
-      const wrong = (kind: FindingKind<typeof headlines>, why: string): void =>
-        report(kind, `delivered ${describeEvent(event)}${why}`);
-      if (delivered.has(id)) wrong('duplicate', ` again, after it had reached revision ${last}`);
-      else if (revision < last) wrong('reordered', ` after revision ${last}`);
-      else if (revision < start) wrong('unrequested', `, although it started at revision ${start}`);
+      const reportEvent = (kind: FindingKind<typeof headlines>, suffix: string): void =>
+        report(kind, `delivered ${describeEvent(event)}${suffix}`);
+      if (delivered.has(id)) reportEvent('duplicate', ` again, after it had reached revision ${last}`);
+      else if (revision < last) reportEvent('reordered', ` after revision ${last}`);
+      else if (revision < start) reportEvent('unrequested', `, although it started at revision ${start}`);
       else if (!topicsOf(event.key).includes(watch.topic))
-        wrong('unrequested', ', although it does not watch that key');
-      else if (revision === before) wrong('split-revision', ' in a later response than other events of that revision');
-      else if (revision <= bookmark) wrong('wrong-progress', ` after reporting progress up to revision ${bookmark}`);
+        reportEvent('unrequested', ', although it does not watch that key');
+      else if (revision === before)
+        reportEvent('split-revision', ' in a later response than other events of that revision');
+      else if (revision <= bookmark)
+        reportEvent('wrong-progress', ` after reporting progress up to revision ${bookmark}`);
       delivered.add(id);
       last = Math.max(last, revision);
     }
@@ -297,23 +299,23 @@ function checkCompleteness(
   const start =
     watch.start ?? Math.min(first.revision + (first.isEvent ? 0 : 1), watch.startMax ?? Number.POSITIVE_INFINITY);
   const end = reports.reduce((highest, { revision }) => Math.max(highest, revision), 0);
-  const report = (revision: number, what: string, shownAt = -1): void => {
+  const report = (revision: number, clause: string, witnessLine = -1): void => {
     const passed = reports.filter((each) => each.revision >= revision);
     const next = passed.find(({ isEvent }) => isEvent) ?? passed[0]!;
-    const instead = next.isEvent
+    const actualClause = next.isEvent
       ? `delivered ${next.revision === revision ? 'another' : 'an'} event of revision ${next.revision}`
       : `reported progress up to revision ${next.revision}`;
     const context = compactions.has(revision) ? ' The store was compacted at that revision.' : '';
     findings.add(next.isEvent ? 'skipped' : 'wrong-progress', () => ({
-      lines: [watch.line, shownAt, next.line],
-      sentence: `${name} started at revision ${start} and ${instead}, but it never delivered ${what}.${context}`,
+      lines: [watch.line, witnessLine, next.line],
+      sentence: `${name} started at revision ${start} and ${actualClause}, but it never delivered ${clause}.${context}`,
     }));
   };
 
   const delivered = new Set(responses.flatMap(({ events = [] }) => events.map(eventIdOf)));
-  const due = byTopic.get(watch.topic) ?? [];
-  for (let i = firstIndexFrom(due, start); i < due.length && due[i]!.revision <= end; i++) {
-    const event = due[i]!;
+  const required = byTopic.get(watch.topic) ?? [];
+  for (let i = firstIndexFrom(required, start); i < required.length && required[i]!.revision <= end; i++) {
+    const event = required[i]!;
     if (delivered.has(eventIdOf(event))) continue;
     report(event.revision, describeEvent(event), event.line);
     return;

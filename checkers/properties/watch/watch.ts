@@ -22,9 +22,9 @@ import {
 export const watch: Checker = {
   name: 'watch',
   check(history) {
-    const isOfJepsen = (line: number): boolean =>
+    const isJepsenWatch = (line: number): boolean =>
       history.f(line) === 'final-watch' || (history.f(line) === 'watch' && history.isNil(line));
-    return checkAllKeys(history, history.clientInvocations().some(isOfJepsen) ? checkWatchLogs : checkWatches);
+    return checkAllKeys(history, history.clientInvocations().some(isJepsenWatch) ? checkWatchLogs : checkWatches);
   },
 };
 
@@ -42,36 +42,36 @@ function checkWatches(history: History): WatchVerdict {
   const writes: Write[] = [];
   const watches: Watch[] = [];
   /** The responses of each open watch, by process and id. */
-  const open = new Map<string, WatchResponse[]>();
-  let stalled: string | undefined;
+  const openWatches = new Map<string, WatchResponse[]>();
+  let stallReason: string | undefined;
   for (const invocation of history.clientInvocations()) {
     const completion = history.completionOf(invocation);
     const type = completion < 0 ? 'info' : history.type(completion);
     const line = completion < 0 ? invocation : completion;
     const [f, process, node] = [history.f(line), history.process(line), history.node(invocation)];
-    const [asked, result] = [new Fields(history, invocation), new Fields(history, line)];
+    const [request, result] = [new Fields(history, invocation), new Fields(history, line)];
     if (f === 'change') {
       if (type === 'fail') continue;
-      const changes = (type === 'ok' ? result : asked)
+      const changes = (type === 'ok' ? result : request)
         .tuples('changes', 2)
         .map(([key, value]) => ({ key: key!, value: value! }));
       writes.push({ line, changes, revision: type === 'ok' ? result.revision('revision') : undefined });
       continue;
     }
     if (f !== 'watch' && f !== 'poll') throw unknownCall(f, invocation, 'watch', ['change', 'watch', 'poll']);
-    const id = valueKey([process, asked.get('id')]);
+    const id = valueKey([process, request.get('id')]);
     const name = `The watch of process ${process}${node === undefined ? '' : ` on ${node}`}`;
     if (type !== 'ok') {
       // A poll that timed out may have consumed responses, so later ones could show a gap that the server did not cause.
-      if (open.delete(id) && asked.get('until') !== null && history.error(line) === 'timeout')
-        stalled ??= `${name} had not reached revision ${asked.revision('until')} ${formatWhen(history, line)}, so its last events were not checked`;
+      if (openWatches.delete(id) && request.get('until') !== null && history.error(line) === 'timeout')
+        stallReason ??= `${name} had not reached revision ${request.revision('until')} ${formatWhen(history, line)}, so its last events were not checked`;
     } else if (f === 'watch') {
-      const key = asked.get('key');
-      const start = asked.get('from') === null ? undefined : asked.revision('from');
+      const key = request.get('key');
+      const start = request.get('from') === null ? undefined : request.revision('from');
       // etcd 3.6 reads its revision after it has registered the watch, so the first events may precede that revision.
       const startMax = result.revision('revision') + 1;
       const responses: WatchResponse[] = [];
-      open.set(id, responses);
+      openWatches.set(id, responses);
       watches.push({
         line,
         name,
@@ -82,11 +82,11 @@ function checkWatches(history: History): WatchVerdict {
       });
     } else {
       for (const response of result.list('responses'))
-        open.get(id)?.push(responseOf(new Fields(history, line, response)));
+        openWatches.get(id)?.push(responseOf(new Fields(history, line, response)));
     }
   }
   const streams = { writes, watches, topicsOf: (key: Value) => ['all', keyTopic(key)] };
-  return watchVerdict(streams, checkStreams(history, streams).findings, stalled);
+  return watchVerdict(streams, checkStreams(history, streams).findings, stallReason);
 }
 
 function responseOf(fields: Fields): WatchResponse {
@@ -94,7 +94,7 @@ function responseOf(fields: Fields): WatchResponse {
   if (fields.get('progress') !== null) return { line, progress: fields.revision('progress') };
   if (fields.get('compacted') !== null) return { line, compacted: fields.revision('compacted') };
   const events = fields.tuples('events', 3).map(([revision, key, value]) => {
-    if (!Number.isSafeInteger(revision)) fields.refuse('events', 'a list of [revision, key, value]');
+    if (!Number.isSafeInteger(revision)) fields.throwInvalid('events', 'a list of [revision, key, value]');
     return { revision: revision as number, key: key!, value: value! };
   });
   return { line, events };
@@ -116,21 +116,23 @@ class Fields {
 
   revision(name: string): number {
     const value = this.get(name);
-    return Number.isSafeInteger(value) && (value as number) > 0 ? (value as number) : this.refuse(name, 'a revision');
+    return Number.isSafeInteger(value) && (value as number) > 0
+      ? (value as number)
+      : this.throwInvalid(name, 'a revision');
   }
 
   list(name: string): readonly Value[] {
     const value = this.get(name);
-    return isArray(value) ? value : this.refuse(name, 'a list');
+    return isArray(value) ? value : this.throwInvalid(name, 'a list');
   }
 
   tuples(name: string, length: number): readonly (readonly Value[])[] {
     return this.list(name).map((each) =>
-      isArray(each) && each.length === length ? each : this.refuse(name, `a list of tuples of ${length} items`),
+      isArray(each) && each.length === length ? each : this.throwInvalid(name, `a list of tuples of ${length} items`),
     );
   }
 
-  refuse(name: string, expected: string): never {
+  throwInvalid(name: string, expected: string): never {
     throw new UncheckableOp(`expected ${expected} in the field ${name} of ${formatValue(this.#map)}`, this.line);
   }
 }

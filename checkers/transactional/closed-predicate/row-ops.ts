@@ -26,7 +26,7 @@ export type RowOp = { readonly f: 'r' | 'w'; readonly key: number; readonly valu
 
 export interface RowOps {
   /** Each transaction's micro-ops, without reads whose results are unknown. An `init` consists of writes. */
-  readonly of: readonly (readonly RowOp[])[];
+  readonly byTransaction: readonly (readonly RowOp[])[];
   /** The keys, indexed by id. */
   readonly keys: readonly Value[];
 }
@@ -37,43 +37,43 @@ const itemOps = new Set(['r', 'w', 'insert', 'delete']);
 export function rowOpsOf({ history, invocation, completion, fate }: Timeline): RowOps {
   const keys = new Numbering();
   /** The keys by their text, because the field names of a JSON object are strings even if the keys are numbers. */
-  const named = new Map<string, Value>();
+  const keysByText = new Map<string, Value>();
   for (const line of invocation) {
     const value = history.value(line);
     for (const micro of isArray(value) ? value : []) {
       if (isArray(micro) && itemOps.has(nameOf(micro[0]) ?? '') && typeof micro[1] === 'number') {
-        named.set(String(micro[1]), micro[1]);
+        keysByText.set(String(micro[1]), micro[1]);
       }
     }
   }
   const rowsIn = (map: Value, line: number): Map<number, Value> => {
-    const entries = map === null ? [] : (entriesOf(map) ?? refuse(line, map, 'a map from keys to values'));
-    const idOf = (key: Value): number => keys.of(typeof key === 'string' ? (named.get(key) ?? key) : key);
+    const entries = map === null ? [] : (entriesOf(map) ?? throwMismatch(line, map, 'a map from keys to values'));
+    const idOf = (key: Value): number => keys.of(typeof key === 'string' ? (keysByText.get(key) ?? key) : key);
     return new Map(entries.map(([key, value]) => [idOf(key), value]));
   };
   const parse = (micro: Value, line: number): RowOp => {
     const [name, subject, value = null] = isArray(micro) ? micro : [];
     const f = nameOf(name) ?? '';
     if (subject === undefined || !(f === 'rp' || itemOps.has(f))) {
-      return refuse(line, micro, 'a micro-op r, w, insert, delete, or rp');
+      return throwMismatch(line, micro, 'a micro-op r, w, insert, delete, or rp');
     }
     if (f === 'rp') return { f, predicate: subject, matches: matcherOf(subject, line), rows: rowsIn(value, line) };
     return { f: f === 'r' ? 'r' : 'w', key: keys.of(subject), value: f === 'delete' ? absent : value };
   };
-  const of = Array.from(invocation, (begin, t): readonly RowOp[] => {
+  const byTransaction = Array.from(invocation, (invocationLine, t): readonly RowOp[] => {
     const hasResult = fate[t] === COMMITTED && history.value(completion[t]!) !== null;
-    const f = history.f(begin);
+    const f = history.f(invocationLine);
     if (f === 'init') {
-      const line = hasResult && history.value(begin) === null ? completion[t]! : begin;
+      const line = hasResult && history.value(invocationLine) === null ? completion[t]! : invocationLine;
       return [...rowsIn(history.value(line), line)].map(([key, value]) => ({ f: 'w', key, value }));
     }
-    const line = hasResult ? completion[t]! : begin;
+    const line = hasResult ? completion[t]! : invocationLine;
     const value = history.value(line);
-    if (f !== 'txn' || !isArray(value) || history.keyIds[begin] !== -1)
-      return refuse(line, value, 'a list of micro-ops');
+    if (f !== 'txn' || !isArray(value) || history.keyIds[invocationLine] !== -1)
+      return throwMismatch(line, value, 'a list of micro-ops');
     return value.map((micro) => parse(micro, line)).filter((op) => hasResult || op.f === 'w');
   });
-  return { of, keys: keys.values };
+  return { byTransaction, keys: keys.values };
 }
 
 const isInteger = (value: Value | undefined): value is number | bigint =>
@@ -92,11 +92,11 @@ function matcherOf(predicate: Value, line: number): (value: Value) => boolean {
       value !== absent &&
       (isInteger(value)
         ? ((BigInt(value) % divisor) + divisor) % divisor === remainder
-        : refuse(line, predicate, `a predicate that applies to the value ${formatValue(value, 40)}`));
+        : throwMismatch(line, predicate, `a predicate that applies to the value ${formatValue(value, 40)}`));
   }
-  return refuse(line, predicate, 'a predicate true, [= value], or [mod divisor remainder]');
+  return throwMismatch(line, predicate, 'a predicate true, [= value], or [mod divisor remainder]');
 }
 
-function refuse(line: number, found: Value, expected: string): never {
+function throwMismatch(line: number, found: Value, expected: string): never {
   throw new ModelMismatch(line, `op ${line} has ${formatValue(found, 40)}; expected ${expected}`);
 }

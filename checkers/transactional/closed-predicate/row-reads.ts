@@ -26,7 +26,7 @@ export interface Row {
 export interface RowRead {
   readonly key: number;
   readonly value: Value;
-  readonly by?: PredicateRead;
+  readonly predicateRead?: PredicateRead;
 }
 
 /** A dependency between the reader and `writer`, or an anomaly that needs no cycle. */
@@ -34,9 +34,9 @@ export type Inference =
   | { readonly read: RowRead; readonly kind: typeof WR | typeof RW; readonly write: Write }
   | { readonly read: RowRead; readonly anomaly: string; readonly problem: string; readonly write?: Write };
 
-export function rowsOf({ history, invocation, fate }: Timeline, { of, keys }: RowOps): readonly Row[] {
+export function rowsOf({ history, invocation, fate }: Timeline, { byTransaction, keys }: RowOps): readonly Row[] {
   const rows = keys.map((): Row => ({ changes: [], aborted: [] }));
-  of.forEach((ops, writer) => {
+  byTransaction.forEach((ops, writer) => {
     for (const op of ops) {
       if (op.f !== 'w') continue;
       const [row, write] = [rows[op.key]!, { writer, value: op.value }];
@@ -49,57 +49,61 @@ export function rowsOf({ history, invocation, fate }: Timeline, { of, keys }: Ro
 }
 
 /** Returns all inferences from one transaction's reads. A predicate read takes time linear in the keys. */
-export function inferencesOf(reader: number, { of }: RowOps, rows: readonly Row[]): readonly Inference[] {
+export function inferencesOf(reader: number, { byTransaction }: RowOps, rows: readonly Row[]): readonly Inference[] {
   const written = new Set<number>();
-  const found: Inference[] = [];
-  const look = (read: RowRead): void => {
+  const inferences: Inference[] = [];
+  const inferFrom = (read: RowRead): void => {
     const row = rows[read.key]!;
-    if (row.changes.length <= 1) found.push(...infer(reader, read, row, written.has(read.key)));
+    if (row.changes.length <= 1) inferences.push(...infer(reader, read, row, written.has(read.key)));
   };
-  for (const op of of[reader]!) {
-    if (op.f === 'rp') for (const key of rows.keys()) look({ key, value: op.rows.get(key) ?? absent, by: op });
-    else if (op.f === 'r') look(op);
+  for (const op of byTransaction[reader]!) {
+    if (op.f === 'rp')
+      for (const key of rows.keys()) inferFrom({ key, value: op.rows.get(key) ?? absent, predicateRead: op });
+    else if (op.f === 'r') inferFrom(op);
     else written.add(op.key);
   }
-  return found;
+  return inferences;
 }
 
 function infer(reader: number, read: RowRead, { initial, changes, aborted }: Row, isWritten: boolean): Inference[] {
-  const { value, by } = read;
+  const { value, predicateRead } = read;
   const [change] = changes;
   const explains = (version: Value): boolean =>
-    by === undefined || value !== absent ? valuesEqual(version, value) : !by.matches(version);
-  const wrong = (anomaly: string, problem: string, write?: Write): Inference => ({
+    predicateRead === undefined || value !== absent ? valuesEqual(version, value) : !predicateRead.matches(version);
+  const anomalyOf = (anomaly: string, problem: string, write?: Write): Inference => ({
     read,
     anomaly,
     problem,
     ...(write && { write }),
   });
-  const after = (write: Write | undefined): Inference[] => (write ? [{ read, kind: WR, write }] : []);
-  const before = (write: Write | undefined): Inference[] => (write ? [{ read, kind: RW, write }] : []);
+  const readsFrom = (write: Write | undefined): Inference[] => (write ? [{ read, kind: WR, write }] : []);
+  const misses = (write: Write | undefined): Inference[] => (write ? [{ read, kind: RW, write }] : []);
 
-  if (by !== undefined && value !== absent && !by.matches(value)) {
-    return [wrong('predicate-mismatch', 'that row does not match the predicate')];
+  if (predicateRead !== undefined && value !== absent && !predicateRead.matches(value)) {
+    return [anomalyOf('predicate-mismatch', 'that row does not match the predicate')];
   }
   if (isWritten) {
     return explains(change!.value)
       ? []
-      : [wrong('internal', `it had already ${describeWrite(change!.value, 'that key')}`)];
+      : [anomalyOf('internal', `it had already ${describeWrite(change!.value, 'that key')}`)];
   }
   const [isOld, isNew] = [explains(initial?.value ?? absent), change !== undefined && explains(change.value)];
-  if (isOld && isNew) return value === absent ? [] : after(initial);
-  if (isOld) return [...after(initial), ...before(change)];
+  if (isOld && isNew) return value === absent ? [] : readsFrom(initial);
+  if (isOld) return [...readsFrom(initial), ...misses(change)];
   if (isNew)
-    return change!.writer === reader ? [wrong('future-read', 'it made that change only later')] : after(change);
+    return change!.writer === reader ? [anomalyOf('future-read', 'it made that change only later')] : readsFrom(change);
   if (value === absent) {
     // The read saw the state before the `init` op.
-    return [...before(initial), ...(by ? [wrong('predicate-read-miss', 'every version of that row matches')] : [])];
+    return [
+      ...misses(initial),
+      ...(predicateRead ? [anomalyOf('predicate-read-miss', 'every version of that row matches')] : []),
+    ];
   }
   const source = aborted.find((write) => valuesEqual(write.value, value));
   return [
     source
-      ? wrong('G1a', 'T2, which wrote that value, failed', source)
-      : wrong('garbage-read', 'no transaction wrote that value'),
+      ? anomalyOf('G1a', 'T2, which wrote that value, failed', source)
+      : anomalyOf('garbage-read', 'no transaction wrote that value'),
   ];
 }
 
@@ -107,7 +111,9 @@ export const describeWrite = (value: Value, key: string): string =>
   value === absent ? `deleted ${key}` : `set ${key} to ${formatValue(value, 40)}`;
 
 /** Describes a read as the predicate of a sentence. */
-export function describeRead({ value, by }: RowRead, key: string): string {
+export function describeRead({ value, predicateRead }: RowRead, key: string): string {
   const result = value === absent ? `did not find ${key}` : `found ${key} = ${formatValue(value, 40)}`;
-  return by === undefined ? result : `${result} by the predicate ${formatValue(by.predicate, 40)}`;
+  return predicateRead === undefined
+    ? result
+    : `${result} by the predicate ${formatValue(predicateRead.predicate, 40)}`;
 }

@@ -4,7 +4,7 @@
  */
 import { formatValue, type Json, toJson, type Value, valueKey, valuesEqual } from '../../../history/value.ts';
 import { int32Column, uint8Column } from '../../columns.ts';
-import { AnomalySearch, type Found } from '../anomaly-search.ts';
+import { AnomalySearch, type ExamplesByAnomaly } from '../anomaly-search.ts';
 import type { Evidence } from '../evidence.ts';
 import { ABORTED, APPEND, COMMITTED, INDETERMINATE, listRead, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
@@ -14,14 +14,18 @@ import { UNPLACED, type VersionOrders } from './version-orders.ts';
 const elementsMax = 100;
 
 /** Finds the non-cycle anomalies. Linear in the total length of all reads, with extra string work if reads diverge. */
-export function appendAnomalies(transactions: Transactions, appends: AppendIndex, orders: VersionOrders): Found {
+export function appendAnomalies(
+  transactions: Transactions,
+  appends: AppendIndex,
+  orders: VersionOrders,
+): ExamplesByAnomaly {
   const search = new Search(transactions, appends, orders);
-  search.reads();
-  search.withinTransactions();
-  search.ownOrders();
-  search.dirtyUpdates();
-  search.lostUpdates();
-  return search.found;
+  search.checkReads();
+  search.checkWithinTransactions();
+  search.checkAppendOrders();
+  search.checkDirtyUpdates();
+  search.checkLostUpdates();
+  return search.examples;
 }
 
 class Search extends AnomalySearch {
@@ -53,46 +57,51 @@ class Search extends AnomalySearch {
   }
 
   /** Finds G1a, G1b, garbage-read, duplicate-elements, and incompatible-order. */
-  reads(): void {
+  checkReads(): void {
     const { transactions, appends, orders } = this;
     const { microOps } = transactions;
-    const shownKeys = new Set<number>();
+    const reportedKeys = new Set<number>();
     for (let m = 0; m < microOps.length; m++) {
       const size = microOps.size[m]!;
       if (microOps.kind[m] !== READ || size <= 0) continue;
       const k = microOps.key[m]!;
       const last = appends.find(k, microOps.value[m]!);
-      if (last !== NO_WRITER && this.isIntermediate[last] === 1 && !this.isOwn(last, m) && !appends.ambiguous.has(k)) {
-        this.note('G1b', () => this.intermediateRead(m, last));
+      if (
+        last !== NO_WRITER &&
+        this.isIntermediate[last] === 1 &&
+        !this.isSameTransaction(last, m) &&
+        !appends.ambiguous.has(k)
+      ) {
+        this.report('G1b', () => this.intermediateRead(m, last));
       }
       if (orders.deviates?.[m] === 1) {
-        this.flawsOf(m);
-        if (!shownKeys.has(k)) {
-          shownKeys.add(k);
-          this.note('incompatible-order', () => this.incompatible(k, m));
+        this.checkDivergentRead(m);
+        if (!reportedKeys.has(k)) {
+          reportedKeys.add(k);
+          this.report('incompatible-order', () => this.incompatible(k, m));
         }
         continue;
       }
-      if (size >= orders.flaws.aborted[k]!) this.note('G1a', () => this.abortedRead(m));
-      if (size >= orders.flaws.garbage[k]!) this.note('garbage-read', () => this.garbageRead(m));
+      if (size >= orders.flaws.aborted[k]!) this.report('G1a', () => this.abortedRead(m));
+      if (size >= orders.flaws.garbage[k]!) this.report('garbage-read', () => this.garbageRead(m));
       if (size >= orders.flaws.duplicate[k]! && !appends.ambiguous.has(k)) {
-        this.note('duplicate-elements', () => this.duplicate(m));
+        this.report('duplicate-elements', () => this.duplicate(m));
       }
     }
   }
 
   /** Checks a read that is not a prefix of its key's longest read. */
-  private flawsOf(m: number): void {
+  private checkDivergentRead(m: number): void {
     const writers = this.writersOf(m);
-    if (writers.some((writer) => this.isAborted(writer))) this.note('G1a', () => this.abortedRead(m));
-    if (writers.includes(NO_WRITER)) this.note('garbage-read', () => this.garbageRead(m));
+    if (writers.some((writer) => this.isAborted(writer))) this.report('G1a', () => this.abortedRead(m));
+    if (writers.includes(NO_WRITER)) this.report('garbage-read', () => this.garbageRead(m));
     const isAmbiguous = this.appends.ambiguous.has(this.transactions.microOps.key[m]!);
     if (!isAmbiguous && repeatedIn(listRead(this.transactions, m)) !== undefined) {
-      this.note('duplicate-elements', () => this.duplicate(m));
+      this.report('duplicate-elements', () => this.duplicate(m));
     }
   }
 
-  /** Returns the append for each element of a read, or NOBODY for a garbage element. */
+  /** Returns the append for each element of a read, or NO_WRITER for a garbage element. */
   private writersOf(read: number): number[] {
     const { transactions, appends } = this;
     const k = transactions.microOps.key[read]!;
@@ -104,24 +113,24 @@ class Search extends AnomalySearch {
   }
 
   /** Finds internal, missed-own-write, and future-read. */
-  withinTransactions(): void {
+  checkWithinTransactions(): void {
     const { transactions, previous } = this;
     const { microOps } = transactions;
-    let broken = -1;
+    let lastReported = -1;
     for (let m = 0; m < microOps.length; m++) {
       if (previous[m]! < 0) continue;
       const t = microOps.transaction[m]!;
       if (microOps.kind[m] === APPEND) {
-        const early = this.appends.ambiguous.has(microOps.key[m]!) ? -1 : this.readBefore(m);
-        if (early >= 0) this.note('future-read', () => this.futureRead(early, m));
+        const earlyRead = this.appends.ambiguous.has(microOps.key[m]!) ? -1 : this.readBefore(m);
+        if (earlyRead >= 0) this.report('future-read', () => this.futureRead(earlyRead, m));
       } else if (microOps.size[m]! >= 0 && !this.isInOrder(m)) {
         const [list, expected] = [listRead(transactions, m), this.expected(m, true)];
         if (agrees(list, expected)) continue;
-        const own = this.expected(m, false);
-        if (!agrees(list, own)) this.note('missed-own-write', () => this.internal(m, own));
-        if (broken === t) continue;
-        broken = t;
-        this.note('internal', () => this.internal(m, expected));
+        const ownAppends = this.expected(m, false);
+        if (!agrees(list, ownAppends)) this.report('missed-own-write', () => this.internal(m, ownAppends));
+        if (lastReported === t) continue;
+        lastReported = t;
+        this.report('internal', () => this.internal(m, expected));
       }
     }
   }
@@ -135,12 +144,12 @@ class Search extends AnomalySearch {
     const { kind, key, size } = this.transactions.microOps;
     const k = key[read]!;
     if (orders.repeats[k] === 1 || orders.deviates?.[read] === 1) return false;
-    let at = orders.start[k]! + size[read]!;
+    let position = orders.start[k]! + size[read]!;
     for (let m = previous[read]!; m >= 0; m = previous[m]!) {
       if (kind[m] === APPEND) {
-        if (orders.place[m] === UNPLACED || orders.place[m] !== --at) return false;
+        if (orders.position[m] === UNPLACED || orders.position[m] !== --position) return false;
       } else if (size[m]! >= 0) {
-        return orders.deviates?.[m] !== 1 && orders.start[k]! + size[m]! === at;
+        return orders.deviates?.[m] !== 1 && orders.start[k]! + size[m]! === position;
       }
     }
     return true;
@@ -152,19 +161,19 @@ class Search extends AnomalySearch {
     const { microOps, values } = transactions;
     const element = values[microOps.value[append]!]!;
     const k = microOps.key[append]!;
-    const isPlain = orders.repeats[k] === 0;
+    const hasNoRepeats = orders.repeats[k] === 0;
     const elementsMin =
-      orders.place[append] === UNPLACED ? Number.POSITIVE_INFINITY : orders.place[append]! - orders.start[k]!;
-    let early = -1;
+      orders.position[append] === UNPLACED ? Number.POSITIVE_INFINITY : orders.position[append]! - orders.start[k]!;
+    let earlyRead = -1;
     for (let m = previous[append]!; m >= 0; m = previous[m]!) {
       if (microOps.kind[m] !== READ) continue;
-      const has =
-        isPlain && orders.deviates?.[m] !== 1
+      const containsElement =
+        hasNoRepeats && orders.deviates?.[m] !== 1
           ? microOps.size[m]! > elementsMin
           : listRead(transactions, m).some((one) => valuesEqual(one, element));
-      if (has) early = m;
+      if (containsElement) earlyRead = m;
     }
-    return early;
+    return earlyRead;
   }
 
   /** Returns the list, or the suffix, that a read must return given its transaction's earlier appends, and perhaps reads. */
@@ -185,47 +194,47 @@ class Search extends AnomalySearch {
    * Finds incompatible-order and G1b in which the longest read reverses a transaction's appends or omits an earlier
    * one.
    */
-  ownOrders(): void {
+  checkAppendOrders(): void {
     const { transactions, appends, orders, previous } = this;
     const { kind, key, length } = transactions.microOps;
     for (let m = 0; m < length; m++) {
-      if (kind[m] !== APPEND || orders.place[m] === UNPLACED || this.fateOf(m) === ABORTED) continue;
+      if (kind[m] !== APPEND || orders.position[m] === UNPLACED || this.fateOf(m) === ABORTED) continue;
       let before = previous[m]!;
       while (before >= 0 && kind[before] !== APPEND) before = previous[before]!;
       if (before < 0 || appends.ambiguous.has(key[m]!)) continue;
       const [first, second] = [before, m];
-      if (orders.place[first] === UNPLACED) this.note('G1b', () => this.partialRead(first, second));
-      else if (orders.place[first]! > orders.place[second]!) {
-        this.note('incompatible-order', () => this.reversed(first, second));
+      if (orders.position[first] === UNPLACED) this.report('G1b', () => this.partialRead(first, second));
+      else if (orders.position[first]! > orders.position[second]!) {
+        this.report('incompatible-order', () => this.reversed(first, second));
       }
     }
   }
 
   /** Finds dirty-update: a committed append on top of an aborted one. */
-  dirtyUpdates(): void {
+  checkDirtyUpdates(): void {
     const { transactions, appends, orders } = this;
     for (let k = 0; k < transactions.keys.length; k++) {
       if (orders.flaws.aborted[k] === Number.POSITIVE_INFINITY || appends.ambiguous.has(k)) continue;
       let aborted = NO_WRITER;
-      for (let at = orders.start[k]!; at < orders.start[k + 1]!; at++) {
-        const writer = orders.writer[at]!;
+      for (let position = orders.start[k]!; position < orders.start[k + 1]!; position++) {
+        const writer = orders.writer[position]!;
         const outcome = writer === NO_WRITER ? INDETERMINATE : this.fateOf(writer);
         if (outcome === ABORTED && aborted === NO_WRITER) aborted = writer;
         if (outcome !== COMMITTED) continue;
-        const under = aborted;
-        if (under !== NO_WRITER) this.note('dirty-update', () => this.dirtyUpdate(under, writer));
+        const abortedWriter = aborted;
+        if (abortedWriter !== NO_WRITER) this.report('dirty-update', () => this.dirtyUpdate(abortedWriter, writer));
         aborted = NO_WRITER;
       }
     }
   }
 
   /** Finds lost-update: two committed transactions read the same version of a key and then append to it. */
-  lostUpdates(): void {
+  checkLostUpdates(): void {
     const { transactions, orders, previous } = this;
     const { microOps, keys } = transactions;
     const firstAt = int32Column(orders.start[keys.length]! + keys.length).fill(-1);
     const firstDeviating = new Map<string, number>();
-    const shown = new Set<number>();
+    const reported = new Set<number>();
     for (let m = 0; m < microOps.length; m++) {
       const before = previous[m]!;
       if (microOps.kind[m] !== APPEND || before < 0 || this.fateOf(m) !== COMMITTED) continue;
@@ -242,9 +251,9 @@ class Search extends AnomalySearch {
         first = firstAt[version]!;
         if (first < 0) firstAt[version] = m;
       }
-      if (first < 0 || shown.has(first)) continue;
-      shown.add(first);
-      this.note('lost-update', () => this.lostUpdate(first, m, read));
+      if (first < 0 || reported.has(first)) continue;
+      reported.add(first);
+      this.report('lost-update', () => this.lostUpdate(first, m, read));
     }
   }
 
@@ -263,7 +272,7 @@ class Search extends AnomalySearch {
     return first;
   }
 
-  private list(read: number): string {
+  private formatList(read: number): string {
     return formatValue(listRead(this.transactions, read), 120);
   }
 
@@ -273,7 +282,7 @@ class Search extends AnomalySearch {
       [writer, read],
       [
         'T1 failed, so its appends must not be visible.',
-        `T2 read ${this.list(read)} from ${this.keyName(read)}, which contains T1's ${this.value(writer)}.`,
+        `T2 read ${this.formatList(read)} from ${this.keyName(read)}, which contains T1's ${this.value(writer)}.`,
       ],
     );
   }
@@ -283,7 +292,7 @@ class Search extends AnomalySearch {
       [writer, read],
       [
         `T1 appended ${this.value(writer)} to ${this.keyName(read)}, and then appended to it again.`,
-        `T2 read ${this.list(read)}, which ends with ${this.value(writer)}: an intermediate state of T1.`,
+        `T2 read ${this.formatList(read)}, which ends with ${this.value(writer)}: an intermediate state of T1.`,
       ],
     );
   }
@@ -294,7 +303,7 @@ class Search extends AnomalySearch {
       [seen, longest],
       [
         `T1 appended ${this.value(missing)} to ${this.keyName(seen)}, and then ${this.value(seen)}.`,
-        `T2 read ${this.list(longest)}, which contains ${this.value(seen)} but not ${this.value(missing)}, so it saw only part of T1.`,
+        `T2 read ${this.formatList(longest)}, which contains ${this.value(seen)} but not ${this.value(missing)}, so it saw only part of T1.`,
       ],
     );
   }
@@ -304,7 +313,7 @@ class Search extends AnomalySearch {
     return this.evidence(
       [read],
       [
-        `T1 read ${this.list(read)} from ${this.keyName(read)}, but no transaction appended ${formatValue(element, 40)} to it.`,
+        `T1 read ${this.formatList(read)} from ${this.keyName(read)}, but no transaction appended ${formatValue(element, 40)} to it.`,
       ],
     );
   }
@@ -313,14 +322,14 @@ class Search extends AnomalySearch {
     const element = repeatedIn(listRead(this.transactions, read))!;
     const writer = this.appends.find(this.transactions.microOps.key[read]!, this.transactions.numberOf(element));
     if (writer === NO_WRITER) {
-      const twice = `T1 read ${this.list(read)} from ${this.keyName(read)}, which contains ${formatValue(element, 40)} more than once.`;
-      return this.evidence([read], [twice]);
+      const sentence = `T1 read ${this.formatList(read)} from ${this.keyName(read)}, which contains ${formatValue(element, 40)} more than once.`;
+      return this.evidence([read], [sentence]);
     }
     return this.evidence(
       [writer, read],
       [
         `T1 appended ${this.value(writer)} to ${this.keyName(read)} once.`,
-        `T2 read ${this.list(read)}, which contains ${this.value(writer)} more than once.`,
+        `T2 read ${this.formatList(read)}, which contains ${this.value(writer)} more than once.`,
       ],
     );
   }
@@ -329,8 +338,8 @@ class Search extends AnomalySearch {
     const { transactions, orders } = this;
     const longest = orders.longest[key]!;
     const lists = [longest, read].map((m) => listRead(transactions, m));
-    const differs = lists[1]!.findIndex((element, i) => !valuesEqual(element, lists[0]![i] ?? null));
-    const from = lists.some(({ length }) => length > elementsMax) ? Math.max(0, differs - elementsMax / 2) : 0;
+    const firstDifference = lists[1]!.findIndex((element, i) => !valuesEqual(element, lists[0]![i] ?? null));
+    const from = lists.some(({ length }) => length > elementsMax) ? Math.max(0, firstDifference - elementsMax / 2) : 0;
     const reads = [longest, read].map((m, i) => ({
       op: transactions.invocation[transactions.microOps.transaction[m]!]!,
       value: toJson(lists[i]!.slice(from, from + elementsMax)) as Json,
@@ -339,7 +348,7 @@ class Search extends AnomalySearch {
     const evidence = this.evidence(
       [longest, read],
       [
-        `T1 read ${this.list(longest)} from ${this.keyName(read)}, and T2 read ${this.list(read)}.`,
+        `T1 read ${this.formatList(longest)} from ${this.keyName(read)}, and T2 read ${this.formatList(read)}.`,
         'Neither is a prefix of the other, so no order of the appends explains both.',
       ],
     );
@@ -353,7 +362,7 @@ class Search extends AnomalySearch {
       [first, longest],
       [
         `T1 appended ${this.value(first)} to ${this.keyName(first)} before it appended ${this.value(second)}.`,
-        `T2 read ${this.list(longest)}, which has them in the opposite order.`,
+        `T2 read ${this.formatList(longest)}, which has them in the opposite order.`,
       ],
     );
   }
@@ -362,7 +371,7 @@ class Search extends AnomalySearch {
     return this.evidence(
       [read],
       [
-        `T1 read ${this.list(read)} from ${this.keyName(read)}, which contains ${this.value(append)}, but T1 appended that element only later.`,
+        `T1 read ${this.formatList(read)} from ${this.keyName(read)}, which contains ${this.value(append)}, but T1 appended that element only later.`,
       ],
     );
   }
@@ -374,7 +383,7 @@ class Search extends AnomalySearch {
     return this.evidence(
       [read],
       [
-        `T1 read ${this.list(read)} from ${this.keyName(read)}, but given its earlier reads and appends it should have ${expected}.`,
+        `T1 read ${this.formatList(read)} from ${this.keyName(read)}, but given its earlier reads and appends it should have ${expected}.`,
       ],
     );
   }
@@ -394,7 +403,7 @@ class Search extends AnomalySearch {
     return this.evidence(
       [first, second],
       [
-        `T1 and T2 both read ${this.list(read)} from ${this.keyName(read)} before they appended to it.`,
+        `T1 and T2 both read ${this.formatList(read)} from ${this.keyName(read)} before they appended to it.`,
         `T1 then appended ${this.value(first)}, and T2 appended ${this.value(second)}.`,
       ],
     );

@@ -14,10 +14,10 @@ export function appendStepExplainer(transactions: Transactions, orders: VersionO
 
   const becauseWritten = (append: number, earlier: string, later: string, key: string): string => {
     const k = microOps.key[append]!;
-    const at = orders.place[append]!;
-    const before = at === UNPLACED ? orders.start[k + 1]! - 1 : at - 1;
+    const index = orders.position[append]!;
+    const before = index === UNPLACED ? orders.start[k + 1]! - 1 : index - 1;
     const appended = `${earlier} appended ${element(orders.writer[before]!)} to ${key}`;
-    return at === UNPLACED
+    return index === UNPLACED
       ? `${appended}, and ${later} appended ${element(append)}, which must be later because the longest read does not contain it`
       : `${appended}, and ${later} appended ${element(append)} after it`;
   };
@@ -27,16 +27,16 @@ export function appendStepExplainer(transactions: Transactions, orders: VersionO
     const append = isRead ? unreadAppend(transactions, orders, step) : step.reason;
     const read = isRead ? step.reason : readBefore(transactions, orders, step);
     const list = formatValue(listRead(transactions, read), 60);
-    const when = orders.place[append] === UNPLACED ? 'later' : 'next';
-    return `${earlier} read ${list} from ${key}, to which ${later} appended ${element(append)} ${when}`;
+    const adverb = orders.position[append] === UNPLACED ? 'later' : 'next';
+    return `${earlier} read ${list} from ${key}, to which ${later} appended ${element(append)} ${adverb}`;
   };
 
   /** If reads diverge, the writer of a read's last element is also needed, to identify the version that it saw. */
   const overwritten = ({ kind, reason }: CycleStep): readonly number[] => {
     const k = microOps.key[reason]!;
     if ((orders.deviates === undefined && orders.repeats[k] === 0) || (kind & RW) === 0) return [];
-    const at = orders.place[reason]!;
-    const before = at === UNPLACED || microOps.kind[reason] !== APPEND ? orders.start[k + 1]! - 1 : at - 1;
+    const index = orders.position[reason]!;
+    const before = index === UNPLACED || microOps.kind[reason] !== APPEND ? orders.start[k + 1]! - 1 : index - 1;
     return before < orders.start[k]! || orders.writer[before] === NO_WRITER ? [] : [orders.writer[before]!];
   };
 
@@ -61,10 +61,14 @@ export function appendStepExplainer(transactions: Transactions, orders: VersionO
 }
 
 /** For a step through a junction, returns the later transaction's append that is missing from the longest read. */
-function unreadAppend({ microOps, fate }: Transactions, { place }: VersionOrders, { to, reason }: CycleStep): number {
+function unreadAppend(
+  { microOps, fate }: Transactions,
+  { position }: VersionOrders,
+  { to, reason }: CycleStep,
+): number {
   for (let m = microOps.start[to]!; m < microOps.start[to + 1]!; m++) {
     const isOfKey = microOps.kind[m] === APPEND && microOps.key[m] === microOps.key[reason];
-    if (isOfKey && place[m] === UNPLACED && fate[to] !== ABORTED) return m;
+    if (isOfKey && position[m] === UNPLACED && fate[to] !== ABORTED) return m;
   }
   throw new Error(`transaction ${to} has no unread append to the key of micro-op ${reason}`);
 }
@@ -72,11 +76,11 @@ function unreadAppend({ microOps, fate }: Transactions, { place }: VersionOrders
 /** Returns the earlier transaction's read of the version directly before the append. */
 function readBefore(
   { microOps }: Transactions,
-  { place, start, writer }: VersionOrders,
+  { position, start, writer }: VersionOrders,
   { from, reason }: CycleStep,
 ): number {
   const k = microOps.key[reason]!;
-  const before = (place[reason] === UNPLACED ? start[k + 1]! : place[reason]!) - 1;
+  const before = (position[reason] === UNPLACED ? start[k + 1]! : position[reason]!) - 1;
   const elements = before + 1 - start[k]!;
   let sameSize = -1;
   for (let m = microOps.start[from]!; m < microOps.start[from + 1]!; m++) {

@@ -7,7 +7,7 @@
  */
 import { Groups } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
-import { BY_COMMITTED_READS, GraphBuilder, ONWARD, onlyCommon, RW, WR, WW } from '../graph.ts';
+import { BY_COMMITTED_READS, GraphBuilder, JUNCTION_EDGE, onlyCommon, RW, WR, WW } from '../graph.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
 import { UNPLACED, type VersionOrders } from './version-orders.ts';
@@ -21,7 +21,7 @@ const pairsMax = 16;
 export function dependenciesOf(
   transactions: Transactions,
   appends: AppendIndex,
-  { start, writer, place, deviates, repeats }: VersionOrders,
+  { start, writer, position, deviates, repeats }: VersionOrders,
 ): GraphBuilder {
   const { microOps, keys, fate, length } = transactions;
   const { kind, key, value, size, transaction } = microOps;
@@ -33,7 +33,7 @@ export function dependenciesOf(
     if (kind[m] !== READ || size[m]! < 0 || appends.ambiguous.has(key[m]!)) return UNPLACED;
     if (deviates?.[m] !== 1 && repeats[key[m]!] === 0) return start[key[m]!]! + key[m]! + size[m]!;
     const last = appends.find(key[m]!, value[m]!);
-    return last === NO_WRITER || place[last] === UNPLACED ? UNPLACED : place[last]! + key[m]! + 1;
+    return last === NO_WRITER || position[last] === UNPLACED ? UNPLACED : position[last]! + key[m]! + 1;
   };
   const { start: readerStart, members: readers } = new Groups(
     start[keys.length]! + keys.length,
@@ -47,15 +47,15 @@ export function dependenciesOf(
     if (mayHaveHappened(last)) builder.add(transaction[last]!, transaction[m]!, WR, m);
   }
 
-  const unplaced = unplacedByKey(transactions, place);
+  const unplaced = unplacedByKey(transactions, position);
   for (let k = 0; k < keys.length; k++) {
     if (appends.ambiguous.has(k)) continue;
-    for (let at = start[k]!; at < start[k + 1]!; at++) {
-      const m = writer[at]!;
+    for (let index = start[k]!; index < start[k + 1]!; index++) {
+      const m = writer[index]!;
       if (!mayHaveHappened(m)) continue;
-      const before = at === start[k] ? NO_WRITER : writer[at - 1]!;
+      const before = index === start[k] ? NO_WRITER : writer[index - 1]!;
       if (mayHaveHappened(before)) builder.add(transaction[before]!, transaction[m]!, WW, m);
-      for (let i = readerStart[at + k]!; i < readerStart[at + k + 1]!; i++) {
+      for (let i = readerStart[index + k]!; i < readerStart[index + k + 1]!; i++) {
         builder.add(transaction[readers[i]!]!, transaction[m]!, RW, m);
       }
     }
@@ -64,8 +64,8 @@ export function dependenciesOf(
     const before = start[k] === start[k + 1] ? NO_WRITER : writer[start[k + 1]! - 1]!;
     if (mayHaveHappened(before)) {
       for (const m of later) {
-        const isSure = fate[transaction[m]!] === COMMITTED;
-        builder.add(transaction[before]!, transaction[m]!, isSure ? WW : WW | BY_COMMITTED_READS, m);
+        const isCommitted = fate[transaction[m]!] === COMMITTED;
+        builder.add(transaction[before]!, transaction[m]!, isCommitted ? WW : WW | BY_COMMITTED_READS, m);
       }
     }
     const lastState = start[k + 1]! + k;
@@ -75,27 +75,27 @@ export function dependenciesOf(
         for (const m of later) builder.add(transaction[reader]!, transaction[m]!, RW, m);
       }
     } else {
-      const own = onlyCommon(
+      const commonTransaction = onlyCommon(
         transaction,
         lastReaders,
         later.map((m) => transaction[m]!),
       );
       const junction = builder.junction();
       for (const reader of lastReaders) {
-        if (transaction[reader] !== own) builder.add(transaction[reader]!, junction, RW, reader);
-        else for (const m of later) builder.add(own, transaction[m]!, RW, m);
+        if (transaction[reader] !== commonTransaction) builder.add(transaction[reader]!, junction, RW, reader);
+        else for (const m of later) builder.add(commonTransaction, transaction[m]!, RW, m);
       }
-      for (const m of later) builder.add(junction, transaction[m]!, ONWARD);
+      for (const m of later) builder.add(junction, transaction[m]!, JUNCTION_EDGE);
     }
   }
   return builder;
 }
 
 /** Groups by key the non-aborted appends that are missing from the longest read. */
-function unplacedByKey({ microOps, fate }: Transactions, place: Int32Array): Map<number, number[]> {
+function unplacedByKey({ microOps, fate }: Transactions, position: Int32Array): Map<number, number[]> {
   const byKey = new Map<number, number[]>();
   for (let m = 0; m < microOps.length; m++) {
-    if (microOps.kind[m] !== APPEND || place[m] !== UNPLACED || fate[microOps.transaction[m]!] === ABORTED) continue;
+    if (microOps.kind[m] !== APPEND || position[m] !== UNPLACED || fate[microOps.transaction[m]!] === ABORTED) continue;
     addTo(byKey, microOps.key[m]!, m);
   }
   return byKey;

@@ -42,7 +42,7 @@ export class AppendIndex {
     }
   }
 
-  /** Returns the micro-op that appended the element with this id, or NOBODY. */
+  /** Returns the micro-op that appended the element with this id, or NO_WRITER. */
   find(key: number, element: number): number {
     if (element < 0 || this.tableStart[key] === this.tableStart[key + 1]) return NO_WRITER;
     return this.table[this.slotOf(key, element)]!;
@@ -54,8 +54,8 @@ export class AppendIndex {
     const mask = this.tableStart[key + 1]! - start - 1;
     for (let probe = Math.imul(element, 0x9e3779b1) >>> 7; ; probe++) {
       const slot = start + (probe & mask);
-      const there = this.table[slot]!;
-      if (there === NO_WRITER || this.value[there] === element) return slot;
+      const occupant = this.table[slot]!;
+      if (occupant === NO_WRITER || this.value[occupant] === element) return slot;
     }
   }
 }

@@ -1,7 +1,7 @@
 /** Converts a list-append history to the input of the order search. */
 import { int32Column, uint8Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
-import { INITIAL, NOTHING, type Observed, observedOf } from '../proof/observed.ts';
+import { INITIAL, NO_SOURCE, type Observed, observedOf } from '../proof/observed.ts';
 import { ABORTED, APPEND, COMMITTED, READ, type Transactions } from '../transactions.ts';
 import { type AppendIndex, NO_WRITER } from './append-index.ts';
 import { UNPLACED, type VersionOrders } from './version-orders.ts';
@@ -14,12 +14,12 @@ import { UNPLACED, type VersionOrders } from './version-orders.ts';
 export function observedAppends(transactions: Transactions, appends: AppendIndex, orders: VersionOrders): Observed {
   const { length, microOps, fate, keys } = transactions;
   const { kind, key, value, size, transaction } = microOps;
-  const { place, start, writer } = orders;
+  const { position, start, writer } = orders;
   const happened = uint8Column(length);
   for (let t = 0; t < length; t++) if (fate[t] === COMMITTED) happened[t] = 1;
   for (let m = 0; m < microOps.length; m++) {
     if (
-      place[m] !== UNPLACED &&
+      position[m] !== UNPLACED &&
       kind[m] === APPEND &&
       fate[transaction[m]!] !== ABORTED &&
       !appends.ambiguous.has(key[m]!)
@@ -41,25 +41,25 @@ export function observedAppends(transactions: Transactions, appends: AppendIndex
       installs[installed[m]!] = 1;
     }
   }
-  const found = int32Column(microOps.length).fill(NOTHING);
+  const sources = int32Column(microOps.length).fill(NO_SOURCE);
   for (let m = 0; m < microOps.length; m++) {
     if (kind[m] !== READ || size[m]! < 0 || appends.ambiguous.has(key[m]!)) continue;
     if (size[m] === 0) {
-      found[m] = INITIAL;
+      sources[m] = INITIAL;
       continue;
     }
     const last = appends.find(key[m]!, value[m]!);
     if (last === NO_WRITER || happened[transaction[last]!] === 0 || transaction[last] === transaction[m]) continue;
-    found[m] = installed[last]!;
+    sources[m] = installed[last]!;
   }
   const successions: number[] = [];
-  const unsure: number[] = [];
+  const uncertain: number[] = [];
   const later = unplacedByKey(transactions, orders, installs);
   for (let k = 0; k < keys.length; k++) {
     if (appends.ambiguous.has(k)) continue;
     let before = NO_WRITER;
-    for (let at = start[k]!; at < start[k + 1]!; at++) {
-      const m = writer[at]!;
+    for (let index = start[k]!; index < start[k + 1]!; index++) {
+      const m = writer[index]!;
       if (m === NO_WRITER || happened[transaction[m]!] === 0) continue;
       const next = installed[m]!;
       if (next === before) continue;
@@ -67,30 +67,30 @@ export function observedAppends(transactions: Transactions, appends: AppendIndex
       before = next;
     }
     if (before === NO_WRITER) continue;
-    for (const m of later.get(k) ?? []) (fate[transaction[m]!] === COMMITTED ? successions : unsure).push(before, m);
+    for (const m of later.get(k) ?? []) (fate[transaction[m]!] === COMMITTED ? successions : uncertain).push(before, m);
   }
-  const sureSuccessions = successions.length;
-  for (const m of unsure) successions.push(m);
+  const certainSuccessions = successions.length;
+  for (const m of uncertain) successions.push(m);
   return observedOf(transactions, {
     isOfLists: true,
     happened,
     installs,
-    found,
-    doubtful: [],
+    sources,
+    ambiguousReads: [],
     successions,
-    sureSuccessions,
+    certainSuccessions,
   });
 }
 
 /** Groups by key the installed appends that are missing from the longest read. */
 function unplacedByKey(
   { microOps }: Transactions,
-  { place }: VersionOrders,
+  { position }: VersionOrders,
   installs: Uint8Array,
 ): ReadonlyMap<number, readonly number[]> {
   const byKey = new Map<number, number[]>();
   for (let m = 0; m < microOps.length; m++) {
-    if (installs[m] === 0 || place[m] !== UNPLACED) continue;
+    if (installs[m] === 0 || position[m] !== UNPLACED) continue;
     addTo(byKey, microOps.key[m]!, m);
   }
   return byKey;

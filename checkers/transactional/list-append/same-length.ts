@@ -22,22 +22,22 @@ function hashOf(list: readonly Value[]): number | undefined {
   let hash = 1;
   for (const element of list) {
     if (typeof element !== 'number' || (element | 0) !== element || element < 0) return undefined;
-    const own = element === 0 ? 0 : finished(mixed(mixed(0, element), 0), 8);
-    hash = (Math.imul(31, hash) + own) | 0;
+    const elementHash = element === 0 ? 0 : murmurFinalize(murmurMix(murmurMix(0, element), 0), 8);
+    hash = (Math.imul(31, hash) + elementHash) | 0;
   }
-  return finished(mixed(0, hash), list.length);
+  return murmurFinalize(murmurMix(0, hash), list.length);
 }
 
-function mixed(hash: number, word: number): number {
-  const scrambled = Math.imul(rotated(Math.imul(word, 0xcc9e2d51), 15), 0x1b873593);
-  return (Math.imul(rotated(hash ^ scrambled, 13), 5) + 0xe6546b64) | 0;
+function murmurMix(hash: number, word: number): number {
+  const scrambled = Math.imul(rotateLeft(Math.imul(word, 0xcc9e2d51), 15), 0x1b873593);
+  return (Math.imul(rotateLeft(hash ^ scrambled, 13), 5) + 0xe6546b64) | 0;
 }
 
-function finished(hash: number, length: number): number {
+function murmurFinalize(hash: number, length: number): number {
   hash ^= length;
   hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
   hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
   return (hash ^ (hash >>> 16)) | 0;
 }
 
-const rotated = (word: number, bits: number): number => (word << bits) | (word >>> (32 - bits));
+const rotateLeft = (word: number, bits: number): number => (word << bits) | (word >>> (32 - bits));

@@ -19,10 +19,10 @@ export interface VersionOrders {
    * position.
    */
   readonly start: Int32Array;
-  /** For each position, the micro-op that appended the version's last element, or NOBODY. */
+  /** For each position, the micro-op that appended the version's last element, or NO_WRITER. */
   readonly writer: Int32Array;
   /** For each append, the position of its element, or UNPLACED if the longest read does not contain it. */
-  readonly place: Int32Array;
+  readonly position: Int32Array;
   /** 1 for each read that is not a prefix of its key's longest read. Undefined if there is no such read. */
   readonly deviates: Uint8Array | undefined;
   /** 1 for each key whose longest read has a duplicate, so that a read's length does not identify its version. */
@@ -44,20 +44,20 @@ export class LongestReads {
   readonly reads: number[] = [];
   readonly lists: (readonly Value[] | undefined)[] = [];
   /** The keys with a read that is not a prefix of the longest. */
-  readonly split = new Set<number>();
+  readonly divergentKeys = new Set<number>();
 
-  see(microOp: number, key: number, list: readonly Value[]): void {
-    const known = this.lists[key];
-    if (known === undefined) {
+  add(microOp: number, key: number, list: readonly Value[]): void {
+    const longestList = this.lists[key];
+    if (longestList === undefined) {
       while (this.lists.length <= key) this.reads[this.lists.push(undefined) - 1] = -1;
       this.reads[key] = microOp;
       this.lists[key] = list;
       return;
     }
-    const isLonger = list.length > known.length;
-    if (!(isLonger ? isPrefix(known, list) : isPrefix(list, known))) this.split.add(key);
+    const isLonger = list.length > longestList.length;
+    if (!(isLonger ? isPrefix(longestList, list) : isPrefix(list, longestList))) this.divergentKeys.add(key);
     else if (!isLonger) return;
-    if (!isLonger && (list.length < known.length || !ellePrefers(list, known))) return;
+    if (!isLonger && (list.length < longestList.length || !ellePrefers(list, longestList))) return;
     this.reads[key] = microOp;
     this.lists[key] = list;
   }
@@ -67,57 +67,57 @@ export class LongestReads {
 export function versionOrdersOf(
   transactions: Transactions,
   appends: AppendIndex,
-  { reads, lists, split }: LongestReads,
+  { reads, lists, divergentKeys }: LongestReads,
 ): VersionOrders {
   const { microOps, keys, fate, numberOf } = transactions;
   const { length, kind, key, size, transaction } = microOps;
   const longest = Int32Array.from({ length: keys.length }, (_, k) => reads[k] ?? -1);
   const start = int32Column(keys.length + 1);
-  const place = int32Column(length).fill(UNPLACED);
+  const position = int32Column(length).fill(UNPLACED);
   const repeats = uint8Column(keys.length);
-  const none = () => new Float64Array(keys.length).fill(Number.POSITIVE_INFINITY);
-  const flaws = { aborted: none(), garbage: none(), duplicate: none() };
-  const note = (flaw: Float64Array, k: number, elements: number): void => {
+  const infinities = () => new Float64Array(keys.length).fill(Number.POSITIVE_INFINITY);
+  const flaws = { aborted: infinities(), garbage: infinities(), duplicate: infinities() };
+  const recordFlaw = (flaw: Float64Array, k: number, elements: number): void => {
     if (elements < flaw[k]!) flaw[k] = elements;
   };
   let total = 0;
   for (const list of lists) total += list?.length ?? 0;
   const writer = int32Column(total);
-  for (let k = 0, places = 0; k < keys.length; k++) {
+  for (let k = 0, versionCount = 0; k < keys.length; k++) {
     const list = lists[k] ?? [];
     const garbage = new Set<string>();
     for (let i = 0; i < list.length; i++) {
       const m = appends.find(k, numberOf(list[i]!));
       if (m === NO_WRITER) {
-        note(flaws.garbage, k, i + 1);
+        recordFlaw(flaws.garbage, k, i + 1);
         const name = valueKey(list[i]!);
         if (garbage.has(name)) {
-          note(flaws.duplicate, k, i + 1);
+          recordFlaw(flaws.duplicate, k, i + 1);
           repeats[k] = 1;
           continue;
         }
         garbage.add(name);
-      } else if (fate[transaction[m]!] === ABORTED) note(flaws.aborted, k, i + 1);
-      if (m !== NO_WRITER && place[m] !== UNPLACED) {
-        note(flaws.duplicate, k, i + 1);
+      } else if (fate[transaction[m]!] === ABORTED) recordFlaw(flaws.aborted, k, i + 1);
+      if (m !== NO_WRITER && position[m] !== UNPLACED) {
+        recordFlaw(flaws.duplicate, k, i + 1);
         repeats[k] = 1;
         continue;
       }
-      if (m !== NO_WRITER) place[m] = places;
-      writer[places++] = m;
+      if (m !== NO_WRITER) position[m] = versionCount;
+      writer[versionCount++] = m;
     }
-    start[k + 1] = places;
+    start[k + 1] = versionCount;
   }
 
   let deviates: Uint8Array | undefined;
-  if (split.size > 0) {
+  if (divergentKeys.size > 0) {
     deviates = uint8Column(length);
     for (let m = 0; m < length; m++) {
-      if (kind[m] !== READ || size[m]! <= 0 || !split.has(key[m]!)) continue;
+      if (kind[m] !== READ || size[m]! <= 0 || !divergentKeys.has(key[m]!)) continue;
       if (!isPrefix(listRead(transactions, m), lists[key[m]!]!)) deviates[m] = 1;
     }
   }
-  return { longest, start, writer, place, deviates, repeats, flaws };
+  return { longest, start, writer, position, deviates, repeats, flaws };
 }
 
 /** Whether `list` is a prefix of `other`, which must be at least as long. */

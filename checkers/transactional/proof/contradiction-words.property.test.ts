@@ -16,7 +16,7 @@ test.each([
 ])('explanations for %s mention only reads and writes that happened', (_, lists) => {
   const check = lists ? checkListAppend : checkRwRegister;
   let told = 0;
-  const tell = (transactions) => {
+  const explainStep = (transactions) => {
     const history = historyOfReference(transactions, lists);
     const accessesOf = (line) =>
       transactions
@@ -34,7 +34,7 @@ test.each([
       }
     }
   };
-  fc.assert(fc.property(referenceTransactions({ lists, transactionsMin: 3, transactionsMax: 5 }), tell), {
+  fc.assert(fc.property(referenceTransactions({ lists, transactionsMin: 3, transactionsMax: 5 }), explainStep), {
     numRuns: Math.ceil(numRuns / 6),
   });
   expect(told).toBeGreaterThan(numRuns / 60);

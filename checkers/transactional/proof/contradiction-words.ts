@@ -7,9 +7,9 @@ import { linesOf, timeReason } from '../cycle-evidence.ts';
 import type { Evidence, StepEvidence, StepKind } from '../evidence.ts';
 import { listRead, type ReadShape, type Transactions } from '../transactions.ts';
 import type { ModelGuarantee } from './guarantees.ts';
-import type { Part } from './observed.ts';
-import { FOLLOWS, INNER, type Link, READ_OF, SUCCEEDED } from './precedence.ts';
-import type { Conclusion, Contradiction } from './search.ts';
+import type { Subhistory } from './observed.ts';
+import { INFERRED, INNER, type Link, OBSERVED_ORDER, READ_OF } from './precedence.ts';
+import type { Contradiction, Justification } from './search.ts';
 import type { Step, Violation } from './violation.ts';
 
 /** An ordering between two transactions, with its explanation. */
@@ -17,7 +17,7 @@ interface Fact {
   readonly from: number;
   readonly to: number;
   readonly kind: StepKind;
-  readonly why: string;
+  readonly cause: string;
   readonly key?: number;
 }
 
@@ -25,9 +25,9 @@ interface Fact {
 export class ContradictionExplainer {
   private readonly transactions: Transactions;
   private readonly shape: ReadShape;
-  private readonly part: Part;
-  private readonly conclusions: readonly Conclusion[];
-  private readonly promise: ModelGuarantee;
+  private readonly part: Subhistory;
+  private readonly conclusions: readonly Justification[];
+  private readonly guarantee: ModelGuarantee;
   private readonly names = new Map<number, string>();
   private readonly explanation: string[] = [];
   private readonly explained = new Set<string>();
@@ -35,26 +35,26 @@ export class ContradictionExplainer {
   constructor(
     transactions: Transactions,
     shape: ReadShape,
-    part: Part,
-    conclusions: readonly Conclusion[],
-    promise: ModelGuarantee,
+    part: Subhistory,
+    conclusions: readonly Justification[],
+    guarantee: ModelGuarantee,
   ) {
     this.transactions = transactions;
     this.shape = shape;
     this.part = part;
     this.conclusions = conclusions;
-    this.promise = promise;
+    this.guarantee = guarantee;
   }
 
   evidence(contradiction: Contradiction): Evidence {
     const { transactions, part, names, explanation } = this;
     const { observed } = part;
     for (let t = 0; t < observed.length; t++) names.set(t, `T${t + 1}`);
-    const steps = runNested(this.end(contradiction));
+    const steps = runNested(this.explainContradiction(contradiction));
     const key = steps?.find(({ key: one }) => one !== undefined)?.key;
     return {
-      ops: part.whole.map((t) => transactions.invocation[t]!),
-      minimal: linesOf(transactions, part.whole),
+      ops: part.originalIds.map((t) => transactions.invocation[t]!),
+      minimal: linesOf(transactions, part.originalIds),
       ...explainedBy(explanation),
       ...(key === undefined ? {} : { key: toJson(transactions.keys[key]!) }),
       ...(steps === undefined ? {} : { steps: steps.map((fact) => this.stepOf(fact)), length: steps.length }),
@@ -63,45 +63,46 @@ export class ContradictionExplainer {
 
   /** Returns one-sentence evidence, for a contradiction that is too long to spell out. */
   summary(): Evidence {
-    const ops = this.part.whole.map((t) => this.transactions.invocation[t]!);
+    const ops = this.part.originalIds.map((t) => this.transactions.invocation[t]!);
     return {
       ops,
-      minimal: linesOf(this.transactions, this.part.whole),
+      minimal: linesOf(this.transactions, this.part.originalIds),
       ...explainedBy([
         `No order of the versions that these ${ops.length} transactions wrote explains their reads. All orders were tried.`,
       ]),
     };
   }
 
-  private stepOf({ from, to, kind, why, key }: Fact): StepEvidence {
+  private stepOf({ from, to, kind, cause, key }: Fact): StepEvidence {
     const { invocation, keys } = this.transactions;
     return {
-      from: invocation[this.part.whole[from]!]!,
-      to: invocation[this.part.whole[to]!]!,
+      from: invocation[this.part.originalIds[from]!]!,
+      to: invocation[this.part.originalIds[to]!]!,
       kind,
-      because: this.because({ from, to, kind, why }),
+      because: this.formatFact({ from, to, kind, cause }),
       ...(key === undefined ? {} : { key: toJson(keys[key]!) }),
     };
   }
 
   /** Explains a contradiction. Returns its final cycle if that consists of orderings between transactions. */
-  private *end({ circle, breach, known }: Contradiction): Nested<readonly Fact[] | undefined> {
+  private *explainContradiction({ cycleLinks, violation, known }: Contradiction): Nested<readonly Fact[] | undefined> {
     for (const links of known) yield* this.explainLinks(links);
-    if (circle === undefined && this.promise.by === 'sight') {
-      const { saw, missed } = this.missed(breach!);
+    if (cycleLinks === undefined && this.guarantee.kind === 'visibility') {
+      const { saw, missed } = this.missed(violation!);
       this.explanation.push(`${saw}.`, `However, ${missed}: a contradiction.`);
       return undefined;
     }
-    const facts = circle === undefined ? breach!.map((step) => this.factOf(step)) : yield* this.factsOf(circle);
+    const facts =
+      cycleLinks === undefined ? violation!.map((step) => this.factOf(step)) : yield* this.factsOf(cycleLinks);
     facts.forEach((fact, i) => {
-      const because = this.because(fact);
+      const because = this.formatFact(fact);
       this.explanation.push(i + 1 < facts.length ? `${because}.` : `However, ${because}: a contradiction.`);
     });
     return facts;
   }
 
-  private because({ from, to, why }: Fact): string {
-    return `${this.names.get(from)} < ${this.names.get(to)}, because ${why}`;
+  private formatFact({ from, to, cause }: Fact): string {
+    return `${this.names.get(from)} < ${this.names.get(to)}, because ${cause}`;
   }
 
   /** Adds a sentence for each link that has not been explained yet. */
@@ -113,7 +114,7 @@ export class ContradictionExplainer {
     const name = `${fact.from} ${fact.to}`;
     if (this.explained.has(name)) return;
     this.explained.add(name);
-    this.explanation.push(`${this.because(fact)}.`);
+    this.explanation.push(`${this.formatFact(fact)}.`);
   }
 
   private *factsOf(links: readonly Link[]): Nested<Fact[]> {
@@ -122,36 +123,37 @@ export class ContradictionExplainer {
     const facts: Fact[] = [];
     for (const [i, { from, to, kind, reason }] of outer.entries()) {
       if (kind === READ_OF) facts.push(this.readFact(writer[readOf[reason]!]!, reader[reason]!, reason));
-      else if (kind === FOLLOWS) facts.push(yield* nested(this.concluded(from, to, this.conclusions[reason]!)));
-      else if (kind === SUCCEEDED) {
+      else if (kind === INFERRED)
+        facts.push(yield* nested(this.explainConclusion(from, to, this.conclusions[reason]!)));
+      else if (kind === OBSERVED_ORDER) {
         const [first, second] = [successions[reason]!, successions[reason + 1]!];
-        const why = `reads show ${this.what(first)} before ${this.what(second)}`;
-        facts.push({ from, to, kind: 'ww', key: this.keyOf(second), why });
+        const cause = `reads show ${this.describeVersion(first)} before ${this.describeVersion(second)}`;
+        facts.push({ from, to, kind: 'ww', key: this.keyOf(second), cause });
       } else facts.push(this.timeFact(from, to < length ? to : (outer[(i + 1) % outer.length]?.from ?? to)));
     }
     return facts;
   }
 
   private timeFact(from: number, to: number): Fact {
-    const { whole } = this.part;
+    const { originalIds } = this.part;
     const { process } = this.transactions;
-    const isOwn = process[whole[from]!] === process[whole[to]!];
+    const isSameProcess = process[originalIds[from]!] === process[originalIds[to]!];
     const [earlier, later] = [this.names.get(from)!, this.names.get(to)!];
     return {
       from,
       to,
-      kind: isOwn ? 'process' : 'realtime',
-      why: timeReason(this.transactions, whole[from]!, whole[to]!, isOwn, earlier, later),
+      kind: isSameProcess ? 'process' : 'realtime',
+      cause: timeReason(this.transactions, originalIds[from]!, originalIds[to]!, isSameProcess, earlier, later),
     };
   }
 
   private readFact(from: number, to: number, read: number): Fact {
-    return { from, to, kind: 'wr', key: this.keyOfRead(read), why: this.readWhy(from, to, read) };
+    return { from, to, kind: 'wr', key: this.keyOfRead(read), cause: this.readCause(from, to, read) };
   }
 
-  private readWhy(from: number, to: number, read: number): string {
-    const what = this.shape === 'lists' ? 'whose last element' : 'which';
-    return `${this.names.get(to)} ${this.found(read)}, ${what} ${this.names.get(from)} ${this.verb}`;
+  private readCause(from: number, to: number, read: number): string {
+    const relativeClause = this.shape === 'lists' ? 'whose last element' : 'which';
+    return `${this.names.get(to)} ${this.describeRead(read)}, ${relativeClause} ${this.names.get(from)} ${this.verb}`;
   }
 
   private factOf(step: Step): Fact {
@@ -165,7 +167,7 @@ export class ContradictionExplainer {
         to,
         kind,
         key: this.keyOfRead(reason),
-        why: `${earlier} ${this.found(reason)}, and ${next} ${this.wrote(later)} later`,
+        cause: `${earlier} ${this.describeRead(reason)}, and ${next} ${this.describeWrite(later)} later`,
       };
     }
     return {
@@ -173,45 +175,49 @@ export class ContradictionExplainer {
       to,
       kind,
       key: this.keyOf(later),
-      why: `${earlier} ${this.wrote(version)}, and ${next} ${this.wrote(later)} later`,
+      cause: `${earlier} ${this.describeWrite(version)}, and ${next} ${this.describeWrite(later)} later`,
     };
   }
 
   /** Explains an ordering that the search inferred by ruling out the opposite order. */
-  private *concluded(from: number, to: number, { breach, known, refuted, overtaken }: Conclusion): Nested<Fact> {
+  private *explainConclusion(
+    from: number,
+    to: number,
+    { violation, known, refuted, antiDependency }: Justification,
+  ): Nested<Fact> {
     const { names } = this;
     for (const links of known) yield* this.explainLinks(links);
-    if (overtaken !== undefined) return this.factOf(overtaken);
-    if (breach === undefined) {
-      if (refuted === undefined) return { from, to, kind: 'ww', why: 'we assumed so' };
-      const told = new Set(this.explained);
+    if (antiDependency !== undefined) return this.factOf(antiDependency);
+    if (violation === undefined) {
+      if (refuted === undefined) return { from, to, kind: 'ww', cause: 'we assumed so' };
+      const explainedBefore = new Set(this.explained);
       this.explanation.push(`Suppose that ${names.get(to)} < ${names.get(from)}.`);
-      yield* this.end(refuted);
+      yield* this.explainContradiction(refuted);
       this.explained.clear();
-      for (const one of told) this.explained.add(one);
-      return { from, to, kind: 'ww', why: 'the opposite order leads to the contradiction above' };
+      for (const one of explainedBefore) this.explained.add(one);
+      return { from, to, kind: 'ww', cause: 'the opposite order leads to the contradiction above' };
     }
-    const open = breach.find(
+    const reversedStep = violation.find(
       ({ version, later }) => version >= 0 && this.writerOf(later) === from && this.writerOf(version) === to,
     )!;
-    const key = this.keyOf(open.later);
-    if (open.kind !== 'rw') {
-      const others = breach.filter((step) => step !== open).map((step) => this.factOf(step));
-      for (const fact of others) this.explainFact(fact);
-      const circle = [names.get(from), ...others.map((fact) => names.get(fact.to))].join(' < ');
-      return { from, to, kind: 'ww', key, why: `otherwise ${names.get(to)} < ${circle}` };
+    const key = this.keyOf(reversedStep.later);
+    if (reversedStep.kind !== 'rw') {
+      const otherFacts = violation.filter((step) => step !== reversedStep).map((step) => this.factOf(step));
+      for (const fact of otherFacts) this.explainFact(fact);
+      const cycleLinks = [names.get(from), ...otherFacts.map((fact) => names.get(fact.to))].join(' < ');
+      return { from, to, kind: 'ww', key, cause: `otherwise ${names.get(to)} < ${cycleLinks}` };
     }
-    const [inBetween] = breach.filter((step) => step !== open);
-    if (this.promise.by === 'sight' || (breach.length === 2 && inBetween?.kind !== 'rw')) {
-      const first = breach.indexOf(open);
-      const { saw } = this.missed([...breach.slice(first), ...breach.slice(0, first)]);
-      const found = `${this.found(open.reason)}, which ${names.get(to)} ${this.verb}, not ${this.value(open.later)}`;
-      return { from, to, kind: 'ww', key, why: `${saw}, and ${found}` };
+    const [inBetween] = violation.filter((step) => step !== reversedStep);
+    if (this.guarantee.kind === 'visibility' || (violation.length === 2 && inBetween?.kind !== 'rw')) {
+      const first = violation.indexOf(reversedStep);
+      const { saw } = this.missed([...violation.slice(first), ...violation.slice(0, first)]);
+      const readText = `${this.describeRead(reversedStep.reason)}, which ${names.get(to)} ${this.verb}, not ${this.value(reversedStep.later)}`;
+      return { from, to, kind: 'ww', key, cause: `${saw}, and ${readText}` };
     }
-    const others = breach.filter((step) => step !== open).map((step) => this.factOf(step));
+    const others = violation.filter((step) => step !== reversedStep).map((step) => this.factOf(step));
     for (const fact of others) this.explainFact(fact);
-    const found = `${names.get(open.from)} ${this.found(open.reason)}, which ${names.get(to)} ${this.verb}`;
-    return { from, to, kind: 'ww', key, why: `${found}, rather than the value that ${names.get(from)} ${this.verb}` };
+    const found = `${names.get(reversedStep.from)} ${this.describeRead(reversedStep.reason)}, which ${names.get(to)} ${this.verb}`;
+    return { from, to, kind: 'ww', key, cause: `${found}, rather than the value that ${names.get(from)} ${this.verb}` };
   }
 
   private get verb(): string {
@@ -226,15 +232,15 @@ export class ContradictionExplainer {
     const { names } = this;
     const { from, to, reason, later, version } = first!;
     const links = [...path].reverse().map((step): string => {
-      if (step.kind === 'wr') return this.readWhy(step.from, step.to, step.reason);
-      if (step.kind === 'time') return this.timeFact(step.from, step.to).why;
-      return `${names.get(step.to)} ${this.wrote(step.later)} after ${names.get(step.from)} did`;
+      if (step.kind === 'wr') return this.readCause(step.from, step.to, step.reason);
+      if (step.kind === 'time') return this.timeFact(step.from, step.to).cause;
+      return `${names.get(step.to)} ${this.describeWrite(step.later)} after ${names.get(step.from)} did`;
     });
-    const isFirst = version >= this.part.observed.writes;
-    const when = this.promise.by === 'sight' && this.promise.inTurn ? 'after that ' : '';
+    const isInitial = version >= this.part.observed.writes;
+    const when = this.guarantee.kind === 'visibility' && this.guarantee.isIncremental ? 'after that ' : '';
     return {
       saw: `${names.get(from)} saw ${names.get(to)} (${links.join(', and ')})`,
-      missed: `${when}${names.get(from)} ${this.found(reason)}, although ${names.get(to)} had ${this.done(later)} to it${isFirst ? '' : ' later'}`,
+      missed: `${when}${names.get(from)} ${this.describeRead(reason)}, although ${names.get(to)} had ${this.describeWritten(later)} to it${isInitial ? '' : ' later'}`,
     };
   }
 
@@ -255,7 +261,7 @@ export class ContradictionExplainer {
   }
 
   /** For example, `read 5 from key "x"`. */
-  private found(read: number): string {
+  private describeRead(read: number): string {
     const m = this.part.observed.readOp[read]!;
     const { microOps, values } = this.transactions;
     const value = this.shape === 'lists' ? listRead(this.transactions, m) : values[microOps.value[m]!]!;
@@ -263,7 +269,7 @@ export class ContradictionExplainer {
   }
 
   /** For example, `written 5`. */
-  private done(write: number): string {
+  private describeWritten(write: number): string {
     return `${this.shape === 'lists' ? 'appended' : 'written'} ${this.value(write)}`;
   }
 
@@ -273,12 +279,12 @@ export class ContradictionExplainer {
   }
 
   /** For example, `wrote 5 to key "x"`. */
-  private wrote(write: number): string {
+  private describeWrite(write: number): string {
     const m = this.part.observed.writeOp[write]!;
     return `${this.verb} ${this.value(write)} to ${this.keyName(this.transactions.microOps.key[m]!)}`;
   }
 
-  private what(write: number): string {
+  private describeVersion(write: number): string {
     return `${this.value(write)} of ${this.keyName(this.keyOf(write))}`;
   }
 }

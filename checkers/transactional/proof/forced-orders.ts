@@ -10,49 +10,52 @@
  */
 import { lastUpTo } from '../../binary-search.ts';
 import { int32Column } from '../../columns.ts';
-import type { Moments } from './guarantees.ts';
+import type { PointGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
-import { FOLLOWS, INNER, type Link, NEXT, OVERWROTE, Precedence, READ_OF, withoutDetours } from './precedence.ts';
+import { INFERRED, INNER, joinTimeSteps, type Link, NEXT, OVERWROTE, PrecedenceGraph, READ_OF } from './precedence.ts';
 import { Reachability } from './reachability.ts';
-import type { Conclusion, Contradiction } from './search.ts';
-import type { TimeSteps } from './time-steps.ts';
+import type { Contradiction, Justification } from './search.ts';
+import type { TimeEdges } from './time-steps.ts';
 import { NONE } from './version-orders.ts';
 
-/** Returns a key's latest writes that precede `node`, except that of the transaction `own`. */
-type LatestWrites = (key: number, node: number, own: number) => number[];
+/** Returns a key's latest writes that precede `node`, except that of the transaction `excluded`. */
+type LatestWrites = (key: number, node: number, excluded: number) => number[];
 
 /** Transaction t writes at node t. If it reads at a separate point, that is node `length + t`. */
 export class ForcedOrders {
-  readonly graph: Precedence;
+  readonly graph: PrecedenceGraph;
   private readonly observed: Observed;
-  private readonly time: TimeSteps;
-  private readonly conclusions: Conclusion[];
+  private readonly time: TimeEdges;
+  private readonly conclusions: Justification[];
   /** The offsets from a transaction to the node at which it reads, and to the one that follows overwritten versions. */
-  private readonly reading: number;
-  private readonly conflicting: number;
-  private readonly past: Reachability;
+  private readonly readOffset: number;
+  private readonly conflictOffset: number;
+  private readonly reachability: Reachability;
   /** The pairs of versions whose order is in the graph, each encoded as one number. */
   private readonly ordered = new Set<number>();
   /** The edges from which the current round draws its conclusions, as a checkpoint of the graph. */
   private premises = 0;
 
   /** The justification of each derived edge is appended to `conclusions`. */
-  constructor(observed: Observed, { moments }: Moments, time: TimeSteps, conclusions: Conclusion[]) {
+  constructor(observed: Observed, { points }: PointGuarantee, time: TimeEdges, conclusions: Justification[]) {
     const { length, reader, readOf, writer, writes, writeStart, successions } = observed;
     this.observed = observed;
     this.time = time;
     this.conclusions = conclusions;
-    this.reading = moments === 'one' ? 0 : length;
-    this.conflicting = moments === 'two-with-conflicts' ? length : 0;
-    const graph = new Precedence(length + this.reading + time.nodes);
-    time.addTo(graph, length + this.reading, (t) => this.reading + t);
-    for (let t = 0; t < this.reading; t++) graph.add(length + t, t, INNER);
+    this.readOffset = points === 'one' ? 0 : length;
+    this.conflictOffset = points === 'two-with-conflicts' ? length : 0;
+    const graph = new PrecedenceGraph(length + this.readOffset + time.nodes);
+    time.addTo(graph, length + this.readOffset, (t) => this.readOffset + t);
+    for (let t = 0; t < this.readOffset; t++) graph.add(length + t, t, INNER);
     for (let r = 0; r < reader.length; r++) {
-      if (readOf[r]! < writes) graph.add(writer[readOf[r]!]!, this.reading + reader[r]!, READ_OF, r);
+      if (readOf[r]! < writes) graph.add(writer[readOf[r]!]!, this.readOffset + reader[r]!, READ_OF, r);
     }
     this.graph = graph.build();
     const isWriter = (t: number): boolean => writeStart[t] !== writeStart[t + 1];
-    this.past = new Reachability(graph, (node) => node < length + this.conflicting && isWriter(node % length));
+    this.reachability = new Reachability(
+      graph,
+      (node) => node < length + this.conflictOffset && isWriter(node % length),
+    );
     for (let i = 0; i < successions.length; i += 2) this.order(successions[i]!, successions[i + 1]!);
   }
 
@@ -61,28 +64,28 @@ export class ForcedOrders {
    * derived order of two writers to `onOrder`, with the index of its conclusion.
    */
   derive(budget: number, onOrder: (from: number, to: number, conclusion: number) => void): Contradiction | undefined {
-    const { graph, past } = this;
+    const { graph, reachability } = this;
     const { writes, writer, writeKey, reader, readKey, readOf } = this.observed;
     const order = (earlier: number, later: number, from: number, to: number): void => {
       if (this.order(earlier, later, [from, to]))
         onOrder(writer[earlier]!, writer[later]!, this.conclusions.length - 1);
     };
-    for (let known = NONE; ; ) {
-      const circle = graph.cycle(this.time.byReturn);
-      if (circle !== undefined) return { circle: this.betweenTransactions(circle), known: [] };
-      if (known === graph.learned || !past.update(budget)) return undefined;
-      this.premises = known = graph.learned;
+    for (let checkpoint = NONE; ; ) {
+      const cycleLinks = graph.cycle(this.time.byReturn);
+      if (cycleLinks !== undefined) return { cycleLinks: this.betweenTransactions(cycleLinks), known: [] };
+      if (checkpoint === graph.checkpoint || !reachability.update(budget)) return undefined;
+      this.premises = checkpoint = graph.checkpoint;
       const committed = this.latestWrites(0);
-      const overwritten = this.conflicting === 0 ? committed : this.latestWrites(this.conflicting);
+      const overwritten = this.conflictOffset === 0 ? committed : this.latestWrites(this.conflictOffset);
       for (let w = 0; w < writes && graph.work <= budget; w++) {
         const earlier = overwritten(writeKey[w]!, writer[w]!, writer[w]!);
-        for (const other of earlier) order(other, w, this.conflicting + writer[other]!, writer[w]!);
+        for (const other of earlier) order(other, w, this.conflictOffset + writer[other]!, writer[w]!);
         if (earlier.length === 0) this.order(writes + writeKey[w]!, w);
       }
       for (let r = 0; r < reader.length && graph.work <= budget; r++) {
-        const [version, node] = [readOf[r]!, this.reading + reader[r]!];
+        const [version, node] = [readOf[r]!, this.readOffset + reader[r]!];
         for (const other of version < writes ? committed(readKey[r]!, node, reader[r]!) : []) {
-          if (!past.reaches(writer[other]!, writer[version]!)) order(other, version, writer[other]!, node);
+          if (!reachability.reaches(writer[other]!, writer[version]!)) order(other, version, writer[other]!, node);
         }
       }
     }
@@ -121,11 +124,11 @@ export class ForcedOrders {
       const way = (): Link[] => (path ? this.betweenTransactions(graph.path(...path, -1, Infinity, premises)!) : []);
       // Only a contradiction needs the paths.
       reason = this.conclusions.push(new LazyConclusion(() => [[pair], way()])) - 1;
-      kind = FOLLOWS;
-      graph.learn(pair.from, this.conflicting + to, kind, reason);
+      kind = INFERRED;
+      graph.learn(pair.from, this.conflictOffset + to, kind, reason);
     }
     for (let i = readerStart[version]!; i < readerStart[version + 1]!; i++) {
-      if (reader[readers[i]!] !== to) graph.learn(this.reading + reader[readers[i]!]!, to, kind, reason);
+      if (reader[readers[i]!] !== to) graph.learn(this.readOffset + reader[readers[i]!]!, to, kind, reason);
     }
     graph.work += edgeCost * (1 + readerStart[version + 1]! - readerStart[version]!);
     return true;
@@ -133,10 +136,10 @@ export class ForcedOrders {
 
   /** Indexes the writes by key and by the chain of the node `offset + writer`. */
   private latestWrites(offset: number): LatestWrites {
-    const { graph, past } = this;
+    const { graph, reachability } = this;
     const { keys, writes, writer, writeKey } = this.observed;
-    const chainOf = (w: number): number => past.chainOf[offset + writer[w]!]!;
-    const rankOf = (w: number): number => past.rank[offset + writer[w]!]!;
+    const chainOf = (w: number): number => reachability.chainOf[offset + writer[w]!]!;
+    const rankOf = (w: number): number => reachability.rank[offset + writer[w]!]!;
     const sorted = int32Column(writes)
       .map((_, w) => w)
       .sort((a, b) => writeKey[a]! - writeKey[b]! || chainOf(a) - chainOf(b) || rankOf(a) - rankOf(b));
@@ -148,17 +151,17 @@ export class ForcedOrders {
       runEnd[i] = keyStart[key] !== writes && chainOf(sorted[i]!) === chainOf(sorted[i + 1]!) ? runEnd[i + 1]! : i + 1;
       keyStart[key] = i;
     }
-    return (key, node, own) => {
+    return (key, node, excluded) => {
       let latest: number[] = [];
       for (let run = keyStart[key]!; run < writes && writeKey[sorted[run]!] === key; run = runEnd[run]!) {
-        let at = lastUpTo(ranks, past.lastBefore(chainOf(sorted[run]!), node), run, runEnd[run]!);
-        if (at >= run && writer[sorted[at]!] === own) at--;
+        let index = lastUpTo(ranks, reachability.lastBefore(chainOf(sorted[run]!), node), run, runEnd[run]!);
+        if (index >= run && writer[sorted[index]!] === excluded) index--;
         graph.work += 1 + latest.length;
-        if (at < run) continue;
-        const t = writer[sorted[at]!]!;
-        if (latest.some((w) => past.reaches(t, writer[w]!))) continue;
-        latest = latest.filter((w) => !past.reaches(writer[w]!, t));
-        latest.push(sorted[at]!);
+        if (index < run) continue;
+        const t = writer[sorted[index]!]!;
+        if (latest.some((w) => reachability.reaches(t, writer[w]!))) continue;
+        latest = latest.filter((w) => !reachability.reaches(writer[w]!, t));
+        latest.push(sorted[index]!);
       }
       return latest;
     };
@@ -167,23 +170,23 @@ export class ForcedOrders {
   /** Replaces each read point by its transaction. Real-time nodes keep numbers beyond all transactions. */
   private betweenTransactions(links: readonly Link[]): Link[] {
     const { length } = this.observed;
-    const of = (node: number): number => (node < length ? node : node - this.reading);
-    const outer = links.map((link) => ({ ...link, from: of(link.from), to: of(link.to) }));
-    return withoutDetours(outer.filter(({ from, to }) => from !== to));
+    const transactionOf = (node: number): number => (node < length ? node : node - this.readOffset);
+    const outer = links.map((link) => ({ ...link, from: transactionOf(link.from), to: transactionOf(link.to) }));
+    return joinTimeSteps(outer.filter(({ from, to }) => from !== to));
   }
 }
 
 /** The cost of storing an edge, in edge visits. It bounds the memory that a budget can take. */
 const edgeCost = 100;
 
-class LazyConclusion implements Conclusion {
-  private readonly paths: () => Conclusion['known'];
+class LazyConclusion implements Justification {
+  private readonly paths: () => Justification['known'];
 
-  constructor(paths: () => Conclusion['known']) {
+  constructor(paths: () => Justification['known']) {
     this.paths = paths;
   }
 
-  get known(): Conclusion['known'] {
+  get known(): Justification['known'] {
     return this.paths();
   }
 }

@@ -7,9 +7,9 @@
 
 /** A guarantee defined by which transactions are visible to a reader. */
 export interface VisibilityGuarantee {
-  readonly by: 'sight';
+  readonly kind: 'visibility';
   /** Whether a read is constrained only by what its transaction's earlier micro-ops saw. */
-  readonly inTurn: boolean;
+  readonly isIncremental: boolean;
   /**
    * How far visibility extends: to the transactions read from directly, transitively through reads, or transitively
    * through both reads and overwrites.
@@ -18,7 +18,7 @@ export interface VisibilityGuarantee {
   /** Whether a transaction sees every earlier writer of the keys that it writes. */
   readonly noConflict: boolean;
   /** Whether a transaction sees the earlier transactions of its process. */
-  readonly process: boolean;
+  readonly seesProcess: boolean;
 }
 
 /**
@@ -28,33 +28,36 @@ export interface VisibilityGuarantee {
  * - `two-with-conflicts`: as `two`, but the read point follows all earlier writers of the keys that it writes.
  * - `each-read`: a point for each read, in execution order.
  */
-export interface Moments {
-  readonly by: 'moments';
-  readonly moments: 'one' | 'two' | 'two-with-conflicts' | 'each-read';
+export interface PointGuarantee {
+  readonly kind: 'points';
+  readonly points: 'one' | 'two' | 'two-with-conflicts' | 'each-read';
 }
 
 export type ModelGuarantee =
   | VisibilityGuarantee
-  | Moments
+  | PointGuarantee
   /** Version orders and reads-from are consistent with one total order. */
-  | { readonly by: 'order' }
+  | { readonly kind: 'order' }
   /** A transaction that reads a key and then writes it overwrites the version it read. */
-  | { readonly by: 'updates' }
+  | { readonly kind: 'updates' }
   /** Adya's PL-3U: the update transactions are serializable together with any one read-only transaction. */
-  | { readonly by: 'updates-serializable' };
+  | { readonly kind: 'updates-serializable' };
 
-const sees = (reach: VisibilityGuarantee['reach'], more: Partial<VisibilityGuarantee> = {}): VisibilityGuarantee => ({
-  by: 'sight',
-  inTurn: false,
+const visibility = (
+  reach: VisibilityGuarantee['reach'],
+  overrides: Partial<VisibilityGuarantee> = {},
+): VisibilityGuarantee => ({
+  kind: 'visibility',
+  isIncremental: false,
   reach,
   noConflict: false,
-  process: false,
-  ...more,
+  seesProcess: false,
+  ...overrides,
 });
 
-const anyOrder = { by: 'order' } as const;
-const serial = { by: 'moments', moments: 'one' } as const;
-const snapshot = { by: 'moments', moments: 'two-with-conflicts' } as const;
+const anyOrder = { kind: 'order' } as const;
+const serial = { kind: 'points', points: 'one' } as const;
+const snapshot = { kind: 'points', points: 'two-with-conflicts' } as const;
 
 /** The guarantee of each model, by canonical name. */
 export const guarantees: Readonly<Record<string, ModelGuarantee>> = {
@@ -64,26 +67,26 @@ export const guarantees: Readonly<Record<string, ModelGuarantee>> = {
   'strong-session-PL-2': anyOrder,
   'strong-PL-1': anyOrder,
   'strong-PL-2': anyOrder,
-  'PL-CS': { by: 'updates' },
-  'monotonic-atomic-view': sees('read', { inTurn: true }),
-  'strong-session-monotonic-atomic-view': sees('read', { inTurn: true }),
-  'read-atomic': sees('read'),
-  'strong-session-read-atomic': sees('read', { process: true }),
-  'update-atomic': sees('read', { noConflict: true }),
-  'causal-cerone': sees('through-reads'),
-  'strong-session-causal': sees('through-reads', { process: true }),
-  'PL-2L': sees('through-writes', { inTurn: true }),
-  'PL-2+': sees('through-writes'),
+  'PL-CS': { kind: 'updates' },
+  'monotonic-atomic-view': visibility('read', { isIncremental: true }),
+  'strong-session-monotonic-atomic-view': visibility('read', { isIncremental: true }),
+  'read-atomic': visibility('read'),
+  'strong-session-read-atomic': visibility('read', { seesProcess: true }),
+  'update-atomic': visibility('read', { noConflict: true }),
+  'causal-cerone': visibility('through-reads'),
+  'strong-session-causal': visibility('through-reads', { seesProcess: true }),
+  'PL-2L': visibility('through-writes', { isIncremental: true }),
+  'PL-2+': visibility('through-writes'),
   // Start times are not observable. If every transaction started before any ended, this equals PL-2+.
-  'PL-FCV': sees('through-writes'),
+  'PL-FCV': visibility('through-writes'),
   // A writer sees the key's previous writer and everything that it saw.
-  'parallel-snapshot-isolation': sees('through-writes'),
-  'PL-MSR': { by: 'moments', moments: 'each-read' },
-  prefix: { by: 'moments', moments: 'two' },
+  'parallel-snapshot-isolation': visibility('through-writes'),
+  'PL-MSR': { kind: 'points', points: 'each-read' },
+  prefix: { kind: 'points', points: 'two' },
   'PL-SI': snapshot,
   'strong-session-snapshot-isolation': snapshot,
   'strong-snapshot-isolation': snapshot,
-  'PL-3U': { by: 'updates-serializable' },
+  'PL-3U': { kind: 'updates-serializable' },
   'PL-2.99': serial,
   'PL-3': serial,
   'strong-session-serializable': serial,

@@ -1,58 +1,59 @@
 /** Builds the precedence graph of the points at which transactions read and write, for a given version order. */
 
-import type { Moments } from './guarantees.ts';
+import type { PointGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
-import { INNER, type Link, NEXT, OVERWROTE, Precedence, READ_OF, TIME } from './precedence.ts';
-import type { TimeSteps } from './time-steps.ts';
+import { INNER, type Link, NEXT, OVERWROTE, PrecedenceGraph, READ_OF, TIME } from './precedence.ts';
+import type { TimeEdges } from './time-steps.ts';
 import { NONE, type VersionOrders } from './version-orders.ts';
 import type { Step, Violation } from './violation.ts';
 import { antiDependency, readFrom, timeStep, writeDependency } from './violation.ts';
 
-export interface MomentGraph {
-  readonly graph: Precedence;
+export interface PointGraph {
+  readonly graph: PrecedenceGraph;
   /** Returns the transaction that a node belongs to, or NONE for a real-time node. */
   transactionOf(node: number): number;
 }
 
-/** Builds the graph in linear time. Transaction t writes at node t, and `moments` determines where it reads. */
-export function momentsOf(
-  { moments }: Moments,
+/** Builds the graph in linear time. Transaction t writes at node t, and `points` determines where it reads. */
+export function pointGraphOf(
+  { points }: PointGuarantee,
   observed: Observed,
   { previous }: VersionOrders,
-  time: TimeSteps,
-  counts: (t: number) => boolean = () => true,
-): MomentGraph {
+  time: TimeEdges,
+  isIncluded: (t: number) => boolean = () => true,
+): PointGraph {
   const { length, writes, writeKey, writeStart, writer, readStart, readOf, reader, readerStart, readers } = observed;
-  const isOne = moments === 'one';
-  const isEach = moments === 'each-read';
-  const readingNodes = isOne ? 0 : isEach ? observed.reader.length : length;
-  const reading = (r: number): number => (isOne ? reader[r]! : isEach ? length + r : length + reader[r]!);
-  const beginning = (t: number): number => (isOne || isEach ? t : length + t);
-  const graph = new Precedence(length + readingNodes + time.nodes);
-  time.addTo(graph, length + readingNodes, beginning, counts);
+  const hasOnePoint = points === 'one';
+  const hasPointPerRead = points === 'each-read';
+  const readNodeCount = hasOnePoint ? 0 : hasPointPerRead ? observed.reader.length : length;
+  const readNodeOf = (r: number): number =>
+    hasOnePoint ? reader[r]! : hasPointPerRead ? length + r : length + reader[r]!;
+  const startNodeOf = (t: number): number => (hasOnePoint || hasPointPerRead ? t : length + t);
+  const graph = new PrecedenceGraph(length + readNodeCount + time.nodes);
+  time.addTo(graph, length + readNodeCount, startNodeOf, isIncluded);
   for (let t = 0; t < length; t++) {
-    if (observed.happened[t] === 0 || !counts(t)) continue;
-    if (!isOne && !isEach) graph.add(length + t, t, INNER);
+    if (observed.happened[t] === 0 || !isIncluded(t)) continue;
+    if (!hasOnePoint && !hasPointPerRead) graph.add(length + t, t, INNER);
     for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
       const version = readOf[r]!;
-      if (version < writes && writer[version] !== t) graph.add(writer[version]!, reading(r), READ_OF, r);
-      if (isEach) graph.add(length + r, r + 1 < readStart[t + 1]! ? length + r + 1 : t, INNER);
+      if (version < writes && writer[version] !== t) graph.add(writer[version]!, readNodeOf(r), READ_OF, r);
+      if (hasPointPerRead) graph.add(length + r, r + 1 < readStart[t + 1]! ? length + r + 1 : t, INNER);
     }
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) {
       const before = previous[w]!;
-      if (before !== NONE) graph.add(writer[before]!, moments === 'two-with-conflicts' ? beginning(t) : t, NEXT, w);
+      if (before !== NONE) graph.add(writer[before]!, points === 'two-with-conflicts' ? startNodeOf(t) : t, NEXT, w);
       const version = before === NONE ? writes + writeKey[w]! : before;
       for (let i = readerStart[version]!; i < readerStart[version + 1]!; i++) {
         const r = readers[i]!;
-        if (reader[r] !== t && counts(reader[r]!)) graph.add(reading(r), t, OVERWROTE, r);
+        if (reader[r] !== t && isIncluded(reader[r]!)) graph.add(readNodeOf(r), t, OVERWROTE, r);
       }
     }
   }
   graph.build();
   const transactionOf = (node: number): number => {
     if (node < length) return node;
-    if (node >= length + readingNodes) return NONE;
-    return isEach ? reader[node - length]! : node - length;
+    if (node >= length + readNodeCount) return NONE;
+    return hasPointPerRead ? reader[node - length]! : node - length;
   };
   return { graph, transactionOf };
 }
@@ -60,7 +61,7 @@ export function momentsOf(
 /** Converts links between read and write points into steps between transactions. */
 export function stepsOf(
   links: readonly Link[],
-  { transactionOf }: MomentGraph,
+  { transactionOf }: PointGraph,
   { writeStart, writeKey, readKey, readOf }: Observed,
   { previous }: VersionOrders,
 ): Violation {

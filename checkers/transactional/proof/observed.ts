@@ -38,7 +38,7 @@ export interface Observed {
   /** Known orderings between writes, as a flat list of (earlier, later) pairs. */
   readonly successions: readonly number[];
   /** The length of the prefix of `successions` that holds even if an indeterminate write was read and rolled back. */
-  readonly sureSuccessions: number;
+  readonly certainSuccessions: number;
   /**
    * The history index of each transaction's invocation. `returned` holds its completion, or NEVER unless it committed.
    */
@@ -52,36 +52,36 @@ export const NEVER = -1;
 /** The source of a read that observed the initial version. */
 export const INITIAL = -1;
 /** The source of a micro-op that is not an external read or has an unknown result. */
-export const NOTHING = -2;
+export const NO_SOURCE = -2;
 
-export interface Seen {
+export interface ObservedMicroOps {
   readonly isOfLists: boolean;
   readonly happened: Uint8Array;
   /** 1 for each micro-op that installs a version. */
   readonly installs: Uint8Array;
-  /** For each micro-op, the write that it read from, FIRST, or NOTHING. */
-  readonly found: Int32Array;
+  /** For each micro-op, the write that it read from, INITIAL, or NOTHING. */
+  readonly sources: Int32Array;
   /** The reads whose value has more than one possible writer. */
-  readonly doubtful: readonly number[];
+  readonly ambiguousReads: readonly number[];
   /** As in `Observed`, but with micro-op ids. */
   readonly successions: readonly number[];
-  readonly sureSuccessions: number;
+  readonly certainSuccessions: number;
 }
 
 /** Builds the columns, in linear time. */
-export function observedOf(transactions: Transactions, seen: Seen): Observed {
+export function observedOf(transactions: Transactions, input: ObservedMicroOps): Observed {
   const { length, microOps, keys, invocation, completion, fate, process } = transactions;
   const { transaction, key } = microOps;
   const writeOf = int32Column(microOps.length);
-  const written = selected(transactions, seen.happened, seen.installs, 0);
-  const read = selected(transactions, seen.happened, seen.found, NOTHING);
+  const written = selectMicroOps(transactions, input.happened, input.installs, 0);
+  const read = selectMicroOps(transactions, input.happened, input.sources, NO_SOURCE);
   const { start: writeStart, key: writeKey, op: writeOp, transaction: writer } = written;
   const { start: readStart, key: readKey, op: readOp, transaction: reader } = read;
   const writes = writeOp.length;
   invert(writeOp, writeOf.fill(-1));
-  const readOf = versionsRead(read, seen.found, writeOf, writes);
+  const readOf = versionsRead(read, input.sources, writeOf, writes);
   const isReread = uint8Column(readOp.length);
-  for (const m of seen.doubtful) {
+  for (const m of input.ambiguousReads) {
     const t = transaction[m]!;
     if (!writesAfter(t, key[m]!, m, { writeStart, writeKey, writeOp })) continue;
     for (let r = readStart[t]!; r < readStart[t + 1]!; r++)
@@ -89,9 +89,9 @@ export function observedOf(transactions: Transactions, seen: Seen): Observed {
   }
   const reads = lazyGroups(writes + keys.length, readOf.length, (r) => readOf[r]!);
   return {
-    isOfLists: seen.isOfLists,
+    isOfLists: input.isOfLists,
     length,
-    happened: seen.happened,
+    happened: input.happened,
     keys: keys.length,
     writes,
     writeStart,
@@ -110,8 +110,8 @@ export function observedOf(transactions: Transactions, seen: Seen): Observed {
     get readers() {
       return reads().members;
     },
-    successions: seen.successions.map((m) => writeOf[m]!),
-    sureSuccessions: seen.sureSuccessions,
+    successions: input.successions.map((m) => writeOf[m]!),
+    certainSuccessions: input.certainSuccessions,
     invoked: invocation,
     returned: completion.map((line, t) => (fate[t] === COMMITTED ? line : NEVER)),
     process,
@@ -120,21 +120,21 @@ export function observedOf(transactions: Transactions, seen: Seen): Observed {
 
 type Selection = Readonly<Record<'start' | 'key' | 'op' | 'transaction', Int32Array>>;
 
-/** Selects the micro-ops of included transactions whose entry in `marks` is not `unmarked`. */
-function selected(
+/** Selects the micro-ops of included transactions whose entry in `column` is not `excludedValue`. */
+function selectMicroOps(
   { length, microOps }: Transactions,
   happened: Uint8Array,
-  marks: Int32Array | Uint8Array,
-  unmarked: number,
+  column: Int32Array | Uint8Array,
+  excludedValue: number,
 ): Selection {
   const start = int32Column(length + 1);
   // The system provides memory only for the part of a column that is written.
-  const [key, op, transaction] = [int32Column(marks.length), int32Column(marks.length), int32Column(marks.length)];
+  const [key, op, transaction] = [int32Column(column.length), int32Column(column.length), int32Column(column.length)];
   let count = 0;
   for (let t = 0; t < length; t++) {
     const end = happened[t] === 1 ? microOps.start[t + 1]! : 0;
     for (let m = microOps.start[t]!; m < end; m++) {
-      if (marks[m] === unmarked) continue;
+      if (column[m] === excludedValue) continue;
       key[count] = microOps.key[m]!;
       op[count] = m;
       transaction[count++] = t;
@@ -148,10 +148,10 @@ function invert(column: Int32Array, into: Int32Array): void {
   for (let i = 0; i < column.length; i++) into[column[i]!] = i;
 }
 
-function versionsRead({ op, key }: Selection, found: Int32Array, writeOf: Int32Array, writes: number): Int32Array {
+function versionsRead({ op, key }: Selection, sources: Int32Array, writeOf: Int32Array, writes: number): Int32Array {
   const readOf = int32Column(op.length);
   for (let r = 0; r < op.length; r++) {
-    const from = found[op[r]!]!;
+    const from = sources[op[r]!]!;
     readOf[r] = from === INITIAL ? writes + key[r]! : writeOf[from]!;
   }
   return readOf;
@@ -171,25 +171,25 @@ function writesAfter(
 }
 
 /** A subset of the transactions, with their ids in the whole history. */
-export interface Part {
+export interface Subhistory {
   readonly observed: Observed;
-  readonly whole: readonly number[];
+  readonly originalIds: readonly number[];
 }
 
 /**
  * Restricts `observed` to `transactions`, which must be in ascending order, and drops reads from other transactions.
  * Linear in their micro-ops and the known successions, plus a sort by time.
  */
-export function partOf(observed: Observed, transactions: readonly number[]): Part {
+export function partOf(observed: Observed, transactions: readonly number[]): Subhistory {
   const { writeStart, writeKey, writeOp, readStart, readKey, readOp, readOf, writes, writer } = observed;
   const numbers = new Map(transactions.map((t, number) => [t, number]));
   const keys = new Map<number, number>();
   const keyOf = (key: number): number => {
-    const known = keys.get(key) ?? keys.size;
-    keys.set(key, known);
-    return known;
+    const id = keys.get(key) ?? keys.size;
+    keys.set(key, id);
+    return id;
   };
-  const some = {
+  const columns = {
     writeStart: [0],
     writeKey: [],
     writeOp: [],
@@ -205,50 +205,51 @@ export function partOf(observed: Observed, transactions: readonly number[]): Par
   transactions.forEach((t, number) => {
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) {
       writeNumbers.set(w, writeNumbers.size);
-      some.writeKey!.push(keyOf(writeKey[w]!));
-      some.writeOp!.push(writeOp[w]!);
-      some.writer!.push(number);
+      columns.writeKey!.push(keyOf(writeKey[w]!));
+      columns.writeOp!.push(writeOp[w]!);
+      columns.writer!.push(number);
     }
-    some.writeStart!.push(writeNumbers.size);
+    columns.writeStart!.push(writeNumbers.size);
   });
-  const found: number[] = [];
+  const sources: number[] = [];
   const isReread: number[] = [];
   transactions.forEach((t, number) => {
     for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
       const version = readOf[r]!;
       if (version < writes && !numbers.has(writer[version]!)) {
         if (!writesAfter(t, readKey[r]!, readOp[r]!, observed)) continue;
-        const again = keyOf(readKey[r]!);
-        for (let i = some.readStart!.at(-1)!; i < found.length; i++) if (some.readKey![i] === again) isReread[i] = 1;
+        const rereadKey = keyOf(readKey[r]!);
+        for (let i = columns.readStart!.at(-1)!; i < sources.length; i++)
+          if (columns.readKey![i] === rereadKey) isReread[i] = 1;
         continue;
       }
       isReread.push(observed.isReread[r]!);
-      some.readKey!.push(keyOf(readKey[r]!));
-      some.readOp!.push(readOp[r]!);
-      some.reader!.push(number);
-      found.push(version);
+      columns.readKey!.push(keyOf(readKey[r]!));
+      columns.readOp!.push(readOp[r]!);
+      columns.reader!.push(number);
+      sources.push(version);
     }
-    some.readStart!.push(found.length);
+    columns.readStart!.push(sources.length);
   });
-  const readOfPart = found.map((version, r) =>
-    version < writes ? writeNumbers.get(version)! : writeNumbers.size + some.readKey![r]!,
+  const readOfPart = sources.map((version, r) =>
+    version < writes ? writeNumbers.get(version)! : writeNumbers.size + columns.readKey![r]!,
   );
   const successions: number[] = [];
-  let sureSuccessions = 0;
+  let certainSuccessions = 0;
   for (let i = 0; i < observed.successions.length; i += 2) {
     const pair = [observed.successions[i]!, observed.successions[i + 1]!].map((w) => writeNumbers.get(w));
     if (pair[0] !== undefined && pair[1] !== undefined) successions.push(pair[0], pair[1]);
-    if (i < observed.sureSuccessions) sureSuccessions = successions.length;
+    if (i < observed.certainSuccessions) certainSuccessions = successions.length;
   }
   const lines = transactions
     .flatMap((t) => [observed.invoked[t]!, observed.returned[t]!])
     .filter((line) => line !== NEVER)
     .sort((a, b) => a - b);
   const lineOf = new Map(lines.map((line, number) => [line, number]));
-  const column = (name: string): Int32Array => Int32Array.from(some[name]!);
+  const column = (name: string): Int32Array => Int32Array.from(columns[name]!);
   const reads = groupsBy(readOfPart, writeNumbers.size + keys.size);
   return {
-    whole: transactions,
+    originalIds: transactions,
     observed: {
       isOfLists: observed.isOfLists,
       length: transactions.length,
@@ -268,7 +269,7 @@ export function partOf(observed: Observed, transactions: readonly number[]): Par
       readerStart: reads.start,
       readers: reads.members,
       successions,
-      sureSuccessions,
+      certainSuccessions,
       invoked: Int32Array.from(transactions, (t) => lineOf.get(observed.invoked[t]!)!),
       returned: Int32Array.from(transactions, (t) => lineOf.get(observed.returned[t]!) ?? NEVER),
       process: Int32Array.from(transactions, (t) => observed.process[t]!),

@@ -13,9 +13,9 @@ export const OVERWROTE = 3;
 /** Process order or real-time order. */
 export const TIME = 4;
 /** A write order that list reads reveal. The reason is the pair's offset in `successions`. */
-export const SUCCEEDED = 5;
+export const OBSERVED_ORDER = 5;
 /** An inferred edge. The reason is defined by the caller. */
-export const FOLLOWS = 6;
+export const INFERRED = 6;
 /** An edge chosen by the SAT solver. The reason is the variable. */
 export const CHOSEN = 7;
 
@@ -34,7 +34,7 @@ const DONE = 2;
 /** The default number of nodes after which a path search gives up. */
 const pathNodesMax = 20_000;
 
-export class Precedence {
+export class PrecedenceGraph {
   readonly nodes: number;
   /** Each node's position in the most recent topological order. */
   readonly position: Int32Array;
@@ -49,8 +49,8 @@ export class Precedence {
   private kind = new Uint8Array(0);
   private reason = new Int32Array(0);
   /** Learned edges, which can be retracted. They form a linked list per node, with five numbers per edge. */
-  private readonly late: number[] = [];
-  private readonly lateHead: Int32Array;
+  private readonly learnedEdges: number[] = [];
+  private readonly learnedHead: Int32Array;
   private readonly state: Uint8Array;
   private readonly cursor: Int32Array;
   private readonly stack: Int32Array;
@@ -64,7 +64,7 @@ export class Precedence {
     this.position = int32Column(nodes);
     this.placed = int32Column(nodes);
     this.order = this.placed;
-    this.lateHead = int32Column(nodes).fill(-1);
+    this.learnedHead = int32Column(nodes).fill(-1);
     this.state = uint8Column(nodes);
     this.cursor = int32Column(nodes);
     this.stack = int32Column(nodes);
@@ -88,21 +88,21 @@ export class Precedence {
 
   /** Adds a retractable edge to the built graph. */
   learn(from: number, to: number, kind: number, reason: number): void {
-    const edge = this.late.push(from, to, kind, reason, this.lateHead[to]!) - 5;
-    this.lateHead[to] = edge;
+    const edge = this.learnedEdges.push(from, to, kind, reason, this.learnedHead[to]!) - 5;
+    this.learnedHead[to] = edge;
   }
 
-  /** A checkpoint to pass to `forget`. */
-  get learned(): number {
-    return this.late.length;
+  /** A checkpoint to pass to `retractTo`. */
+  get checkpoint(): number {
+    return this.learnedEdges.length;
   }
 
-  forget(learned: number): void {
-    while (this.late.length > learned) {
-      const next = this.late.pop()!;
-      this.late.length -= 2;
-      this.lateHead[this.late.pop()!] = next;
-      this.late.pop();
+  retractTo(learned: number): void {
+    while (this.learnedEdges.length > learned) {
+      const next = this.learnedEdges.pop()!;
+      this.learnedEdges.length -= 2;
+      this.learnedHead[this.learnedEdges.pop()!] = next;
+      this.learnedEdges.pop();
     }
   }
 
@@ -123,13 +123,13 @@ export class Precedence {
       while (depth >= 0) {
         const node = stack[depth]!;
         const edge = cursor[node]!;
-        const isEarly = edge >= 0;
-        const isOver = isEarly ? edge === start[node + 1]! : edge === -1;
-        if (isOver && isEarly) {
-          cursor[node] = -2 - this.lateHead[node]!;
+        const isBuiltEdge = edge >= 0;
+        const isExhausted = isBuiltEdge ? edge === start[node + 1]! : edge === -1;
+        if (isExhausted && isBuiltEdge) {
+          cursor[node] = -2 - this.learnedHead[node]!;
           continue;
         }
-        if (isOver) {
+        if (isExhausted) {
           state[node] = DONE;
           position[node] = placed;
           order[placed++] = node;
@@ -137,13 +137,13 @@ export class Precedence {
           continue;
         }
         this.work++;
-        const from = isEarly ? source[edge]! : this.late[-2 - edge]!;
+        const from = isBuiltEdge ? source[edge]! : this.learnedEdges[-2 - edge]!;
         if (state[from] === NEW) {
           this.open(from, ++depth, edge);
           continue;
         }
         if (state[from] === OPEN && onCycle?.(this.cycleOf(from, node, edge, depth)) === false) return false;
-        cursor[node] = isEarly ? edge + 1 : -2 - this.late[-2 - edge + 4]!;
+        cursor[node] = isBuiltEdge ? edge + 1 : -2 - this.learnedEdges[-2 - edge + 4]!;
       }
     }
     this.order = order.subarray(0, placed);
@@ -162,8 +162,8 @@ export class Precedence {
 
   /** Visits the sources of a node's edges, the most recently learned first. */
   forEachPredecessor(node: number, visit: (before: number) => void): void {
-    const { late, start, source } = this;
-    for (let edge = this.lateHead[node]!; edge >= 0; edge = late[edge + 4]!) visit(late[edge]!);
+    const { learnedEdges, start, source } = this;
+    for (let edge = this.learnedHead[node]!; edge >= 0; edge = learnedEdges[edge + 4]!) visit(learnedEdges[edge]!);
     for (let edge = start[node]!; edge < start[node + 1]!; edge++) visit(source[edge]!);
   }
 
@@ -176,27 +176,39 @@ export class Precedence {
 
   private linkOf(edge: number, to: number): Link {
     if (edge >= 0) return { from: this.source[edge]!, to, kind: this.kind[edge]!, reason: this.reason[edge]! };
-    const at = -2 - edge;
-    return { from: this.late[at]!, to, kind: this.late[at + 2]!, reason: this.late[at + 3]! };
+    const index = -2 - edge;
+    return {
+      from: this.learnedEdges[index]!,
+      to,
+      kind: this.learnedEdges[index + 2]!,
+      reason: this.learnedEdges[index + 3]!,
+    };
   }
 
   /** Returns a cycle through `edge`, which leads from the open node `from` to the top of the stack. */
   private cycleOf(from: number, last: number, edge: number, depth: number): Link[] {
     const closing = this.linkOf(edge, last);
-    const back = this.path(last, from, -1);
-    if (back !== undefined) return [closing, ...back];
+    const returnPath = this.path(last, from, -1);
+    if (returnPath !== undefined) return [closing, ...returnPath];
     const links = [closing];
-    for (let at = depth; this.stack[at] !== from; at--) links.push(this.linkOf(this.via[at]!, this.stack[at - 1]!));
+    for (let index = depth; this.stack[index] !== from; index--)
+      links.push(this.linkOf(this.via[index]!, this.stack[index - 1]!));
     return links;
   }
 
   /**
    * Returns a shortest path through nodes positioned after `after`. Returns undefined if there is none or the search
-   * exceeds `nodesMax` nodes. Ignores the edges that were learned after the checkpoint `learned`.
+   * exceeds `nodesMax` nodes. Ignores the edges that were learned after the checkpoint `checkpoint`.
    */
-  path(from: number, to: number, after: number, nodesMax = pathNodesMax, learned = this.learned): Link[] | undefined {
+  path(
+    from: number,
+    to: number,
+    after: number,
+    nodesMax = pathNodesMax,
+    learned = this.checkpoint,
+  ): Link[] | undefined {
     if (from === to) return [];
-    const { visited, start, source, position, late } = this;
+    const { visited, start, source, position, learnedEdges } = this;
     const visit = ++this.visit;
     const queue = [to];
     const edges: number[] = [-1];
@@ -207,13 +219,13 @@ export class Precedence {
       const end = start[node + 1]!;
       for (let edge = start[node]!; edge !== -1; ) {
         if (edge === end) {
-          edge = -2 - this.lateHead[node]!;
-          while (-2 - edge >= learned) edge = -2 - late[-2 - edge + 4]!;
+          edge = -2 - this.learnedHead[node]!;
+          while (-2 - edge >= learned) edge = -2 - learnedEdges[-2 - edge + 4]!;
           if (edge === -1) break;
           if (edge >= 0) throw new Error('invalid index for a learned edge');
         }
         this.work++;
-        const before = edge >= 0 ? source[edge]! : late[-2 - edge]!;
+        const before = edge >= 0 ? source[edge]! : learnedEdges[-2 - edge]!;
         if (before === from) return this.links(edge, i, queue, edges, next);
         if (visited[before] !== visit && (after < 0 || position[before]! > after)) {
           visited[before] = visit;
@@ -221,7 +233,7 @@ export class Precedence {
           edges.push(edge);
           next.push(i);
         }
-        edge = edge >= 0 ? edge + 1 : -2 - late[-2 - edge + 4]!;
+        edge = edge >= 0 ? edge + 1 : -2 - learnedEdges[-2 - edge + 4]!;
       }
     }
     return undefined;
@@ -229,19 +241,19 @@ export class Precedence {
 
   private links(
     edge: number,
-    at: number,
+    index: number,
     queue: readonly number[],
     edges: readonly number[],
     next: readonly number[],
   ): Link[] {
-    const links = [this.linkOf(edge, queue[at]!)];
-    for (let i = at; next[i]! >= 0; i = next[i]!) links.push(this.linkOf(edges[i]!, queue[next[i]!]!));
+    const links = [this.linkOf(edge, queue[index]!)];
+    for (let i = index; next[i]! >= 0; i = next[i]!) links.push(this.linkOf(edges[i]!, queue[next[i]!]!));
     return links;
   }
 }
 
 /** Joins consecutive steps of process order, which is transitive, so that the evidence names fewer transactions. */
-export function withoutDetours(links: readonly Link[]): Link[] {
+export function joinTimeSteps(links: readonly Link[]): Link[] {
   const joined: Link[] = [];
   for (const link of links) {
     const last = joined.at(-1);

@@ -5,11 +5,11 @@ import type { Evidence } from '../evidence.ts';
 import type { ReadShape, Transactions } from '../transactions.ts';
 import { type RequiredOrder, requiredOrder } from '../verdict.ts';
 import { ContradictionExplainer } from './contradiction-words.ts';
-import { coreOf, isExplained } from './core.ts';
+import { coreOf, hasLegalOrder } from './core.ts';
 import { guarantees } from './guarantees.ts';
 import type { Observed } from './observed.ts';
-import { replayed } from './replay.ts';
-import { type Conclusion, type Contradiction, OrderSearch, type Outcome, type Requirements } from './search.ts';
+import { orderByReplay } from './replay.ts';
+import { type Contradiction, type Justification, OrderSearch, type Outcome, type Requirements } from './search.ts';
 import { decideByVisibility } from './visibility.ts';
 
 export interface Proof {
@@ -18,7 +18,7 @@ export interface Proof {
   /** If no order was found, the number of writes whose order relative to the key's next write is unknown. */
   readonly openPairs: number;
   /** The proof that a requested model has no legal order. */
-  readonly breach?: Disproof;
+  readonly violation?: Disproof;
   /** Present if the budget ran out. */
   readonly exhausted?: Exhausted;
 }
@@ -45,7 +45,7 @@ export interface ProofOptions {
   /** The approximate number of edge visits for all models together. */
   readonly budget?: number | undefined;
   /** Whether to report a violation if no legal order exists. Default: true. */
-  readonly findsBreaches?: boolean | undefined;
+  readonly findsViolations?: boolean | undefined;
   /** Whether a replay has already been tried. */
   readonly isReplayed?: boolean;
 }
@@ -55,30 +55,30 @@ export function prove(
   shape: ReadShape,
   observed: Observed,
   models: readonly string[],
-  { budget = defaultBudget, findsBreaches = true, isReplayed = false }: ProofOptions,
+  { budget = defaultBudget, findsViolations = true, isReplayed = false }: ProofOptions,
 ): Proof {
-  const likely = isReplayed ? undefined : replayed(observed, models);
-  if (likely !== undefined) return { order: likely, openPairs: 0 };
+  const replayOrder = isReplayed ? undefined : orderByReplay(observed, models);
+  if (replayOrder !== undefined) return { order: replayOrder, openPairs: 0 };
   const chosen = supportedModels(models);
   const undecided: string[] = [];
   const ordered = new Set<string>();
   let order: Int32Array | undefined;
   let isOrdered = true;
   let openPairs = 0;
-  let left = budget;
+  let remainingBudget = budget;
   let likelyOrder: Int32Array | undefined;
-  const searched = (model: string, share: number): Decision => {
-    const allowed = left * share;
-    const search = new OrderSearch(observed, requirementsOf(model), allowed, likelyOrder);
+  const searchModel = (model: string, share: number): Decision => {
+    const allowance = remainingBudget * share;
+    const search = new OrderSearch(observed, requirementsOf(model), allowance, likelyOrder);
     const outcome = search.decide();
     likelyOrder = search.roots;
-    left -= allowed - search.left;
+    remainingBudget -= allowance - search.remainingBudget;
     return { outcome, search };
   };
-  const decided = (model: string, share: number): Decision => {
+  const decideModel = (model: string, share: number): Decision => {
     const direct = decideByVisibility(observed, requirementsOf(model));
-    if (direct !== undefined && (findsBreaches || direct.found === 'order')) return { outcome: direct };
-    for (const weaker of findsBreaches ? polynomialModelsBelow(model) : []) {
+    if (direct !== undefined && (findsViolations || direct.found === 'order')) return { outcome: direct };
+    for (const weaker of findsViolations ? polynomialModelsBelow(model) : []) {
       const outcome = decideByVisibility(observed, requirementsOf(weaker));
       if (outcome?.found === 'contradiction') return { outcome };
       if (outcome === undefined) continue;
@@ -86,21 +86,21 @@ export function prove(
       break;
     }
     for (const stronger of easierModelsAbove(model)) {
-      const decision = searched(stronger, share / 4);
+      const decision = searchModel(stronger, share / 4);
       if (decision.outcome.found === 'order') return decision;
     }
-    return searched(model, share);
+    return searchModel(model, share);
   };
   for (const [index, model] of chosen.entries()) {
-    const { outcome, search } = decided(model, 1 / (chosen.length - index));
+    const { outcome, search } = decideModel(model, 1 / (chosen.length - index));
     if (outcome.found === 'order') {
       order ??= outcome.order;
       continue;
     }
-    if (outcome.found === 'contradiction' && findsBreaches) {
+    if (outcome.found === 'contradiction' && findsViolations) {
       const conclusions = search?.conclusions ?? [];
-      const breach = disproofOf(transactions, shape, observed, model, outcome.contradiction, conclusions);
-      return { openPairs: 0, breach };
+      const violation = disproofOf(transactions, shape, observed, model, outcome.contradiction, conclusions);
+      return { openPairs: 0, violation };
     }
     if (outcome.found === 'nothing') undecided.push(models.find((name) => canonicalModel(name) === model)!);
     else openPairs += search!.openPairs();
@@ -141,14 +141,14 @@ function polynomialModelsBelow(model: string): string[] {
  * and most databases provide them.
  */
 function easierModelsAbove(model: string): string[] {
-  if (guarantees[model]!.by === 'order') return [];
+  if (guarantees[model]!.kind === 'order') return [];
   const level = implies('strong-session-snapshot-isolation', model) ? 'snapshot-isolation' : 'serializable';
   const stronger = supportedModels([`strong-session-${level}`, level]);
-  return stronger.filter((other) => implies(other, model) && !areAlike(other, model));
+  return stronger.filter((other) => implies(other, model) && !areEquivalent(other, model));
 }
 
 /** Whether two models differ only in predicate reads, which the order search does not have. */
-const areAlike = (one: string, other: string): boolean =>
+const areEquivalent = (one: string, other: string): boolean =>
   guarantees[one] === guarantees[other] && requiredOrder([one]) === requiredOrder([other]);
 
 /** Returns a legal order if there is one model, `decideByVisibility` supports it, and the history satisfies it. */
@@ -164,8 +164,8 @@ function supportedModels(models: readonly string[]): string[] {
   return canonical.filter((model) => guarantees[model] !== undefined);
 }
 
-function requirementsOf(model: string, kept: RequiredOrder = requiredOrder([model])): Requirements {
-  return { promise: guarantees[model]!, kept, trustsReads: !model.endsWith('PL-1') };
+function requirementsOf(model: string, keptOrder: RequiredOrder = requiredOrder([model])): Requirements {
+  return { guarantee: guarantees[model]!, keptOrder, trustsReads: !model.endsWith('PL-1') };
 }
 
 function disproofOf(
@@ -174,52 +174,58 @@ function disproofOf(
   observed: Observed,
   model: string,
   contradiction: Contradiction,
-  conclusions: readonly Conclusion[],
+  conclusions: readonly Justification[],
 ): Disproof {
-  const asked = requirementsOf(model);
-  let part = coreOf(observed, asked, contradiction, conclusions);
-  const broken = violatedModels(part.observed, model);
-  const [simplest, anomaly] = names.find(([one]) => broken.has(one))!;
-  let told = asked;
+  const requirements = requirementsOf(model);
+  let part = coreOf(observed, requirements, contradiction, conclusions);
+  const violated = violatedModels(part.observed, model);
+  const [simplest, anomaly] = anomalyByModel.find(([one]) => violated.has(one))!;
+  let explainedRequirements = requirements;
   // If a weaker model is also violated, prefer its simpler explanation, provided that it refutes this model too.
-  if (simplest !== model && !(asked.promise.by === 'sight' && asked.promise.inTurn)) {
+  if (simplest !== model && !(requirements.guarantee.kind === 'visibility' && requirements.guarantee.isIncremental)) {
     const weaker = requirementsOf(simplest);
-    const again = new OrderSearch(part.observed, weaker, evidenceBudget);
-    const outcome = again.decide();
+    const weakerSearch = new OrderSearch(part.observed, weaker, evidenceBudget);
+    const outcome = weakerSearch.decide();
     if (outcome.found === 'contradiction') {
-      const inner = coreOf(part.observed, weaker, outcome.contradiction, again.conclusions);
-      if (isExplained(inner.observed, asked) === false) {
-        const { whole } = part;
-        part = { observed: inner.observed, whole: inner.whole.map((t) => whole[t]!) };
-        told = weaker;
+      const inner = coreOf(part.observed, weaker, outcome.contradiction, weakerSearch.conclusions);
+      if (hasLegalOrder(inner.observed, requirements) === false) {
+        const { originalIds } = part;
+        part = { observed: inner.observed, originalIds: inner.originalIds.map((t) => originalIds[t]!) };
+        explainedRequirements = weaker;
       }
     }
   }
-  const search = new OrderSearch(part.observed, told, evidenceBudget);
+  const search = new OrderSearch(part.observed, explainedRequirements, evidenceBudget);
   const outcome = search.search();
   if (outcome.found === 'order') throw new Error('a subset that was refuted has a legal order');
-  const words = new ContradictionExplainer(transactions, shape, part, search.conclusions, told.promise);
+  const explainer = new ContradictionExplainer(
+    transactions,
+    shape,
+    part,
+    search.conclusions,
+    explainedRequirements.guarantee,
+  );
   if (outcome.found === 'nothing')
-    return { anomaly, evidence: words.summary(), models: [...broken].map(friendlyModel) };
-  return { anomaly, evidence: words.evidence(outcome.contradiction), models: [...broken].map(friendlyModel) };
+    return { anomaly, evidence: explainer.summary(), models: [...violated].map(friendlyModel) };
+  return { anomaly, evidence: explainer.evidence(outcome.contradiction), models: [...violated].map(friendlyModel) };
 }
 
 /** Returns the models that these transactions violate, among those that need no stronger order than `refuted`. */
 function violatedModels(observed: Observed, refuted: string): ReadonlySet<string> {
-  const kept = requiredOrder([refuted]);
+  const keptOrder = requiredOrder([refuted]);
   const ranks = [undefined, 'process', 'realtime'];
-  const counted = Object.keys(guarantees).filter(
-    (model) => ranks.indexOf(requiredOrder([model])) <= ranks.indexOf(kept),
+  const candidates = Object.keys(guarantees).filter(
+    (model) => ranks.indexOf(requiredOrder([model])) <= ranks.indexOf(keptOrder),
   );
   const isViolated = (model: string): boolean =>
     implies(model, refuted) ||
-    (model === 'PL-2.99' && areAlike(model, refuted)) ||
-    isExplained(observed, requirementsOf(model)) === false;
-  return new Set(counted.filter(isViolated));
+    (model === 'PL-2.99' && areEquivalent(model, refuted)) ||
+    hasLegalOrder(observed, requirementsOf(model)) === false;
+  return new Set(candidates.filter(isViolated));
 }
 
 /** Pairs of model and anomaly. A violation is named after the first of these models that it breaks. */
-const names: readonly (readonly [string, string])[] = [
+const anomalyByModel: readonly (readonly [string, string])[] = [
   ['PL-2', 'G1c'],
   ['read-atomic', 'fractured-read'],
   ['causal-cerone', 'causality-violation'],

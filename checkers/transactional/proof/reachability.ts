@@ -3,7 +3,7 @@
  * about with chains, and gives each node a vector clock over them (Jagadish, TODS 1990).
  */
 import { int32Column } from '../../columns.ts';
-import type { Precedence } from './precedence.ts';
+import type { PrecedenceGraph } from './precedence.ts';
 import { NONE } from './version-orders.ts';
 
 /** The most clock entries, of four bytes each. */
@@ -16,14 +16,14 @@ export class Reachability {
   /** Each covered node's chain, and its place there, from 1. */
   readonly chainOf: Int32Array;
   readonly rank: Int32Array;
-  private readonly graph: Precedence;
+  private readonly graph: PrecedenceGraph;
   private readonly covers: (node: number) => boolean;
   /** A node's clock has `width[node]` entries from `start[node]`: one for each chain that existed at its turn. */
   private readonly start: Int32Array;
   private readonly width: Int32Array;
   private clocks = int32Column(0);
 
-  constructor(graph: Precedence, covers: (node: number) => boolean) {
+  constructor(graph: PrecedenceGraph, covers: (node: number) => boolean) {
     this.graph = graph;
     this.covers = covers;
     this.chainOf = int32Column(graph.nodes);
@@ -39,17 +39,17 @@ export class Reachability {
   update(workMax: number): boolean {
     const { graph, start, width, chainOf, rank } = this;
     const lengths: number[] = [];
-    let free = 0;
+    let used = 0;
     for (const node of graph.order) {
-      const row = free;
-      free += lengths.length + 1;
-      if (free > entriesMax || graph.work > workMax) return false;
-      if (free > this.clocks.length) {
-        const larger = int32Column(Math.min(2 * free, entriesMax));
+      const row = used;
+      used += lengths.length + 1;
+      if (used > entriesMax || graph.work > workMax) return false;
+      if (used > this.clocks.length) {
+        const larger = int32Column(Math.min(2 * used, entriesMax));
         larger.set(this.clocks);
         this.clocks = larger;
       }
-      const clocks = this.clocks.fill(0, row, free);
+      const clocks = this.clocks.fill(0, row, used);
       start[node] = row;
       width[node] = lengths.length + 1;
       graph.forEachPredecessor(node, (before) => {

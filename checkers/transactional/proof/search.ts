@@ -13,30 +13,30 @@
 import { int32Column } from '../../columns.ts';
 import { type Nested, nested, runNested } from '../../nested.ts';
 import type { RequiredOrder } from '../verdict.ts';
-import { Clauses } from './clauses.ts';
+import { SatSolver } from './clauses.ts';
 import { ForcedOrders } from './forced-orders.ts';
 import type { ModelGuarantee } from './guarantees.ts';
-import { momentsOf, stepsOf } from './moments.ts';
+import { pointGraphOf, stepsOf } from './moments.ts';
 import type { Observed } from './observed.ts';
-import { CHOSEN, FOLLOWS, type Link, Precedence, READ_OF, SUCCEEDED } from './precedence.ts';
-import { type TimeSteps, timeStepsOf } from './time-steps.ts';
+import { CHOSEN, INFERRED, type Link, OBSERVED_ORDER, PrecedenceGraph, READ_OF } from './precedence.ts';
+import { type TimeEdges, timeEdgesOf } from './time-steps.ts';
 import { NONE, type VersionOrders, versionOrdersIn } from './version-orders.ts';
 import { antiDependency, readFrom, type Step, type Violation, writeDependency } from './violation.ts';
 import { VisibilityCheck } from './visibility-check.ts';
 
 export interface Requirements {
-  readonly promise: ModelGuarantee;
-  readonly kept: RequiredOrder;
+  readonly guarantee: ModelGuarantee;
+  readonly keptOrder: RequiredOrder;
   /** Whether a read must follow the write that it observed. False only for read-uncommitted. */
   readonly trustsReads: boolean;
 }
 
 /** The justification for an inferred edge. */
-export interface Conclusion {
+export interface Justification {
   /** The violation that the opposite order would cause. Absent if the edge was found by case analysis. */
-  readonly breach?: Violation;
+  readonly violation?: Violation;
   /** Alternatively, the anti-dependency that the edge represents. */
-  readonly overtaken?: Step;
+  readonly antiDependency?: Step;
   /** The paths that establish the other version orders involved. */
   readonly known: readonly (readonly Link[])[];
   /** For a case analysis, the contradiction that the opposite order leads to. */
@@ -47,8 +47,8 @@ export interface Contradiction {
   /** Several contradictions that together exclude every choice. */
   readonly parts?: readonly Contradiction[];
   /** A cycle in the graph. Alternatively, `violation` is a violation whose version orders are all known. */
-  readonly circle?: readonly Link[];
-  readonly breach?: Violation;
+  readonly cycleLinks?: readonly Link[];
+  readonly violation?: Violation;
   readonly known: readonly (readonly Link[])[];
 }
 
@@ -70,40 +70,40 @@ const violationsMax = 20_000;
 const openPairsBudget = 20_000_000;
 
 export class OrderSearch {
-  readonly conclusions: Conclusion[] = [];
+  readonly conclusions: Justification[] = [];
   private readonly observed: Observed;
-  private readonly asked: Requirements;
-  private readonly time: TimeSteps;
-  private readonly graph: Precedence;
-  private readonly sight: VisibilityCheck;
+  private readonly requirements: Requirements;
+  private readonly time: TimeEdges;
+  private readonly graph: PrecedenceGraph;
+  private readonly visibility: VisibilityCheck;
   /** The remaining budget. */
-  left: number;
+  remainingBudget: number;
   /** The transactions in their most likely order. */
   roots: Int32Array;
   private isSaturated = false;
   /** The anti-dependencies already learned, each pair of transactions encoded as one number. */
-  private readonly overtakings = new Set<number>();
+  private readonly learnedAntiDependencies = new Set<number>();
 
   /** `budget` is the approximate number of edges that the search may visit. */
-  constructor(observed: Observed, asked: Requirements, budget: number, likelyOrder?: Int32Array) {
+  constructor(observed: Observed, requirements: Requirements, budget: number, likelyOrder?: Int32Array) {
     this.observed = observed;
-    this.asked = asked;
-    this.left = budget;
-    this.time = timeStepsOf(observed, asked.kept);
+    this.requirements = requirements;
+    this.remainingBudget = budget;
+    this.time = timeEdgesOf(observed, requirements.keptOrder);
     this.roots = likelyOrder ?? this.time.byReturn;
-    this.sight = new VisibilityCheck(observed, this.time.before);
+    this.visibility = new VisibilityCheck(observed, this.time.before);
     const { length, reader, readOf, writer, writes, successions } = observed;
-    this.graph = new Precedence(length + this.time.nodes);
+    this.graph = new PrecedenceGraph(length + this.time.nodes);
     this.time.addTo(this.graph, length, (t) => t);
-    if (asked.trustsReads) {
+    if (requirements.trustsReads) {
       for (let r = 0; r < reader.length; r++) {
         if (readOf[r]! < writes) this.graph.add(writer[readOf[r]!]!, reader[r]!, READ_OF, r);
       }
     }
     // Under read-uncommitted, an observed write may have been rolled back.
-    const known = asked.trustsReads ? successions.length : observed.sureSuccessions;
+    const known = requirements.trustsReads ? successions.length : observed.certainSuccessions;
     for (let i = 0; i < known; i += 2) {
-      this.graph.add(writer[successions[i]!]!, writer[successions[i + 1]!]!, SUCCEEDED, i);
+      this.graph.add(writer[successions[i]!]!, writer[successions[i + 1]!]!, OBSERVED_ORDER, i);
     }
     this.graph.build();
   }
@@ -112,7 +112,7 @@ export class OrderSearch {
   decide(): Outcome {
     const { graph, observed } = this;
     const { writer, writes, keys } = observed;
-    const clauses = new Clauses();
+    const clauses = new SatSolver();
     const choiceOf = new Map<number, number>();
     const pairs: Step[] = [];
     const reasons = new Map<number, Contradiction>();
@@ -122,40 +122,40 @@ export class OrderSearch {
       return graph.path(from, to, graph.position[from]!);
     };
     /** Returns the literal that reverses the order of a step's two versions. */
-    const reversed = (step: Step, fresh: Step[]): number => {
+    const reversed = (step: Step, newSteps: Step[]): number => {
       const size = writes + keys;
-      const there = choiceOf.get(step.version * size + step.later);
-      if (there !== undefined) return there * 2 + 1;
+      const existing = choiceOf.get(step.version * size + step.later);
+      if (existing !== undefined) return existing * 2 + 1;
       const opposite = choiceOf.get(step.later * size + step.version);
       if (opposite !== undefined) return opposite * 2;
       const distance = graph.position[writer[step.later]!]! - graph.position[writer[step.version]!]!;
-      const choice = clauses.choice(distance / graph.nodes);
+      const choice = clauses.addVariable(distance / graph.nodes);
       choiceOf.set(step.version * size + step.later, choice);
       pairs.push(step);
-      fresh.push(step);
+      newSteps.push(step);
       return choice * 2 + 1;
     };
-    const circle = graph.cycle(this.roots);
-    const contradiction = circle === undefined ? this.prune() : { circle, known: [] };
+    const cycleLinks = graph.cycle(this.roots);
+    const contradiction = cycleLinks === undefined ? this.prune() : { cycleLinks, known: [] };
     if (contradiction !== undefined) return { found: 'contradiction', contradiction };
-    const base = graph.learned;
+    const base = graph.checkpoint;
     for (;;) {
-      const worked = graph.work;
-      graph.forget(base);
+      const workBefore = graph.work;
+      graph.retractTo(base);
       for (let choice = 0; choice < pairs.length; choice++) {
         const { version, later } = pairs[choice]!;
         const [from, to] = clauses.isLikely(choice) ? [version, later] : [later, version];
         graph.learn(writer[from]!, writer[to]!, CHOSEN, choice);
       }
       cycles.length = 0;
-      const isAffordable = (): boolean => graph.work - worked <= this.left;
+      const isAffordable = (): boolean => graph.work - workBefore <= this.remainingBudget;
       graph.sortTopologically(this.roots, (cycle) => cycles.push(cycle) < cyclesMax && isAffordable());
       if (cycles.length > 0) {
         const opposites = pairs.map((_, choice) => choice * 2 + (clauses.isLikely(choice) ? 1 : 0));
-        for (const circle of cycles) {
-          const chosen = circle.filter(({ kind }) => kind === CHOSEN);
-          reasons.set(clauses.add(chosen.map(({ reason }) => opposites[reason]!)), { circle, known: [] });
-          this.left -= stepCost * circle.length;
+        for (const cycle of cycles) {
+          const chosen = cycle.filter(({ kind }) => kind === CHOSEN);
+          reasons.set(clauses.add(chosen.map(({ reason }) => opposites[reason]!)), { cycleLinks: cycle, known: [] });
+          this.remainingBudget -= stepCost * cycle.length;
         }
       } else {
         const orders = versionOrdersIn(graph.order, observed);
@@ -163,26 +163,26 @@ export class OrderSearch {
         if (violations.length === 0) {
           return { found: 'order', order: graph.order.filter((node) => node < observed.length) };
         }
-        const fresh: Step[] = [];
-        const found = violations.map((breach) => ({
-          breach,
-          literals: breach
+        const newSteps: Step[] = [];
+        const found = violations.map((violation) => ({
+          violation,
+          literals: violation
             .filter(({ version }) => version !== NONE && version < writes)
-            .map((step) => reversed(step, fresh)),
+            .map((step) => reversed(step, newSteps)),
         }));
-        graph.forget(base);
-        for (const step of fresh) {
+        graph.retractTo(base);
+        for (const step of newSteps) {
           if (!isAffordable()) break;
-          const way = known(step);
-          if (way !== undefined) reasons.set(clauses.add([reversed(step, fresh) ^ 1]), { known: [way] });
+          const path = known(step);
+          if (path !== undefined) reasons.set(clauses.add([reversed(step, newSteps) ^ 1]), { known: [path] });
         }
-        for (const { breach, literals } of found) reasons.set(clauses.add(literals), { breach, known: [] });
-        this.left -= stepCost * violations.reduce((sum, { length }) => sum + length, 0);
+        for (const { violation, literals } of found) reasons.set(clauses.add(literals), { violation, known: [] });
+        this.remainingBudget -= stepCost * violations.reduce((sum, { length }) => sum + length, 0);
       }
-      this.left -= graph.work - worked + observed.writes + observed.reader.length + pairs.length;
+      this.remainingBudget -= graph.work - workBefore + observed.writes + observed.reader.length + pairs.length;
       const before = clauses.work;
-      const isSolved = this.left < 0 ? undefined : clauses.solve(this.left);
-      this.left -= clauses.work - before;
+      const isSolved = this.remainingBudget < 0 ? undefined : clauses.solve(this.remainingBudget);
+      this.remainingBudget -= clauses.work - before;
       if (isSolved === undefined) return { found: 'nothing' };
       if (isSolved) continue;
       const parts = clauses.core().map((number) => reasons.get(number)!);
@@ -193,14 +193,16 @@ export class OrderSearch {
   /** Learns the write orders that need no search, and improves the likely order with them. */
   private prune(): Contradiction | undefined {
     const { graph, observed } = this;
-    const { promise } = this.asked;
-    if (promise.by !== 'moments' || promise.moments === 'each-read') {
+    const { guarantee } = this.requirements;
+    if (guarantee.kind !== 'points' || guarantee.points === 'each-read') {
       this.saturate();
       return undefined;
     }
-    const forced = new ForcedOrders(observed, promise, this.time, this.conclusions);
-    const contradiction = forced.derive(this.left / 2, (from, to, reason) => graph.learn(from, to, FOLLOWS, reason));
-    this.left -= forced.graph.work;
+    const forced = new ForcedOrders(observed, guarantee, this.time, this.conclusions);
+    const contradiction = forced.derive(this.remainingBudget / 2, (from, to, reason) =>
+      graph.learn(from, to, INFERRED, reason),
+    );
+    this.remainingBudget -= forced.graph.work;
     // The estimate misplaces weakly connected transactions, so it must be clearly better than lines listed by time.
     const staleIn = (order: Int32Array): number => versionOrdersIn(order, observed).stale.length;
     const estimated = forced.estimatedOrder();
@@ -216,33 +218,34 @@ export class OrderSearch {
   private *deduce(): Nested<Outcome> {
     const { graph, observed } = this;
     for (;;) {
-      const worked = graph.work;
-      const circle = graph.cycle(this.roots);
-      if (circle !== undefined) return { found: 'contradiction', contradiction: { circle, known: [] } };
+      const workBefore = graph.work;
+      const cycleLinks = graph.cycle(this.roots);
+      if (cycleLinks !== undefined) return { found: 'contradiction', contradiction: { cycleLinks, known: [] } };
       const orders = versionOrdersIn(graph.order, observed);
       if (!this.isSaturated && orders.stale.length > 0 && this.saturate()) continue;
       const violations = this.violations(orders);
       if (violations.length === 0) {
         return { found: 'order', order: graph.order.filter((node) => node < observed.length) };
       }
-      const open: Step[] = [];
+      const openSteps: Step[] = [];
       const learned = new Set<number>();
-      const knew = graph.learned;
-      for (const breach of violations) {
-        const { unknown, known } = this.splitByCertainty(breach);
-        if (unknown.length === 0) return { found: 'contradiction', contradiction: { breach, known } };
+      const checkpoint = graph.checkpoint;
+      for (const violation of violations) {
+        const { unknown, known } = this.splitByCertainty(violation);
+        if (unknown.length === 0) return { found: 'contradiction', contradiction: { violation, known } };
         if (unknown.length > 1) {
-          open.push(this.nearest(unknown));
+          openSteps.push(this.nearest(unknown));
           continue;
         }
-        this.reverse(unknown[0]!, { breach, known }, learned);
+        this.reverse(unknown[0]!, { violation, known }, learned);
       }
-      this.left -= graph.work - worked + observed.length;
-      if (this.left < 0) return { found: 'nothing' };
-      if (graph.learned > knew) continue;
+      this.remainingBudget -= graph.work - workBefore + observed.length;
+      if (this.remainingBudget < 0) return { found: 'nothing' };
+      if (graph.checkpoint > checkpoint) continue;
       // Completion order is usually wrong in a few unrelated places, so try reversing all of them before just one.
       const outcome =
-        (open.length > 1 ? yield* this.tryReversing(open) : undefined) ?? (yield* this.tryReversing(open.slice(0, 1)));
+        (openSteps.length > 1 ? yield* this.tryReversing(openSteps) : undefined) ??
+        (yield* this.tryReversing(openSteps.slice(0, 1)));
       if (outcome !== undefined) return outcome;
     }
   }
@@ -252,7 +255,7 @@ export class OrderSearch {
     const { position } = this.graph;
     const { writer } = this.observed;
     const distance = ({ version, later }: Step): number => position[writer[later]!]! - position[writer[version]!]!;
-    return steps.reduce((near, step) => (distance(step) < distance(near) ? step : near));
+    return steps.reduce((closest, step) => (distance(step) < distance(closest) ? step : closest));
   }
 
   /**
@@ -262,10 +265,12 @@ export class OrderSearch {
    */
   private saturate(): boolean {
     this.isSaturated = true;
-    const { promise } = this.asked;
-    const isPromised =
-      promise.by === 'sight' ? !promise.inTurn : promise.by === 'moments' && promise.moments !== 'each-read';
-    if (!isPromised) return false;
+    const { guarantee } = this.requirements;
+    const isGuaranteed =
+      guarantee.kind === 'visibility'
+        ? !guarantee.isIncremental
+        : guarantee.kind === 'points' && guarantee.points !== 'each-read';
+    if (!isGuaranteed) return false;
     const { length, keys, readStart, readKey, readOf, writer, writes, writeStart, writeKey } = this.observed;
     const readBy = int32Column(keys).fill(NONE);
     const learned = new Set<number>();
@@ -281,7 +286,7 @@ export class OrderSearch {
           if (read < first || read >= end || readOf[read] === w || readOf[read]! >= writes) continue;
           const step = antiDependency(t, other, read, readOf[read]!, w);
           if (writer[step.version] === other) continue;
-          this.reverse(step, { breach: [step, readFrom(other, t, r)], known: [] }, learned);
+          this.reverse(step, { violation: [step, readFrom(other, t, r)], known: [] }, learned);
         }
       }
     }
@@ -292,27 +297,27 @@ export class OrderSearch {
   private *tryReversing(steps: readonly Step[]): Nested<Outcome | undefined> {
     const { graph, observed } = this;
     const { writer } = observed;
-    const before = graph.learned;
+    const before = graph.checkpoint;
     const learned = new Set<number>();
     for (const step of steps) this.reverse(step, { known: [] }, learned);
     const outcome = yield* nested(this.deduce());
     if (outcome.found !== 'contradiction') return outcome;
-    graph.forget(before);
-    this.overtakings.clear();
+    graph.retractTo(before);
+    this.learnedAntiDependencies.clear();
     const [step, ...others] = steps;
     if (step === undefined || others.length > 0) return undefined;
     const reason = this.conclusions.push({ known: [], refuted: outcome.contradiction }) - 1;
-    graph.learn(writer[step.version]!, writer[step.later]!, FOLLOWS, reason);
+    graph.learn(writer[step.version]!, writer[step.later]!, INFERRED, reason);
     return undefined;
   }
 
   /** Learns that a step's two versions must be in the opposite order. */
-  private reverse({ version, later }: Step, conclusion: Conclusion, learned: Set<number>): void {
+  private reverse({ version, later }: Step, justification: Justification, learned: Set<number>): void {
     const { writer, writes, keys } = this.observed;
     const pair = later * (writes + keys) + version;
     if (learned.has(pair)) return;
     learned.add(pair);
-    this.graph.learn(writer[later]!, writer[version]!, FOLLOWS, this.conclusions.push(conclusion) - 1);
+    this.graph.learn(writer[later]!, writer[version]!, INFERRED, this.conclusions.push(justification) - 1);
   }
 
   /** Splits a violation's version orderings into the unknown ones, deduplicated, and paths that prove the rest. */
@@ -328,11 +333,11 @@ export class OrderSearch {
       if (step.version === NONE || step.version >= writes) continue;
       if (unknown.some(({ version, later }) => version === step.version && later === step.later)) continue;
       const [from, to] = [writer[step.version]!, writer[step.later]!];
-      const way = graph.path(from, to, graph.position[from]!);
-      if (way === undefined) unknown.push(step);
+      const path = graph.path(from, to, graph.position[from]!);
+      if (path === undefined) unknown.push(step);
       else {
-        known.push(way);
-        if (step.kind === 'rw') this.learnAntiDependency(step, way);
+        known.push(path);
+        if (step.kind === 'rw') this.learnAntiDependency(step, path);
       }
     }
     return { unknown, known };
@@ -343,50 +348,50 @@ export class OrderSearch {
     const { graph, observed } = this;
     const { previous } = versionOrdersIn(graph.order, observed);
     const nodesMax = Math.ceil(openPairsBudget / observed.writes);
-    let open = 0;
+    let openSteps = 0;
     for (let w = 0; w < observed.writes; w++) {
       if (previous[w] === NONE) continue;
       const from = observed.writer[previous[w]!]!;
-      if (graph.path(from, observed.writer[w]!, graph.position[from]!, nodesMax) === undefined) open++;
+      if (graph.path(from, observed.writer[w]!, graph.position[from]!, nodesMax) === undefined) openSteps++;
     }
-    return open;
+    return openSteps;
   }
 
   /** If transactions take effect at a single point, learns that a reader precedes the overwriter of its version. */
-  private learnAntiDependency(step: Step, way: readonly Link[]): void {
-    const { promise } = this.asked;
+  private learnAntiDependency(step: Step, path: readonly Link[]): void {
+    const { guarantee } = this.requirements;
     const { graph, observed } = this;
-    if (promise.by !== 'moments' || promise.moments !== 'one') return;
+    if (guarantee.kind !== 'points' || guarantee.points !== 'one') return;
     const pair = step.from * observed.length + step.to;
-    if (this.overtakings.has(pair)) return;
-    this.overtakings.add(pair);
-    graph.learn(step.from, step.to, FOLLOWS, this.conclusions.push({ overtaken: step, known: [way] }) - 1);
+    if (this.learnedAntiDependencies.has(pair)) return;
+    this.learnedAntiDependencies.add(pair);
+    graph.learn(step.from, step.to, INFERRED, this.conclusions.push({ antiDependency: step, known: [path] }) - 1);
   }
 
   private violations(orders: VersionOrders): Violation[] {
-    const { promise } = this.asked;
+    const { guarantee } = this.requirements;
     const found: Violation[] = [];
-    if (promise.by === 'order' || orders.stale.length === 0) return found;
-    const { observed, graph, sight } = this;
-    if (promise.by === 'sight') {
-      sight.work = 0;
-      sight.findViolations(promise, orders, graph.position, (violation) => {
+    if (guarantee.kind === 'order' || orders.stale.length === 0) return found;
+    const { observed, graph, visibility } = this;
+    if (guarantee.kind === 'visibility') {
+      visibility.work = 0;
+      visibility.findViolations(guarantee, orders, graph.position, (violation) => {
         found.push(violation);
-        return found.length < violationsMax && sight.work <= this.left;
+        return found.length < violationsMax && visibility.work <= this.remainingBudget;
       });
-      this.left -= sight.work;
-    } else if (promise.by === 'updates') {
+      this.remainingBudget -= visibility.work;
+    } else if (guarantee.kind === 'updates') {
       for (const read of orders.stale) {
         const violation = lostUpdate(read, orders, observed);
         if (violation !== undefined) found.push(violation);
       }
-    } else if (promise.by === 'moments') {
-      const moments = momentsOf(promise, observed, orders, this.time);
-      moments.graph.sortTopologically(this.transactionsInOrder(), (cycle) => {
-        found.push(stepsOf(cycle, moments, observed, orders));
-        return found.length < violationsMax && moments.graph.work <= this.left;
+    } else if (guarantee.kind === 'points') {
+      const pointGraph = pointGraphOf(guarantee, observed, orders, this.time);
+      pointGraph.graph.sortTopologically(this.transactionsInOrder(), (cycle) => {
+        found.push(stepsOf(cycle, pointGraph, observed, orders));
+        return found.length < violationsMax && pointGraph.graph.work <= this.remainingBudget;
       });
-      this.left -= moments.graph.work;
+      this.remainingBudget -= pointGraph.graph.work;
     } else this.updateViolations(orders, found);
     return found;
   }
@@ -400,14 +405,14 @@ export class OrderSearch {
     const { observed } = this;
     const { writeStart, readStart, readOf, reader, writer, writes } = observed;
     const writesAny = (t: number): boolean => writeStart[t] !== writeStart[t + 1];
-    const moments = momentsOf({ by: 'moments', moments: 'one' }, observed, orders, this.time, writesAny);
+    const pointGraph = pointGraphOf({ kind: 'points', points: 'one' }, observed, orders, this.time, writesAny);
     const updates = this.transactionsInOrder().filter(writesAny);
-    moments.graph.sortTopologically(updates, (cycle) => {
-      found.push(stepsOf(cycle, moments, observed, orders));
-      return found.length < violationsMax && moments.graph.work <= this.left;
+    pointGraph.graph.sortTopologically(updates, (cycle) => {
+      found.push(stepsOf(cycle, pointGraph, observed, orders));
+      return found.length < violationsMax && pointGraph.graph.work <= this.remainingBudget;
     });
     if (found.length > 0) return;
-    const { position } = moments.graph;
+    const { position } = pointGraph.graph;
     for (let read = 0; read < reader.length; read++) {
       const t = reader[read]!;
       const later = orders.next[readOf[read]!]!;
@@ -417,11 +422,11 @@ export class OrderSearch {
         if (readOf[r]! >= writes) continue;
         const source = writer[readOf[r]!]!;
         if (position[source]! < position[overwriter]!) continue;
-        const way = moments.graph.path(overwriter, source, position[overwriter]! - 1);
-        if (way === undefined) continue;
+        const path = pointGraph.graph.path(overwriter, source, position[overwriter]! - 1);
+        if (path === undefined) continue;
         found.push([
           antiDependency(t, overwriter, read, readOf[read]!, later),
-          ...stepsOf(way, moments, observed, orders),
+          ...stepsOf(path, pointGraph, observed, orders),
           readFrom(source, t, r),
         ]);
         break;

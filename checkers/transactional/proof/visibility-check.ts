@@ -19,7 +19,7 @@ export class VisibilityCheck {
   private readonly via: (Step | undefined)[] = [];
   private readonly wanted: Int32Array;
   private readonly latest: Int32Array;
-  private look = 0;
+  private stamp = 0;
 
   constructor(observed: Observed, before: Int32Array) {
     this.observed = observed;
@@ -31,7 +31,7 @@ export class VisibilityCheck {
 
   /** `onViolation` returns whether to check further transactions. */
   findViolations(
-    sees: VisibilityGuarantee,
+    guarantee: VisibilityGuarantee,
     orders: VersionOrders,
     position: Int32Array,
     onViolation: (violation: Violation) => boolean,
@@ -46,12 +46,12 @@ export class VisibilityCheck {
       const t = reader[stale[i]!]!;
       const first = i;
       while (i < stale.length && reader[stale[i]!] === t) i++;
-      this.checkTransaction(sees, orders, position, t, stale.slice(first, i), report);
+      this.checkTransaction(guarantee, orders, position, t, stale.slice(first, i), report);
     }
   }
 
   private checkTransaction(
-    sees: VisibilityGuarantee,
+    guarantee: VisibilityGuarantee,
     orders: VersionOrders,
     position: Int32Array,
     t: number,
@@ -61,70 +61,71 @@ export class VisibilityCheck {
     const { observed, before, seenBy, via, wanted, latest } = this;
     const { writer, readKey, readOf, readOp, readStart, writeStart, writeKey, writeOp, writes } = observed;
     const { rank, previous, next } = orders;
-    const look = ++this.look;
-    seenBy[t] = look;
+    const stamp = ++this.stamp;
+    seenBy[t] = stamp;
     // Transactions before the earliest overwriter cannot matter.
     let from = position[t]!;
     for (const r of stale) {
       const overwriter = writer[next[readOf[r]!]!]!;
       from = Math.min(from, position[overwriter]!);
-      wanted[readKey[r]!] = look;
+      wanted[readKey[r]!] = stamp;
       latest[readKey[r]!] = NONE;
     }
     const queue: number[] = [];
-    let gone = 0;
-    const see = (other: number, step: Step): void => {
-      if (position[other]! < from || seenBy[other] === look) return;
-      seenBy[other] = look;
+    let expanded = 0;
+    const makeVisible = (other: number, step: Step): void => {
+      if (position[other]! < from || seenBy[other] === stamp) return;
+      seenBy[other] = stamp;
       via[other] = step;
       this.work += readStart[other + 1]! - readStart[other]! + writeStart[other + 1]! - writeStart[other]!;
       for (let w = writeStart[other]!; w < writeStart[other + 1]!; w++) {
         const k = writeKey[w]!;
-        if (wanted[k] === look && (latest[k] === NONE || rank[latest[k]!]! < rank[w]!)) latest[k] = w;
+        if (wanted[k] === stamp && (latest[k] === NONE || rank[latest[k]!]! < rank[w]!)) latest[k] = w;
       }
       queue.push(other);
     };
-    const seeWriterOf = (r: number, to: number): void => {
+    const visitWriterOf = (r: number, to: number): void => {
       const version = readOf[r]!;
-      if (version < writes && writer[version] !== to) see(writer[version]!, readFrom(writer[version]!, to, r));
+      if (version < writes && writer[version] !== to) makeVisible(writer[version]!, readFrom(writer[version]!, to, r));
     };
-    const seeWriterBefore = (w: number, to: number): void => {
+    const visitPreviousWriter = (w: number, to: number): void => {
       const version = previous[w]!;
-      if (version !== NONE) see(writer[version]!, writeDependency(writer[version]!, to, version, w));
+      if (version !== NONE) makeVisible(writer[version]!, writeDependency(writer[version]!, to, version, w));
     };
-    const proceed = (): void => {
-      if (sees.reach === 'read') return;
-      for (; gone < queue.length; gone++) {
-        const other = queue[gone]!;
-        for (let r = readStart[other]!; r < readStart[other + 1]!; r++) seeWriterOf(r, other);
-        if (sees.reach === 'through-writes') {
-          for (let w = writeStart[other]!; w < writeStart[other + 1]!; w++) seeWriterBefore(w, other);
+    const expand = (): void => {
+      if (guarantee.reach === 'read') return;
+      for (; expanded < queue.length; expanded++) {
+        const other = queue[expanded]!;
+        for (let r = readStart[other]!; r < readStart[other + 1]!; r++) visitWriterOf(r, other);
+        if (guarantee.reach === 'through-writes') {
+          for (let w = writeStart[other]!; w < writeStart[other + 1]!; w++) visitPreviousWriter(w, other);
         }
-        if (sees.process && before[other] !== NONE) see(before[other]!, timeStep(before[other]!, other));
+        if (guarantee.seesProcess && before[other] !== NONE)
+          makeVisible(before[other]!, timeStep(before[other]!, other));
       }
     };
     let nextRead = readStart[t]!;
     let nextWrite = writeStart[t]!;
-    const meet = (until: number): void => {
-      for (; nextRead < readStart[t + 1]! && readOp[nextRead]! < until; nextRead++) seeWriterOf(nextRead, t);
+    const visitMicroOpsUntil = (until: number): void => {
+      for (; nextRead < readStart[t + 1]! && readOp[nextRead]! < until; nextRead++) visitWriterOf(nextRead, t);
       for (; nextWrite < writeStart[t + 1]! && writeOp[nextWrite]! < until; nextWrite++) {
-        if (sees.reach === 'through-writes') seeWriterBefore(nextWrite, t);
-        if (!sees.noConflict) continue;
+        if (guarantee.reach === 'through-writes') visitPreviousWriter(nextWrite, t);
+        if (!guarantee.noConflict) continue;
         for (let w = nextWrite, other = previous[w]!; other !== NONE; other = previous[other]!) {
           if (position[writer[other]!]! < from) break;
-          see(writer[other]!, writeDependency(writer[other]!, t, other, w));
+          makeVisible(writer[other]!, writeDependency(writer[other]!, t, other, w));
         }
       }
-      proceed();
+      expand();
     };
-    if (sees.process) {
+    if (guarantee.seesProcess) {
       for (let other = before[t]!; other !== NONE && position[other]! >= from; other = before[other]!) {
-        see(other, timeStep(other, t));
+        makeVisible(other, timeStep(other, t));
       }
     }
-    if (!sees.inTurn) meet(Number.POSITIVE_INFINITY);
+    if (!guarantee.isIncremental) visitMicroOpsUntil(Number.POSITIVE_INFINITY);
     for (const r of stale) {
-      if (sees.inTurn) meet(readOp[r]!);
+      if (guarantee.isIncremental) visitMicroOpsUntil(readOp[r]!);
       const version = readOf[r]!;
       const later = latest[readKey[r]!]!;
       if (later === NONE || (version < writes && rank[later]! <= rank[version]!)) continue;

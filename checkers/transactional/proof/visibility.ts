@@ -6,9 +6,9 @@
  */
 import { int32Column, uint8Column } from '../../columns.ts';
 import type { Observed } from './observed.ts';
-import { FOLLOWS, type Link, Precedence, READ_OF, SUCCEEDED, withoutDetours } from './precedence.ts';
+import { INFERRED, joinTimeSteps, type Link, OBSERVED_ORDER, PrecedenceGraph, READ_OF } from './precedence.ts';
 import type { Outcome, Requirements } from './search.ts';
-import { type TimeSteps, timeStepsOf } from './time-steps.ts';
+import { type TimeEdges, timeEdgesOf } from './time-steps.ts';
 import { NONE } from './version-orders.ts';
 import { causallyVisible, chainsOf, directlyVisible, type OnVisible, visibleInProcess } from './visible-writers.ts';
 
@@ -16,17 +16,21 @@ import { causallyVisible, chainsOf, directlyVisible, type OnVisible, visibleInPr
 const clockEntriesMax = 4e9;
 
 /** Returns undefined if the model or the history needs the general search. */
-export function decideByVisibility(observed: Observed, asked: Requirements): Outcome | undefined {
-  const { promise: sees, kept } = asked;
-  if (sees.by !== 'sight' || sees.reach === 'through-writes' || sees.noConflict) return undefined;
-  const isCausal = sees.reach === 'through-reads';
-  const isSessionless = isCausal && !sees.process;
+export function decideByVisibility(observed: Observed, requirements: Requirements): Outcome | undefined {
+  const { guarantee, keptOrder } = requirements;
+  if (guarantee.kind !== 'visibility' || guarantee.reach === 'through-writes' || guarantee.noConflict) return undefined;
+  const isCausal = guarantee.reach === 'through-reads';
+  const isSessionless = isCausal && !guarantee.seesProcess;
   if (isSessionless) {
     // Sessions make few chains. An order that respects them also proves the model that does not ask for it.
-    const stricter = decideByVisibility(observed, { ...asked, promise: { ...sees, process: true }, kept: 'process' });
+    const stricter = decideByVisibility(observed, {
+      ...requirements,
+      guarantee: { ...guarantee, seesProcess: true },
+      keptOrder: 'process',
+    });
     if (stricter?.found === 'order') return stricter;
   }
-  const time = timeStepsOf(observed, kept);
+  const time = timeEdgesOf(observed, keptOrder);
   const before = isSessionless ? beforeByReads(observed) : time.before;
   const chains = isCausal ? chainsOf(observed, before) : undefined;
   if (chains !== undefined && chains.count * observed.length > clockEntriesMax) return undefined;
@@ -34,18 +38,18 @@ export function decideByVisibility(observed: Observed, asked: Requirements): Out
   const { writer, writes, reader, readOf, successions } = observed;
   const graph = causalityOf(observed, time);
   for (let i = 0; i < successions.length; i += 2) {
-    graph.add(writer[successions[i]!]!, writer[successions[i + 1]!]!, SUCCEEDED, i);
+    graph.add(writer[successions[i]!]!, writer[successions[i + 1]!]!, OBSERVED_ORDER, i);
   }
   let missed: Link | undefined;
   const onVisible: OnVisible = (read, other) => {
-    if (readOf[read]! < writes) graph.add(other, writer[readOf[read]!]!, FOLLOWS, read);
-    else missed ??= { from: other, to: reader[read]!, kind: FOLLOWS, reason: read };
+    if (readOf[read]! < writes) graph.add(other, writer[readOf[read]!]!, INFERRED, read);
+    else missed ??= { from: other, to: reader[read]!, kind: INFERRED, reason: read };
   };
   let causality = chains && causalityOf(observed, time).build();
   let causalCycle = causality?.cycle(time.byReturn);
   if (chains === undefined) {
-    directlyVisible(observed, sees, onVisible);
-    if (sees.process) visibleInProcess(observed, time.before, onVisible);
+    directlyVisible(observed, guarantee, onVisible);
+    if (guarantee.seesProcess) visibleInProcess(observed, time.before, onVisible);
   } else if (causalCycle === undefined) causallyVisible(observed, before, chains, causality!.order, onVisible);
   const cycle = causalCycle ?? (missed === undefined ? graph.build().cycle(time.byReturn) : [missed]);
   if (cycle === undefined) return { found: 'order', order: graph.order };
@@ -55,9 +59,9 @@ export function decideByVisibility(observed: Observed, asked: Requirements): Out
   causalCycle ??= causality.cycle(time.byReturn);
   const links = causalCycle ?? cycle;
   const justifications = links
-    .filter(({ kind }) => kind === FOLLOWS)
+    .filter(({ kind }) => kind === INFERRED)
     .map(({ from, reason }) => causality.path(from, reader[reason]!, -1, Number.POSITIVE_INFINITY)!);
-  return { found: 'contradiction', contradiction: { known: [links, ...justifications].map(withoutDetours) } };
+  return { found: 'contradiction', contradiction: { known: [links, ...justifications].map(joinTimeSteps) } };
 }
 
 /** Gives each transaction an earlier one that it read from and that no other has been given, or NONE. */
@@ -74,8 +78,8 @@ function beforeByReads({ length, reader, readOf, writer, writes }: Observed): In
 }
 
 /** The graph of reads-from and, if the model requires it, process order. It is not yet built. */
-function causalityOf({ length, reader, readOf, writer, writes }: Observed, time: TimeSteps): Precedence {
-  const graph = new Precedence(length);
+function causalityOf({ length, reader, readOf, writer, writes }: Observed, time: TimeEdges): PrecedenceGraph {
+  const graph = new PrecedenceGraph(length);
   time.addTo(graph, length, (t) => t);
   for (let r = 0; r < reader.length; r++) {
     if (readOf[r]! < writes) graph.add(writer[readOf[r]!]!, reader[r]!, READ_OF, r);

@@ -23,11 +23,11 @@ function writesByKey({ keys, writes, writeKey, writeStart }: Observed, transacti
   const start = int32Column(keys + 1);
   for (let w = 0; w < writes; w++) start[writeKey[w]! + 1]!++;
   for (let key = 0; key < keys; key++) start[key + 1]! += start[key]!;
-  const free = start.slice();
+  const nextSlot = start.slice();
   const grouped = int32Column(writes);
   for (let i = 0; i < transactions.length; i++) {
     const t = transactions[i]!;
-    for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) grouped[free[writeKey[w]!]!++] = w;
+    for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) grouped[nextSlot[writeKey[w]!]!++] = w;
   }
   return { start, writes: grouped };
 }
@@ -42,13 +42,17 @@ function keyMasksOf({ length, writes, writer, writeKey }: Observed): Int32Array 
 }
 
 /** Going through this many writes costs less than indexing them. */
-const shortMax = 8;
+const scanWritesMax = 8;
 
 /**
  * Reports the writers that are visible because the reader read from them. O(n^1.5 log n) at worst, and linear if
  * transactions have bounded length.
  */
-export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuarantee, onVisible: OnVisible): void {
+export function directlyVisible(
+  observed: Observed,
+  { isIncremental }: VisibilityGuarantee,
+  onVisible: OnVisible,
+): void {
   const { length, keys, writes, writer, writeStart, writeKey, readStart, readKey, readOf } = observed;
   let byKey: WritesByKey | undefined;
   const keysWritten = keyMasksOf(observed);
@@ -58,24 +62,24 @@ export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuaran
   for (let t = 0; t < length; t++) {
     const first = readStart[t]!;
     const end = readStart[t + 1]!;
-    let once = 0;
-    let twice = 0;
+    let keysRead = 0;
+    let keysReread = 0;
     for (let r = first; r < end; r++) {
-      twice |= once & bitOf(readKey[r]!);
-      once |= bitOf(readKey[r]!);
+      keysReread |= keysRead & bitOf(readKey[r]!);
+      keysRead |= bitOf(readKey[r]!);
       previousRead[r] = lastRead[readKey[r]!]!;
       lastRead[readKey[r]!] = r;
     }
     // A writer constrains only the other reads of the transaction, or only the later ones.
-    const last = inTurn || end - first === 1 ? end - 1 : end;
+    const last = isIncremental || end - first === 1 ? end - 1 : end;
     for (let r = first; r < last; r++) {
       const source = readOf[r]! < writes ? writer[readOf[r]!]! : t;
-      const otherKeys = twice | (once & ~bitOf(readKey[r]!));
+      const otherKeys = keysReread | (keysRead & ~bitOf(readKey[r]!));
       if (source === t || (keysWritten[source]! & otherKeys) === 0 || seenBy[source] === t) continue;
       seenBy[source] = t;
-      const from = inTurn ? r + 1 : first;
+      const from = isIncremental ? r + 1 : first;
       // Iterate over the smaller side, so that one transaction that loads all keys does not make this quadratic.
-      if (writeStart[source + 1]! - writeStart[source]! <= shortMax + 4 * (end - from)) {
+      if (writeStart[source + 1]! - writeStart[source]! <= scanWritesMax + 4 * (end - from)) {
         for (let w = writeStart[source]!; w < writeStart[source + 1]!; w++) {
           for (let read = lastRead[writeKey[w]!]!; read >= from; read = previousRead[read]!) onVisible(read, source);
         }
@@ -87,8 +91,8 @@ export function directlyVisible(observed: Observed, { inTurn }: VisibilityGuaran
       );
       for (let read = from; read < end; read++) {
         const low = byKey.start[readKey[read]!]!;
-        const at = lastUpTo(byKey.writes, writeStart[source + 1]! - 1, low, byKey.start[readKey[read]! + 1]!);
-        if (at >= low && writer[byKey.writes[at]!] === source) onVisible(read, source);
+        const index = lastUpTo(byKey.writes, writeStart[source + 1]! - 1, low, byKey.start[readKey[read]! + 1]!);
+        if (index >= low && writer[byKey.writes[index]!] === source) onVisible(read, source);
       }
     }
   }
@@ -161,14 +165,14 @@ export function causallyVisible(
   const { length, keys } = observed;
   // Ranks start at 1, so that 0 in a clock means that no transaction of the chain is in the past.
   const rank = int32Column(length);
-  order.forEach((t, place) => {
-    rank[t] = place + 1;
+  order.forEach((t, position) => {
+    rank[t] = position + 1;
   });
   const byKey = writesByKey(observed, new Groups(count, length, (t) => chainOf[t]!).members);
   const clocks = new Clocks(observed, before, chainOf, order, rank, Math.min(count, blockMax));
   const runs = runsOf(observed, byKey, rank, chainOf);
   for (let base = 0; base < count; base += clocks.width) {
-    for (let place = 0; place < order.length; place++) clocks.visit(place, base, runs, onVisible);
+    for (let position = 0; position < order.length; position++) clocks.visit(position, base, runs, onVisible);
     for (let key = 0; key < keys; key++) {
       while (runs.first[key]! < runs.end[key]! && runs.chain[runs.first[key]!]! < base + clocks.width)
         runs.first[key]!++;
@@ -233,13 +237,13 @@ class Clocks {
     this.rows = int32Column((order.length + 1) * width);
   }
 
-  /** Computes the clock of the transaction at `place` in the order, and reports the writers that its reads must see. */
-  visit(place: number, base: number, runs: Runs, onVisible: OnVisible): void {
+  /** Computes the clock of the transaction at `position` in the order, and reports the writers that its reads must see. */
+  visit(position: number, base: number, runs: Runs, onVisible: OnVisible): void {
     const { width, before, order, rows } = this;
     const { readStart, readKey } = this.observed;
     const { first, end, chain, start, reached, ranks } = runs;
-    const t = order[place]!;
-    const row = (place + 1) * width;
+    const t = order[position]!;
+    const row = (position + 1) * width;
     const previous = before[t] === NONE ? 0 : this.rank[before[t]!]! * width;
     for (let c = 0; c < width; c++) rows[row + c] = rows[previous + c]!;
     for (let r = readStart[t]!; r < readStart[t + 1]!; r++) {
@@ -252,7 +256,7 @@ class Clocks {
       for (let run = first[key]!; run < end[key]! && chain[run]! < base + width; run++) {
         const c = chain[run]! - base;
         let high = reached[run]!;
-        while (high < start[run + 1]! && ranks[high]! <= place) high++;
+        while (high < start[run + 1]! && ranks[high]! <= position) high++;
         reached[run] = high;
         // Usually even the chain's latest write so far precedes the version that was read.
         if (high === start[run] || ranks[high - 1]! <= rows[source + c]!) continue;
@@ -260,8 +264,8 @@ class Clocks {
         if (last >= start[run]! && ranks[last]! > rows[source + c]!) onVisible(r, order[ranks[last]! - 1]!);
       }
     }
-    const own = this.chainOf[t]! - base;
-    if (own >= 0 && own < width) rows[row + own] = place + 1;
+    const ownChain = this.chainOf[t]! - base;
+    if (ownChain >= 0 && ownChain < width) rows[row + ownChain] = position + 1;
   }
 
   private sourceRow(read: number): number {

@@ -22,37 +22,37 @@ export function cyclicVersions(
   transactions: Transactions,
   versions: RegisterVersions,
   graph: Graph,
-  words: RegisterExplainer,
+  explainer: RegisterExplainer,
 ): Evidence[] {
   const { cycles } = findCycles(graph, budget);
-  return (cycles.get('G0') ?? []).map((cycle) => cyclicEvidence(transactions, versions, cycle, words));
+  return (cycles.get('G0') ?? []).map((cycle) => cyclicEvidence(transactions, versions, cycle, explainer));
 }
 
 function cyclicEvidence(
   transactions: Transactions,
   { installer, key }: RegisterVersions,
   { steps }: Cycle,
-  words: RegisterExplainer,
+  explainer: RegisterExplainer,
 ): Evidence {
   const { microOps, invocation, keys } = transactions;
-  const all = new Map<number, string>();
-  const names = (t: number): string => {
-    const name = all.get(t) ?? `T${all.size + 1}`;
-    all.set(t, name);
+  const nameByTransaction = new Map<number, string>();
+  const nameOf = (t: number): string => {
+    const name = nameByTransaction.get(t) ?? `T${nameByTransaction.size + 1}`;
+    nameByTransaction.set(t, name);
     return name;
   };
   const explanation = steps.slice(0, stepsShown).map(({ from, to }, i) => {
-    const { why, witnesses } = words.order(from, to, WW, names);
-    for (const t of witnesses) names(t);
-    const told = `${words.value(from)} of ${words.keyName(from)} precedes ${words.value(to)}, because ${why}`;
-    return i + 1 < steps.length ? `${told}.` : `However, ${told}: a contradiction.`;
+    const { why, witnesses } = explainer.order(from, to, WW, nameOf);
+    for (const t of witnesses) nameOf(t);
+    const sentence = `${explainer.value(from)} of ${explainer.keyName(from)} precedes ${explainer.value(to)}, because ${why}`;
+    return i + 1 < steps.length ? `${sentence}.` : `However, ${sentence}: a contradiction.`;
   });
   const writers = steps.flatMap(({ from }) =>
     installer[from] === NO_WRITER ? [] : [microOps.transaction[installer[from]!]!],
   );
   return {
-    ops: [...all.keys()].map((t) => invocation[t]!),
-    minimal: linesOf(transactions, [...all.keys(), ...writers]),
+    ops: [...nameByTransaction.keys()].map((t) => invocation[t]!),
+    minimal: linesOf(transactions, [...nameByTransaction.keys(), ...writers]),
     ...explainedBy(explanation),
     key: toJson(keys[key[steps[0]!.from]!]!),
     length: steps.length,

@@ -24,20 +24,20 @@ const nextMax = 64;
  * Calls `visit` with each version and its immediate successors among those that satisfy `isNext`. The remaining order
  * follows transitively.
  *
- * With `isWhole`, the successors also include every later version whose write began before an immediate successor's
+ * With `includesOverlapping`, the successors also include every later version whose write began before an immediate successor's
  * first completion, even if it is not immediate. Anything beyond one such step is then implied by plain real-time
  * order. Takes O(versions × concurrency) time, plus sorting.
  */
-export function eachNext(
+export function forEachSuccessors(
   versions: readonly number[],
   isNext: (version: number) => boolean,
   { firstReturn, lastInvoked, written }: Lifetimes,
-  isWhole: boolean,
+  includesOverlapping: boolean,
   visit: (version: number, next: readonly number[]) => void,
 ): void {
-  const begun = (v: number): number => Math.min(written[v]!, lastInvoked[v]!);
+  const startOf = (v: number): number => Math.min(written[v]!, lastInvoked[v]!);
   const byReturn = versions.filter((v) => firstReturn[v] !== NEVER).sort((a, b) => firstReturn[a]! - firstReturn[b]!);
-  const byBegin = versions.filter((v) => lastInvoked[v]! >= 0 && isNext(v)).sort((a, b) => begun(a) - begun(b));
+  const byBegin = versions.filter((v) => lastInvoked[v]! >= 0 && isNext(v)).sort((a, b) => startOf(a) - startOf(b));
   const returnsOfInvoked = byReturn.filter((v) => lastInvoked[v]! >= 0 && isNext(v));
   // A linked list, newest first, of the positions in `byBegin` of versions that have begun and may still be touched.
   const older = new Int32Array(byBegin.length);
@@ -48,11 +48,11 @@ export function eachNext(
   for (const v of byReturn) {
     const returned = firstReturn[v]!;
     while (returnAt < returnsOfInvoked.length && firstReturn[returnsOfInvoked[returnAt]!]! <= returned) returnAt++;
-    let at = returnAt;
-    while (at < returnsOfInvoked.length && lastInvoked[returnsOfInvoked[at]!]! <= returned) at++;
-    const first = returnsOfInvoked[at] ?? -1;
-    const over = first < 0 ? NEVER : firstReturn[first]!;
-    for (; begin < byBegin.length && begun(byBegin[begin]!) <= over; begin++) {
+    let index = returnAt;
+    while (index < returnsOfInvoked.length && lastInvoked[returnsOfInvoked[index]!]! <= returned) index++;
+    const first = returnsOfInvoked[index] ?? -1;
+    const horizon = first < 0 ? NEVER : firstReturn[first]!;
+    for (; begin < byBegin.length && startOf(byBegin[begin]!) <= horizon; begin++) {
       older[begin] = newest;
       newest = begin;
     }
@@ -65,7 +65,7 @@ export function eachNext(
         continue;
       }
       newer = position;
-      if (other !== v && (isWhole || other === first || lastInvoked[other]! <= over)) next.push(other);
+      if (other !== v && (includesOverlapping || other === first || lastInvoked[other]! <= horizon)) next.push(other);
     }
     if (next.length > 0) visit(v, next);
   }

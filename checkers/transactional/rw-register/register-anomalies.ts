@@ -4,7 +4,7 @@
  */
 import { formatValue } from '../../../history/value.ts';
 import { int32Column, uint8Column } from '../../columns.ts';
-import { AnomalySearch, type Found } from '../anomaly-search.ts';
+import { AnomalySearch, type ExamplesByAnomaly } from '../anomaly-search.ts';
 import type { Evidence } from '../evidence.ts';
 import { ABORTED, COMMITTED, NIL, READ, type Transactions, UNKNOWN, WRITE } from '../transactions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
@@ -13,23 +13,27 @@ import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-version
  * Finds G1a, G1b, garbage-read, internal, future-read, dirty-update, and lost-update, in linear time. Unless
  * `trustsNil` is set, reading nil and then another value does not count as `internal`.
  */
-export function registerAnomalies(transactions: Transactions, versions: RegisterVersions, trustsNil: boolean): Found {
+export function registerAnomalies(
+  transactions: Transactions,
+  versions: RegisterVersions,
+  trustsNil: boolean,
+): ExamplesByAnomaly {
   const search = new Search(transactions, versions);
   const { length, start, transaction, kind, value } = transactions.microOps;
-  const { of, installer, previous } = versions;
+  const { versionOf, installer, previous } = versions;
   for (let m = 0; m < length; m++) {
     const isFirst = previous[m]! < 0;
     if (kind[m] === WRITE) {
       if (!isFirst) search.checkUpdate(m);
     } else if (value[m] !== UNKNOWN) {
       // A first read of what another transaction installed has none of these anomalies.
-      const writer = installer[of[m]!]!;
+      const writer = installer[versionOf[m]!]!;
       if (isFirst && writer !== NO_WRITER && (writer < m || writer >= start[transaction[m]! + 1]!)) continue;
       search.checkWriter(m);
       search.checkWithinTransaction(m, trustsNil);
     }
   }
-  return new Map([...search.found].sort(([a], [b]) => rankOf(a) - rankOf(b)));
+  return new Map([...search.examples].sort(([a], [b]) => rankOf(a) - rankOf(b)));
 }
 
 /** The evidence lists wrong writers first, then anomalies within a transaction, then those of updates. */
@@ -39,28 +43,28 @@ const rankOf = (anomaly: string): number =>
 class Search extends AnomalySearch {
   private readonly versions: RegisterVersions;
   /** The last transaction with an internal anomaly. */
-  private broken = -1;
+  private lastReported = -1;
   /** For each version, the first write that built on it, plus 1, and whether a lost update has been reported. */
   private readonly firstUpdate: Int32Array;
-  private readonly shown: Uint8Array;
+  private readonly isReported: Uint8Array;
 
   constructor(transactions: Transactions, versions: RegisterVersions) {
     super(transactions);
     this.versions = versions;
     this.firstUpdate = int32Column(versions.length);
-    this.shown = uint8Column(versions.length);
+    this.isReported = uint8Column(versions.length);
   }
 
   /** Finds G1a, G1b, and garbage-read. */
   checkWriter(m: number): void {
     const { transactions, versions } = this;
-    const version = versions.of[m]!;
+    const version = versions.versionOf[m]!;
     if (versions.installer[version] !== NO_WRITER || transactions.microOps.value[m] === NIL) return;
     const writer = versions.otherWriter[version]!;
-    if (writer === NO_WRITER) this.note('garbage-read', this.garbageRead, m);
-    else if (this.fateOf(writer) === ABORTED) this.note('G1a', this.abortedRead, m, writer);
-    else if (!this.isOwn(writer, m) && !versions.ambiguous.has(version))
-      this.note('G1b', this.intermediateRead, m, writer);
+    if (writer === NO_WRITER) this.report('garbage-read', this.garbageRead, m);
+    else if (this.fateOf(writer) === ABORTED) this.report('G1a', this.abortedRead, m, writer);
+    else if (!this.isSameTransaction(writer, m) && !versions.ambiguous.has(version))
+      this.report('G1b', this.intermediateRead, m, writer);
   }
 
   /** Finds future-read, missed-own-write, and the first internal anomaly of each transaction. */
@@ -68,11 +72,11 @@ class Search extends AnomalySearch {
     const { transactions, versions } = this;
     const { microOps } = transactions;
     const t = microOps.transaction[m]!;
-    const version = versions.of[m]!;
+    const version = versions.versionOf[m]!;
     const installer = versions.installer[version]!;
     const writer = installer === NO_WRITER ? versions.otherWriter[version]! : installer;
-    if (writer > m && this.isOwn(writer, m) && !versions.ambiguous.has(version) && !this.wroteBefore(m)) {
-      this.note('future-read', this.futureRead, m);
+    if (writer > m && this.isSameTransaction(writer, m) && !versions.ambiguous.has(version) && !this.wroteBefore(m)) {
+      this.report('future-read', this.futureRead, m);
     }
     let before = versions.previous[m]!;
     while (before >= 0 && microOps.value[before] === UNKNOWN) before = versions.previous[before]!;
@@ -80,10 +84,10 @@ class Search extends AnomalySearch {
     let write = before;
     while (write >= 0 && microOps.kind[write] !== WRITE) write = versions.previous[write]!;
     if (write >= 0 && microOps.value[write] !== microOps.value[m])
-      this.note('missed-own-write', this.internal, m, write);
-    if (this.broken === t || (!trustsNil && microOps.value[before] === NIL)) return;
-    this.broken = t;
-    this.note('internal', this.internal, m, before);
+      this.report('missed-own-write', this.internal, m, write);
+    if (this.lastReported === t || (!trustsNil && microOps.value[before] === NIL)) return;
+    this.lastReported = t;
+    this.report('internal', this.internal, m, before);
   }
 
   /** Whether the transaction had already written what it read. */
@@ -100,22 +104,22 @@ class Search extends AnomalySearch {
    * read the same version and then write the key.
    */
   checkUpdate(m: number): void {
-    const { transactions, versions, firstUpdate, shown } = this;
-    const { ambiguous, installer, of, otherWriter, previous } = versions;
+    const { transactions, versions, firstUpdate, isReported } = this;
+    const { ambiguous, installer, versionOf, otherWriter, previous } = versions;
     const read = this.fateOf(m) === COMMITTED ? this.firstReadBefore(m) : -1;
-    if (read < 0 || of[read] === NO_VERSION) return;
-    const version = of[read]!;
+    if (read < 0 || versionOf[read] === NO_VERSION) return;
+    const version = versionOf[read]!;
     // If the transaction read the key again and saw another write, it built on that version instead.
-    if (ambiguous.has(version) || of[m] === version || of[previous[m]!] !== version) return;
+    if (ambiguous.has(version) || versionOf[m] === version || versionOf[previous[m]!] !== version) return;
     const other = otherWriter[version]!;
     if (installer[version] === NO_WRITER && other !== NO_WRITER && this.fateOf(other) === ABORTED) {
-      if (transactions.microOps.value[read] !== NIL) this.note('dirty-update', this.dirtyUpdate, other, read, m);
+      if (transactions.microOps.value[read] !== NIL) this.report('dirty-update', this.dirtyUpdate, other, read, m);
     }
     const first = firstUpdate[version]! - 1;
     if (first === NO_WRITER) firstUpdate[version] = m + 1;
-    else if (shown[version] === 0) {
-      shown[version] = 1;
-      this.note('lost-update', this.lostUpdate, first, m, version);
+    else if (isReported[version] === 0) {
+      isReported[version] = 1;
+      this.report('lost-update', this.lostUpdate, first, m, version);
     }
   }
 
@@ -167,10 +171,10 @@ class Search extends AnomalySearch {
   }
 
   private internal(read: number, before: number): Evidence {
-    const did = this.transactions.microOps.kind[before] === READ ? 'read' : 'written';
+    const verb = this.transactions.microOps.kind[before] === READ ? 'read' : 'written';
     return this.evidence(
       [read],
-      [`T1 read ${this.value(read)} from ${this.keyName(read)}, although it had just ${did} ${this.value(before)}.`],
+      [`T1 read ${this.value(read)} from ${this.keyName(read)}, although it had just ${verb} ${this.value(before)}.`],
     );
   }
 

@@ -21,14 +21,14 @@
 import { groupsBy, int32Column, uint8Column } from '../../columns.ts';
 import { addTo } from '../../group-by.ts';
 import { numberComponents } from '../../strong-components.ts';
-import { allow, nodesOnOrAfterCycles } from '../components.ts';
+import { kindFilter, nodesOnOrAfterCycles } from '../components.ts';
 import {
   BY_COMMITTED_READS,
   BY_PROCESS,
   BY_REALTIME,
   type Graph,
   GraphBuilder,
-  ONWARD,
+  JUNCTION_EDGE,
   type Order,
   onlyCommon,
   RW,
@@ -36,9 +36,9 @@ import {
   WW,
 } from '../graph.ts';
 import { COMMITTED, type Transactions } from '../transactions.ts';
-import { eachNext, type Lifetimes, NEVER } from './next-versions.ts';
+import { forEachSuccessors, type Lifetimes, NEVER } from './next-versions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
-import { firstOf, lastOf, type Touch, touchesOf } from './touches.ts';
+import { firstOf, type KeyAccess, keyAccessesOf, lastOf } from './touches.ts';
 
 /** How an order is used: `asserted` for every model, `inferred` for models that guarantee it, or not at all. */
 export type Source = 'asserted' | 'inferred' | undefined;
@@ -72,36 +72,42 @@ export function registerGraphs(
   sources: Sources,
   order: Order | undefined,
 ): RegisterGraphs {
-  const build = new Build(transactions, versions, sources);
-  const ordered = build.versionOrders();
-  build.reads();
-  build.keys();
-  return { transactions: build.graph.build(order), versions: ordered };
+  const builder = new RegisterGraphBuilder(transactions, versions, sources);
+  const ordered = builder.versionOrders();
+  builder.addReadEdges();
+  builder.addVersionEdges();
+  return { transactions: builder.graph.build(order), versions: ordered };
 }
 
 /**
- * Returns the write that installed each version, or NOBODY if its writer is ambiguous or may not have taken effect.
+ * Returns the write that installed each version, or NO_WRITER if its writer is ambiguous or may not have taken effect.
  * With `byReads`, an indeterminate transaction installs all of its writes if any was read. That read may have been
  * dirty, but rw edges need no flag for this, because every model that prohibits a cycle with rw also prohibits dirty
  * reads.
  */
-function nodesOf({ length, microOps, fate }: Transactions, versions: RegisterVersions, byReads: boolean): Int32Array {
+function certainInstallers(
+  { length, microOps, fate }: Transactions,
+  versions: RegisterVersions,
+  byReads: boolean,
+): Int32Array {
   const { ambiguous, installer, readerStart } = versions;
   const happened = uint8Column(length);
   for (let t = 0; t < length; t++) if (fate[t] === COMMITTED) happened[t] = 1;
-  const node = int32Column(installer.length);
-  node.set(installer);
-  for (const version of ambiguous.keys()) node[version] = NO_WRITER;
-  for (let v = 0; byReads && v < node.length; v++) {
-    if (node[v] !== NO_WRITER && readerStart[v + 1]! > readerStart[v]!) happened[microOps.transaction[node[v]!]!] = 1;
+  const installerOf = int32Column(installer.length);
+  installerOf.set(installer);
+  for (const version of ambiguous.keys()) installerOf[version] = NO_WRITER;
+  for (let v = 0; byReads && v < installerOf.length; v++) {
+    if (installerOf[v] !== NO_WRITER && readerStart[v + 1]! > readerStart[v]!)
+      happened[microOps.transaction[installerOf[v]!]!] = 1;
   }
-  for (let v = 0; v < node.length; v++) {
-    if (node[v] !== NO_WRITER && happened[microOps.transaction[node[v]!]!] === 0) node[v] = NO_WRITER;
+  for (let v = 0; v < installerOf.length; v++) {
+    if (installerOf[v] !== NO_WRITER && happened[microOps.transaction[installerOf[v]!]!] === 0)
+      installerOf[v] = NO_WRITER;
   }
-  return node;
+  return installerOf;
 }
 
-class Build {
+class RegisterGraphBuilder {
   readonly graph: GraphBuilder;
   /** Set during the first pass, which collects only the asserted version order. */
   private versionGraph: GraphBuilder | undefined;
@@ -111,8 +117,8 @@ class Build {
   private readonly versions: RegisterVersions;
   private readonly sources: Sources;
   private readonly lifetimes: Lifetimes;
-  /** The write that installed each version, or NOBODY. */
-  private readonly node: Int32Array;
+  /** The write that installed each version, or NO_WRITER. */
+  private readonly installerOf: Int32Array;
   private readonly stampOf: Int32Array;
   private stamps = 0;
 
@@ -122,15 +128,15 @@ class Build {
     this.sources = sources;
     this.graph = new GraphBuilder(transactions.length);
     const { length } = versions;
-    this.node = nodesOf(transactions, versions, sources.byReads);
+    this.installerOf = certainInstallers(transactions, versions, sources.byReads);
     this.stampOf = int32Column(length);
-    const timed = sources.realTime === undefined ? 0 : length;
+    const timedCount = sources.realTime === undefined ? 0 : length;
     this.lifetimes = {
-      firstReturn: int32Column(timed).fill(NEVER),
-      lastInvoked: int32Column(timed).fill(-1),
-      written: int32Column(timed),
+      firstReturn: int32Column(timedCount).fill(NEVER),
+      lastInvoked: int32Column(timedCount).fill(-1),
+      written: int32Column(timedCount),
     };
-    if (timed === 0) return;
+    if (timedCount === 0) return;
     const { microOps, invocation } = transactions;
     for (let v = 0; v < length; v++) {
       const installer = versions.installer[v]!;
@@ -146,62 +152,62 @@ class Build {
     const { writesFollowReads, process, realTime } = this.sources;
     if (![writesFollowReads, process, realTime].includes('asserted')) return undefined;
     this.versionGraph = new GraphBuilder(this.versions.length);
-    this.keys();
+    this.addVersionEdges();
     const graph = this.versionGraph.build();
     this.versionGraph = undefined;
     const cyclic = nodesOnOrAfterCycles(graph);
     if (cyclic.length > 0) {
       this.component = numberComponents(
         graph,
-        allow(() => true),
+        kindFilter(() => true),
       ).of;
     }
     return graph;
   }
 
   /** Adds the wr edges. */
-  reads(): void {
-    const { transactions, versions, graph, node } = this;
-    const { of } = versions;
+  addReadEdges(): void {
+    const { transactions, versions, graph, installerOf } = this;
+    const { versionOf } = versions;
     const { transaction } = transactions.microOps;
     for (const m of versions.readers) {
-      const writer = node[of[m]!]!;
+      const writer = installerOf[versionOf[m]!]!;
       if (writer !== NO_WRITER) graph.add(transaction[writer]!, transaction[m]!, WR, m);
     }
   }
 
   /** Adds the edges that follow from each key's version order. */
-  keys(): void {
+  addVersionEdges(): void {
     const { transactions, versions, sources } = this;
     const { microOps, keys } = transactions;
     const microOpsByKey = groupsBy(microOps.key, keys.length);
     const versionsByKey = groupsBy(versions.key, keys.length);
     for (let k = 0; k < keys.length; k++) {
-      const ofKey = versionsByKey.of(k);
-      const touches = touchesOf(transactions, versions, microOpsByKey.of(k));
-      this.initial(versions.initial[k]!, ofKey);
-      if (sources.writesFollowReads !== undefined) this.writesFollowReads(touches);
-      if (sources.process !== undefined) this.processOrder(touches, versions.initial[k]!);
-      if (sources.realTime !== undefined) this.realTime(touches, ofKey, versions.initial[k]!);
+      const keyVersions = versionsByKey.of(k);
+      const accesses = keyAccessesOf(transactions, versions, microOpsByKey.of(k));
+      this.initial(versions.initial[k]!, keyVersions);
+      if (sources.writesFollowReads !== undefined) this.writesFollowReads(accesses);
+      if (sources.process !== undefined) this.processOrder(accesses, versions.initial[k]!);
+      if (sources.realTime !== undefined) this.realTime(accesses, keyVersions, versions.initial[k]!);
     }
   }
 
-  private initial(initial: number, ofKey: Int32Array): void {
-    const { versions, node, versionGraph } = this;
+  private initial(initial: number, keyVersions: Int32Array): void {
+    const { versions, installerOf, versionGraph } = this;
     if (initial === NO_VERSION || versions.ambiguous.has(initial)) return;
     const later: number[] = [];
-    for (const v of ofKey) {
+    for (const v of keyVersions) {
       if (v === initial) continue;
-      if (node[v] !== NO_WRITER) later.push(v);
+      if (installerOf[v] !== NO_WRITER) later.push(v);
       versionGraph?.add(initial, v, WW);
     }
     if (versionGraph === undefined) this.link(initial, later, RW);
   }
 
-  private writesFollowReads(touches: readonly Touch[]): void {
+  private writesFollowReads(accesses: readonly KeyAccess[]): void {
     const isAsserted = this.sources.writesFollowReads === 'asserted';
     const pairs: Pairs = new Map();
-    for (const { read, written } of touches) {
+    for (const { read, written } of accesses) {
       if (read === NO_VERSION || written === NO_VERSION || read === written || this.isInitial(read)) continue;
       addTo(pairs, read, written);
       if (isAsserted) this.versionGraph?.add(read, written, WW);
@@ -213,75 +219,75 @@ class Build {
     });
   }
 
-  private processOrder(touches: readonly Touch[], initial: number): void {
+  private processOrder(accesses: readonly KeyAccess[], initial: number): void {
     const { transactions, sources } = this;
     const isAsserted = sources.process === 'asserted';
     const last = new Map<number, number>();
-    const found: Pairs = new Map();
-    const all: Pairs = new Map();
-    for (const touch of touches) {
-      const t = touch.transaction;
+    const readPairs: Pairs = new Map();
+    const allPairs: Pairs = new Map();
+    for (const access of accesses) {
+      const t = access.transaction;
       const isCommitted = transactions.fate[t] === COMMITTED;
       if (!isCommitted && !sources.byReads) continue;
       const process = transactions.process[t]!;
       const version = last.get(process) ?? NO_VERSION;
-      const next = firstOf(touch, initial);
+      const next = firstOf(access, initial);
       if (version !== NO_VERSION && next !== NO_VERSION && version !== next && version !== initial) {
-        addTo(all, version, next);
-        if (next === touch.read) addTo(found, version, next);
+        addTo(allPairs, version, next);
+        if (next === access.read) addTo(readPairs, version, next);
         if (isAsserted) this.versionGraph?.add(version, next, WW);
       }
       if (isCommitted) {
-        const left = lastOf(touch);
-        if (left !== NO_VERSION) last.set(process, left);
+        const lastVersion = lastOf(access);
+        if (lastVersion !== NO_VERSION) last.set(process, lastVersion);
       }
     }
     if (this.versionGraph !== undefined) return;
-    this.eachPair(all, (version, next) => {
+    this.eachPair(allPairs, (version, next) => {
       if (isAsserted) this.linkAsserted(version, next);
       else this.link(version, next, RW | BY_PROCESS);
     });
-    if (!isAsserted) this.eachPair(found, (version, next) => this.linkWrites(version, next, RW | BY_PROCESS));
+    if (!isAsserted) this.eachPair(readPairs, (version, next) => this.linkWrites(version, next, RW | BY_PROCESS));
   }
 
-  private realTime(touches: readonly Touch[], ofKey: Int32Array, initial: number): void {
-    const { transactions, versions, lifetimes, node } = this;
+  private realTime(accesses: readonly KeyAccess[], keyVersions: Int32Array, initial: number): void {
+    const { transactions, versions, lifetimes, installerOf } = this;
     const { fate, invocation, completion } = transactions;
     const isAsserted = this.sources.realTime === 'asserted';
     const { firstReturn, lastInvoked } = lifetimes;
-    const returns = (v: number, t: number): void => {
+    const recordCompletion = (v: number, t: number): void => {
       if (v !== NO_VERSION && completion[t]! < firstReturn[v]!) firstReturn[v] = completion[t]!;
     };
-    const invokes = (v: number, t: number): void => {
+    const recordInvocation = (v: number, t: number): void => {
       if (v !== NO_VERSION && invocation[t]! > lastInvoked[v]!) lastInvoked[v] = invocation[t]!;
     };
-    for (const touch of touches) {
-      const { transaction: t, read, written } = touch;
+    for (const access of accesses) {
+      const { transaction: t, read, written } = access;
       if (isAsserted) {
-        invokes(firstOf(touch, initial), t);
-        if (fate[t] === COMMITTED) returns(lastOf(touch), t);
+        recordInvocation(firstOf(access, initial), t);
+        if (fate[t] === COMMITTED) recordCompletion(lastOf(access), t);
         continue;
       }
       for (const v of [read, written]) {
-        invokes(v, t);
-        if (fate[t] === COMMITTED) returns(v, t);
+        recordInvocation(v, t);
+        if (fate[t] === COMMITTED) recordCompletion(v, t);
       }
     }
-    const known = Array.from(ofKey).filter((v) => !versions.ambiguous.has(v));
+    const known = Array.from(keyVersions).filter((v) => !versions.ambiguous.has(v));
     const { versionGraph } = this;
     if (versionGraph !== undefined) {
       if (!isAsserted) return;
       const isKnown = (): boolean => true;
-      eachNext(known, isKnown, lifetimes, false, (version, next) => {
+      forEachSuccessors(known, isKnown, lifetimes, false, (version, next) => {
         for (const later of next) versionGraph.add(version, later, WW);
       });
       return;
     }
     const others = known.filter((v) => v !== initial);
-    const hasNode = (v: number): boolean => node[v] !== NO_WRITER;
-    eachNext(others, hasNode, lifetimes, !isAsserted, (version, next) => {
+    const hasInstaller = (v: number): boolean => installerOf[v] !== NO_WRITER;
+    forEachSuccessors(others, hasInstaller, lifetimes, !isAsserted, (version, next) => {
       if (isAsserted) this.linkAsserted(version, next);
-      else this.linkLate(version, next);
+      else this.linkConcurrent(version, next);
     });
   }
 
@@ -292,36 +298,36 @@ class Build {
   /** Adds ww and rw edges, except between versions in the same cycle. */
   private linkAsserted(version: number, later: readonly number[]): void {
     const { component } = this;
-    const apart = component === undefined ? later : later.filter((v) => component[v] !== component[version]);
-    this.linkWrites(version, apart, WW);
-    this.link(version, apart, RW);
+    const outsideCycle = component === undefined ? later : later.filter((v) => component[v] !== component[version]);
+    this.linkWrites(version, outsideCycle, WW);
+    this.link(version, outsideCycle, RW);
   }
 
   /** Adds an edge from the version's writer to the writer of each later version. */
   private linkWrites(version: number, later: readonly number[], kind: number): void {
-    const { transactions, graph, node } = this;
+    const { transactions, graph, installerOf } = this;
     const { fate, microOps } = transactions;
     const { transaction } = microOps;
-    const writer = node[version]!;
+    const writer = installerOf[version]!;
     if (writer === NO_WRITER) return;
     for (const v of later) {
-      const next = node[v]!;
+      const next = installerOf[v]!;
       if (next === NO_WRITER) continue;
-      const areSure = fate[transaction[writer]!] === COMMITTED && fate[transaction[next]!] === COMMITTED;
-      graph.add(transaction[writer]!, transaction[next]!, areSure ? kind : kind | BY_COMMITTED_READS, writer);
+      const areCommitted = fate[transaction[writer]!] === COMMITTED && fate[transaction[next]!] === COMMITTED;
+      graph.add(transaction[writer]!, transaction[next]!, areCommitted ? kind : kind | BY_COMMITTED_READS, writer);
     }
   }
 
   /** Adds an edge from each of the version's readers to the writer of each later version. */
   private link(version: number, later: readonly number[], kind: number): void {
-    const { transactions, versions, graph, node } = this;
+    const { transactions, versions, graph, installerOf } = this;
     const { transaction } = transactions.microOps;
     const { readers } = versions;
     const start = versions.readerStart[version]!;
     const end = versions.readerStart[version + 1]!;
     if (start === end) return;
     const writers: number[] = [];
-    for (const v of later) if (node[v] !== NO_WRITER) writers.push(transaction[node[v]!]!);
+    for (const v of later) if (installerOf[v] !== NO_WRITER) writers.push(transaction[installerOf[v]!]!);
     const count = end - start;
     if (count * writers.length <= Math.max(pairsMax, count + writers.length)) {
       for (let i = start; i < end; i++) {
@@ -330,48 +336,48 @@ class Build {
       }
       return;
     }
-    const own = onlyCommon(transaction, readers.subarray(start, end), writers);
+    const commonTransaction = onlyCommon(transaction, readers.subarray(start, end), writers);
     const junction = graph.junction();
     for (let i = start; i < end; i++) {
       const reader = readers[i]!;
-      if (transaction[reader] !== own) graph.add(transaction[reader]!, junction, kind, reader);
-      else for (const writer of writers) graph.add(own, writer, kind, reader);
+      if (transaction[reader] !== commonTransaction) graph.add(transaction[reader]!, junction, kind, reader);
+      else for (const writer of writers) graph.add(commonTransaction, writer, kind, reader);
     }
-    for (const writer of writers) graph.add(junction, writer, ONWARD);
+    for (const writer of writers) graph.add(junction, writer, JUNCTION_EDGE);
   }
 
   /**
    * Adds an edge from each transaction that touched the version to the writer of each later version. Skips pairs that
    * real-time order already connects.
    */
-  private linkLate(version: number, later: readonly number[]): void {
-    const { transactions, versions, graph, node } = this;
+  private linkConcurrent(version: number, later: readonly number[]): void {
+    const { transactions, versions, graph, installerOf } = this;
     const { completion, invocation, fate, microOps } = transactions;
     const { transaction } = microOps;
     const kind = RW | BY_REALTIME;
     const { readers } = versions;
     const start = versions.readerStart[version]!;
     const end = versions.readerStart[version + 1]!;
-    const isLate = (m: number, next: number): boolean => {
+    const isConcurrent = (m: number, next: number): boolean => {
       const t = transaction[m]!;
       return fate[t] !== COMMITTED || completion[t]! > invocation[next]!;
     };
-    const writer = node[version]!;
-    let late = 0;
+    const writer = installerOf[version]!;
+    let concurrentCount = 0;
     for (const v of later) {
-      const next = transaction[node[v]!]!;
-      if (writer !== NO_WRITER && isLate(writer, next)) graph.add(transaction[writer]!, next, kind, writer);
-      for (let i = start; i < end; i++) if (isLate(readers[i]!, next)) late++;
+      const next = transaction[installerOf[v]!]!;
+      if (writer !== NO_WRITER && isConcurrent(writer, next)) graph.add(transaction[writer]!, next, kind, writer);
+      for (let i = start; i < end; i++) if (isConcurrent(readers[i]!, next)) concurrentCount++;
     }
-    if (late === 0) return;
-    if (late > Math.max(pairsMax, end - start + later.length)) {
+    if (concurrentCount === 0) return;
+    if (concurrentCount > Math.max(pairsMax, end - start + later.length)) {
       this.link(version, later, kind);
       return;
     }
     for (const v of later) {
-      const next = transaction[node[v]!]!;
+      const next = transaction[installerOf[v]!]!;
       for (let i = start; i < end; i++) {
-        if (isLate(readers[i]!, next)) graph.add(transaction[readers[i]!]!, next, kind, readers[i]!);
+        if (isConcurrent(readers[i]!, next)) graph.add(transaction[readers[i]!]!, next, kind, readers[i]!);
       }
     }
   }

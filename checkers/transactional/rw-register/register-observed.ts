@@ -1,6 +1,6 @@
 /** Converts an rw-register history to the input of the order search. */
 import { int32Column } from '../../columns.ts';
-import { INITIAL, NOTHING, type Observed, observedOf } from '../proof/observed.ts';
+import { INITIAL, NO_SOURCE, type Observed, observedOf } from '../proof/observed.ts';
 import { COMMITTED, INDETERMINATE, NIL, READ, type Transactions } from '../transactions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
 
@@ -11,23 +11,23 @@ import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-version
 export function observedRegisters(transactions: Transactions, versions: RegisterVersions): Observed {
   const { microOps, fate } = transactions;
   const { start, kind, value, transaction } = microOps;
-  const { ambiguous, installer, isLast, of } = versions;
+  const { ambiguous, installer, isLast, versionOf } = versions;
   const happened = fate.map((outcome) => (outcome === COMMITTED ? 1 : 0));
   const hasIndeterminate = fate.includes(INDETERMINATE);
-  const doubtful: number[] = [];
-  const found = int32Column(microOps.length).fill(NOTHING);
+  const ambiguousReads: number[] = [];
+  const sources = int32Column(microOps.length).fill(NO_SOURCE);
   for (let m = 0; m < microOps.length; m++) {
-    const version = of[m]!;
+    const version = versionOf[m]!;
     if (kind[m] !== READ || version === NO_VERSION) continue;
     if (ambiguous.size > 0 && ambiguous.has(version)) {
-      doubtful.push(m);
+      ambiguousReads.push(m);
       continue;
     }
     const t = transaction[m]!;
     const writer = installer[version]!;
-    if (value[m] === NIL) found[m] = INITIAL;
+    if (value[m] === NIL) sources[m] = INITIAL;
     else if (writer !== NO_WRITER && (writer < start[t]! || writer >= start[t + 1]!)) {
-      found[m] = writer;
+      sources[m] = writer;
       if (hasIndeterminate && fate[transaction[writer]!] === INDETERMINATE) happened[transaction[writer]!] = 1;
     }
   }
@@ -35,9 +35,9 @@ export function observedRegisters(transactions: Transactions, versions: Register
     isOfLists: false,
     happened,
     installs: isLast,
-    found,
-    doubtful,
+    sources,
+    ambiguousReads,
     successions: [],
-    sureSuccessions: 0,
+    certainSuccessions: 0,
   });
 }

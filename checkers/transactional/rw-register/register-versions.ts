@@ -15,15 +15,15 @@ export interface RegisterVersions {
   /** Each version's value id. */
   readonly value: Int32Array;
   /** The version that each micro-op wrote or read, or NO_VERSION if it is unknown. */
-  readonly of: Int32Array;
+  readonly versionOf: Int32Array;
   /** Each key's initial version, or NO_VERSION if no transaction read or wrote the initial value. */
   readonly initial: Int32Array;
   /**
-   * The write that installed each version, or NOBODY. It must be the last write to the key by a transaction that did
+   * The write that installed each version, or NO_WRITER. It must be the last write to the key by a transaction that did
    * not abort.
    */
   readonly installer: Int32Array;
-  /** For a version without an installer: an intermediate write of it, or else an aborted one, or NOBODY. */
+  /** For a version without an installer: an intermediate write of it, or else an aborted one, or NO_WRITER. */
   readonly otherWriter: Int32Array;
   /** The versions with more than one possible writer, each with two such writes. The initial version repeats one. */
   readonly ambiguous: ReadonlyMap<number, readonly [number, number]>;
@@ -44,13 +44,15 @@ export function versionsOf(transactions: Transactions): RegisterVersions {
   const { length, kind } = transactions.microOps;
   const index = new VersionIndex(transactions);
   for (let t = 0; t < transactions.length; t++) index.add(t);
-  const { of, initial, installer, otherWriter, ambiguous, previous, isLast, length: versions } = index;
-  const reads = lazyGroups(versions, length, (m) => (kind[m] === READ && previous[m]! < 0 ? of[m]! : NO_VERSION));
+  const { versionOf, initial, installer, otherWriter, ambiguous, previous, isLast, length: versions } = index;
+  const reads = lazyGroups(versions, length, (m) =>
+    kind[m] === READ && previous[m]! < 0 ? versionOf[m]! : NO_VERSION,
+  );
   return {
     length: versions,
     key: index.key.subarray(0, versions),
     value: index.value.subarray(0, versions),
-    of,
+    versionOf,
     initial,
     installer: installer.subarray(0, versions),
     otherWriter: otherWriter.subarray(0, versions),
@@ -73,7 +75,7 @@ class VersionIndex {
   readonly value: Int32Array;
   readonly installer: Int32Array;
   readonly otherWriter: Int32Array;
-  readonly of: Int32Array;
+  readonly versionOf: Int32Array;
   readonly previous: Int32Array;
   readonly isLast: Uint8Array;
   readonly initial: Int32Array;
@@ -93,7 +95,7 @@ class VersionIndex {
     this.value = int32Column(microOps.length);
     this.installer = int32Column(microOps.length);
     this.otherWriter = int32Column(microOps.length);
-    this.of = int32Column(microOps.length);
+    this.versionOf = int32Column(microOps.length);
     this.previous = int32Column(microOps.length);
     this.isLast = uint8Column(microOps.length);
     this.initial = int32Column(keys.length).fill(NO_VERSION);
@@ -104,13 +106,13 @@ class VersionIndex {
 
   /** Adds the next transaction. */
   add(t: number): void {
-    const { of, previous, isLast, latest, latestWrite } = this;
+    const { versionOf, previous, isLast, latest, latestWrite } = this;
     const { start, kind, key, value } = this.transactions.microOps;
     const first = start[t]!;
     const end = start[t + 1]!;
     for (let m = first; m < end; m++) {
       const k = key[m]!;
-      of[m] = value[m] === UNKNOWN ? NO_VERSION : this.versionOf(k, value[m]!);
+      versionOf[m] = value[m] === UNKNOWN ? NO_VERSION : this.intern(k, value[m]!);
       previous[m] = latest[k]! >= first ? latest[k]! : -1;
       latest[k] = m;
       if (kind[m] !== WRITE) continue;
@@ -125,22 +127,26 @@ class VersionIndex {
     const { installer, otherWriter, ambiguous } = this;
     const { fate, microOps } = this.transactions;
     const { transaction, value } = microOps;
-    const v = this.of[m]!;
+    const v = this.versionOf[m]!;
     const other = otherWriter[v]!;
     if (fate[transaction[m]!] === ABORTED) {
       if (other === NO_WRITER) otherWriter[v] = m;
       return;
     }
-    const known = installer[v]! !== NO_WRITER ? installer[v]! : other;
+    const earlierWrite = installer[v]! !== NO_WRITER ? installer[v]! : other;
     if (value[m] === NIL) ambiguous.set(v, [m, m]);
-    else if (known !== NO_WRITER && transaction[known] !== transaction[m] && fate[transaction[known]!] !== ABORTED) {
-      if (!ambiguous.has(v)) ambiguous.set(v, [known, m]);
+    else if (
+      earlierWrite !== NO_WRITER &&
+      transaction[earlierWrite] !== transaction[m] &&
+      fate[transaction[earlierWrite]!] !== ABORTED
+    ) {
+      if (!ambiguous.has(v)) ambiguous.set(v, [earlierWrite, m]);
     }
     if (this.isLast[m] === 1) installer[v] = m;
     else if (other === NO_WRITER || fate[transaction[other]!] === ABORTED) otherWriter[v] = m;
   }
 
-  private versionOf(key: number, value: number): number {
+  private intern(key: number, value: number): number {
     let slots = value === NIL ? this.initial : this.byValue;
     let slot = value === NIL ? key : value;
     if (slots[slot] !== NO_VERSION && this.key[slots[slot]!] !== key) {

@@ -2,7 +2,7 @@ import { ABORTED, READ, type Transactions } from '../transactions.ts';
 import { NO_VERSION, type RegisterVersions } from './register-versions.ts';
 
 /** A committed or indeterminate transaction's external read and final write of one key. */
-export interface Touch {
+export interface KeyAccess {
   readonly transaction: number;
   /** The version read, or NO_VERSION if the transaction wrote first or the result is unknown. */
   read: number;
@@ -11,36 +11,36 @@ export interface Touch {
 }
 
 /** Returns the touches in invocation order, given the key's micro-ops. Ambiguous versions are treated as unknown. */
-export function touchesOf(
+export function keyAccessesOf(
   { fate, microOps }: Transactions,
-  { ambiguous, isLast, of, previous }: RegisterVersions,
-  ofKey: Int32Array,
-): Touch[] {
+  { ambiguous, isLast, versionOf, previous }: RegisterVersions,
+  keyMicroOps: Int32Array,
+): KeyAccess[] {
   const { kind, transaction } = microOps;
-  const touches: Touch[] = [];
-  let touch: Touch | undefined;
-  for (const m of ofKey) {
+  const accesses: KeyAccess[] = [];
+  let access: KeyAccess | undefined;
+  for (const m of keyMicroOps) {
     const t = transaction[m]!;
     if (fate[t] === ABORTED) continue;
-    if (touch?.transaction !== t) {
-      touch = { transaction: t, read: NO_VERSION, written: NO_VERSION };
-      touches.push(touch);
+    if (access?.transaction !== t) {
+      access = { transaction: t, read: NO_VERSION, written: NO_VERSION };
+      accesses.push(access);
     }
-    const version = of[m]!;
+    const version = versionOf[m]!;
     if (version === NO_VERSION || ambiguous.has(version)) continue;
     if (kind[m] === READ) {
-      if (previous[m]! < 0) touch.read = version;
-    } else if (isLast[m] === 1) touch.written = version;
+      if (previous[m]! < 0) access.read = version;
+    } else if (isLast[m] === 1) access.written = version;
   }
-  return touches;
+  return accesses;
 }
 
 /**
  * Returns the version that orders a transaction after others: the one it read, or else the one it wrote. A write takes
  * priority over a read of the initial version, because that version follows nothing.
  */
-export const firstOf = ({ read, written }: Touch, initial: number): number =>
+export const firstOf = ({ read, written }: KeyAccess, initial: number): number =>
   read === NO_VERSION || (written !== NO_VERSION && read === initial) ? written : read;
 
 /** Returns the version that the transaction wrote, or else the one it read. */
-export const lastOf = ({ read, written }: Touch): number => (written === NO_VERSION ? read : written);
+export const lastOf = ({ read, written }: KeyAccess): number => (written === NO_VERSION ? read : written);

@@ -122,14 +122,14 @@ function changed(found: readonly number[], kind: string, by: number): number[] {
 export function historyOfTransactions(transactions: readonly SmallTransaction[]): History {
   const ops: Omit<Op, 'index'>[] = [];
   for (const { fate, process, invoked, completed, microOps } of transactions) {
-    const asked = microOps.map(
+    const requirements = microOps.map(
       ({ key, element }): Value => (element === undefined ? ['r', key, null] : ['append', key, element]),
     );
     const done = microOps.map(({ key, element, found }): Value => {
       return element === undefined ? ['r', key, found ?? null] : ['append', key, element];
     });
-    ops[invoked] = { time: invoked, process, type: 'invoke', f: 'txn', value: asked };
-    ops[completed] = { time: completed, process, type: fate, f: 'txn', value: fate === 'ok' ? done : asked };
+    ops[invoked] = { time: invoked, process, type: 'invoke', f: 'txn', value: requirements };
+    ops[completed] = { time: completed, process, type: fate, f: 'txn', value: fate === 'ok' ? done : requirements };
   }
   return History.from(ops.map((op, index) => ({ ...op, index })));
 }

@@ -21,10 +21,10 @@ export function denselyCyclicHistory(transactions: number, keys: number): Histor
   const builder = new HistoryBuilder();
   const push = (process: number, type: 'invoke' | 'ok', value: Value): void =>
     builder.push({ time: builder.length, process, type, f: 'txn', value });
-  const asked: (readonly (readonly [key: number, appends: boolean, element: number])[])[] = [];
+  const requirements: (readonly (readonly [key: number, appends: boolean, element: number])[])[] = [];
   for (let invoked = 0; invoked < transactions + 20; invoked++) {
     const client = invoked < 20 ? invoked : below(20);
-    const pending = asked[client] ?? [];
+    const pending = requirements[client] ?? [];
     const done = pending.map(([key, appends, element]): Value => {
       const list = lists[key]!;
       if (!appends) return ['r', key, list.slice(0, Math.max(0, list.length - below(6)))];
@@ -32,11 +32,15 @@ export function denselyCyclicHistory(transactions: number, keys: number): Histor
       return ['append', key, element];
     });
     if (pending.length > 0) push(client, 'ok', done);
-    asked[client] = Array.from({ length: 1 + below(4) }, (_, i) => [below(keys), below(2) === 0, invoked * 4 + i]);
+    requirements[client] = Array.from({ length: 1 + below(4) }, (_, i) => [
+      below(keys),
+      below(2) === 0,
+      invoked * 4 + i,
+    ]);
     push(
       client,
       'invoke',
-      asked[client].map(([key, appends, element]) => (appends ? ['append', key, element] : ['r', key, null])),
+      requirements[client].map(([key, appends, element]) => (appends ? ['append', key, element] : ['r', key, null])),
     );
   }
   return builder.build();

@@ -230,9 +230,9 @@ function writerPrefixesOf(
       microOps.flatMap(({ key, found }, i) => (key === name && Array.isArray(found) ? [{ t, i, list: found }] : [])),
     );
     const longest = reads.reduce<readonly number[]>((long, { list }) => (list.length > long.length ? list : long), []);
-    const whole = longest.map((element) => writerOf(transactions, name, element));
-    if (whole.includes(-1)) return undefined;
-    const order = [...new Set(whole)];
+    const originalIds = longest.map((element) => writerOf(transactions, name, element));
+    if (originalIds.includes(-1)) return undefined;
+    const order = [...new Set(originalIds)];
     const appended = order.flatMap((t) => elementsOf(transactions[t]!, name));
     // The last writer's appends may be incomplete if it is reading its own writes.
     if (longest.some((element, i) => element !== appended[i])) return undefined;
@@ -293,20 +293,20 @@ function isInternallyConsistent({ events, transactions, areLists }: Resolved): b
 
 /** INT for lists: a read returns the transaction's previous read plus its appends since then. */
 function listsAreInternallyConsistent({ microOps }: ReferenceTransaction): boolean {
-  const whole = new Map<string, readonly number[]>();
+  const originalIds = new Map<string, readonly number[]>();
   const ends = new Map<string, readonly number[]>();
   return microOps.every(({ key, written, found }) => {
     if (written !== undefined) {
-      if (whole.has(key)) whole.set(key, [...whole.get(key)!, written]);
+      if (originalIds.has(key)) originalIds.set(key, [...originalIds.get(key)!, written]);
       ends.set(key, [...(ends.get(key) ?? []), written]);
       return true;
     }
     if (!Array.isArray(found)) return true;
     const end = ends.get(key) ?? [];
-    const fits = whole.has(key)
-      ? found.join() === whole.get(key)!.join()
+    const fits = originalIds.has(key)
+      ? found.join() === originalIds.get(key)!.join()
       : found.slice(found.length - end.length).join() === end.join();
-    whole.set(key, found);
+    originalIds.set(key, found);
     return fits && found.length >= end.length;
   });
 }

@@ -51,20 +51,21 @@ export function execute(shape: ExecutionShape, below: (limit: number) => number)
     const session = text.startsWith('+') ? plantedSession : below(shape.sessions);
     if (text !== '') plantedSession = session;
     const keys = new Set(Array.from({ length: shape.microOps }, () => below(shape.keys)));
-    const asked = [...keys].map((key): MicroOp => (below(2) === 0 ? ['r', key, null] : ['w', key, commit + 1]));
-    for (const [, f, key, value] of text.matchAll(/([rw])(\w)(\d)/g)) asked.push([f as 'r' | 'w', key!, Number(value)]);
-    const conflicts = asked.map(([f, key]) => (f === 'w' ? (versions.get(key)?.at(-1)?.commit ?? -1) : -1));
+    const requirements = [...keys].map((key): MicroOp => (below(2) === 0 ? ['r', key, null] : ['w', key, commit + 1]));
+    for (const [, f, key, value] of text.matchAll(/([rw])(\w)(\d)/g))
+      requirements.push([f as 'r' | 'w', key!, Number(value)]);
+    const conflicts = requirements.map(([f, key]) => (f === 'w' ? (versions.get(key)?.at(-1)?.commit ?? -1) : -1));
     const snapshot = 1 + Math.max(commit - 1 - below(shape.lag + 1), lastCommit.get(session) ?? -1, ...conflicts);
-    const correct = asked.map(
+    const correct = requirements.map(
       ([f, key, value]): MicroOp =>
         f === 'w' ? [f, key, value] : [f, key, versions.get(key)?.findLast((v) => v.commit < snapshot)?.value ?? null],
     );
-    for (const [f, key, value] of asked) {
+    for (const [f, key, value] of requirements) {
       if (f === 'w')
         versions.set(key, [...(versions.get(key)?.slice(-shape.lag - 1) ?? []), { commit, value: value! }]);
     }
     lastCommit.set(session, commit);
-    return { session, snapshot, correct, faulty: correct.map((one, i) => (i < keys.size ? one : asked[i]!)) };
+    return { session, snapshot, correct, faulty: correct.map((one, i) => (i < keys.size ? one : requirements[i]!)) };
   });
 }
 
@@ -88,8 +89,8 @@ export function listedByTime(execution: readonly Executed[], version: 'correct' 
     let next = commit + 1;
     while (next < execution.length && execution[next]!.session !== process) next++;
     const time = (commit + (execution[next]?.snapshot ?? next)) / 2;
-    const asked = value.map(([f, key, written]) => [f, key, f === 'w' ? written : null]);
-    events.push({ process, f: 'txn', type: 'invoke', time: free.get(process) ?? 0, value: asked });
+    const requirements = value.map(([f, key, written]) => [f, key, f === 'w' ? written : null]);
+    events.push({ process, f: 'txn', type: 'invoke', time: free.get(process) ?? 0, value: requirements });
     events.push({ process, f: 'txn', type: 'ok', time: 2 * time, value });
     free.set(process, 2 * time);
   });

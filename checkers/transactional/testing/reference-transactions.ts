@@ -65,7 +65,7 @@ function executed(
 ): ReferenceTransaction[] {
   const spans = spansOf(all);
   let value = 0;
-  const asked = all.map(({ microOps }) =>
+  const requirements = all.map(({ microOps }) =>
     microOps.map((op) => ({ ...op, written: op.writes ? (repeats ? op.value : ++value) : undefined })),
   );
   const versions = new Map<string, (readonly number[])[]>();
@@ -74,7 +74,7 @@ function executed(
     versions.set(key, some);
     return some;
   };
-  const results: ReferenceMicroOp[][] = asked.map((ops) =>
+  const results: ReferenceMicroOp[][] = requirements.map((ops) =>
     ops.map(({ key, written }) => ({ key, ...(written !== undefined && { written }) })),
   );
   const order = all.map((_, i) => i).sort((a, b) => all[a]!.rank - all[b]!.rank || a - b);
@@ -82,7 +82,7 @@ function executed(
     const { fate, happens, age } = all[i]!;
     if (fate === 'fail' || (fate === 'info' && !happens)) continue;
     const own = new Map<string, readonly number[]>();
-    results[i] = asked[i]!.map((op): ReferenceMicroOp => {
+    results[i] = requirements[i]!.map((op): ReferenceMicroOp => {
       const { key, written } = op;
       const some = versionsOf(key);
       if (written !== undefined) {
@@ -126,14 +126,14 @@ export function historyOfReference(transactions: readonly ReferenceTransaction[]
   const ops: Omit<Op, 'index'>[] = [];
   const write = lists ? 'append' : 'w';
   for (const { fate, process, invoked, completed, microOps } of transactions) {
-    const asked = microOps.map(
+    const requirements = microOps.map(
       ({ key, written }): Value => (written === undefined ? ['r', key, null] : [write, key, written]),
     );
     const done = microOps.map(
       ({ key, written, found }): Value => (written === undefined ? ['r', key, found ?? null] : [write, key, written]),
     );
-    ops[invoked] = { time: invoked, process, type: 'invoke', f: 'txn', value: asked };
-    ops[completed] = { time: completed, process, type: fate, f: 'txn', value: fate === 'ok' ? done : asked };
+    ops[invoked] = { time: invoked, process, type: 'invoke', f: 'txn', value: requirements };
+    ops[completed] = { time: completed, process, type: fate, f: 'txn', value: fate === 'ok' ? done : requirements };
   }
   return History.from(ops.map((op, index) => ({ ...op, index })));
 }

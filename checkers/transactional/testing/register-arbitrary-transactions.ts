@@ -164,14 +164,14 @@ function changed(
 export function historyOfRegisters(transactions: readonly SmallRegisterTransaction[]): History {
   const ops: Omit<Op, 'index'>[] = [];
   for (const { fate, process, invoked, completed, microOps } of transactions) {
-    const asked = microOps.map(
+    const requirements = microOps.map(
       ({ key, written }): Value => (written === undefined ? ['r', key, null] : ['w', key, written]),
     );
     const done = microOps.map(
       ({ key, written, found }): Value => (written === undefined ? ['r', key, found ?? null] : ['w', key, written]),
     );
-    ops[invoked] = { time: invoked, process, type: 'invoke', f: 'txn', value: asked };
-    ops[completed] = { time: completed, process, type: fate, f: 'txn', value: fate === 'ok' ? done : asked };
+    ops[invoked] = { time: invoked, process, type: 'invoke', f: 'txn', value: requirements };
+    ops[completed] = { time: completed, process, type: fate, f: 'txn', value: fate === 'ok' ? done : requirements };
   }
   return History.from(ops.map((op, index) => ({ ...op, index })));
 }

@@ -10,9 +10,9 @@ import { HistoryError, MalformedHistory } from '../../../history/malformed.ts';
 import { anyValue } from '../../../history/testing/arbitrary-op.ts';
 import { Keyword, mapOf, type Value, ValueSet, valueKey } from '../../../history/value.ts';
 import { findWorkload } from '../../../history-check/find-workload.ts';
-import { judgeInOrder, runCheckers } from '../../../history-check/judge-history.ts';
-import { readChecked } from '../../../history-check/read-history.ts';
-import { judgedWorkloads, judgeOf } from '../../../history-check/workloads.ts';
+import { checkInOrder, runCheckers } from '../../../history-check/judge-history.ts';
+import { readPrepared } from '../../../history-check/read-history.ts';
+import { checkableWorkloads, createChecker } from '../../../history-check/workloads.ts';
 
 /** A generous limit, because no input is larger than a few kilobytes. */
 const cpuMsMax = 3000;
@@ -32,11 +32,11 @@ async function outcomeOf(chunks: readonly Uint8Array[], workload: string, model:
   const before = process.cpuUsage();
   try {
     const source = { name: 'h', input: streamOf(chunks), found: false };
-    const lines = await readChecked(source, { order, onProgress() {} });
+    const lines = await readPrepared(source, { order, onProgress() {} });
     const found = findable(() => findWorkload(lines.history, [], 'h')) ?? workload;
-    const { models } = judgedWorkloads.get(found)!;
+    const { models } = checkableWorkloads.get(found)!;
     const named = model % (models.length + 1);
-    const judge = judgeOf(found, models.slice(named, named + 1), { objects: {}, transactions: {} });
+    const checker = createChecker(found, models.slice(named, named + 1), { objects: {}, transactions: {} });
     const effort = {
       observeFailedCas: true,
       linearization: true,
@@ -45,7 +45,7 @@ async function outcomeOf(chunks: readonly Uint8Array[], workload: string, model:
       onProgress() {},
       isOverdue: () => false,
     };
-    const { verdict } = await runCheckers(judgeInOrder(lines, judge), effort, 'h');
+    const { verdict } = await runCheckers(checkInOrder(lines, checker), effort, 'h');
     if (verdict.reason?.includes('checker failed')) throw new Error(verdict.reason);
     return String(verdict.valid);
   } catch (error) {
@@ -279,7 +279,7 @@ const file = fc.record({
   gzip: fc.constantFrom('no', 'no', 'no', 'no', 'no', 'no', 'yes', 'damaged'),
   gzipEdits: fc.array(byteEdit, { minLength: 1, maxLength: 2 }),
   split: fc.nat(),
-  workload: fc.constantFrom(...judgedWorkloads.keys()),
+  workload: fc.constantFrom(...checkableWorkloads.keys()),
   model: fc.nat(),
   order: fc.constantFrom('line' as const, 'line' as const, 'time' as const),
 });

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { hasRecorded, recordedPath } from '../../../dev/testing/outside.ts';
-import { judgedWorkloads } from '../../../history-check/workloads.ts';
+import { checkableWorkloads } from '../../../history-check/workloads.ts';
 import { ftestHere } from '../../testing/here.ts';
 
 const histories = recordedPath('histories');
@@ -26,7 +26,7 @@ describe.runIf(hasRecorded)('recorded histories', () => {
       .trim()
       .split('\n')
       .map((line) => JSON.parse(line) as Recorded)
-      .filter(({ workload }) => judgedWorkloads.has(workload));
+      .filter(({ workload }) => checkableWorkloads.has(workload));
     expect(recorded.length).toBeGreaterThan(40);
     const files = recorded.map(({ file }) => file).filter((file) => options[file] === undefined);
     const { stdout, stderr } = await ftestHere(['check', ...files, '--json'], { cwd: join(histories, folder) });

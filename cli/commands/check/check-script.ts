@@ -5,13 +5,13 @@
  */
 import { statSync } from 'node:fs';
 import { type Source, sourcesOf } from '../../../engine/check/sources.ts';
-import { judgedWorkloads } from '../../../history-check/workloads.ts';
+import { checkableWorkloads } from '../../../history-check/workloads.ts';
 import { withOptimizer } from '../../short-command.ts';
 import { checkCommand as checkHere } from './check.ts';
 
 export const checkCommand: typeof checkHere = async (files, options) => {
   const { follow, html, config, workload } = options;
-  const isCustom = config !== undefined || (workload !== undefined && !judgedWorkloads.has(workload));
+  const isCustom = config !== undefined || (workload !== undefined && !checkableWorkloads.has(workload));
   const sources = follow || html !== undefined || isCustom ? undefined : listed(files);
   if (sources === undefined || sources.some(({ run }) => run !== undefined)) {
     return (await import('./check.ts')).checkCommand(files, options);

@@ -8,13 +8,13 @@ import type { CheckedHistory } from '../../../engine/check/checked-history.ts';
 import { displayText, displayValue, plural, withArticle } from '../../../history/display.ts';
 import { type History, okCode } from '../../../history/history.ts';
 import { mapOf, type Value } from '../../../history/value.ts';
-import type { Judge } from '../../../history-check/judge.ts';
-import { describeOpen } from '../../../history-check/proof.ts';
+import type { HistoryChecker } from '../../../history-check/judge.ts';
+import { describeOpenPairs } from '../../../history-check/proof.ts';
 import { describeToleratedLosses } from '../../../reports/explain/tolerated-losses.ts';
 import { measuresOf } from './check-measures.ts';
 
 /** The words that name a property and its violation. */
-type PropertyWords = Pick<Judge, 'property' | 'breach' | 'model'>;
+type PropertyWords = Pick<HistoryChecker, 'property' | 'breach' | 'model'>;
 
 /** Limits on the printed linearizations. */
 const ordersMax = 3;
@@ -75,7 +75,8 @@ export function describeChecked(
   ];
   lines.push(...(explanation.length > 0 ? explanation : reason === undefined ? [] : [`  ${reason}`]));
   lines.push(...(checked.notes ?? []).map((note) => `  Note: ${note}.`));
-  if (valid === true && openPairs !== undefined && checked.proof === 'none') lines.push(`  ${describeOpen(openPairs)}`);
+  if (valid === true && openPairs !== undefined && checked.proof === 'none')
+    lines.push(`  ${describeOpenPairs(openPairs)}`);
   if (valid === true) lines.push(...ordersOf(evidence, history));
   const excused = valid === true ? describeToleratedLosses(evidence) : '';
   if (excused !== '') lines.push(`  ${excused}.`);

@@ -38,8 +38,8 @@ export async function checkCommand(files: readonly string[], options: GivenOptio
       printed.push({ valid: 'unknown', text });
     }
     if (event.type !== 'checked' || (json && !isOnGithub())) return;
-    const { checked, history, judge = ownCheckers } = event;
-    const text = describeChecked(checked, history, judge, quiet);
+    const { checked, history, judge: checker = ownCheckers } = event;
+    const text = describeChecked(checked, history, checker, quiet);
     if (!json) print(`${text}\n`);
     printed.push({ valid: checked.valid, text, headline: checked.headline?.line });
   }

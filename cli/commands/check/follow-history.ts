@@ -11,7 +11,7 @@ import { onInterrupt } from '../../terminal/interrupt.ts';
 import { printJson } from '../../terminal/output.ts';
 
 /** Options that affect the verdict and that `--follow` does not support. */
-const judgingOptions = [
+const unsupportedOptions = [
   ...(['workload', 'model', 'nilIsUnknown', 'observeFailedCas', 'order', 'merge', 'key', 'total', 'accounts'] as const),
   ...(['sequentialKeys', 'linearizableKeys', 'writesFollowReads'] as const),
   ...(['leaseMs', 'fenced', 'budget', 'timeoutMs', 'strict', 'linearization', 'html'] as const),
@@ -21,7 +21,7 @@ export async function followCommand(paths: readonly string[], options: GivenOpti
   const [path, ...others] = paths;
   if (path === undefined || others.length > 0)
     throw new BadInput('--follow takes exactly one history', { code: 'conflict' });
-  const refused = judgingOptions.find((name) => options[name] !== undefined);
+  const refused = unsupportedOptions.find((name) => options[name] !== undefined);
   if (refused !== undefined) {
     const { name } = optionsOf('check').find(({ field }) => field === refused)!;
     throw new BadInput(

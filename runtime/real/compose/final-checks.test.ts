@@ -10,8 +10,8 @@ function commandOf(name, more = {}) {
 }
 
 const commandsOf = (...names) => names.map((name) => commandOf(name));
-const judged = (checks, outcomes = {}) =>
-  checks.judge(
+const verdictOf = (checks, outcomes = {}) =>
+  checks.check(
     checks.due,
     async ({ f }) => ({ type: 'ok', value: null, ...outcomes[f] }),
     () => 0,
@@ -44,14 +44,14 @@ test.each([
   [{ type: 'info' }, 'unknown'],
 ])('a check that ends with %j makes the verdict %s', async (outcome, valid) => {
   const checks = new FinalChecks(commandsOf('t/finally_1', 't/finally_2'), 0, true);
-  expect(await judged(checks, { 't/finally_1': outcome })).toMatchObject({ valid });
+  expect(await verdictOf(checks, { 't/finally_1': outcome })).toMatchObject({ valid });
 });
 
 test.each([true, false])('a check of which no copy can run makes the verdict unknown (client: %s)', async (client) => {
   const all = [...commandsOf('t/anytime_1', 't/finally_1'), commandOf('t/finally_1', { obstacle: 'x' })];
-  expect((await judged(new FinalChecks(all, 0, client)))?.valid).toBe(client || undefined);
+  expect((await verdictOf(new FinalChecks(all, 0, client)))?.valid).toBe(client || undefined);
   const checks = new FinalChecks([...all, commandOf('t/finally_2', { obstacle: 'x' })], 0, client);
-  expect(await judged(checks)).toMatchObject({ valid: 'unknown', reason: mentioning('t/finally_2') });
+  expect(await verdictOf(checks)).toMatchObject({ valid: 'unknown', reason: mentioning('t/finally_2') });
 });
 
 test('a copy in a node that does not run is dropped only if another copy runs', () => {

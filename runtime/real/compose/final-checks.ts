@@ -18,7 +18,7 @@ export interface FoundCommand extends TestCommand {
 const namesOf = (commands: readonly TestCommand[]): string => [...new Set(commands.map(({ name }) => name))].join(', ');
 
 export class FinalChecks {
-  /** The commands that `judge` runs. Without a client there are none, because the workload runs them. */
+  /** The commands that `check` runs. Without a client there are none, because the workload runs them. */
   readonly due: readonly TestCommand[];
   /** Warnings about the commands that this run leaves out. */
   readonly remarks: readonly string[];
@@ -53,7 +53,7 @@ export class FinalChecks {
    *
    * @param now returns the nanoseconds since the run began
    */
-  async judge(
+  async check(
     commands: readonly TestCommand[],
     run: (op: Op) => Promise<Completion>,
     now: () => number,

@@ -226,7 +226,7 @@ class StackNodes extends SystemNodes {
     await commands.killAll();
     await Promise.all([...this.#restarts.values()].map((exits) => this.#checkStable(exits)));
     const checks = new FinalChecks(commands.all, this.#seed, this.#hasClient);
-    const finalChecks = this.#interrupt.aborted ? undefined : await this.#judge(checks);
+    const finalChecks = this.#interrupt.aborted ? undefined : await this.#runFinalChecks(checks);
     await output.readAll();
     const restarts = [...this.#restarts].map(
       ([id, { length }]) => `${id} exited ${plural(length, 'time')} and was restarted.`,
@@ -249,7 +249,7 @@ class StackNodes extends SystemNodes {
     };
   }
 
-  async #judge(checks: FinalChecks): Promise<Execution['finalChecks']> {
+  async #runFinalChecks(checks: FinalChecks): Promise<Execution['finalChecks']> {
     const { announce, observer } = this.#stack.options;
     const nodeOf = (id: string | undefined): SystemNode => this.#nodes.find((node) => node.id === id)!;
     const run = (op: Op): Promise<Completion> => {
@@ -258,7 +258,7 @@ class StackNodes extends SystemNodes {
     };
     const due = onRunningNodes(checks.due, (id) => nodeOf(id).up);
     return checks
-      .judge(due, run, () => observer.now())
+      .check(due, run, () => observer.now())
       .catch((error) =>
         this.#interrupt.aborted ? this.#commands.killAll().then(() => undefined) : Promise.reject(error),
       );
