@@ -12,7 +12,7 @@ import { describeOptions } from '../harness/systems/target-options.ts';
 import { runtimesFor } from '../harness/systems/validate-target.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import { customCheckableWorkloads } from '../history-check/custom-workloads.ts';
-import type { CheckableWorkload } from '../history-check/judge.ts';
+import type { CheckableWorkload } from '../history-check/history-checker.ts';
 import { consistencyModels } from '../history-check/object-workloads.ts';
 import { transactionModelsByName, transactionWorkloads } from '../history-check/transaction-workloads.ts';
 import { checkableWorkloads } from '../history-check/workloads.ts';

@@ -3,7 +3,7 @@ import { checkSafely, worst } from '../checkers/checker.ts';
 import type { Model } from '../checkers/models/model.ts';
 import { defaultSpec, nodeIdsOf } from '../harness/spec.ts';
 import type { Workload } from '../harness/test-parts.ts';
-import type { CheckableWorkload } from './judge.ts';
+import type { CheckableWorkload } from './history-checker.ts';
 import { workloadOfModel } from './object-workloads.ts';
 
 export const customCheckableWorkloads = (

@@ -7,11 +7,11 @@ import type { TimeOrder } from '../history/by-time.ts';
 import type { History } from '../history/history.ts';
 import { Keyword } from '../history/value.ts';
 import { findWorkload } from './find-workload.ts';
+import type { HistoryChecker, SuppliedFacts } from './history-checker.ts';
 import { byTimeIfConcatenated, describeAmbiguity, otherInterpretations } from './interpretations.ts';
-import type { HistoryChecker, SuppliedFacts } from './judge.ts';
-import { type CheckerCall, type CheckResult, checkInOrder, limitToProven, noOpsVerdict } from './judge-history.ts';
 import { lookalikeIn } from './lookalikes.ts';
 import { applyStrictMode } from './proof.ts';
+import { type CheckerCall, type CheckResult, checkInOrder, limitToProven, noOpsVerdict } from './run-checkers.ts';
 
 export interface CheckRequest {
   /** The name of the history in messages. */

@@ -4,7 +4,7 @@ import { checkEtcdWatches } from '../checkers/properties/watch/etcd-report.ts';
 import { plural } from '../history/display.ts';
 import { etcdWatchF } from '../history/formats/etcd/messages.ts';
 import { HistoryBuilder } from '../history/history.ts';
-import type { HistoryChecker } from './judge.ts';
+import type { HistoryChecker } from './history-checker.ts';
 
 /** The watches are checked first, because that takes linear time. If they are valid, `checker` checks the requests. */
 export const withWatchCheck = (checker: HistoryChecker): HistoryChecker => ({

@@ -16,7 +16,7 @@ import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { etcdWatchF } from '../history/formats/etcd/messages.ts';
 import type { History } from '../history/history.ts';
 import { withWatchCheck } from './etcd-watches.ts';
-import type { CheckableWorkload, HistoryChecker, SearchLimits } from './judge.ts';
+import type { CheckableWorkload, HistoryChecker, SearchLimits } from './history-checker.ts';
 import { checkLinearizableInParallel } from './parallel.ts';
 import { registersAsTransactions } from './registers-as-transactions.ts';
 import { sharedInitialValue } from './transaction-workloads.ts';

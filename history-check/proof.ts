@@ -2,7 +2,7 @@
 import type { Verdict } from '../checkers/checker.ts';
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
 import { displayCount } from '../history/display.ts';
-import type { HistoryChecker } from './judge.ts';
+import type { HistoryChecker } from './history-checker.ts';
 
 /** `order` means that a legal order of all ops was found. `none` means only that no contradiction was found. */
 export type ProofKind = 'order' | 'none';

@@ -3,7 +3,7 @@ import { boundedStaleness } from '../checkers/linearizable/bounded-staleness.ts'
 import { properties } from '../checkers/properties/index.ts';
 import type { Property } from '../checkers/properties/property.ts';
 import { staleMsMax } from '../node-contract/services/cache.ts';
-import type { CheckableWorkload } from './judge.ts';
+import type { CheckableWorkload } from './history-checker.ts';
 
 /** This descriptor is not with its checker, because the bound belongs to the service, which checkers may not import. */
 const cacheProperty: Property = {

@@ -14,7 +14,7 @@ import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { withArticle } from '../history/display.ts';
 import type { History } from '../history/history.ts';
 import { Keyword, type Value } from '../history/value.ts';
-import type { CheckableWorkload, SuppliedFacts } from './judge.ts';
+import type { CheckableWorkload, SuppliedFacts } from './history-checker.ts';
 import { findNonLinearizableList } from './linearizable-lists.ts';
 
 const strongestModel = 'strict-serializable';

@@ -2,7 +2,7 @@
 import { BadInput } from '../harness/diagnostics/bad-input.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import type { History } from '../history/history.ts';
-import type { CheckableWorkload, HistoryChecker, SuppliedFacts } from './judge.ts';
+import type { CheckableWorkload, HistoryChecker, SuppliedFacts } from './history-checker.ts';
 import { consistencyModels, objectWorkloads } from './object-workloads.ts';
 import { checkOptions } from './options.ts';
 import { propertyWorkloads } from './property-workloads.ts';

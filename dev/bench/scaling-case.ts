@@ -1,5 +1,5 @@
 /** Checks one history in a new process. Takes the options of `checkFiles` as JSON, and prints a `ScalingResult`. */
-import '../../engine/check/judge-run.ts';
+import '../../engine/check/check-run.ts';
 import type { Validity } from '../../checkers/checker.ts';
 import { checkFiles } from '../../engine/check/check-files.ts';
 import { cpuSeconds, type ResourceUsage } from './cpu-time.ts';

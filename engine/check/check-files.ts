@@ -12,7 +12,7 @@ import { type Controls, splitControls } from '../progress.ts';
 import { checkWritable } from '../runs/writable.ts';
 import { type CheckPlan, checkSource, emptyHistory } from './check-source.ts';
 import { type CheckedHistory, notChecked, type RefusedHistory, reportedFile } from './checked-history.ts';
-import { factsOf, groupFacts } from './given.ts';
+import { factsOf, groupFacts } from './facts.ts';
 import { mergedSource, namesOf, type Source, sourcesOf } from './sources.ts';
 
 /** The options of `ftest check`. `initial`, `total`, `accounts`, and `model` are text, as on the command line. */

@@ -7,10 +7,10 @@ import { History } from '../../history/history.ts';
 import { NoHistory } from '../../history/malformed.ts';
 import { CheckAbandoned } from '../../history-check/check-abandoned.ts';
 import { decide } from '../../history-check/decide.ts';
-import type { HistoryChecker, SuppliedFacts } from '../../history-check/judge.ts';
-import { runCheckers } from '../../history-check/judge-history.ts';
+import type { HistoryChecker, SuppliedFacts } from '../../history-check/history-checker.ts';
 import type { OpNames } from '../../history-check/prepare.ts';
 import { readPrepared } from '../../history-check/read-history.ts';
+import { runCheckers } from '../../history-check/run-checkers.ts';
 import { withinTime } from '../../history-check/time-limit.ts';
 import {
   type CustomWorkloads,
@@ -103,14 +103,14 @@ async function checkLines(
   const hasOtherAccounts = run?.spec.workload === 'bank' && (options.total ?? options.accounts) !== undefined;
   const workload = options.workload ?? (hasOtherAccounts ? 'bank' : run && workloadOfRun(run.spec.workload));
   if (run !== undefined && workload === undefined) {
-    const { checkWithRunCheckers } = await import('./judge-run.ts');
+    const { checkWithRunCheckers } = await import('./check-run.ts');
     const verdict = await checkWithRunCheckers(history, run, (work) => deadline.limit(work));
     const notes = Object.values(verdict.checkers ?? {}).flatMap(({ warning }) => warning ?? []);
     return { verdict, runWorkload: run.spec.workload, history, notes };
   }
   // The availability of a run depends on its faults and on the target's guarantees.
   const runChecker =
-    run && workload === 'availability' ? (await import('./judge-run.ts')).availabilityOfRun(run) : undefined;
+    run && workload === 'availability' ? (await import('./check-run.ts')).availabilityOfRun(run) : undefined;
   const steps = decide(lines, {
     file,
     workload,

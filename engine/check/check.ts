@@ -9,14 +9,14 @@ import type { SessionVerdict } from '../../checkers/session/session.ts';
 import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import type { History } from '../../history/history.ts';
 import { decide } from '../../history-check/decide.ts';
-import type { CheckableWorkload, SuppliedFacts } from '../../history-check/judge.ts';
-import { runCheckersSync } from '../../history-check/judge-history.ts';
+import type { CheckableWorkload, SuppliedFacts } from '../../history-check/history-checker.ts';
 import { consistencyModels, workloadOfModel } from '../../history-check/object-workloads.ts';
 import { factNames } from '../../history-check/options.ts';
 import { prepareInOrder } from '../../history-check/read-history.ts';
+import { runCheckersSync } from '../../history-check/run-checkers.ts';
 import { checkableWorkloads, createCheckerFor, modelsNamed } from '../../history-check/workloads.ts';
 import { readOptions, reportUnknown, warn } from '../options/read-options.ts';
-import { type Facts, groupFacts } from './given.ts';
+import { type Facts, groupFacts } from './facts.ts';
 
 /** The options that apply to every history. They mean the same as the flags of `ftest check`. */
 export interface CheckOptions {

@@ -4,7 +4,7 @@ import { checkConvergence } from '../../checkers/properties/convergence.ts';
 import type { TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import type { Headline } from '../../harness/results.ts';
 import type { History } from '../../history/history.ts';
-import type { HistoryChecker } from '../../history-check/judge.ts';
+import type { HistoryChecker } from '../../history-check/history-checker.ts';
 import { type ProofKind, proofOf } from '../../history-check/proof.ts';
 import { headlineOf } from '../../reports/explain/headline.ts';
 import type { CheckedFile } from '../../reports/html/history-report.ts';

@@ -15,7 +15,7 @@ import type { Observed } from './observed.ts';
 import { INFERRED, INNER, joinTimeSteps, type Link, NEXT, OVERWROTE, PrecedenceGraph, READ_OF } from './precedence.ts';
 import { Reachability } from './reachability.ts';
 import type { Contradiction, Justification } from './search.ts';
-import type { TimeEdges } from './time-steps.ts';
+import type { TimeEdges } from './time-edges.ts';
 import { NONE } from './version-orders.ts';
 
 /** Returns a key's latest writes that precede `node`, except that of the transaction `excluded`. */

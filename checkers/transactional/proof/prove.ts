@@ -4,7 +4,7 @@ import { defaultBudget } from '../cycles.ts';
 import type { Evidence } from '../evidence.ts';
 import type { ReadShape, Transactions } from '../transactions.ts';
 import { type RequiredOrder, requiredOrder } from '../verdict.ts';
-import { ContradictionExplainer } from './contradiction-words.ts';
+import { ContradictionExplainer } from './contradiction-explainer.ts';
 import { coreOf, hasLegalOrder } from './core.ts';
 import { guarantees } from './guarantees.ts';
 import type { Observed } from './observed.ts';

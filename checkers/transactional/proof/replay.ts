@@ -12,7 +12,7 @@ import { int32Column, uint8Column } from '../../columns.ts';
 import { implies } from '../consistency-models.ts';
 import { requiredOrder } from '../verdict.ts';
 import { NEVER, type Observed } from './observed.ts';
-import { beforeInProcess, returnsOf } from './time-steps.ts';
+import { beforeInProcess, returnsOf } from './time-edges.ts';
 
 const NONE = -1;
 

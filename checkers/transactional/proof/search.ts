@@ -13,13 +13,13 @@
 import { int32Column } from '../../columns.ts';
 import { type Nested, nested, runNested } from '../../nested.ts';
 import type { RequiredOrder } from '../verdict.ts';
-import { SatSolver } from './clauses.ts';
 import { ForcedOrders } from './forced-orders.ts';
 import type { ModelGuarantee } from './guarantees.ts';
-import { pointGraphOf, stepsOf } from './moments.ts';
 import type { Observed } from './observed.ts';
+import { pointGraphOf, stepsOf } from './point-graph.ts';
 import { CHOSEN, INFERRED, type Link, OBSERVED_ORDER, PrecedenceGraph, READ_OF } from './precedence.ts';
-import { type TimeEdges, timeEdgesOf } from './time-steps.ts';
+import { SatSolver } from './sat-solver.ts';
+import { type TimeEdges, timeEdgesOf } from './time-edges.ts';
 import { NONE, type VersionOrders, versionOrdersIn } from './version-orders.ts';
 import { antiDependency, readFrom, type Step, type Violation, writeDependency } from './violation.ts';
 import { VisibilityCheck } from './visibility-check.ts';

@@ -8,7 +8,7 @@ import { int32Column, uint8Column } from '../../columns.ts';
 import type { Observed } from './observed.ts';
 import { INFERRED, joinTimeSteps, type Link, OBSERVED_ORDER, PrecedenceGraph, READ_OF } from './precedence.ts';
 import type { Outcome, Requirements } from './search.ts';
-import { type TimeEdges, timeEdgesOf } from './time-steps.ts';
+import { type TimeEdges, timeEdgesOf } from './time-edges.ts';
 import { NONE } from './version-orders.ts';
 import { causallyVisible, chainsOf, directlyVisible, type OnVisible, visibleInProcess } from './visible-writers.ts';
 

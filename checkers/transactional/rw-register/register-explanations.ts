@@ -4,9 +4,9 @@ import { type Groups, groupsBy } from '../../columns.ts';
 import type { ExplainStep, StepReason } from '../cycle-evidence.ts';
 import { BY_COMMITTED_READS, BY_PROCESS, BY_REALTIME, RW, WR } from '../graph.ts';
 import { COMMITTED, READ, type Transactions, WRITE } from '../transactions.ts';
+import { firstOf, type KeyAccess, keyAccessesOf, lastOf } from './key-accesses.ts';
 import type { Source, Sources } from './register-graph.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
-import { firstOf, type KeyAccess, keyAccessesOf, lastOf } from './touches.ts';
 
 /** Returns a transaction's display name. */
 export type NameOf = (transaction: number) => string;

@@ -36,9 +36,9 @@ import {
   WW,
 } from '../graph.ts';
 import { COMMITTED, type Transactions } from '../transactions.ts';
+import { firstOf, type KeyAccess, keyAccessesOf, lastOf } from './key-accesses.ts';
 import { forEachSuccessors, type Lifetimes, NEVER } from './next-versions.ts';
 import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-versions.ts';
-import { firstOf, type KeyAccess, keyAccessesOf, lastOf } from './touches.ts';
 
 /** How an order is used: `asserted` for every model, `inferred` for models that guarantee it, or not at all. */
 export type Source = 'asserted' | 'inferred' | undefined;

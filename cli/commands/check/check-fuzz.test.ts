@@ -10,8 +10,8 @@ import { HistoryError, MalformedHistory } from '../../../history/malformed.ts';
 import { anyValue } from '../../../history/testing/arbitrary-op.ts';
 import { Keyword, mapOf, type Value, ValueSet, valueKey } from '../../../history/value.ts';
 import { findWorkload } from '../../../history-check/find-workload.ts';
-import { checkInOrder, runCheckers } from '../../../history-check/judge-history.ts';
 import { readPrepared } from '../../../history-check/read-history.ts';
+import { checkInOrder, runCheckers } from '../../../history-check/run-checkers.ts';
 import { checkableWorkloads, createChecker } from '../../../history-check/workloads.ts';
 
 /** A generous limit, because no input is larger than a few kilobytes. */

@@ -8,7 +8,7 @@ import type { CheckedHistory } from '../../../engine/check/checked-history.ts';
 import { displayText, displayValue, plural, withArticle } from '../../../history/display.ts';
 import { type History, okCode } from '../../../history/history.ts';
 import { mapOf, type Value } from '../../../history/value.ts';
-import type { HistoryChecker } from '../../../history-check/judge.ts';
+import type { HistoryChecker } from '../../../history-check/history-checker.ts';
 import { describeOpenPairs } from '../../../history-check/proof.ts';
 import { describeToleratedLosses } from '../../../reports/explain/tolerated-losses.ts';
 import { measuresOf } from './check-measures.ts';

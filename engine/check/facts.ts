@@ -4,7 +4,7 @@ import { fixedPointOf } from '../../checkers/properties/numbers.ts';
 import type { PropertyOptions } from '../../checkers/properties/property.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { isArray, type Value } from '../../history/value.ts';
-import type { SuppliedFacts } from '../../history-check/judge.ts';
+import type { SuppliedFacts } from '../../history-check/history-checker.ts';
 import type { Spelling } from '../../history-check/options.ts';
 import type { GivenOptions } from '../options/table.ts';
 import { readValue } from './read-value.ts';

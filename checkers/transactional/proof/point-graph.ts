@@ -3,7 +3,7 @@
 import type { PointGuarantee } from './guarantees.ts';
 import type { Observed } from './observed.ts';
 import { INNER, type Link, NEXT, OVERWROTE, PrecedenceGraph, READ_OF, TIME } from './precedence.ts';
-import type { TimeEdges } from './time-steps.ts';
+import type { TimeEdges } from './time-edges.ts';
 import { NONE, type VersionOrders } from './version-orders.ts';
 import type { Step, Violation } from './violation.ts';
 import { antiDependency, readFrom, timeStep, writeDependency } from './violation.ts';

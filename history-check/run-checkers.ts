@@ -7,7 +7,7 @@ import { displayText, withArticle } from '../history/display.ts';
 import { type History, okCode } from '../history/history.ts';
 import { CheckAbandoned } from './check-abandoned.ts';
 import { limitedByGaps } from './gaps.ts';
-import type { HistoryChecker, SearchLimits } from './judge.ts';
+import type { HistoryChecker, SearchLimits } from './history-checker.ts';
 
 export interface CheckResult {
   readonly verdict: Verdict;

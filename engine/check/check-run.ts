@@ -4,7 +4,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { availabilityOf, thresholdsOf } from '../../harness/run-checkers.ts';
 import { nodeIdsOf } from '../../harness/spec.ts';
 import type { History } from '../../history/history.ts';
-import { limitToProven } from '../../history-check/judge-history.ts';
+import { limitToProven } from '../../history-check/run-checkers.ts';
 import type { RecordedRun } from '../../reports/store/recorded-run.ts';
 import { workloads } from '../../workloads/index.ts';
 import { registryOf } from '../config/config.ts';

@@ -10,7 +10,7 @@ export interface KeyAccess {
   written: number;
 }
 
-/** Returns the touches in invocation order, given the key's micro-ops. Ambiguous versions are treated as unknown. */
+/** Returns the accesses in invocation order, given the key's micro-ops. Ambiguous versions are treated as unknown. */
 export function keyAccessesOf(
   { fate, microOps }: Transactions,
   { ambiguous, isLast, versionOf, previous }: RegisterVersions,

@@ -4,8 +4,8 @@ import { errorWith, mentioning } from '../dev/testing/error-with.ts';
 import { inTimeOrder } from '../history/by-time.ts';
 import type { History } from '../history/history.ts';
 import { parseHistory } from '../history/read.ts';
-import type { HistoryChecker, SearchLimits } from './judge.ts';
-import { checkInOrder, runCheckers } from './judge-history.ts';
+import type { HistoryChecker, SearchLimits } from './history-checker.ts';
+import { checkInOrder, runCheckers } from './run-checkers.ts';
 import { createChecker } from './workloads.ts';
 
 const checkHistory = (lines, checker: HistoryChecker, effort: SearchLimits, file: string) =>
