@@ -16,8 +16,6 @@ import { readable } from './readable.ts';
  */
 export type Mutation = 'reads' | 'swaps' | 'drops' | 'fates' | 'moves';
 
-const mutations: readonly Mutation[] = ['reads', 'swaps', 'drops', 'fates', 'moves'];
-
 /** Options for `mutated`. */
 export interface MutationOptions {
   /** The maximum number of changes per history. Defaults to 2. */
@@ -43,30 +41,23 @@ interface Change {
  */
 export function mutated(histories: fc.Arbitrary<History>, options: MutationOptions = {}): fc.Arbitrary<History> {
   const change = fc.record({
-    mutation: fc.constantFrom(...(options.mutations ?? mutations)),
+    mutation: fc.constantFrom(...(options.mutations ?? (Object.keys(mutators) as Mutation[]))),
     at: fc.nat({ max: 0xffff }),
     other: fc.nat({ max: 0xffff }),
   });
   const changes = boundedArray(change, 1, options.changesMax ?? 2);
   return fc
     .tuple(histories, fc.noBias(changes))
-    .map(([history, all]) => readable(all.reduce((changedSoFar, one) => applyChange(changedSoFar, one), history)));
+    .map(([history, all]) => readable(all.reduce((soFar, one) => mutators[one.mutation](soFar, one), history)));
 }
 
-function applyChange(history: History, change: Change): History {
-  switch (change.mutation) {
-    case 'reads':
-      return withReadChanged(history, change);
-    case 'swaps':
-      return withReadsSwapped(history, change);
-    case 'drops':
-      return withoutOp(history, change);
-    case 'fates':
-      return withOutcomeChanged(history, change);
-    case 'moves':
-      return withLinesSwapped(history, change);
-  }
-}
+const mutators: Readonly<Record<Mutation, (history: History, change: Change) => History>> = {
+  reads: withReadChanged,
+  swaps: withReadsSwapped,
+  drops: withoutOp,
+  fates: withOutcomeChanged,
+  moves: withLinesSwapped,
+};
 
 /** Ops that observe nothing: their completion only echoes their input. */
 const writeOnlyOps = new Set(['write', 'w', 'cas', 'enqueue', 'add', 'remove', 'push', 'put', 'append']);

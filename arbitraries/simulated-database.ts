@@ -13,6 +13,7 @@
  * A transaction always reads its own writes. It aborts instead of waiting for a lock, so deadlocks are impossible. The
  * first write to a key takes the lock, so from then on the holder reads the state that it will commit.
  */
+import { getOrInsert } from '../checkers/group-by.ts';
 import type { Value } from '../history/value.ts';
 import type { MicroOp, Transaction, TransactionWorkload } from './transactions.ts';
 
@@ -166,12 +167,7 @@ class LockingStore implements Store {
   }
 
   #statesOf(key: string): State[] {
-    let states = this.#states.get(key);
-    if (states === undefined) {
-      states = [this.#initial];
-      this.#states.set(key, states);
-    }
-    return states;
+    return getOrInsert(this.#states, key, () => [this.#initial]);
   }
 }
 

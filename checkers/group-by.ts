@@ -18,3 +18,13 @@ export function groupBy<Item, Key>(items: Iterable<Item>, keyOf: (item: Item) =>
   for (const item of items) addTo(groups, keyOf(item), item);
   return groups;
 }
+
+/** Returns the key's value, and first stores `create()` if there is none. */
+export function getOrInsert<Key, Item>(map: Map<Key, Item>, key: Key, create: () => NoInfer<Item>): Item {
+  let item = map.get(key);
+  if (item === undefined) {
+    item = create();
+    map.set(key, item);
+  }
+  return item;
+}

@@ -5,7 +5,7 @@ import { updateOps } from './answers.ts';
 import { withArticle } from './display.ts';
 import { type History, okCode } from './history.ts';
 import { HistoryError } from './malformed.ts';
-import { formatValue, isArray, nameOf, type Value, valuesEqual } from './value.ts';
+import { formatValue, isArray, isPair, nameOf, type Value, valuesEqual } from './value.ts';
 
 /** Micro-ops whose completion adds a result: a read value or a message offset. A delete may add nil. */
 const observingMicroOps = new Set(['r', 'read', 'rp', 'send', 'delete']);
@@ -26,9 +26,9 @@ export function validateCompletions(history: History, file = 'history'): void {
       history.keyIds[invocation] === history.keyIds[completion];
     if (isSame && (history.isNil(completion) || history.hasSameValue(invocation, completion))) continue;
     const what = mismatch(history, invocation, completion);
-    if (what !== undefined) {
-      refuse(history, completion, file, `${what}, which began on line ${history.line(invocation)}`);
-    }
+    if (what === undefined) continue;
+    const invoked = `which began on line ${history.line(invocation)}`;
+    throw new HistoryError(`${what}, ${invoked}`, completion, file, history.line(completion));
   }
 }
 
@@ -54,10 +54,7 @@ function mismatch(history: History, invocation: number, completion: number): str
 /** Whether the result is a boolean, alone or paired with the element. */
 const saysWhetherAdded = (given: Value, returned: Value): boolean =>
   typeof returned === 'boolean' ||
-  (isArray(returned) &&
-    returned.length === 2 &&
-    typeof returned[1] === 'boolean' &&
-    valuesEqual(given, returned[0] ?? null));
+  (isPair(returned) && typeof returned[1] === 'boolean' && valuesEqual(given, returned[0]));
 
 function transactionMismatch(given: Value, returned: Value): string | undefined {
   if (!isArray(given) || !isArray(returned)) return undefined;
@@ -74,8 +71,4 @@ function transactionMismatch(given: Value, returned: Value): string | undefined 
     return `ok completes the micro-op ${formatValue(asked, 40)} of a txn with ${formatValue(done, 40)}`;
   }
   return undefined;
-}
-
-function refuse(history: History, i: number, file: string, what: string): never {
-  throw new HistoryError(what, i, file, history.line(i));
 }

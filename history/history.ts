@@ -3,12 +3,14 @@
  * small integer value takes 29 bytes. Optional columns (file line numbers, errors, nodes, and unknown fields) are
  * allocated only if used.
  */
+
 import { type Gap, Gaps } from './gaps.ts';
 import { HistoryError } from './malformed.ts';
 import { Numbering } from './numbering.ts';
 import type { Op, OpType, Process } from './op.ts';
 import { OpenCalls } from './open-calls.ts';
 import { type PackedTransactions, unpackLine } from './packed-transactions.ts';
+import { moved } from './typed-arrays.ts';
 import { exactInteger, Keyword, type Value } from './value.ts';
 
 /** `History.types` holds indexes into this list. */
@@ -741,12 +743,6 @@ export class HistoryBuilder {
     this.#lines &&= moved(this.#lines, new Int32Array(capacity));
     this.#capacity = capacity;
   }
-}
-
-/** Copies a column into a longer one. */
-export function moved<Column extends Float64Array | Int32Array | Uint8Array>(from: Column, to: Column): Column {
-  to.set(from);
-  return to;
 }
 
 function clientCode(process: number): number {

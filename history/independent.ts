@@ -1,6 +1,6 @@
 /** Jepsen's independent objects: the value of each client op is a tuple `[key value]`. */
 import { type History, HistoryBuilder, okCode } from './history.ts';
-import { isArray, Keyword, nameOf, type Value, valuesEqual } from './value.ts';
+import { isArray, isPair, Keyword, nameOf, type Value, valuesEqual } from './value.ts';
 
 /**
  * Whether every client op has a `[key value]` tuple. EDN does not mark tuples, so this is a heuristic. Every invocation
@@ -71,5 +71,4 @@ function splitOf(history: History, i: number): Tuple | undefined {
 const partsOf = (history: History, i: number): Tuple | undefined =>
   (history.f(i) === 'cas' ? casTupleOf(history.value(i)) : undefined) ?? pairOf(history.value(i));
 
-const pairOf = (value: Value): Tuple | undefined =>
-  isArray(value) && value.length === 2 ? (value as Tuple) : undefined;
+const pairOf = (value: Value): Tuple | undefined => (isPair(value) ? value : undefined);

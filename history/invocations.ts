@@ -1,6 +1,6 @@
 /** Supports histories that contain only completions, like Elle's introductory examples. */
 import { type History, HistoryBuilder, invokeCode } from './history.ts';
-import { unnamed } from './op-draft.ts';
+import { isTransaction, unnamed } from './op-draft.ts';
 import { isArray, nameOf, type Value } from './value.ts';
 
 /**
@@ -32,7 +32,7 @@ const reads = new Set(['r', 'read', 'get', 'dequeue', 'pop', 'drain', 'generate'
 /** Reconstructs an invocation's value from its completion by erasing read results. */
 function invocationValueOf(f: string, value: Value): Value {
   if (reads.has(f)) return null;
-  if (!isArray(value) || !value.every((micro) => isArray(micro) && nameOf(micro[0]) !== undefined)) return value;
+  if (!isTransaction(value)) return value;
   return value.map((micro) =>
     isArray(micro) && reads.has(nameOf(micro[0])!) ? [micro[0]!, micro[1] ?? null, null] : micro,
   );

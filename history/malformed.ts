@@ -1,12 +1,11 @@
 /** Errors in histories that ftest reads. */
+import { cut } from './display.ts';
 
 const quoteLengthMax = 300;
 
 /** Makes file content safe to quote: truncates it and replaces control, formatting, and line-break characters. */
-function quotable(text: string): string {
-  const cut = text.length <= quoteLengthMax ? text : `${text.slice(0, quoteLengthMax - 1)}…`;
-  return cut.replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, '\ufffd');
-}
+const quotable = (text: string): string =>
+  cut(text, quoteLengthMax).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, '\ufffd');
 
 /** Thrown for a well-formed op that is inconsistent with the preceding lines. */
 export class HistoryError extends Error {

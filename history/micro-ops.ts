@@ -57,10 +57,8 @@ function partsOf(micro: Value): readonly Value[] | undefined {
   const entries = entriesOf(micro);
   if (entries === undefined) return undefined;
   const fields = new Map(entries.map(([name, field]) => [nameOf(name) ?? '', field]));
-  const find = (names: readonly string[]): Value | undefined => {
-    const name = names.find((each) => fields.has(each));
-    return name === undefined ? undefined : fields.get(name);
-  };
+  const find = (names: readonly string[]): Value | undefined =>
+    names.map((name) => fields.get(name)).find((field) => field !== undefined);
   const [f, key] = [find(fNames), find(keyNames)];
   return f === undefined || key === undefined ? undefined : [f, key, find(valueNames) ?? null];
 }

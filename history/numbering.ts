@@ -1,4 +1,5 @@
 /** Interns values as small integers, in order of first appearance. Values that are equal in EDN share an id. */
+import { grownTo } from './typed-arrays.ts';
 import { exactInteger, Keyword, type Value, valueKey } from './value.ts';
 
 export class Numbering {
@@ -32,11 +33,7 @@ export class Numbering {
   }
 
   private setSmall(value: number, number: number): void {
-    if (value >= this.small.length) {
-      const wider = new Int32Array(Math.max(value + 1, this.small.length * 2));
-      wider.set(this.small);
-      this.small = wider;
-    }
+    if (value >= this.small.length) this.small = grownTo(this.small, value + 1);
     this.small[value] = number + 1;
   }
 }

@@ -155,5 +155,5 @@ function timeOf(value: Value): number | bigint | undefined {
 }
 
 /** Whether a value is a list of micro-ops, each with a name: `[["append", 8, 1], ["r", 8, null]]`. */
-const isTransaction = (value: Value): boolean =>
+export const isTransaction = (value: Value): value is readonly Value[] =>
   isArray(value) && value.length > 0 && value.every((micro) => isArray(micro) && nameOf(micro[0]) !== undefined);

@@ -94,14 +94,17 @@ async function* joined(files: readonly string[]): AsyncGenerator<Uint8Array, voi
 async function readChunks(chunks: AsyncIterable<Uint8Array>, options: ReadHistoryOptions): Promise<History> {
   const reader = new HistoryReader(options);
   let [bytes, fed, cut] = [0, 0, false];
-  const count = (length: number): void => {
-    bytes += length;
-  };
+  async function* counted(): AsyncGenerator<Uint8Array, void, void> {
+    for await (const chunk of chunks) {
+      bytes += chunk.length;
+      yield chunk;
+    }
+  }
   const onTruncated = (): void => {
     cut = true;
   };
   const refuse = (expected: string, found: string): never => reader.refuse(expected, found);
-  for await (const chunk of decompressed(counted(chunks, count), { onCut: onTruncated, refuse })) {
+  for await (const chunk of decompressed(counted(), { onCut: onTruncated, refuse })) {
     reader.feed(chunk);
     fed += chunk.length;
     if (fed > expandedMin && fed > bytes * expansionMax) {
@@ -232,14 +235,4 @@ function formatOfExtension(file: string): 'edn' | 'json' | undefined {
 function beginningOf(head: Buffer): string {
   const word = /\S{1,24}/.exec(head.toString('utf8', 0, 4096))?.[0] ?? 'nothing';
   return /[\p{Cc}\ufffd]/u.test(word) ? 'binary data' : word;
-}
-
-async function* counted(
-  chunks: AsyncIterable<Uint8Array>,
-  count: (length: number) => void,
-): AsyncGenerator<Uint8Array, void, void> {
-  for await (const chunk of chunks) {
-    count(chunk.length);
-    yield chunk;
-  }
 }

@@ -126,6 +126,9 @@ export type Value =
 
 export const isArray = (value: Value | undefined): value is readonly Value[] => Array.isArray(value);
 
+export const isPair = (value: Value | undefined): value is readonly [Value, Value] =>
+  isArray(value) && value.length === 2;
+
 /** Canonicalizes an integer to a number within ±(2^53-1) and to a bigint beyond that. */
 export function exactInteger(value: Value): Value {
   if (typeof value === 'bigint') {

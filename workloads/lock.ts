@@ -9,7 +9,7 @@
  */
 
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
-import { fencedMutex } from '../checkers/models/fenced-mutex.ts';
+import { fencedMutex } from '../checkers/models/mutex.ts';
 import { lockOwnership } from '../checkers/properties/lock-ownership.ts';
 import { each, eachThread } from '../harness/generators/combinators.ts';
 import type { Generator, OpDraft } from '../harness/generators/generator.ts';

@@ -1,4 +1,5 @@
 /** Search configurations, packed into integer arrays with a fixed stride. */
+import { grownTo } from '../../history/typed-arrays.ts';
 
 /**
  * The layout of one configuration: a bitset of the settled pending calls (`words` integers), a bitset of the open ones,
@@ -60,10 +61,3 @@ export class ConfigurationList {
 /** Whether the call in this slot is settled, which means that it may return without taking effect first. */
 export const isSettled = (data: Int32Array, base: number, slot: number): boolean =>
   (data[base + (slot >>> 5)]! & (1 << (slot & 31))) !== 0;
-
-/** Returns a copy of the array with room for at least `length` elements. */
-export function grownTo(array: Int32Array, length: number): Int32Array<ArrayBuffer> {
-  const larger = new Int32Array(Math.max(length, array.length * 2));
-  larger.set(array);
-  return larger;
-}

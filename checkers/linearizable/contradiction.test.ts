@@ -7,14 +7,14 @@ import { allRules } from '../models/search-rules.ts';
 import { isLinearizable } from '../testing/permutations.ts';
 import { isPossible } from '../testing/permutations-with-optional.ts';
 import { anySmallHistory, crashedFirst } from '../testing/small-histories.ts';
-import { conflictOf, conflictWithin, minimalSubset, Queries } from './contradiction.ts';
+import { conflictOf, conflictWithin, minimalSubset, type Queries } from './contradiction.ts';
 import { BoundedSearch } from './evidence-budget.ts';
 import { CallsPrefix } from './excerpt.ts';
 import { Search } from './search.ts';
 
 const search = new Search();
 const model = casRegister();
-const questions = (): Queries => new Queries(new BoundedSearch(search, 1e7), model);
+const questions = (): Queries => ({ search: new BoundedSearch(search, 1e7), model });
 
 const without = (calls: readonly number[], call: number): number[] => calls.filter((other) => other !== call);
 

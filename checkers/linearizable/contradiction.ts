@@ -1,14 +1,16 @@
 /** Reduces a non-linearizable history to the few calls that cause the violation. */
+
 import { valuesEqual } from '../../history/value.ts';
 import { firstWhere } from '../binary-search.ts';
 import { minimize } from '../delta-debugging.ts';
-import { ALWAYS, type Problem } from '../models/automaton.ts';
+import { ALWAYS } from '../models/automaton.ts';
 import { type Calls, selectCalls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
+import { ascending } from '../models/polynomial/earliest.ts';
 import type { BoundedSearch } from './evidence-budget.ts';
-import type { CallsPrefix, Excerpt } from './excerpt.ts';
+import type { CallsPrefix } from './excerpt.ts';
 import { ABSENT, OPTIONAL, QueryTable, REQUIRED } from './query-table.ts';
-import type { SearchOptions, SearchResult } from './search.ts';
+import type { SearchResult } from './search.ts';
 
 /** The maximum number of calls in a conflict that is shown to users. */
 export const conflictSizeMax = 10;
@@ -22,33 +24,15 @@ const relaxedCallsMax = 48;
 /** The maximum number of calls that delta debugging is applied to. */
 const shrinkCallsMax = 512;
 
-/** The budget of one query, in configurations. */
-const queryBudget = 50_000;
-
-/** Linearizability queries that share a budget. Once it is spent, every query returns `exhausted`. */
-export class Queries {
+/** The model that linearizability queries are about, and the search whose budget they share. */
+export interface Queries {
   readonly model: Model;
-  private readonly search: BoundedSearch;
-
-  constructor(search: BoundedSearch, model: Model) {
-    this.search = search;
-    this.model = model;
-  }
-
-  run(problem: Problem, options: Partial<SearchOptions> = {}): SearchResult['outcome'] {
-    return this.search.run(problem, { ...options, budget: queryBudget })?.outcome ?? 'exhausted';
-  }
-
-  /** Prepares for repeated queries about the same calls. */
-  tableOf(calls: Calls, standIns?: number, untouched?: boolean): QueryTable {
-    return new QueryTable(this.search, this.model, calls, standIns, untouched);
-  }
-
-  /** Checks a subset of the calls as a standalone history. */
-  runSubset(calls: Calls, some: readonly number[]): SearchResult['outcome'] {
-    return some.length === 0 ? 'linearizable' : this.run(this.model.compile(selectCalls(calls, some)));
-  }
+  readonly search: BoundedSearch;
 }
+
+/** Checks a subset of the calls as a standalone history. */
+const checkSubset = ({ model, search }: Queries, calls: Calls, some: readonly number[]): SearchResult['outcome'] =>
+  some.length === 0 ? 'linearizable' : search.query(model.compile(selectCalls(calls, some)));
 
 /** Mutually contradictory calls in ascending order, and the first call of the excerpt that contains them. */
 export interface Conflict {
@@ -70,7 +54,7 @@ export function conflictOf(questions: Queries, until: CallsPrefix, shortest = 16
     const excerpt = until.last(size);
     if (excerpt === undefined) return undefined;
     const { calls, standIns, untouched } = excerpt;
-    const table = questions.tableOf(calls, standIns, untouched);
+    const table = new QueryTable(questions.search, questions.model, calls, standIns, untouched);
     if (!until.canSummarize(table)) return undefined;
     const changes = Uint8Array.from(calls.fate, (_, place) => (table.changes(place) ? OPTIONAL : ABSENT));
     const contradict = (held: readonly number[]): boolean => {
@@ -90,12 +74,9 @@ export function conflictOf(questions: Queries, until: CallsPrefix, shortest = 16
       until.call < 0 ? -1 : excerpt.numbers.lastIndexOf(until.call),
     );
     if (found === undefined) return undefined;
-    return { calls: numbersOf(excerpt, found), first: Math.max(0, until.length - size) };
+    return { calls: ascending(found.map((place) => excerpt.numbers[place]!)), first: Math.max(0, until.length - size) };
   }
 }
-
-const numbersOf = ({ numbers }: Excerpt, places: readonly number[]): number[] =>
-  places.map((place) => numbers[place]!).sort((a, b) => a - b);
 
 /**
  * Returns a subset of the candidates that is still contradictory, or undefined if the candidates are not. The subset is
@@ -146,7 +127,7 @@ export function conflictWithin(questions: Queries, calls: Calls): number[] | und
   const contradict = (held: readonly number[]): boolean => {
     const isHeld = new Set(held);
     const events = problem.events.filter((event) => (event & 1) === 0 || isHeld.has(event >>> 1));
-    return questions.run({ ...problem, matters, events }) === 'impossible';
+    return questions.search.query({ ...problem, matters, events }) === 'impossible';
   };
   const all = [...calls.invocation.keys()];
   const found = minimalContradiction(contradict, all)?.sort((a, b) => a - b);
@@ -182,7 +163,7 @@ export function minimalSubset(questions: Queries, calls: Calls): number[] {
 
 function minimalSubsetExhaustive(questions: Queries, calls: Calls): number[] {
   const { length } = calls;
-  const table = questions.tableOf(calls);
+  const table = new QueryTable(questions.search, questions.model, calls);
   const outcomes = Array.from({ length: 1 << length }, (_, mask) =>
     mask === 0 ? 'linearizable' : table.query(Uint8Array.from({ length }, (_, place) => (mask >>> place) & REQUIRED)),
   );
@@ -205,17 +186,11 @@ const indexesIn = (mask: number, length: number): number[] =>
   Array.from({ length }, (_, place) => place).filter((place) => (mask & (1 << place)) !== 0);
 
 const isImpossible = (questions: Queries, calls: Calls, part: readonly number[]): boolean =>
-  questions.runSubset(calls, part) === 'impossible';
+  checkSubset(questions, calls, part) === 'impossible';
 
 const isMinimal = (questions: Queries, calls: Calls, part: readonly number[]): boolean =>
   isImpossible(questions, calls, part) &&
-  part.every(
-    (call) =>
-      questions.runSubset(
-        calls,
-        part.filter((other) => other !== call),
-      ) === 'linearizable',
-  );
+  part.every((_, index) => checkSubset(questions, calls, part.toSpliced(index, 1)) === 'linearizable');
 
 /** Whether every value observed in the subset is initial or is produced by another call in the subset. */
 function isClosed(questions: Queries, calls: Calls, part: readonly number[]): boolean {
@@ -227,6 +202,6 @@ function isClosed(questions: Queries, calls: Calls, part: readonly number[]): bo
       const left = other === call ? undefined : leaves?.(calls, other);
       return left !== undefined && valuesEqual(left, expected);
     });
-    return isLeft || questions.runSubset(calls, [call]) === 'linearizable';
+    return isLeft || checkSubset(questions, calls, [call]) === 'linearizable';
   });
 }

@@ -1,5 +1,7 @@
 /** Prunes configurations that other configurations dominate. */
-import { type ConfigurationList, grownTo, REMOVED } from './configurations.ts';
+
+import { grownTo } from '../../history/typed-arrays.ts';
+import { type ConfigurationList, REMOVED } from './configurations.ts';
 import type { CrashedOps } from './crashed-ops.ts';
 
 /** The maximum number of same-state configurations that each one is compared with. */

@@ -3,6 +3,9 @@ import type { Problem } from '../models/automaton.ts';
 import { allRules } from '../models/search-rules.ts';
 import type { Search, SearchOptions, SearchResult } from './search.ts';
 
+/** The budget of one query, in configurations. */
+const queryBudget = 50_000;
+
 export class BoundedSearch {
   private readonly search: Search;
   private readonly isOverdue: () => boolean;
@@ -27,5 +30,10 @@ export class BoundedSearch {
     const result = this.search.run(problem, { rules: allRules, goOn: () => !this.isOverdue(), ...options, budget });
     this.allowance -= result.explored + problem.events.length;
     return result;
+  }
+
+  /** Runs one of many small searches. Returns `exhausted` if the allowance is spent. */
+  query(problem: Problem, options: Partial<SearchOptions> = {}): SearchResult['outcome'] {
+    return this.run(problem, { ...options, budget: queryBudget })?.outcome ?? 'exhausted';
   }
 }

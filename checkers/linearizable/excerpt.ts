@@ -3,7 +3,7 @@
  */
 import { Literal, type Value, valueKey } from '../../history/value.ts';
 import { addTo } from '../group-by.ts';
-import { type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from '../models/automaton.ts';
+import { type Automaton, type Problem, statesAfter, UNCONSTRAINED } from '../models/automaton.ts';
 import { type Calls, CRASHED, callsUntilReturn, REFUSED, RETURNED, selectCalls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
 import { allRules, type Rules } from '../models/search-rules.ts';
@@ -109,8 +109,10 @@ export class CallsPrefix {
 
   /** Compiles an excerpt and lists its possible start states. Returns undefined if there are too many. */
   problemOf(excerpt: Excerpt, rules: Rules = allRules): { problem: Problem; states: readonly number[] } | undefined {
-    const problem = this.model.compile(excerpt.calls, rules);
-    return afterStandIns(relaxEarlierCalls(problem, excerpt), excerpt);
+    const problem = relaxEarlierCalls(this.model.compile(excerpt.calls, rules), excerpt);
+    const { automaton, op } = problem;
+    const states = reachableStates(automaton, op.subarray(0, excerpt.standIns), excerpt.untouched);
+    return states && { problem: { ...problem, op: op.slice().fill(UNCONSTRAINED, 0, excerpt.standIns) }, states };
   }
 
   /** Whether the ops reach few enough states, in any order and with any repetition, to be summarized. */
@@ -311,17 +313,6 @@ function relaxEarlierCalls(problem: Problem, excerpt: Excerpt): Problem {
   };
 }
 
-/** Replaces the stand-ins with the start states that they can produce. Returns undefined if there are too many. */
-export function afterStandIns(
-  problem: Problem,
-  { standIns, untouched }: Pick<Excerpt, 'standIns' | 'untouched'>,
-): { readonly problem: Problem; readonly states: readonly number[] } | undefined {
-  const { automaton, op } = problem;
-  const states = reachableStates(automaton, op.subarray(0, standIns), untouched, statesMax);
-  if (states === undefined) return undefined;
-  return { problem: { ...problem, op: op.slice().fill(UNCONSTRAINED, 0, standIns) }, states };
-}
-
 /**
  * Returns the states that the ops reach in any order and with any repetition, or undefined if there are more than
  * `most`.
@@ -330,7 +321,7 @@ export function reachableStates(
   automaton: Automaton,
   ops: Int32Array,
   untouched: boolean,
-  most: number,
+  most = statesMax,
 ): readonly number[] | undefined {
   const states = new Set<number>(untouched ? [automaton.initial] : []);
   const moving: number[] = [];
@@ -344,13 +335,6 @@ export function reachableStates(
     if (states.size > most) return undefined;
   }
   return [...states];
-}
-
-/** Returns the states that an op can produce, or an empty list if it is illegal. */
-export function statesAfter(automaton: Automaton, state: number, op: number): readonly number[] {
-  if (automaton.branching?.(op) === true) return automaton.branches!(state, op);
-  const next = automaton.step(state, op);
-  return next === ILLEGAL ? [] : [next];
 }
 
 /** A map keyed by values, with EDN equality. */

@@ -12,15 +12,13 @@ import { formatValue, type Value, valueKey } from '../../history/value.ts';
 import { ALWAYS, ILLEGAL } from '../models/automaton.ts';
 import { type Calls, CRASHED, RETURNED, selectCalls } from '../models/calls.ts';
 import { counter } from '../models/counter.ts';
-import { fencedMutex } from '../models/fenced-mutex.ts';
 import { fifoQueue } from '../models/fifo-queue.ts';
 import { unknownValue } from '../models/initial-values.ts';
 import { kv } from '../models/kv.ts';
 import type { Model } from '../models/model.ts';
 import { multiRegister } from '../models/multi-register.ts';
-import { mutex, ownerMutex } from '../models/mutex.ts';
+import { fencedMutex, mutex, ownerMutex, reentrantMutex } from '../models/mutex.ts';
 import { objectsOf } from '../models/objects.ts';
-import { reentrantMutex } from '../models/reentrant-mutex.ts';
 import { casRegister } from '../models/register.ts';
 import { allRules } from '../models/search-rules.ts';
 import { set } from '../models/set.ts';
@@ -51,7 +49,7 @@ import {
   setSpecification,
   stackSpecification,
 } from '../testing/specifications.ts';
-import { conflictOf, Queries } from './contradiction.ts';
+import { conflictOf } from './contradiction.ts';
 import type { KeyFailure, Path } from './evidence.ts';
 import { BoundedSearch } from './evidence-budget.ts';
 import { CallsPrefix } from './excerpt.ts';
@@ -194,7 +192,7 @@ describe.each(objects)('explaining a %s', (_, model, specification, player) => {
     fc.assert(
       fc.property(playedHistories(player), fc.integer({ min: 1, max: 5 }), (calls, shortest) => {
         const found = conflictOf(
-          new Queries(new BoundedSearch(search, 50_000), model),
+          { search: new BoundedSearch(search, 50_000), model },
           new CallsPrefix(model, calls),
           shortest,
         );

@@ -1,11 +1,13 @@
 /** Builds the counterexample for a non-linearizable object: the impossible op, the states before it, and the reason. */
 
+import { cut } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { explainedBy } from '../explained.ts';
-import { type Problem, UNCONSTRAINED } from '../models/automaton.ts';
-import { type Calls, CRASHED, noCalls, selectCalls } from '../models/calls.ts';
+import { type Problem, statesAfter, UNCONSTRAINED } from '../models/automaton.ts';
+import { type Calls, CRASHED, selectCalls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
+import { ascending } from '../models/polynomial/earliest.ts';
 import { allRules } from '../models/search-rules.ts';
 import {
   type Conflict,
@@ -14,11 +16,11 @@ import {
   conflictSizeMax,
   conflictWithin,
   minimalSubset,
-  Queries,
+  type Queries,
 } from './contradiction.ts';
 import type { KeyFailure, Path } from './evidence.ts';
 import type { BoundedSearch } from './evidence-budget.ts';
-import { CallsPrefix, mayBeBefore, statesAfter } from './excerpt.ts';
+import { CallsPrefix, mayBeBefore } from './excerpt.ts';
 import { Explanation } from './explanation.ts';
 
 const configurationsMax = 20;
@@ -65,7 +67,7 @@ export interface FailingObject {
 export function explain(search: BoundedSearch, failing: FailingObject, isExplanationEnough = false): KeyFailure {
   const { history, key, calls, model, core } = failing;
   const { until, known, call } = deadEnd(search, failing);
-  const questions = new Queries(search, model);
+  const questions = { search, model };
   const near = conflictOf(questions, until);
   // No window is needed if the whole history was traced.
   const size = near === undefined || known !== undefined ? undefined : windowOf(questions, until, near);
@@ -76,14 +78,13 @@ export function explain(search: BoundedSearch, failing: FailingObject, isExplana
     (core === undefined ? undefined : traceCore(search, until, core)) ??
     traceAll(search, until, search.left);
 
-  const explainer = new Explanation({ history, calls, key, model, call, initial: initialOf(model) });
+  const explainer = new Explanation({ history, calls, key, model, call });
   const contradicting =
     conflict !== undefined && conflict.length <= conflictSizeMax ? withOrigins(explainer, conflict) : undefined;
   const needsMinimal = !isExplanationEnough || contradicting === undefined || contradicting.length === 1;
   const minimal = needsMinimal ? minimalAmong(questions, calls, until, call, contradicting ?? core) : [];
   // A single call contradicts something before the window, usually the initial value, so add the minimal subset.
-  const told =
-    contradicting?.length === 1 ? [...new Set([...minimal, ...contradicting])].sort((a, b) => a - b) : contradicting;
+  const told = contradicting?.length === 1 ? ascending([...minimal, ...contradicting]) : contradicting;
   const configurations = traced?.configurations ?? [];
   const states = configurations.map(({ state }) => state);
   const isAnyUnknown = calls.fate.subarray(0, until.length).includes(CRASHED);
@@ -131,7 +132,7 @@ export function explain(search: BoundedSearch, failing: FailingObject, isExplana
 export function unexplained({ history, key, calls, model, call, core = [] }: FailingObject): KeyFailure {
   const last = call ?? lastReturned(calls, core);
   const completion = calls.completion[last]!;
-  const explainer = new Explanation({ history, calls, key, model, call: last, initial: initialOf(model) });
+  const explainer = new Explanation({ history, calls, key, model, call: last });
   return {
     key,
     completion,
@@ -231,7 +232,7 @@ function windowOf(questions: Queries, until: CallsPrefix, { calls, first }: Conf
     const excerpt = until.last(Math.min(size, until.length));
     const begun = excerpt === undefined ? undefined : until.problemOf(excerpt);
     if (begun === undefined) return undefined;
-    const outcome = questions.run(begun.problem, { states: begun.states, crashedRepeat: true });
+    const outcome = questions.search.query(begun.problem, { states: begun.states, crashedRepeat: true });
     if (outcome === 'impossible') return Math.min(size, until.length);
     if (size >= (until.length - first) * windowGrowthMax || size >= until.length) return undefined;
   }
@@ -322,15 +323,13 @@ function traceAll(
   { model, calls, returningLater }: CallsPrefix,
   budget: number,
 ): Traced | undefined {
-  const plain = model.compile(calls, unmergedRules);
-  const ground: TraceInput = {
-    basis: 'history',
-    problem: model.compile(calls),
-    plain: { problem: plain, states: [plain.automaton.initial] },
-    numbers: [...calls.invocation.keys()],
-    returningLater,
-  };
-  return trace(search, ground, budget, 'if need be');
+  const numbers = [...calls.invocation.keys()];
+  return trace(
+    search,
+    { basis: 'history', ...compileBoth(model, calls), numbers, returningLater },
+    budget,
+    'if need be',
+  );
 }
 
 function traceWindow(search: BoundedSearch, until: CallsPrefix, size: number): Traced | undefined {
@@ -352,15 +351,18 @@ function traceWindow(search: BoundedSearch, until: CallsPrefix, size: number): T
 function traceCore(search: BoundedSearch, until: CallsPrefix, core: readonly number[]): Traced | undefined {
   const some = core.filter((call) => call < until.length);
   const part = selectCalls(until.calls, some);
-  const plain = until.model.compile(part, unmergedRules);
-  const ground: TraceInput = {
-    basis: 'core',
-    problem: until.model.compile(part),
-    plain: { problem: plain, states: [plain.automaton.initial] },
-    numbers: some,
-    returningLater: until.returningLater.filter((call) => some.includes(call)),
-  };
-  return trace(search, ground, traceBudget);
+  const returningLater = until.returningLater.filter((call) => some.includes(call));
+  return trace(
+    search,
+    { basis: 'core', ...compileBoth(until.model, part), numbers: some, returningLater },
+    traceBudget,
+  );
+}
+
+/** Compiles the calls with and without merged states. */
+function compileBoth(model: Model, calls: Calls): Pick<TraceInput, 'problem' | 'plain'> {
+  const plain = model.compile(calls, unmergedRules);
+  return { problem: model.compile(calls), plain: { problem: plain, states: [plain.automaton.initial] } };
 }
 
 /**
@@ -390,25 +392,11 @@ function replay({ automaton, op }: Problem, starts: readonly number[], order: re
 
 function pathOf(states: readonly string[], lines: readonly number[], dies: Path['dies']): Path {
   const skipped = Math.max(0, lines.length - stepsMax);
-  const short = states.map((state) =>
-    state.length <= stateLengthMax ? state : `${state.slice(0, stateLengthMax - 1)}…`,
-  );
+  const short = states.map((state) => cut(state, stateLengthMax));
   return {
     skipped,
     start: short[skipped]!,
     steps: lines.slice(skipped).map((op, index) => ({ op, state: short[skipped + index + 1]! })),
     dies,
   };
-}
-
-/** A cache of each model's initial state, as text. */
-const initials = new WeakMap<Model, string>();
-
-function initialOf(model: Model): string {
-  const known = initials.get(model);
-  if (known !== undefined) return known;
-  const { automaton } = model.compile(noCalls, unmergedRules);
-  const initial = automaton.describe(automaton.initial);
-  initials.set(model, initial);
-  return initial;
 }

@@ -1,11 +1,13 @@
 /** Turns a counterexample into sentences. */
-import { displayText, withArticle } from '../../history/display.ts';
+
+import { cut, displayText, withArticle } from '../../history/display.ts';
 import { failCode, type History, invokeCode } from '../../history/history.ts';
 import { formatValue, type Value, valuesEqual } from '../../history/value.ts';
 import { lastUpTo } from '../binary-search.ts';
 import { formatSpan, formatWhen } from '../event-times.ts';
-import { type Calls, CRASHED, REFUSED, RETURNED } from '../models/calls.ts';
+import { type Calls, CRASHED, noCalls, REFUSED, RETURNED } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
+import { allRules } from '../models/search-rules.ts';
 import type { Clash } from './evidence.ts';
 
 /** The maximum number of items listed in one sentence. */
@@ -22,8 +24,6 @@ export interface ExplanationContext {
   readonly model: Model;
   /** The call that could not be linearized. */
   readonly call: number;
-  /** The object's initial state, as text. */
-  readonly initial: string;
 }
 
 export class Explanation {
@@ -32,15 +32,17 @@ export class Explanation {
   private readonly key: Value;
   private readonly model: Model;
   private readonly call: number;
+  /** The object's initial state, as text. */
   private readonly initial: string;
 
-  constructor({ history, calls, key, model, call, initial }: ExplanationContext) {
+  constructor({ history, calls, key, model, call }: ExplanationContext) {
     this.history = history;
     this.calls = calls;
     this.key = key;
     this.model = model;
     this.call = call;
-    this.initial = initial;
+    const { automaton } = model.compile(noCalls, { ...allRules, mergeUnobserved: false });
+    this.initial = automaton.describe(automaton.initial);
   }
 
   /**
@@ -115,7 +117,7 @@ export class Explanation {
         : helpers.length === 1 && crashed <= 1
           ? `${helpers[0]} does not make it possible`
           : `no order of ${list(helpers)} makes it possible`;
-    return `it ${this.model.words.describesObject === true ? 'was' : 'held'} ${truncate(state)}, ${this.requirement()}, and ${help}`;
+    return `it ${this.model.words.describesObject === true ? 'was' : 'held'} ${cut(state, stateLengthMax)}, ${this.requirement()}, and ${help}`;
   }
 
   private requirement(): string {
@@ -140,7 +142,7 @@ export class Explanation {
     const { calls, call } = this;
     const what = `Process ${this.process(call)}${this.node(call)} ${this.past(call)} ${this.at(calls.completion[call]!)}`;
     const expected = this.expected(call);
-    const distinct = [...new Set(states.map(truncate))];
+    const distinct = [...new Set(states.map((state) => cut(state, stateLengthMax)))];
     const could = this.model.words.describesObject === true ? 'it could only be' : 'it could only hold';
     // Pending ops may also have taken effect. `whyDead` explains why they do not help.
     const when = core
@@ -285,9 +287,6 @@ export class Explanation {
     return formatSpan(this.history, this.calls.invocation[call]!, this.calls.completion[call]!);
   }
 }
-
-const truncate = (state: string): string =>
-  state.length <= stateLengthMax ? state : `${state.slice(0, stateLengthMax - 1)}…`;
 
 /** Formats a list as `a, b and 3 more`. */
 function list(items: readonly string[], conjunction = 'and'): string {

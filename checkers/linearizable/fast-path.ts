@@ -1,6 +1,6 @@
 /** A single-pass fast path that accepts most linearizable register histories without a search. */
 import { failCode, type History, infoCode, invokeCode, okCode } from '../../history/history.ts';
-import { isArray, type Value } from '../../history/value.ts';
+import { isPair, type Value } from '../../history/value.ts';
 import type { Model } from '../models/model.ts';
 
 /** Limits on process numbers, relative to the history's length. Beyond them, per-process arrays would be too large. */
@@ -111,8 +111,6 @@ export function registerFastPath(history: History, model: Model): Uint8Array | u
   }
   return accepted;
 }
-
-const isPair = (value: Value): value is readonly Value[] => isArray(value) && value.length === 2;
 
 /** A conservative equality test: equal lists and other compound values may compare as different. */
 const isSame = (one: Value, other: Value): boolean => one === other && (one !== 0 || Object.is(one, other));

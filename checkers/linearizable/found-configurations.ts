@@ -1,4 +1,5 @@
 /** The deduplicated set of configurations that the search reaches while processing one return. */
+import { moved } from '../../history/typed-arrays.ts';
 import { ConfigurationList } from './configurations.ts';
 import type { Dominance } from './dominance.ts';
 
@@ -34,11 +35,7 @@ export class FoundConfigurations extends ConfigurationList {
   admit(marks: number, dominance: Dominance): boolean {
     const entry = this.freeEntryFor(this.count * this.layout.stride, marks, dominance);
     if (entry < 0) return false;
-    if (this.flags.length <= this.count) {
-      const larger = new Uint8Array(this.flags.length * 2);
-      larger.set(this.flags);
-      this.flags = larger;
-    }
+    if (this.flags.length <= this.count) this.flags = moved(this.flags, new Uint8Array(this.flags.length * 2));
     this.flags[this.count] = marks;
     this.stamps[entry] = this.epoch;
     this.table[entry] = this.count++;

@@ -1,6 +1,6 @@
 /** Formats a linearization as evidence for a valid verdict. */
 import type { Value } from '../../history/value.ts';
-import { ILLEGAL, UNCONSTRAINED } from '../models/automaton.ts';
+import { statesAfter, UNCONSTRAINED } from '../models/automaton.ts';
 import type { Calls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
 import { allRules } from '../models/search-rules.ts';
@@ -20,12 +20,8 @@ export function linearizationOf(key: Value, model: Model, calls: Calls, order: A
   let possible: readonly number[] = [automaton.initial];
   for (let i = 0; i < order.length && i < statesMax; i++) {
     const number = op[order[i]!]!;
-    if (number !== UNCONSTRAINED) {
-      const after = possible.flatMap((state) =>
-        automaton.branching?.(number) === true ? automaton.branches!(state, number) : [automaton.step(state, number)],
-      );
-      possible = [...new Set(after)].filter((state) => state !== ILLEGAL);
-    }
+    if (number !== UNCONSTRAINED)
+      possible = [...new Set(possible.flatMap((state) => statesAfter(automaton, state, number)))];
     states.push(possible.map((state) => automaton.describe(state)).join(' or '));
   }
   return { key, order: lines, states };

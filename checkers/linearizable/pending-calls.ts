@@ -1,8 +1,9 @@
 /**
  * The pending calls that will eventually return. Each occupies a slot, which is its bit index in every configuration.
  */
+
+import { grownTo } from '../../history/typed-arrays.ts';
 import { type Automaton, ILLEGAL } from '../models/automaton.ts';
-import { grownTo } from './configurations.ts';
 
 export interface PendingSnapshot {
   readonly slots: number;

@@ -3,24 +3,17 @@ import type { Value } from '../../history/value.ts';
 import { ALWAYS, type Problem, UNCONSTRAINED } from '../models/automaton.ts';
 import { type Calls, CRASHED, selectCalls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
-import { allRules } from '../models/search-rules.ts';
 import type { BoundedSearch } from './evidence-budget.ts';
 import { asCrashed, reachableStates } from './excerpt.ts';
-import type { SearchOptions, SearchResult } from './search.ts';
+import type { SearchResult } from './search.ts';
 
 /**
- * A call's role in a query. An ABSENT call is omitted, a HELD call took effect as observed, and a LET_OFF call may have
- * taken effect any number of times, or never.
+ * A call's role in a query. An ABSENT call is omitted, a REQUIRED call took effect as observed, and an OPTIONAL call may
+ * have taken effect any number of times, or never.
  */
 export const ABSENT = 0;
 export const REQUIRED = 1;
 export const OPTIONAL = 2;
-
-/** The budget of one query, in configurations. */
-const queryBudget = 50_000;
-
-/** The maximum number of start states. */
-const statesMax = 4_096;
 
 /**
  * Compiles the model once for all queries, with each call included twice: as observed and as crashed. This is sound
@@ -53,7 +46,7 @@ export class QueryTable {
     this.optional = new Uint8Array(calls.length);
     const matters = new Int32Array(automaton.ops).fill(ALWAYS);
     this.problem = { automaton, op: this.op, matters, events };
-    this.states = reachableStates(automaton, op.subarray(0, standIns), untouched, statesMax);
+    this.states = reachableStates(automaton, op.subarray(0, standIns), untouched);
   }
 
   /** Whether the call constrains the order at all. */
@@ -70,7 +63,7 @@ export class QueryTable {
     return reachableStates(this.problem.automaton, this.ops.subarray(0, this.calls.length), true, most) !== undefined;
   }
 
-  /** Runs a query. `roles` holds ABSENT, HELD, or LET_OFF for each call. */
+  /** Runs a query. `roles` holds ABSENT, REQUIRED, or OPTIONAL for each call. */
   query(roles: Uint8Array): SearchResult['outcome'] {
     if (this.model.infersInitial === true || this.model.infersOwners === true) return this.queryRecompiled(roles);
     if (this.states === undefined) return 'exhausted';
@@ -81,7 +74,7 @@ export class QueryTable {
       op[place] = role === ABSENT ? UNCONSTRAINED : ops[role === REQUIRED ? place : length + place]!;
       optional[place] = role === OPTIONAL ? 1 : 0;
     }
-    return this.run(this.problem, { states, optional });
+    return this.search.query(this.problem, { states, optional });
   }
 
   private queryRecompiled(roles: Uint8Array): SearchResult['outcome'] {
@@ -93,15 +86,11 @@ export class QueryTable {
     const optional = Uint8Array.from(kept, (place) => (place >= standIns && roles[place] === OPTIONAL ? 1 : 0));
     // A model may assume that returned calls took effect, so optional calls are compiled as crashed.
     const { automaton, op } = this.model.compile(asCrashed(part, (place) => optional[place] === 1));
-    const states = reachableStates(automaton, op.subarray(0, standIns), untouched, statesMax);
+    const states = reachableStates(automaton, op.subarray(0, standIns), untouched);
     if (states === undefined) return 'exhausted';
     const matters = new Int32Array(automaton.ops).fill(ALWAYS);
     const own = op.slice().fill(UNCONSTRAINED, 0, standIns);
-    return this.run({ automaton, op: own, matters, events: part.events }, { states, optional });
-  }
-
-  private run(problem: Problem, options: Partial<SearchOptions>): SearchResult['outcome'] {
-    return this.search.run(problem, { rules: allRules, ...options, budget: queryBudget })?.outcome ?? 'exhausted';
+    return this.search.query({ automaton, op: own, matters, events: part.events }, { states, optional });
   }
 }
 

@@ -34,8 +34,6 @@ export interface SearchOptions {
   readonly states?: readonly number[];
   /** Calls flagged with 1 may take effect any number of times, or never, between their invocation and their return. */
   readonly optional?: Uint8Array;
-  /** Ops that may have taken effect before the first event, in any order and any number of times. */
-  readonly before?: readonly number[];
   /** Called periodically with the number of events processed. The search stops if it returns false. */
   readonly goOn?: (walked: number) => boolean;
 }
@@ -173,11 +171,6 @@ export class Search {
     const { automaton, op: opOf, events } = problem;
     const { optional, goOn } = options;
     this.begin(problem, options);
-    if (options.before !== undefined) {
-      for (const op of options.before) this.openOptional(op);
-      if (!this.closeOver()) return this.result('exhausted', -1);
-      for (const op of options.before) this.closeOptional(op);
-    }
 
     const { crashed, pending, returned } = this;
     const { readsAtOnce } = this.rules;

@@ -5,9 +5,11 @@
  * A value counts as overwritten only if exactly one op tried to write it, and that op returned before the newer write
  * began.
  */
+
 import { displayValue } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { formatValue, isArray, type Value } from '../../history/value.ts';
+import { getOrInsert } from '../group-by.ts';
 
 interface Producer {
   attempts: number;
@@ -38,11 +40,7 @@ export class StaleReadDetector {
   onOp(op: Op): string | undefined {
     if (op.process === 'nemesis' || this.#values > valuesMax) return undefined;
     const name = formatValue(op.key ?? null);
-    let register = this.#registers.get(name);
-    if (register === undefined) {
-      register = { producers: new Map(), newest: undefined };
-      this.#registers.set(name, register);
-    }
+    const register = getOrInsert(this.#registers, name, () => ({ producers: new Map(), newest: undefined }));
     if (op.type === 'invoke') {
       this.#pending.set(op.process, { op, newest: register.newest });
       const left = writtenBy(op);

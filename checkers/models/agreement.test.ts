@@ -30,14 +30,12 @@ import {
 } from '../testing/specifications.ts';
 import { selectCalls } from './calls.ts';
 import { counter } from './counter.ts';
-import { fencedMutex } from './fenced-mutex.ts';
 import { fifoQueue } from './fifo-queue.ts';
 import { unknownValue } from './initial-values.ts';
 import { kv } from './kv.ts';
 import type { Model } from './model.ts';
 import { multiRegister } from './multi-register.ts';
-import { mutex, ownerMutex } from './mutex.ts';
-import { reentrantFencedMutex, reentrantMutex } from './reentrant-mutex.ts';
+import { fencedMutex, mutex, ownerMutex, reentrantFencedMutex, reentrantMutex } from './mutex.ts';
 import { casRegister } from './register.ts';
 import { set } from './set.ts';
 import { stack } from './stack.ts';

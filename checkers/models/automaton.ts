@@ -52,3 +52,10 @@ export interface Problem {
   /** Whether ops change only parts of the state, so that old crashed ops combine into very many states. */
   readonly hasManyStates?: boolean;
 }
+
+/** Returns the states that an op can produce, or an empty list if it is illegal. */
+export function statesAfter(automaton: Automaton, state: number, op: number): readonly number[] {
+  if (automaton.branching?.(op) === true) return automaton.branches!(state, op);
+  const next = automaton.step(state, op);
+  return next === ILLEGAL ? [] : [next];
+}

@@ -76,11 +76,7 @@ export function splitCalls(calls: Calls, parts: readonly (readonly number[])[]):
     const part = partOf[event >>> 1]!;
     if (part >= 0) events[part]!.push(numberOf[event >>> 1]! * 2 + (event & 1));
   }
-  return parts.map((part, index) => columnsOf(calls, part, events[index]!));
-}
-
-function columnsOf(calls: Calls, keep: readonly number[], events: readonly number[]): Calls {
-  return {
+  return parts.map((keep, index) => ({
     length: keep.length,
     invocation: Int32Array.from(keep, (call) => calls.invocation[call]!),
     completion: Int32Array.from(keep, (call) => calls.completion[call]!),
@@ -89,6 +85,6 @@ function columnsOf(calls: Calls, keep: readonly number[], events: readonly numbe
     f: keep.map((call) => calls.f[call]!),
     input: keep.map((call) => calls.input[call]!),
     output: keep.map((call) => calls.output[call]!),
-    events: Int32Array.from(events),
-  };
+    events: Int32Array.from(events[index]!),
+  }));
 }

@@ -1,14 +1,16 @@
 /** The shared model for queues, stacks, and bags, which differ only in which element may be removed next. */
+
 import { withArticle } from '../../history/display.ts';
-import { formatValue, nameOf, type Value } from '../../history/value.ts';
+import { formatValue } from '../../history/value.ts';
 import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
-import { LastReturns, NEVER_OBSERVED, returnsOf } from './last-returns.ts';
-import { type Decision, type Model, ModelMismatch, type Words } from './model.ts';
+import { LastReturns, NEVER_OBSERVED } from './last-returns.ts';
+import { type Decision, type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
 import { OpNumbers } from './op-numbers.ts';
+import { isEmptyMarker } from './polynomial/elements.ts';
+import { spansOf } from './polynomial/spans.ts';
 import { unproduced } from './polynomial/unproduced.ts';
 import { allRules, type Rules } from './search-rules.ts';
-import { unknownOp } from './unknown-op.ts';
 import { ValueNumbers } from './value-numbers.ts';
 
 /** The call inserted an element. */
@@ -120,8 +122,6 @@ export function collectionCallsOf(calls: Calls, { model, put, take }: Collection
   return { kind, element, elements };
 }
 
-const isEmptyMarker = (value: Value): boolean => value === null || nameOf(value) === 'empty';
-
 /**
  * Compiles the calls. Crashed ops can be dropped, entirely or after the position in `matters`, in these cases:
  * - A crashed put of an element that no later take returns. Removing it, along with any crashed take of its element,
@@ -144,7 +144,7 @@ function compile(
   rules: Rules,
 ): Problem {
   const { length } = calls;
-  const returns = returnsOf(calls);
+  const returns = spansOf(calls).returned;
   const lastTake = new LastReturns(elements.count);
   const lastObservation = new LastReturns(FOUND_EMPTY + 1);
   for (let call = 0; call < length; call++) {

@@ -1,14 +1,16 @@
 /** Counter: an integer that supports additions and reads. */
+
 import { withArticle } from '../../history/display.ts';
 import { entriesOf, formatValue, type Value } from '../../history/value.ts';
+import { getOrInsert } from '../group-by.ts';
 import { ALWAYS, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
 import { isUnknown } from './initial-values.ts';
-import { LastReturns, NEVER_OBSERVED, returnsOf } from './last-returns.ts';
+import { LastReturns, NEVER_OBSERVED } from './last-returns.ts';
 import { KeyedStates, MachineAutomaton } from './memoized-automaton.ts';
-import { type Model, ModelMismatch, type Words } from './model.ts';
+import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
+import { spansOf } from './polynomial/spans.ts';
 import { allRules, type Rules } from './search-rules.ts';
-import { unknownOp } from './unknown-op.ts';
 
 export interface CounterOptions {
   /** The initial count, or `unknownValue` to infer it. Default: 0. */
@@ -80,7 +82,7 @@ interface Sum {
  * first.
  */
 function compile(calls: Calls, initial: bigint | undefined, fs: readonly string[], rules: Rules): Problem {
-  const returns = returnsOf(calls);
+  const returns = spansOf(calls).returned;
   const reads = new LastReturns(1);
   const numbers = new Map<string, number>();
   const addends: (bigint | undefined)[] = [];
@@ -106,14 +108,11 @@ function compile(calls: Calls, initial: bigint | undefined, fs: readonly string[
     }
     const isOpening = addend === undefined && mayOpen?.[call] === 1;
     const key = addend === undefined ? `read ${read} ${isOpening}` : `add ${addend}`;
-    let number = numbers.get(key);
-    if (number === undefined) {
-      number = addends.push(addend) - 1;
+    op[call] = getOrInsert(numbers, key, () => {
       shown.push(read);
       opens.push(isOpening);
-      numbers.set(key, number);
-    }
-    op[call] = number;
+      return addends.push(addend) - 1;
+    });
   }
 
   const isRead = (number: number): boolean => addends[number] === undefined;
@@ -127,10 +126,8 @@ function compile(calls: Calls, initial: bigint | undefined, fs: readonly string[
         if (sum.isOpen) return [opens[number] === true ? { isOpen: false, value: shown[number]! } : sum];
         return shown[number] === sum.value ? [sum] : [];
       },
-      branching: () => false,
       readOnly: (number) => isRead(number) && opens[number] === false,
       total: (number) => !isRead(number),
-      overwrites: () => false,
       describe: ({ isOpen, value }) => (isOpen ? `an unknown value plus ${value}` : String(value)),
     },
     new KeyedStates(({ isOpen, value }) => (isOpen ? `${value}` : value)),

@@ -1,4 +1,5 @@
 /** Custom models, defined by a step function. */
+
 import {
   formatValue,
   Keyword,
@@ -9,11 +10,12 @@ import {
   ValueSet,
   valueKey,
 } from '../../history/value.ts';
+import { getOrInsert } from '../group-by.ts';
 import { ALWAYS } from './automaton.ts';
 import { type Calls, CRASHED, REFUSED, RETURNED } from './calls.ts';
 import { HashedStates, KeyedStates, MachineAutomaton, type StateNumbers } from './memoized-automaton.ts';
 import type { Model, Words } from './model.ts';
-import { unknownOp } from './unknown-op.ts';
+import { unknownOp } from './model.ts';
 
 /** The value that a model's `step` returns if the call is not allowed in the given state. */
 export const illegal: unique symbol = Symbol('illegal');
@@ -151,12 +153,7 @@ function opsOf<State>(
     const fate = calls.fate[call] === CRASHED ? 'crashed' : calls.fate[call] === REFUSED ? 'refused' : 'returned';
     const process = looksAtProcess === true ? calls.process[call]! : null;
     const key = valueKey([f, input, output, fate, process]);
-    let number = numbers.get(key);
-    if (number === undefined) {
-      number = ops.push({ f, input, output, fate, process }) - 1;
-      numbers.set(key, number);
-    }
-    op[call] = number;
+    op[call] = getOrInsert(numbers, key, () => ops.push({ f, input, output, fate, process }) - 1);
   }
   return { ops, op };
 }

@@ -1,13 +1,11 @@
 /** The registry of built-in models. */
 import { counter } from './counter.ts';
 import { etcdStore } from './etcd/etcd.ts';
-import { fencedMutex } from './fenced-mutex.ts';
 import { fifoQueue } from './fifo-queue.ts';
 import { kv } from './kv.ts';
 import type { Model, ModelOptions } from './model.ts';
 import { multiRegister } from './multi-register.ts';
-import { mutex, ownerMutex } from './mutex.ts';
-import { reentrantFencedMutex, reentrantMutex } from './reentrant-mutex.ts';
+import { fencedMutex, mutex, ownerMutex, reentrantFencedMutex, reentrantMutex } from './mutex.ts';
 import { casRegister, register } from './register.ts';
 import { set } from './set.ts';
 import { stack } from './stack.ts';

@@ -1,8 +1,9 @@
 /** Infers a register's unknown initial value from its calls. */
+
 import { Literal, type Value } from '../../history/value.ts';
 import { ALWAYS } from './automaton.ts';
 import { type Calls, REFUSED, RETURNED } from './calls.ts';
-import { returnsOf } from './last-returns.ts';
+import { spansOf } from './polynomial/spans.ts';
 import { registerWords } from './register-wording.ts';
 import { ValueNumbers } from './value-numbers.ts';
 
@@ -32,7 +33,7 @@ export interface InferredInitialValue {
  */
 export function inferInitialValue(calls: Calls, nilReadIsUnknown: boolean, inRealTime: boolean): InferredInitialValue {
   const { length, fate } = calls;
-  const returns = returnsOf(calls);
+  const { invoked: invokedAt, returned: returns } = spansOf(calls);
   const values = new ValueNumbers();
   const written = new Set<number>();
   let overwriter = -1;
@@ -49,10 +50,6 @@ export function inferInitialValue(calls: Calls, nilReadIsUnknown: boolean, inRea
     overwriter = call;
   }
 
-  const invokedAt = new Int32Array(length).fill(-1);
-  calls.events.forEach((event, position) => {
-    if ((event & 1) === 0) invokedAt[event >>> 1] = position;
-  });
   const overwriters = overwriter < 0 ? [] : [overwriter];
   let seen: Value | undefined;
   let isRefused = false;

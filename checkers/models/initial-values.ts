@@ -1,5 +1,7 @@
 /** Initial values of objects, which can be shared by all keys, given per key, or unknown. */
+
 import { entriesOf, formatValue, Literal, nameOf, type Value, valueKey } from '../../history/value.ts';
+import { getOrInsert } from '../group-by.ts';
 import { type Model, ModelMismatch } from './model.ts';
 
 /** An initial value that tells the checker to infer it from the history. In EDN, this is the symbol `unknown`. */
@@ -55,10 +57,6 @@ export function modelByKey(model: Model, keys: readonly Value[]): (key: Value) =
   const models = new Map<Value | undefined, Model>([[initial, model]]);
   return (key) => {
     const value = first(key);
-    const known = models.get(value);
-    if (known !== undefined) return known;
-    const own = model.beginningWith!(value);
-    models.set(value, own);
-    return own;
+    return getOrInsert(models, value, () => model.beginningWith!(value));
   };
 }

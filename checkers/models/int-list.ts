@@ -1,4 +1,5 @@
 /** A growable list of 32-bit integers. Unset elements read as 0. */
+import { grownTo } from '../../history/typed-arrays.ts';
 export class IntList {
   private array = new Int32Array(16);
   private count = 0;
@@ -18,11 +19,7 @@ export class IntList {
   }
 
   set(index: number, item: number): void {
-    if (index >= this.array.length) {
-      const larger = new Int32Array(Math.max(index + 1, this.array.length * 2));
-      larger.set(this.array);
-      this.array = larger;
-    }
+    if (index >= this.array.length) this.array = grownTo(this.array, index + 1);
     this.array[index] = item;
     if (index >= this.count) this.count = index + 1;
   }

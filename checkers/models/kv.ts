@@ -1,18 +1,20 @@
 /**
  * A key-value store with append, as in Porcupine's kv tests. Each key is an independent object that holds one string.
  */
+
 import { withArticle } from '../../history/display.ts';
 import { formatValue, type Value } from '../../history/value.ts';
 import { firstWhere } from '../binary-search.ts';
+import { getOrInsert } from '../group-by.ts';
 import { ALWAYS, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
-import { LastReturns, NEVER_OBSERVED, returnsOf } from './last-returns.ts';
+import { LastReturns, NEVER_OBSERVED } from './last-returns.ts';
 import { KeyedStates, MachineAutomaton } from './memoized-automaton.ts';
-import { type Model, ModelMismatch, type Words } from './model.ts';
+import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
+import { spansOf } from './polynomial/spans.ts';
 import { decideStrings } from './polynomial/strings.ts';
 import { register } from './register.ts';
 import { allRules, type Rules } from './search-rules.ts';
-import { unknownOp } from './unknown-op.ts';
 
 const fs: readonly string[] = ['get', 'put', 'append'];
 
@@ -72,12 +74,7 @@ function opsOf(calls: Calls): KvOps {
     if (kind === GET && calls.fate[call] === CRASHED) continue;
     const text = kind === GET ? textOf(calls, call, calls.output[call] ?? '') : textOf(calls, call, calls.input[call]!);
     if (kind === APPEND && text === '') continue;
-    let number = numbers[kind]!.get(text);
-    if (number === undefined) {
-      number = ops.push({ kind, text }) - 1;
-      numbers[kind]!.set(text, number);
-    }
-    op[call] = number;
+    op[call] = getOrInsert(numbers[kind]!, text, () => ops.push({ kind, text }) - 1);
   }
   return { ops, op };
 }
@@ -96,7 +93,6 @@ function compile(calls: Calls, { ops, op }: KvOps, rules: Rules): Problem {
 
 const flagsOf = (ops: readonly KvOp[]) => ({
   ops: ops.length,
-  branching: () => false,
   readOnly: (op: number) => ops[op]!.kind === GET,
   total: (op: number) => ops[op]!.kind !== GET,
   overwrites: (op: number) => ops[op]!.kind === PUT,
@@ -170,7 +166,7 @@ const scannedMax = 2 ** 28;
  * string only until the next put, and no get reads it in between.
  */
 function mattersOf(calls: Calls, ops: readonly KvOp[], op: Int32Array): Int32Array {
-  const returns = returnsOf(calls);
+  const returns = spansOf(calls).returned;
   const gotUntil = new LastReturns(ops.length);
   const hasCrashed = new Uint8Array(ops.length);
   for (let call = 0; call < calls.length; call++) {

@@ -6,9 +6,7 @@ import { hasRecorded, recordedPath } from '../../dev/testing/outside.ts';
 import { parseHistory } from '../../history/read.ts';
 import { checkLinearizable } from '../linearizable/linearizable.ts';
 import { callDescriptionsOf, mismatchOf, sequential, statesOf, verdictOf } from '../linearizable/testing/verdict-of.ts';
-import { fencedMutex } from './fenced-mutex.ts';
-import { mutex, ownerMutex } from './mutex.ts';
-import { reentrantFencedMutex, reentrantMutex } from './reentrant-mutex.ts';
+import { fencedMutex, mutex, ownerMutex, reentrantFencedMutex, reentrantMutex } from './mutex.ts';
 
 /** Expands lines of the form `process f [result]` into sequential ops. A `?` after `f` makes the op crash. */
 const ops = (text: string): string =>

@@ -1,12 +1,14 @@
 /** The shared model for all locks. An owner holds the lock until it has released it as many times as it acquired it. */
+
 import { fieldOf, formatValue, nameOf, type Value } from '../../history/value.ts';
+import { getOrInsert } from '../group-by.ts';
 import { ALWAYS, type Problem } from './automaton.ts';
 import { type Calls, RETURNED } from './calls.ts';
-import { LastReturns, returnsOf } from './last-returns.ts';
+import { LastReturns } from './last-returns.ts';
 import { KeyedStates, MachineAutomaton } from './memoized-automaton.ts';
-import { type Model, ModelMismatch, type ModelOptions, type Words } from './model.ts';
+import { type Model, ModelMismatch, type ModelOptions, unknownOp, type Words } from './model.ts';
+import { spansOf } from './polynomial/spans.ts';
 import { allRules, type Rules } from './search-rules.ts';
-import { unknownOp } from './unknown-op.ts';
 import { ValueNumbers } from './value-numbers.ts';
 
 export interface LockKind {
@@ -88,7 +90,7 @@ const free: LockState = { owner: NOBODY, holds: 0, isTokenUnknown: false, token:
  */
 function compile(calls: Calls, kind: LockKind, rules: Rules): Problem {
   const { owners, names } = ownersOf(calls, kind);
-  const returns = returnsOf(calls);
+  const returns = spansOf(calls).returned;
   // The extra last entry covers all owners.
   const all = names.length;
   const released = new LastReturns(all + 1);
@@ -112,12 +114,7 @@ function compile(calls: Calls, kind: LockKind, rules: Rules): Problem {
     const token =
       isAcquire && kind.fenced && calls.fate[call] === RETURNED ? tokenOf(calls, call, kind.name) : undefined;
     const key = `${isAcquire} ${owner} ${token}`;
-    let number = numbers.get(key);
-    if (number === undefined) {
-      number = ops.push({ isAcquire, owner, token }) - 1;
-      numbers.set(key, number);
-    }
-    op[call] = number;
+    op[call] = getOrInsert(numbers, key, () => ops.push({ isAcquire, owner, token }) - 1);
   }
 
   const matters = new Int32Array(ops.length).fill(ALWAYS);
@@ -133,9 +130,6 @@ function compile(calls: Calls, kind: LockKind, rules: Rules): Problem {
       ops: ops.length,
       after: (state, number) => after(state, ops[number]!, names.length, kind.holdsMax, kind.fenced),
       branching: (number) => ops[number]!.isAcquire && ops[number]!.owner === SOMEONE,
-      readOnly: () => false,
-      total: () => false,
-      overwrites: () => false,
       describe: (state) => describe(state, names, kind),
     },
     new KeyedStates(({ owner, holds, isTokenUnknown, token }) => `${owner} ${holds} ${isTokenUnknown} ${token}`),

@@ -1,8 +1,9 @@
 /** Adapts a state machine with arbitrary states to an Automaton by interning the states and memoizing the steps. */
+import { addTo } from '../group-by.ts';
 import { type Automaton, ILLEGAL } from './automaton.ts';
 import { ABSENT, PairTable } from './pair-table.ts';
 
-/** A state machine with numbered ops. See `Automaton` for the meaning of the op predicates. */
+/** A state machine with numbered ops. See `Automaton` for the meaning of the op predicates, which default to false. */
 export interface Machine<State> {
   readonly initial: State;
   readonly ops: number;
@@ -12,10 +13,10 @@ export interface Machine<State> {
   refuses?(state: State, op: number): boolean;
   /** Returns the approximate memory of a state. */
   bytesOf?(state: State): number;
-  branching(op: number): boolean;
-  readOnly(op: number): boolean;
-  total(op: number): boolean;
-  overwrites(op: number): boolean;
+  branching?(op: number): boolean;
+  readOnly?(op: number): boolean;
+  total?(op: number): boolean;
+  overwrites?(op: number): boolean;
   describe(state: State): string;
 }
 
@@ -64,12 +65,10 @@ export class HashedStates<State> implements StateNumbers<State> {
 
   of(state: State): number {
     const hash = this.hashOf(state);
-    const alike = this.alike.get(hash);
-    const known = alike?.find((number) => this.equal(this.states[number]!, state));
+    const known = this.alike.get(hash)?.find((number) => this.equal(this.states[number]!, state));
     if (known !== undefined) return known;
     const number = this.states.push(state) - 1;
-    if (alike === undefined) this.alike.set(hash, [number]);
-    else alike.push(number);
+    addTo(this.alike, hash, number);
     return number;
   }
 
@@ -111,7 +110,7 @@ export class MachineAutomaton<State> implements Automaton {
   }
 
   branching(op: number): boolean {
-    return this.machine.branching(op);
+    return this.machine.branching?.(op) === true;
   }
 
   branches(state: number, op: number): readonly number[] {
@@ -123,15 +122,15 @@ export class MachineAutomaton<State> implements Automaton {
   }
 
   readOnly(op: number): boolean {
-    return this.machine.readOnly(op);
+    return this.machine.readOnly?.(op) === true;
   }
 
   total(op: number): boolean {
-    return this.machine.total(op);
+    return this.machine.total?.(op) === true;
   }
 
   overwrites(op: number): boolean {
-    return this.machine.overwrites(op);
+    return this.machine.overwrites?.(op) === true;
   }
 
   describe(state: number): string {

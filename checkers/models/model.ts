@@ -1,4 +1,5 @@
 /** Models are sequential specifications of objects. A model compiles an object's calls into an Automaton. */
+import { withArticle } from '../../history/display.ts';
 import type { Value } from '../../history/value.ts';
 import type { Problem } from './automaton.ts';
 import type { Calls } from './calls.ts';
@@ -116,4 +117,14 @@ export class ModelMismatch extends Error {
     super(message);
     this.index = index;
   }
+}
+
+/** Creates the error for a call whose `f` the model does not support. */
+export function unknownOp({ invocation, f }: Calls, call: number, model: string, fs: readonly string[]): ModelMismatch {
+  const index = invocation[call]!;
+  const what = `op ${index} is ${withArticle(f[call]!)}`;
+  return new ModelMismatch(
+    index,
+    `${what}, but the ${model} model supports only ${fs.join(', ')}; choose another model`,
+  );
 }

@@ -1,14 +1,15 @@
 /** Multi-register: a set of keyed registers that atomic transactions read and write. */
+
 import { entriesOf, formatValue, isArray, nameOf, type Value, valuesEqual } from '../../history/value.ts';
-import { addTo } from '../group-by.ts';
+import { addTo, getOrInsert } from '../group-by.ts';
 import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
 import { InitialValues, isUnknown, unknownValue } from './initial-values.ts';
-import { LastReturns, NEVER_OBSERVED, returnsOf } from './last-returns.ts';
-import { type Model, ModelMismatch, type Words } from './model.ts';
+import { LastReturns, NEVER_OBSERVED } from './last-returns.ts';
+import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
 import { ABSENT, PairTable } from './pair-table.ts';
+import { spansOf } from './polynomial/spans.ts';
 import { allRules, type Rules } from './search-rules.ts';
-import { unknownOp } from './unknown-op.ts';
 import { ValueNumbers } from './value-numbers.ts';
 import { VectorStates, Vectors, ZEROS } from './vectors.ts';
 
@@ -209,7 +210,7 @@ class Compilation {
     this.keys = keys;
     this.values = values;
     this.all = all;
-    this.returns = returnsOf(calls);
+    this.returns = spansOf(calls).returned;
     for (const { guards } of all) visit(guards, (key, value) => this.placeFor(key, value));
     this.looks = new LastReturns(this.places);
     all.forEach(({ guards }, call) => {
@@ -222,7 +223,7 @@ class Compilation {
     const isRead = new Uint8Array(keys.length);
     for (const { guards } of all) visit(guards, (key) => (isRead[key] = 1));
     const firstOverwritten = this.firstOverwritten();
-    const invokedAt = this.invocationPositions();
+    const invokedAt = spansOf(calls).invoked;
     const initial = this.initialValues(isRead, firstOverwritten, invokedAt);
     const other = values.anonymous('a value that nothing reads');
     const tracked = rules.mergeUnobserved ? isRead.reduce((count, one) => count + one, 0) : keys.length;
@@ -289,15 +290,6 @@ class Compilation {
       });
     });
     return first;
-  }
-
-  /** Returns the event position of each call's invocation, or -1 if it has no event. */
-  private invocationPositions(): Int32Array {
-    const positions = new Int32Array(this.calls.length).fill(-1);
-    this.calls.events.forEach((event, position) => {
-      if ((event & 1) === 0) positions[event >>> 1] = position;
-    });
-    return positions;
   }
 
   /**
@@ -387,11 +379,7 @@ class Registers implements Automaton {
 
   opOf(op: RegistersOp): number {
     const key = `${op.isImpossible} ${op.guards} ${op.opens} ${op.leaves}`;
-    const known = this.known.get(key);
-    if (known !== undefined) return known;
-    const number = this.list.push(op) - 1;
-    this.known.set(key, number);
-    return number;
+    return getOrInsert(this.known, key, () => this.list.push(op) - 1);
   }
 
   step(state: number, op: number): number {

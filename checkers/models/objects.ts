@@ -1,6 +1,8 @@
 /** Splits a history into one object per key. */
+
 import { failCode, type History, invokeCode, okCode } from '../../history/history.ts';
-import { Keyword, type Value } from '../../history/value.ts';
+import { isRefusal } from '../../history/refusal.ts';
+import type { Value } from '../../history/value.ts';
 import { type Calls, CRASHED, REFUSED, RETURNED } from './calls.ts';
 
 /** The fate of a call that is omitted, usually because it failed. */
@@ -130,10 +132,5 @@ function outcomeOfCall(history: History, line: number, completion: number, obser
   const type = completion < 0 ? undefined : history.types[completion];
   if (type === okCode) return RETURNED;
   if (type !== failCode) return CRASHED;
-  return observeFailedCas && history.f(line) === 'cas' && isPreconditionFailed(history.error(completion))
-    ? REFUSED
-    : NO_CALL;
+  return observeFailedCas && history.f(line) === 'cas' && isRefusal(history.error(completion)) ? REFUSED : NO_CALL;
 }
-
-const isPreconditionFailed = (error: Value | undefined): boolean =>
-  error === 'precondition-failed' || (error instanceof Keyword && error.name === 'precondition-failed');

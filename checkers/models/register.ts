@@ -1,16 +1,17 @@
 /** Registers: a single value with read, write, and optionally compare-and-set. */
-import { formatValue, isArray, Literal, type Value, valuesEqual } from '../../history/value.ts';
+
+import { formatValue, isPair, Literal, type Value, valuesEqual } from '../../history/value.ts';
 import { addTo } from '../group-by.ts';
 import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, REFUSED } from './calls.ts';
 import { inferInitialValue } from './infer-initial-value.ts';
 import { isUnknown } from './initial-values.ts';
-import { type Decision, type Model, ModelMismatch } from './model.ts';
+import { type Decision, type Model, ModelMismatch, unknownOp } from './model.ts';
 import { decideRegister, linearizationOfRegister } from './polynomial/register.ts';
+import { spansOf } from './polynomial/spans.ts';
 import { unproduced } from './polynomial/unproduced.ts';
 import { registerWords } from './register-wording.ts';
 import { allRules, type Rules } from './search-rules.ts';
-import { unknownOp } from './unknown-op.ts';
 import { ValueNumbers } from './value-numbers.ts';
 
 export interface RegisterOptions {
@@ -87,8 +88,6 @@ function decideKnown(calls: Calls, options: RegisterOptions, fs: readonly string
 const supportsAll = ({ f, input }: Calls, fs: readonly string[]): boolean =>
   f.every((name, call) => fs.includes(name) && (name !== 'cas' || isPair(input[call]!)));
 
-const isPair = (value: Value): boolean => isArray(value) && value.length === 2;
-
 /** The calls, as op kinds and value numbers. */
 interface Parsed {
   readonly calls: Calls;
@@ -138,14 +137,14 @@ function parse(
           `op ${index} is a cas of ${formatValue(input)}; expected a pair [expected, new]`,
         );
       }
-      const [expected, replacement] = input as readonly Value[];
-      expects[call] = values.of(expected!);
+      const [expected, replacement] = input;
+      expects[call] = values.of(expected);
       if (outcome === REFUSED) {
         kind[call] = DIFFERS;
         continue;
       }
       kind[call] = CAS;
-      leaves[call] = values.of(replacement!);
+      leaves[call] = values.of(replacement);
       if (expects[call] === leaves[call]) kind[call] = outcome === CRASHED ? UNCONSTRAINED : READ;
     }
   }
@@ -226,10 +225,7 @@ function problemOf(parsed: Parsed, expire: boolean): Problem {
  * crashed, and -1 if there is none.
  */
 function lastObservations({ calls, values, kind, expects }: Parsed): Int32Array {
-  const returnOf = new Int32Array(calls.length).fill(ALWAYS);
-  calls.events.forEach((event, position) => {
-    if ((event & 1) === 1) returnOf[event >>> 1] = position;
-  });
+  const returnOf = spansOf(calls).returned;
   const last = new Int32Array(values.count).fill(-1);
   for (let call = 0; call < calls.length; call++) {
     const expected = expects[call]!;

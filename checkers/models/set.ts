@@ -1,14 +1,15 @@
 /** Set: a collection with add, remove, membership tests, and full reads. */
+
 import { elementsIn, formatValue, isArray, valuesEqual } from '../../history/value.ts';
 import { addTo } from '../group-by.ts';
 import { ALWAYS, type Automaton, ILLEGAL, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
-import { LastReturns, returnsOf } from './last-returns.ts';
-import { type Model, ModelMismatch, type Words } from './model.ts';
+import { LastReturns } from './last-returns.ts';
+import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
 import { OpNumbers } from './op-numbers.ts';
 import { decideGrowOnlySet } from './polynomial/set.ts';
+import { spansOf } from './polynomial/spans.ts';
 import { allRules, type Rules } from './search-rules.ts';
-import { unknownOp } from './unknown-op.ts';
 import { ValueNumbers } from './value-numbers.ts';
 import { VectorStates, Vectors, ZEROS } from './vectors.ts';
 
@@ -130,7 +131,7 @@ function booleanResultOf({ f, input, output }: Calls, call: number): boolean | u
  * Elements that no call observes are omitted. This does not depend on real-time order.
  */
 function compile(calls: Calls, { kind, element, read, elements }: SetCalls, rules: Rules): Problem {
-  const returns = returnsOf(calls);
+  const returns = spansOf(calls).returned;
   const present = new LastReturns(elements.count);
   const missing = new LastReturns(elements.count);
   const isObserved = new Uint8Array(elements.count).fill(read.size > 0 ? 1 : 0);

@@ -10,7 +10,7 @@ import {
   TAKE,
 } from './collection.ts';
 import type { Model } from './model.ts';
-import { decideUnorderedQueue } from './polynomial/unordered-queue.ts';
+import { decideUnorderedQueue } from './polynomial/queue.ts';
 import { VectorStates, Vectors } from './vectors.ts';
 
 export const unorderedQueueNames: CollectionNames = {

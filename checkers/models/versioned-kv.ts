@@ -15,8 +15,7 @@ import { fieldOf, formatValue, nameOf, type Value, valueKey } from '../../histor
 import { ALWAYS, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED } from './calls.ts';
 import { KeyedStates, MachineAutomaton } from './memoized-automaton.ts';
-import { type Model, ModelMismatch, type Words } from './model.ts';
-import { unknownOp } from './unknown-op.ts';
+import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
 
 const fs = ['get-versioned', 'put-versioned'];
 
@@ -73,10 +72,7 @@ function compile(calls: Calls): Problem {
       initial: missing,
       ops: ops.length,
       after: (state, number) => after(state, ops[number]!),
-      branching: () => false,
       readOnly: (number) => ops[number]!.result !== 'OK' && ops[number]!.result !== 'ErrMaybe',
-      total: () => false,
-      overwrites: () => false,
       describe: (state) => (state.version === 0 ? 'nothing (version 0)' : describe(state)),
     },
     new KeyedStates<Entry>(describe),

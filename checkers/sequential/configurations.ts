@@ -5,6 +5,7 @@
  * a binary tree whose inner nodes are pairs shared between all vectors. Ids are exact, not hashes. Computing an id
  * costs O(log length) for each element that changed since the previous id.
  */
+import { grownTo } from '../../history/typed-arrays.ts';
 export class Configurations {
   private readonly leafCount: number;
   /** The current vector's tree in heap layout: the root is at index 1, and the leaves start at index `leafCount`. */
@@ -91,10 +92,8 @@ export class Configurations {
   private grow(): void {
     const { left, right } = this;
     const capacity = left.length * 2;
-    this.left = new Int32Array(capacity);
-    this.right = new Int32Array(capacity);
-    this.left.set(left);
-    this.right.set(right);
+    this.left = grownTo(left, capacity);
+    this.right = grownTo(right, capacity);
     this.table = new Int32Array(capacity * 2).fill(-1);
     for (let pair = 0; pair < left.length; pair++) this.table[this.freeSlot(left[pair]!, right[pair]!)] = pair;
   }

@@ -5,7 +5,7 @@ import type { History } from '../../history/history.ts';
 import { formatValue, type Value } from '../../history/value.ts';
 import { formatWhen } from '../event-times.ts';
 import { type Explained, explainedBy } from '../explained.ts';
-import { addTo } from '../group-by.ts';
+import { addTo, groupBy } from '../group-by.ts';
 import { CRASHED, RETURNED } from '../models/calls.ts';
 import { failedWriteClause } from '../models/failed-writes.ts';
 import { conflictOf, helpfulOps, minimalSubset } from './minimal-core.ts';
@@ -49,12 +49,9 @@ export function explain(history: History, program: Program, candidates: readonly
 
 /** Returns `ops` plus the sole writer of each value that they observe, in ascending order. */
 function withSoleWriters(program: Program, ops: readonly number[]): number[] {
-  const { expects, leaves, length } = program;
-  const producers = new Map<number, number[]>();
-  for (let op = 0; op < length; op++) {
-    if (leaves[op] === NO_VALUE) continue;
-    addTo(producers, leaves[op]!, op);
-  }
+  const { expects, leaves } = program;
+  const producers = groupBy(leaves.keys(), (op) => leaves[op]!);
+  producers.delete(NO_VALUE);
   const told = new Set(ops);
   for (const op of ops) {
     const [origin, ...others] = producers.get(expects[op]!) ?? [];

@@ -1,5 +1,7 @@
 /** A history in Lamport's model: one sequence of ops per process, across all objects. */
+
 import type { Value } from '../../history/value.ts';
+import { getOrInsert } from '../group-by.ts';
 import { type Automaton, type Problem, UNCONSTRAINED } from '../models/automaton.ts';
 import { type Calls, CRASHED, REFUSED, selectCalls } from '../models/calls.ts';
 import { modelByKey } from '../models/initial-values.ts';
@@ -146,12 +148,8 @@ export interface Part {
 export function partOf(program: Program, held: readonly number[], unconstrained: readonly number[] = []): Part {
   const whole = [...held, ...unconstrained].sort((a, b) => a - b);
   const numbers = new Map<number, number>();
-  const numberOf = (value: number): number => {
-    if (value === NO_VALUE) return NO_VALUE;
-    const number = numbers.get(value) ?? numbers.size;
-    numbers.set(value, number);
-    return number;
-  };
+  const numberOf = (value: number): number =>
+    value === NO_VALUE ? NO_VALUE : getOrInsert(numbers, value, () => numbers.size);
   const pick = (column: Int32Array): Int32Array => Int32Array.from(whole, (op) => column[op]!);
   const expects = pick(program.expects).map(numberOf);
   const leaves = pick(program.leaves).map(numberOf);

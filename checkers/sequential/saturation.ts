@@ -1,9 +1,12 @@
 /**
  * Infers, from individual reads, ordering constraints that every legal order must satisfy, and finds cycles in them.
  */
+
 import { lastUpTo } from '../binary-search.ts';
+import { getOrInsert } from '../group-by.ts';
 import { CRASHED } from '../models/calls.ts';
 import { NO_VALUE, type Program } from './program.ts';
+import { returnLine } from './schedule.ts';
 import { producersOf } from './settle.ts';
 
 /** Reasons why one op precedes another. This one is process order. */
@@ -73,13 +76,14 @@ export function saturate(program: Program, inTime = false): Saturation | undefin
  * Returns the history index of each write invocation that directly follows a return. These are the real-time barriers
  * between returned ops and later writes.
  */
-function barriersOf({ chains, leaves, line, objects, object, call }: Program): number[] {
+function barriersOf(program: Program): number[] {
+  const { chains, leaves, line } = program;
   const ends: number[] = [];
   for (const chain of chains) {
     for (const op of chain) {
       if (leaves[op] !== NO_VALUE) ends.push(2 * line[op]!);
-      const { calls } = objects[object[op]!]!;
-      if (calls.fate[call[op]!] !== CRASHED) ends.push(2 * calls.completion[call[op]!]! + 1);
+      const returned = returnLine(program, op);
+      if (returned >= 0) ends.push(2 * returned + 1);
     }
   }
   ends.sort((a, b) => a - b);
@@ -534,14 +538,7 @@ const startsMin = 4;
 const startsMax = 64;
 const startsCost = 2_000_000;
 
-function listOf(lists: Map<number, number[]>, index: number): number[] {
-  let list = lists.get(index);
-  if (list === undefined) {
-    list = [];
-    lists.set(index, list);
-  }
-  return list;
-}
+const listOf = (lists: Map<number, number[]>, index: number): number[] => getOrInsert(lists, index, () => []);
 
 /** Returns the largest element below `limit`, or -1. */
 function lastBelow(ascending: readonly number[], limit: number): number {

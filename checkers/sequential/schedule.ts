@@ -1,4 +1,6 @@
-import { type Automaton, ILLEGAL } from '../models/automaton.ts';
+import { Groups } from '../columns.ts';
+import { getOrInsert } from '../group-by.ts';
+import { type Automaton, statesAfter } from '../models/automaton.ts';
 import { CRASHED } from '../models/calls.ts';
 import { Configurations } from './configurations.ts';
 import { NO_VALUE, type Program } from './program.ts';
@@ -12,7 +14,7 @@ export interface Candidate {
 /** Identical optional ops on one object. They are interchangeable because no op has to follow any of them. */
 interface OptionalClass {
   readonly object: number;
-  readonly members: readonly number[];
+  readonly members: number[];
 }
 
 /**
@@ -105,15 +107,10 @@ export class Schedule {
 
     const all = [...program.edges, ...edges];
     this.open = new Int32Array(length);
-    this.firstHead = new Int32Array(length + 1);
-    for (const [from, to] of all) {
-      this.open[to]!++;
-      this.firstHead[from + 1]!++;
-    }
-    for (let from = 0; from < length; from++) this.firstHead[from + 1]! += this.firstHead[from]!;
-    this.heads = new Int32Array(all.length);
-    const filled = this.firstHead.slice();
-    for (const [from, to] of all) this.heads[filled[from]!++] = to;
+    for (const [, to] of all) this.open[to]!++;
+    const outgoing = new Groups(length, all.length, (edge) => all[edge]![0]);
+    this.firstHead = outgoing.start;
+    this.heads = outgoing.members.map((edge) => all[edge]![1]);
 
     this.expected = new Int32Array(values);
     this.leaving = new Int32Array(values);
@@ -124,20 +121,15 @@ export class Schedule {
     }
     this.classOf = new Int32Array(length).fill(-1);
     this.after = new Int32Array(length).fill(-1);
-    const classes = new Map<string, { readonly index: number; readonly members: number[] }>();
+    const classes = new Map<string, number>();
     for (const { op: member, after } of optional) {
       this.after[member] = after;
       if (expects[member] !== NO_VALUE) this.isOptionallyExpected[expects[member]!] = 1;
       if (leaves[member] !== NO_VALUE) this.leaving[leaves[member]!]!++;
-      const name = `${object[member]} ${op[member]}`;
-      let own = classes.get(name);
-      if (own === undefined) {
-        own = { index: this.classes.length, members: [] };
-        classes.set(name, own);
-        this.classes.push({ object: object[member]!, members: own.members });
-      }
-      own.members.push(member);
-      this.classOf[member] = own.index;
+      const create = (): number => this.classes.push({ object: object[member]!, members: [] }) - 1;
+      const index = getOrInsert(classes, `${object[member]} ${op[member]}`, create);
+      this.classes[index]!.members.push(member);
+      this.classOf[member] = index;
     }
     this.used = new Int32Array(this.classes.length);
 
@@ -393,13 +385,6 @@ export class Schedule {
     if (previous >= 0) this.nextWaiting[previous] = next;
     else this.firstWaiting[this.program.object[op]!] = next;
   }
-}
-
-/** Returns the possible states after the op, or an empty list if the op is illegal. */
-export function statesAfter(automaton: Automaton, state: number, op: number): readonly number[] {
-  if (automaton.branching?.(op) === true) return automaton.branches!(state, op);
-  const next = automaton.step(state, op);
-  return next === ILLEGAL ? [] : [next];
 }
 
 /** Estimates when each op took effect, as a history index: its midpoint, or its invocation if it crashed. */

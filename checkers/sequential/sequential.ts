@@ -1,6 +1,7 @@
 import type { History } from '../../history/history.ts';
 import type { Verdict } from '../checker.ts';
 import { explanationOf } from '../explained.ts';
+import { statesAfter } from '../models/automaton.ts';
 import type { Calls } from '../models/calls.ts';
 import type { Model } from '../models/model.ts';
 import { objectsOf } from '../models/objects.ts';
@@ -8,7 +9,6 @@ import { explain, type SequentialFailure } from './explain.ts';
 import { type Program, partOf, programOf } from './program.ts';
 import { findUnwrittenRead, prove } from './refute.ts';
 import { saturate } from './saturation.ts';
-import { statesAfter } from './schedule.ts';
 import { type ShouldContinue, search } from './search.ts';
 import { settle } from './settle.ts';
 import { findWitness } from './witness.ts';

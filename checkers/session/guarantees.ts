@@ -1,4 +1,5 @@
 /** The four session guarantees, each checked on a single register. */
+import { getOrInsert } from '../group-by.ts';
 import { RETURNED } from '../models/calls.ts';
 import { type Reason, VersionGraph } from './version-graph.ts';
 import { INITIAL, NONE, type Versions } from './versions.ts';
@@ -84,7 +85,7 @@ export function readYourWrites({ calls, read, written, writer, count }: Versions
   let doubt: Inconclusive | undefined;
   for (let call = 0; call < calls.length; call++) {
     const process = calls.process[call]!;
-    let writes = own.get(process);
+    const writes = own.get(process);
     const version = read[call]!;
     if (writes !== undefined && version >= 0) {
       if (version === INITIAL) return { violation: { kind: 'first', earlier: writes.last, later: call } };
@@ -96,11 +97,7 @@ export function readYourWrites({ calls, read, written, writer, count }: Versions
       }
     }
     if (calls.fate[call] !== RETURNED || written[call] === NONE) continue;
-    if (writes === undefined) {
-      writes = new SessionWrites(graph);
-      own.set(process, writes);
-    }
-    writes.add(written[call]!, call);
+    getOrInsert(own, process, () => new SessionWrites(graph)).add(written[call]!, call);
   }
   const cycle = graph.cycle();
   if (cycle !== undefined) {
@@ -175,17 +172,13 @@ class SessionWrites {
  * earlier completed write by the same writer. A reader whose own reads are not monotonic is inconclusive. Linear time.
  */
 export function monotonicWrites(versions: Versions): GuaranteeResult {
-  const { calls, read, writer } = versions;
-  return outOfOrder(
-    versions,
-    (version, seen, report) => {
-      const before = writer[version]!;
-      const after = seen.get(calls.process[before]!);
-      if (after === undefined || after.writer <= before || calls.fate[before] !== RETURNED) return;
-      report(before, after.writer, after.saw);
-    },
-    read,
-  );
+  const { calls, writer } = versions;
+  return outOfOrder(versions, (version, seen, report) => {
+    const before = writer[version]!;
+    const after = seen.get(calls.process[before]!);
+    if (after === undefined || after.writer <= before || calls.fate[before] !== RETURNED) return;
+    report(before, after.writer, after.saw);
+  });
 }
 
 /**
@@ -199,29 +192,21 @@ export function writesFollowReads(versions: Versions): GuaranteeResult {
   const readers = new Map<number, Map<number, number>>();
   for (let call = 0; call < calls.length; call++) {
     if (read[call]! <= INITIAL) continue;
-    let first = readers.get(read[call]!);
-    if (first === undefined) {
-      first = new Map();
-      readers.set(read[call]!, first);
-    }
+    const first = getOrInsert(readers, read[call]!, () => new Map());
     const process = calls.process[call]!;
     if (!first.has(process)) first.set(process, call);
   }
-  return outOfOrder(
-    versions,
-    (version, seen, report) => {
-      const first = readers.get(version)!;
-      const processes = first.size < seen.size ? first.keys() : seen.keys();
-      for (const process of processes) {
-        const before = first.get(process);
-        const after = seen.get(process);
-        if (before === undefined || after === undefined || after.writer < before) continue;
-        report(before, after.writer, after.saw);
-        return;
-      }
-    },
-    read,
-  );
+  return outOfOrder(versions, (version, seen, report) => {
+    const first = readers.get(version)!;
+    const processes = first.size < seen.size ? first.keys() : seen.keys();
+    for (const process of processes) {
+      const before = first.get(process);
+      const after = seen.get(process);
+      if (before === undefined || after === undefined || after.writer < before) continue;
+      report(before, after.writer, after.saw);
+      return;
+    }
+  });
 }
 
 /** The latest write of one process that a reader has seen, and the read that saw it. */
@@ -235,13 +220,12 @@ interface Seen {
  * reports a pair of calls by one process if that version belongs to `before` and the write of `after` was already seen.
  */
 function outOfOrder(
-  { calls, writer }: Versions,
+  { calls, read, writer }: Versions,
   look: (
     version: number,
     seen: ReadonlyMap<number, Seen>,
     report: (before: number, after: number, sawAfter: number) => void,
   ) => void,
-  read: Int32Array,
 ): GuaranteeResult {
   const goesBack = nonMonotonicReaders(calls.process, read);
   const seenBy = new Map<number, Map<number, Seen>>();
@@ -253,11 +237,7 @@ function outOfOrder(
     const reader = calls.process[call]!;
     if (version <= INITIAL || last.get(reader) === version) continue;
     last.set(reader, version);
-    let seen = seenBy.get(reader);
-    if (seen === undefined) {
-      seen = new Map();
-      seenBy.set(reader, seen);
-    }
+    const seen = getOrInsert(seenBy, reader, () => new Map());
     look(version, seen, (before, after, sawAfter) => {
       if (goesBack.has(reader)) doubt ??= { earlier: sawAfter, later: call, because: 'reads-go-back' };
       else violation = { kind: 'order', before, after, sawAfter, sawBefore: call };
@@ -279,11 +259,7 @@ function nonMonotonicReaders(process: Int32Array, read: Int32Array): Set<number>
     const version = read[call]!;
     const reader = process[call]!;
     if (version < 0 || last.get(reader) === version) continue;
-    let versions = known.get(reader);
-    if (versions === undefined) {
-      versions = new Set();
-      known.set(reader, versions);
-    }
+    const versions = getOrInsert(known, reader, () => new Set());
     if (versions.has(version) || (version === INITIAL && versions.size > 0)) found.add(reader);
     versions.add(version);
     last.set(reader, version);

@@ -1,6 +1,6 @@
 /** Interprets the calls on one register as reads and writes of versions. */
 import { withArticle } from '../../history/display.ts';
-import { formatValue, isArray, type Value } from '../../history/value.ts';
+import { formatValue, isPair, type Value } from '../../history/value.ts';
 import { type Calls, CRASHED, RETURNED } from '../models/calls.ts';
 import { ModelMismatch } from '../models/model.ts';
 import { ValueNumbers } from '../models/value-numbers.ts';
@@ -98,7 +98,7 @@ export function versionsOf(calls: Calls, { initial = null, nilReadIsUnknown = fa
 
 function pairOf(calls: Calls, call: number): readonly Value[] {
   const input = calls.input[call]!;
-  if (isArray(input) && input.length === 2) return input;
+  if (isPair(input)) return input;
   throw mismatch(calls, call, `a cas of ${formatValue(input)}; expected a pair [expected, new]`);
 }
 

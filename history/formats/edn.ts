@@ -32,7 +32,7 @@ gap[hash] = dispatch;
 /** Characters that cannot start an EDN symbol. */
 const notFirst = new Set([..."@`^~%'"].map(code));
 
-const isDigit = (byte: number | undefined): boolean => byte !== undefined && byte >= 0x30 && byte <= 0x39;
+export const isDigit = (byte: number | undefined): boolean => byte !== undefined && byte >= 0x30 && byte <= 0x39;
 
 export class EdnReader extends OpReader {
   /** The closing bracket of the collection of ops. 0 if there is none, and -1 after it has closed. */
@@ -541,11 +541,7 @@ function characterLiteral(character: string): Literal {
 
 /** Creating a reader costs far more than reading a short value, and some formats have a value on every line. */
 let shared: EdnReader | undefined;
-
-function sharedReader(): EdnReader {
-  shared ??= new EdnReader({});
-  return shared;
-}
+const sharedReader = (): EdnReader => (shared ??= new EdnReader({}));
 
 /** Parses a single EDN value. Throws MalformedHistory. */
 export const parseEdn = (text: string): Value => sharedReader().single(text);

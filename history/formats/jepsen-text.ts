@@ -7,7 +7,7 @@ import { type History, HistoryBuilder } from '../history.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { isType, OpDraft } from '../op-draft.ts';
 import { Literal, type Value } from '../value.ts';
-import { parseEdn, parseFirstEdn } from './edn.ts';
+import { isDigit, parseEdn, parseFirstEdn } from './edn.ts';
 import { LineReader } from './line-reader.ts';
 import type { PlainText } from './plain-text.ts';
 
@@ -129,8 +129,6 @@ export class JepsenTextReader extends LineReader {
     return builder.build(cutAtLine).revised({ lacksExtras: true });
   }
 }
-
-const isDigit = (byte: number): boolean => byte >= 0x30 && byte <= 0x39;
 
 /**
  * Moves to the digits before the line's first keyword, which is where `jepsenLine` matches if that keyword is a type.

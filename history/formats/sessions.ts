@@ -1,7 +1,8 @@
 /** Builds histories from transactions that are grouped by session and have no timestamps. */
-import { failCode, type History, moved, okCode, packedHistory } from '../history.ts';
+import { failCode, type History, okCode, packedHistory } from '../history.ts';
 import { Numbering } from '../numbering.ts';
 import { unreadId } from '../packed-transactions.ts';
+import { moved } from '../typed-arrays.ts';
 import type { Value } from '../value.ts';
 
 /** Collects transactions of reads and writes. The events of different transactions may be interleaved. */

@@ -8,8 +8,7 @@ import {
 } from '../../../history/formats/etcd/messages.ts';
 import { readShape } from '../../../history/shape.ts';
 import { type Calls, CRASHED } from '../calls.ts';
-import { ModelMismatch } from '../model.ts';
-import { unknownOp } from '../unknown-op.ts';
+import { ModelMismatch, unknownOp } from '../model.ts';
 
 /** Throws a ModelMismatch if the call has a field or a type that the model does not support. */
 export function exchangeOf(calls: Calls, call: number): Exchange {

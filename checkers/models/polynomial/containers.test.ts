@@ -5,13 +5,12 @@ import { Keyword } from '../../../history/value.ts';
 import { historyOf } from '../../testing/history-of.ts';
 import { type Calls, CRASHED } from '../calls.ts';
 import { objectsOf } from '../objects.ts';
-import { decideQueue } from './queue.ts';
+import { decideQueue, decideUnorderedQueue } from './queue.ts';
 import { decideStack } from './stack.ts';
 import { Tally } from './testing/agreement.ts';
 import { hasOrder } from './testing/all-orders.ts';
 import { recordedHistories } from './testing/recorded.ts';
 import { type Kind, opNamesOf, sequentialContainer, simulatedContainer } from './testing/simulated-containers.ts';
-import { decideUnorderedQueue } from './unordered-queue.ts';
 
 const decide = { queue: decideQueue, bag: decideUnorderedQueue, stack: decideStack } as const;
 const kinds: readonly Kind[] = ['queue', 'bag', 'stack'];

@@ -49,7 +49,7 @@ export function elementsOf(calls: Calls, words: ContainerWords): Elements | read
   for (let call = 0; call < length; call++) {
     if (fate[call] === REFUSED) return undefined;
     if (f[call] === words.put) {
-      if (isEmpty(input[call]!)) return undefined;
+      if (isEmptyMarker(input[call]!)) return undefined;
       isPut[call] = 1;
       numberOf[call] = values.of(input[call]!);
     } else if (f[call] !== words.take) {
@@ -58,7 +58,7 @@ export function elementsOf(calls: Calls, words: ContainerWords): Elements | read
       lost.push(call);
       numberOf[call] = LOST;
     } else {
-      numberOf[call] = isEmpty(output[call]!) ? EMPTY : values.of(output[call]!);
+      numberOf[call] = isEmptyMarker(output[call]!) ? EMPTY : values.of(output[call]!);
     }
   }
 
@@ -116,4 +116,4 @@ export function elementsOf(calls: Calls, words: ContainerWords): Elements | read
   };
 }
 
-const isEmpty = (value: Value): boolean => value === null || nameOf(value) === 'empty';
+export const isEmptyMarker = (value: Value): boolean => value === null || nameOf(value) === 'empty';

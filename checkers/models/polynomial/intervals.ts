@@ -1,4 +1,5 @@
 /** A set of intervals that supports stabbing queries with removal. */
+import { groupsBy } from '../../columns.ts';
 
 /** A segment tree of interval ends, ordered by start. Construction is O(n), and each query is O(log n). */
 export class Intervals {
@@ -13,14 +14,7 @@ export class Intervals {
   /** Interval i is [from[i], to[i]). All points are less than `points`. */
   constructor(from: Int32Array, to: Int32Array, points: number) {
     const count = from.length;
-    this.begun = new Int32Array(points + 1);
-    for (const point of from) this.begun[point + 1]!++;
-    for (let point = 0; point < points; point++) this.begun[point + 1]! += this.begun[point]!;
-    this.order = new Int32Array(count);
-    const next = this.begun.slice();
-    from.forEach((point, interval) => {
-      this.order[next[point]!++] = interval;
-    });
+    ({ start: this.begun, members: this.order } = groupsBy(from, points));
     let leaves = 1;
     while (leaves < count) leaves *= 2;
     this.leaves = leaves;

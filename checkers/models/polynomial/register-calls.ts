@@ -1,5 +1,5 @@
 /** Links each call on a register to its source: the unique call that wrote the value it expects. */
-import { isArray, type Value } from '../../../history/value.ts';
+import { isPair } from '../../../history/value.ts';
 import { type Calls, CRASHED, REFUSED } from '../calls.ts';
 import type { RegisterOptions } from '../register.ts';
 import { ValueNumbers } from '../value-numbers.ts';
@@ -58,9 +58,9 @@ export function registerCallsOf(
       leaves[call] = values.of(input[call]!);
     } else {
       const pair = input[call];
-      if (!isArray(pair) || pair.length !== 2) return undefined;
-      expects[call] = values.of(pair[0] as Value);
-      leaves[call] = values.of(pair[1] as Value);
+      if (!isPair(pair)) return undefined;
+      expects[call] = values.of(pair[0]);
+      leaves[call] = values.of(pair[1]);
       kind[call] = expects[call] === leaves[call] ? READ : CAS;
     }
   }

@@ -1,5 +1,5 @@
 /** Decides grow-only sets in time linear in the size of the reads, regardless of concurrency and crashes. */
-import { isArray, type Value, ValueSet } from '../../../history/value.ts';
+import { isArray, isPair, type Value, ValueSet } from '../../../history/value.ts';
 import { type Calls, CRASHED, REFUSED } from '../calls.ts';
 import type { Decision } from '../model.ts';
 import { ValueNumbers } from '../value-numbers.ts';
@@ -93,7 +93,7 @@ function parse(calls: Calls): SetCalls | undefined {
 
 /** Whether an add's result reports if it changed the set: a boolean, or the pair `[value, boolean]`. */
 const reportsChange = (output: Value): boolean =>
-  typeof output === 'boolean' || (isArray(output) && output.length === 2 && typeof output[1] === 'boolean');
+  typeof output === 'boolean' || (isPair(output) && typeof output[1] === 'boolean');
 
 function valuesOf(output: Value): readonly Value[] | undefined {
   if (output instanceof ValueSet) return output.elements;

@@ -1,7 +1,7 @@
 /** Tests the etcd clients against three local members that are healthy, killed, lagging, or without a quorum. */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { linearizable } from '../../../checkers/linearizable/linearizable.ts';
-import { fencedMutex } from '../../../checkers/models/fenced-mutex.ts';
+import { fencedMutex } from '../../../checkers/models/mutex.ts';
 import { type LockOwnershipVerdict, lockOwnership } from '../../../checkers/properties/lock-ownership.ts';
 import { listAppend } from '../../../checkers/transactional/list-append.ts';
 import type { SystemClient } from '../../../harness/systems/container-system.ts';
