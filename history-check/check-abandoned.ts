@@ -40,3 +40,21 @@ function collectGarbage(): void {
   setFlagsFromString('--expose-gc');
   (runInNewContext('gc') as () => void)();
 }
+
+/** The time in which a search that polls the deadline can still report how far it got. */
+const graceMs = 250;
+
+/**
+ * Runs a synchronous checker that may not watch the clock. Throws CheckAbandoned with `reason` if it has not returned
+ * shortly after `remainingMs`.
+ */
+export function withinTime<Result>(remainingMs: number, reason: string, work: () => Result): Result {
+  if (remainingMs === Number.POSITIVE_INFINITY) return work();
+  try {
+    return runInNewContext('work()', { work }, { timeout: Math.ceil(Math.max(0, remainingMs)) + graceMs });
+  } catch (error) {
+    throw (error as NodeJS.ErrnoException | null)?.code === 'ERR_SCRIPT_EXECUTION_TIMEOUT'
+      ? new CheckAbandoned(reason)
+      : error;
+  }
+}

@@ -8,12 +8,12 @@ import { type History, validatePairing } from '../history/history.ts';
 import { isIndependent, splitIndependent } from '../history/independent.ts';
 import { withInvocations } from '../history/invocations.ts';
 import { fsOf } from '../history/invoked-fs.ts';
+import { HistoryError } from '../history/malformed.ts';
 import { withMicroOps } from '../history/micro-ops.ts';
 import { MisplacedValues } from '../history/misplaced-values.ts';
-import type { Value } from '../history/value.ts';
+import { isArray, nameOf, type Value } from '../history/value.ts';
 import { eventualWorkloads, withFinalReadsInferred } from './final-reads.ts';
 import { withKnownOps } from './op-names.ts';
-import { rejectPredicateReads } from './predicate-reads.ts';
 import { checkableWorkloads, workloadsOf } from './workloads.ts';
 
 export interface PrepareOptions {
@@ -87,4 +87,16 @@ function knownOps(workload: string | OpNames | undefined): readonly (readonly st
   const definition = typeof workload === 'string' ? checkableWorkloads.get(workload) : workload;
   if (definition !== undefined) return [definition.fs];
   return [...checkableWorkloads.values()].map(({ fs }) => fs).filter((fs) => fs.length > 0);
+}
+
+/** Throws a HistoryError at the first predicate read `[:rp predicate result]`, which other checkers would misread. Linear. */
+function rejectPredicateReads(history: History, file: string): void {
+  if (!history.hasCompounds || history.packed !== undefined) return;
+  for (const line of history.clientInvocations()) {
+    const value = history.value(line);
+    if (isArray(value) && value.some((micro) => isArray(micro) && nameOf(micro[0]) === 'rp')) {
+      const message = 'predicate reads (rp) can be checked only in txn ops of the workload closed-predicate';
+      throw new HistoryError(message, line, file, history.line(line));
+    }
+  }
 }

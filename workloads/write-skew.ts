@@ -2,30 +2,19 @@
  * Looks for Adya's G2, as in Jepsen's tests/adya.clj. Two transactions each check that a key has no row in either of
  * two tables, and then insert into different tables. At most one may succeed.
  */
+
 import { writeSkew } from '../checkers/properties/write-skew.ts';
 import { each } from '../harness/generators/combinators.ts';
-import type { Generator, OpDraft } from '../harness/generators/generator.ts';
+import type { OpDraft } from '../harness/generators/generator.ts';
 import type { Workload } from '../harness/test-parts.ts';
 import type { Value } from '../history/value.ts';
+import { numberedOps } from './numbered-ops.ts';
 import { freshNumbers } from './run-memory.ts';
 
 const insertOp = (key: Value, id: number, table: number): OpDraft => ({
   f: 'insert',
   value: [key, table === 0 ? [id, null] : [null, id]],
 });
-
-/** Generates inserts with the ids 1, 2, 3, and so on, two per key. */
-function pairs(id: number): Generator {
-  return {
-    op(context) {
-      if (context.free.length === 0) return ['pending', this];
-      return [insertOp(Math.ceil(id / 2), id, id % 2), pairs(id + 1)];
-    },
-    update() {
-      return this;
-    },
-  };
-}
 
 const idOfProbe = freshNumbers();
 
@@ -36,7 +25,8 @@ export const writeSkewWorkload: Workload = {
   service: 'rows',
   judgesAnyOps: true,
   create: () => ({
-    generator: pairs(1),
+    // Each key gets two inserts.
+    generator: numberedOps(1, (id) => insertOp(Math.ceil(id / 2), id, id % 2)),
     probes: [
       {
         f: 'insert',

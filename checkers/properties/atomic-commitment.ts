@@ -31,6 +31,7 @@ import { ValueNumbers } from '../models/value-numbers.ts';
 import { type Finding, Findings, type TraceEvent } from './findings.ts';
 import type { FindingKind } from './headlines.ts';
 import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
+import { lineOfPhase } from './phases.ts';
 import type { Property } from './property.ts';
 import { type Quantiles, quantilesOf } from './quantiles.ts';
 
@@ -183,9 +184,7 @@ function check(history: History, options: AtomicCommitmentOptions): AtomicCommit
 
 /** Returns a predicate for invocations that began at least `settlingMs` after all faults ended. */
 function settledAfter(history: History, settlingMs: number): (invocation: number) => boolean {
-  const startLine = history
-    .nemesisLines()
-    .find((line) => history.f(line) === 'phase' && history.value(line) === 'recovery');
+  const startLine = lineOfPhase(history, 'recovery');
   if (startLine === undefined) return () => true;
   const fromNs = history.time(startLine) + settlingMs * 1e6;
   return (invocation) => invocation > startLine && !(history.time(invocation) < fromNs);

@@ -1,10 +1,12 @@
 /** Checks, in linear time, that every echo returns unchanged. An echo may fail only after a fault has hit its node. */
+
 import type { History } from '../../history/history.ts';
 import { entriesOf, fieldOf, formatValue, isArray, type Value, valuesEqual } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { isInjectedFault } from './faults.ts';
 import { type Finding, Findings } from './findings.ts';
+import { verdictFrom } from './object-checker.ts';
 
 const mismatchesMax = 10;
 
@@ -71,7 +73,7 @@ function check(history: History, options: EchoOptions): EchoVerdict {
       ? findings.reason(['unanswered-echo'])
       : `${mismatchCount} of ${ops} echoes returned a different value; the first sent ${first.sent} and received ${first.received}`;
   const evidence = { ops, mismatches, unansweredCount: findings.count('unanswered-echo'), findings: findings.reported };
-  return reason === undefined ? { valid: true, ...evidence } : { valid: false, reason, ...evidence };
+  return { ...verdictFrom(reason), ...evidence };
 }
 
 /** `finish-upgrade` ends a fault, but it also restarts nodes. */

@@ -261,7 +261,7 @@ class Explainer {
     const clause = this.#calls.f[earlier] === 'submit' ? 'one had been accepted' : 'one had been seen';
     return this.#finding(
       [earlier, later],
-      `${this.#upper(this.#job())} from process ${this.#calls.process[later]} was accepted ${this.#endTime(later)}, although ${clause} ${this.#endTime(earlier)}.`,
+      `${capitalize(this.#job())} from process ${this.#calls.process[later]} was accepted ${this.#endTime(later)}, although ${clause} ${this.#endTime(earlier)}.`,
     );
   }
 
@@ -279,7 +279,7 @@ class Explainer {
 
   forgotten(earlier: number, later: number) {
     const clause = this.#calls.f[earlier] === 'submit' ? 'was accepted' : 'was seen';
-    const prior = `${this.#upper(this.#job())} ${clause} ${this.#endTime(earlier)}`;
+    const prior = `${capitalize(this.#job())} ${clause} ${this.#endTime(earlier)}`;
     return this.#finding([earlier, later], `${prior}, but ${this.#reportedLater(later)} that it did not exist.`);
   }
 
@@ -308,10 +308,6 @@ class Explainer {
 
   #job(): string {
     return this.#key === null ? 'the job' : `job ${formatValue(this.#key)}`;
-  }
-
-  #upper(text: string): string {
-    return capitalize(text);
   }
 
   #endTime(call: number): string {

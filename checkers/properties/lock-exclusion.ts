@@ -14,6 +14,7 @@
  * - `use` takes a `sequencer` and succeeds if the client may act.
  * - `release` releases the lock.
  */
+
 import { capitalize } from '../../history/display.ts';
 import { failCode, type History, okCode } from '../../history/history.ts';
 import { isUnsupported } from '../../history/refusal.ts';
@@ -21,6 +22,7 @@ import { fieldOf, formatValue, nameOf, type Value, valueKey } from '../../histor
 import type { Checker } from '../checker.ts';
 import { formatWhen } from '../event-times.ts';
 import { Findings } from './findings.ts';
+import { nameOfLock } from './lock-ownership.ts';
 import { allKeysChecker, type ObjectVerdict, UncheckableOp, unknownCall, verdictFrom } from './object-checker.ts';
 import { lineOfHeal } from './phases.ts';
 import type { Property } from './property.ts';
@@ -161,12 +163,12 @@ function checkAcquire(
   if (first !== undefined && !sameClient(history, first, line)) {
     findings.add('sequencer-twice', () => ({
       lines: [first, line],
-      sentence: `${capitalize(clientAt(history, first))} acquired ${lockAt(history, line)} with sequencer ${sequencer} ${formatWhen(history, first)}, and ${clientAt(history, line)} acquired it with the same sequencer ${formatWhen(history, line)}.`,
+      sentence: `${capitalize(clientAt(history, first))} acquired ${nameOfLock(history, line)} with sequencer ${sequencer} ${formatWhen(history, first)}, and ${clientAt(history, line)} acquired it with the same sequencer ${formatWhen(history, line)}.`,
     }));
   } else if (sequencer < before.sequencer) {
     findings.add('lesser-sequencer', () => ({
       lines: [before.line, history.invocationOf(line), line],
-      sentence: `${capitalize(clientAt(history, line))} acquired ${lockAt(history, line)} with sequencer ${sequencer} ${formatWhen(history, line)}, although ${before.sequencer} had been issued ${formatWhen(history, before.line)}.`,
+      sentence: `${capitalize(clientAt(history, line))} acquired ${nameOfLock(history, line)} with sequencer ${sequencer} ${formatWhen(history, line)}, although ${before.sequencer} had been issued ${formatWhen(history, before.line)}.`,
     }));
   }
   if (first === undefined) lock.acquires.set(sequencer, line);
@@ -202,7 +204,7 @@ function checkStores(history: History, findings: Findings<typeof headlines>, sto
     }
     findings.add('stale-write', () => ({
       lines: [line, observation.line],
-      sentence: `The resource behind ${lockAt(history, line)} accepted a write with sequencer ${observation.sequencer} (observed ${formatWhen(history, observation.line)}) after a write with sequencer ${latest.sequencer} (observed ${formatWhen(history, line)}).`,
+      sentence: `The resource behind ${nameOfLock(history, line)} accepted a write with sequencer ${observation.sequencer} (observed ${formatWhen(history, observation.line)}) after a write with sequencer ${latest.sequencer} (observed ${formatWhen(history, line)}).`,
     }));
   }
 }
@@ -216,7 +218,7 @@ const reportLostWrite = (
 ): void =>
   findings.add('lost-write', () => ({
     lines: [one, other],
-    sentence: `The resource behind ${lockAt(history, one)} assigned version ${version} to two writes, observed ${formatWhen(history, one)} and ${formatWhen(history, other)}.`,
+    sentence: `The resource behind ${nameOfLock(history, one)} assigned version ${version} to two writes, observed ${formatWhen(history, one)} and ${formatWhen(history, other)}.`,
   }));
 
 /** Checks that a write invoked after another completed has a higher version. */
@@ -232,7 +234,7 @@ function checkRealTimeOrder(
     if (line < lastInvocation) {
       findings.add('lost-write', () => ({
         lines: [line, lastInvocation, observation],
-        sentence: `The resource behind ${lockAt(history, line)} had reached version ${version} ${formatWhen(history, line)}, but a later write got version ${integerField(history, observation, 'version')} ${formatWhen(history, observation)}.`,
+        sentence: `The resource behind ${nameOfLock(history, line)} had reached version ${version} ${formatWhen(history, line)}, but a later write got version ${integerField(history, observation, 'version')} ${formatWhen(history, observation)}.`,
       }));
     }
     const invocation = history.invocationOf(line);
@@ -253,7 +255,7 @@ function checkLeases(history: History): LeaseVerdict {
       const completion = history.completionOf(line);
       findings.add('former-holder', () => ({
         lines: [acquired, line, completion],
-        sentence: `${capitalize(clientAt(history, line))} was allowed to use ${lockAt(history, line)} with sequencer ${usedSequencer} ${formatWhen(history, completion)}, although ${clientAt(history, acquired)} had acquired it with sequencer ${sequencer} ${formatWhen(history, acquired)}.`,
+        sentence: `${capitalize(clientAt(history, line))} was allowed to use ${nameOfLock(history, line)} with sequencer ${usedSequencer} ${formatWhen(history, completion)}, although ${clientAt(history, acquired)} had acquired it with sequencer ${sequencer} ${formatWhen(history, acquired)}.`,
       }));
     },
     returned(lock, line, f) {
@@ -305,8 +307,3 @@ const sameClient = (history: History, one: number, other: number): boolean =>
   valueKey(clientIn(history, one)) === valueKey(clientIn(history, other));
 
 const clientAt = (history: History, line: number): string => `client ${formatValue(clientIn(history, line))}`;
-
-function lockAt(history: History, line: number): string {
-  const key = history.key(line);
-  return key === undefined ? 'the lock' : `lock ${nameOf(key) ?? formatValue(key)}`;
-}

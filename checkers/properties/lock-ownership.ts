@@ -262,7 +262,7 @@ function tokenIn(value: Value): bigint | undefined {
   return integerOf(fieldOf(value, 'fence') ?? fieldOf(value, 'token') ?? value);
 }
 
-function nameOfLock(history: History, line: number): string {
+export function nameOfLock(history: History, line: number): string {
   const key = history.key(line);
   return key === undefined ? 'the lock' : `lock ${nameOf(key) ?? formatValue(key)}`;
 }

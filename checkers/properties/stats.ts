@@ -3,7 +3,7 @@ import { isRefusal, isUnsupported } from '../../history/refusal.ts';
 import { formatValue } from '../../history/value.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { lineOfHeal } from './phases.ts';
-import type { Quantiles } from './quantiles.ts';
+import { type Quantiles, quantilesOf } from './quantiles.ts';
 
 /** Op counts by outcome. An op that never completed counts as `info`. */
 interface Counts {
@@ -154,7 +154,6 @@ function succeededUnderLoad(history: History): boolean {
 
 function summaryOf({ counts, latencies }: Tally): Counts & { latencyNs?: Latencies } {
   if (latencies.length === 0) return counts;
-  const sorted = Float64Array.from(latencies).sort();
-  const rank = (percent: number): number => sorted[Math.max(0, Math.ceil((sorted.length * percent) / 100) - 1)]!;
-  return { ...counts, latencyNs: { p50: rank(50), p95: rank(95), p99: rank(99), max: sorted[sorted.length - 1]! } };
+  const { min: _, ...latencyNs } = quantilesOf(latencies)!;
+  return { ...counts, latencyNs };
 }

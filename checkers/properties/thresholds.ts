@@ -1,8 +1,10 @@
 /** Checks user-defined limits on the success rate and latency under load and faults, like thresholds in k6. */
+
 import { failCode, type History, okCode } from '../../history/history.ts';
 import { isRefusal, isUnsupported } from '../../history/refusal.ts';
 import type { Checker, Verdict } from '../checker.ts';
 import { lineOfHeal } from './phases.ts';
+import { percentileOf } from './quantiles.ts';
 
 /** A limit on a nearest-rank percentile, where 100 is the slowest op. */
 export interface LatencyLimit {
@@ -43,8 +45,8 @@ export function checkThresholds(history: History, options: ThresholdOptions): Th
     if (type === okCode) latenciesMs.push((history.time(completion) - history.time(line)) / 1e6);
   }
   const sorted = Float64Array.from(latenciesMs).sort();
-  const rank = (percentile: number): number => sorted[Math.max(0, Math.ceil((sorted.length * percentile) / 100) - 1)]!;
-  const measured = sorted.length === 0 ? [] : latencies.map((limit) => ({ limit, ms: rank(limit.percentile) }));
+  const measured =
+    sorted.length === 0 ? [] : latencies.map((limit) => ({ limit, ms: percentileOf(sorted, limit.percentile) }));
   const okPercent = invoked === 0 ? null : (100 * succeeded) / invoked;
   const violations = [
     ...(okPercentMin !== undefined && okPercent !== null && okPercent < okPercentMin

@@ -35,7 +35,8 @@ export function cycleEvidence(transactions: Timeline, cycle: Cycle, explainStep:
     const reason = (step.kind & (WW | WR | RW)) === 0 ? undefined : explainStep(step, earlier, later);
     for (const witness of reason?.witnesses ?? []) involved.add(witness);
     if (!isShown(i)) return;
-    const cause = reason?.because ?? orderReason(transactions, step, earlier, later);
+    const cause =
+      reason?.because ?? timeReason(transactions, step.from, step.to, (step.kind & REALTIME) === 0, earlier, later);
     const because = `${earlier} < ${later}, because ${cause}`;
     const restsOn = assumedOrderOf(step.kind);
     steps.push({
@@ -81,10 +82,6 @@ function assumedOrderOf(kind: number): 'process' | 'realtime' | undefined {
 
 /** Formats nanoseconds as seconds, or as milliseconds below one second. */
 const durationOf = (ns: number): string => (ns >= 1e9 ? `${ns / 1e9} s` : `${ns / 1e6} ms`);
-
-function orderReason(transactions: Timeline, { from, to, kind }: CycleStep, earlier: string, later: string): string {
-  return timeReason(transactions, from, to, (kind & REALTIME) === 0, earlier, later);
-}
 
 /** Explains why one transaction precedes another in process order or in real time. */
 export function timeReason(

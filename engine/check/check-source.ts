@@ -5,13 +5,12 @@ import type { TimeOrder } from '../../history/by-time.ts';
 import { displayList } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
 import { NoHistory } from '../../history/malformed.ts';
-import { CheckAbandoned } from '../../history-check/check-abandoned.ts';
+import { CheckAbandoned, withinTime } from '../../history-check/check-abandoned.ts';
 import { decide } from '../../history-check/decide.ts';
 import type { HistoryChecker, SuppliedFacts } from '../../history-check/history-checker.ts';
 import type { OpNames } from '../../history-check/prepare.ts';
 import { readPrepared } from '../../history-check/read-history.ts';
 import { runCheckers } from '../../history-check/run-checkers.ts';
-import { withinTime } from '../../history-check/time-limit.ts';
 import {
   type CustomWorkloads,
   checkableWorkloads,

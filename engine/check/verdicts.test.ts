@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { withinTime } from '../../history-check/time-limit.ts';
+import { withinTime } from '../../history-check/check-abandoned.ts';
 import { checkableWorkloads } from '../../history-check/workloads.ts';
 import { checkFiles } from './check-files.ts';
 

@@ -5,23 +5,13 @@
 import type { Checker } from '../../checkers/checker.ts';
 import { finalReads } from '../../checkers/properties/final-reads.ts';
 import { setFull } from '../../checkers/properties/set-full.ts';
-import type { Generator } from '../../harness/generators/generator.ts';
 import { specOptions } from '../../harness/options/spec-options.ts';
 import { SpecError } from '../../harness/spec.ts';
 import type { Workload, WorkloadParts } from '../../harness/test-parts.ts';
 import type { Body } from '../../node-contract/message.ts';
+import { numberedOps } from '../numbered-ops.ts';
 import { afterFinalReads, eventualParts } from './eventual.ts';
 import { neighbours, topologyNames } from './topologies.ts';
-
-/** Writes of 0, 1, 2, and so on, as in Maelstrom: a program that treats 0 as missing must fail here too. */
-const writesFrom = (f: string, value: number): Generator => ({
-  op(context) {
-    return context.free.length === 0 ? ['pending', this] : [{ f, value }, writesFrom(f, value + 1)];
-  },
-  update() {
-    return this;
-  },
-});
 
 /**
  * Renames writes to `add` for the `set-full` checker. Duplicates are allowed, because Maelstrom treats a read's list as
@@ -33,7 +23,8 @@ const setFullOf = (f: string): Checker => {
 };
 
 const partsOf = (f: string): WorkloadParts => ({
-  ...eventualParts(writesFrom(f, 0)),
+  // The values start at 0, as in Maelstrom: a program that treats 0 as missing must fail here too.
+  ...eventualParts(numberedOps(0, (value) => ({ f, value }))),
   checkers: [afterFinalReads(setFullOf(f)), afterFinalReads(finalReads)],
 });
 

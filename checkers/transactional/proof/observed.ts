@@ -189,27 +189,16 @@ export function partOf(observed: Observed, transactions: readonly number[]): Sub
     keys.set(key, id);
     return id;
   };
-  const columns = {
-    writeStart: [0],
-    writeKey: [],
-    writeOp: [],
-    writer: [],
-    readStart: [0],
-    readKey: [],
-    readOp: [],
-    reader: [],
-  } as {
-    [column: string]: number[];
-  };
+  const [writeColumns, readColumns] = [newColumns(), newColumns()];
   const writeNumbers = new Map<number, number>();
   transactions.forEach((t, number) => {
     for (let w = writeStart[t]!; w < writeStart[t + 1]!; w++) {
       writeNumbers.set(w, writeNumbers.size);
-      columns.writeKey!.push(keyOf(writeKey[w]!));
-      columns.writeOp!.push(writeOp[w]!);
-      columns.writer!.push(number);
+      writeColumns.key.push(keyOf(writeKey[w]!));
+      writeColumns.op.push(writeOp[w]!);
+      writeColumns.transaction.push(number);
     }
-    columns.writeStart!.push(writeNumbers.size);
+    writeColumns.start.push(writeNumbers.size);
   });
   const sources: number[] = [];
   const isReread: number[] = [];
@@ -219,20 +208,20 @@ export function partOf(observed: Observed, transactions: readonly number[]): Sub
       if (version < writes && !numbers.has(writer[version]!)) {
         if (!writesAfter(t, readKey[r]!, readOp[r]!, observed)) continue;
         const rereadKey = keyOf(readKey[r]!);
-        for (let i = columns.readStart!.at(-1)!; i < sources.length; i++)
-          if (columns.readKey![i] === rereadKey) isReread[i] = 1;
+        for (let i = readColumns.start.at(-1)!; i < sources.length; i++)
+          if (readColumns.key[i] === rereadKey) isReread[i] = 1;
         continue;
       }
       isReread.push(observed.isReread[r]!);
-      columns.readKey!.push(keyOf(readKey[r]!));
-      columns.readOp!.push(readOp[r]!);
-      columns.reader!.push(number);
+      readColumns.key.push(keyOf(readKey[r]!));
+      readColumns.op.push(readOp[r]!);
+      readColumns.transaction.push(number);
       sources.push(version);
     }
-    columns.readStart!.push(sources.length);
+    readColumns.start.push(sources.length);
   });
   const readOfPart = sources.map((version, r) =>
-    version < writes ? writeNumbers.get(version)! : writeNumbers.size + columns.readKey![r]!,
+    version < writes ? writeNumbers.get(version)! : writeNumbers.size + readColumns.key[r]!,
   );
   const successions: number[] = [];
   let certainSuccessions = 0;
@@ -246,7 +235,6 @@ export function partOf(observed: Observed, transactions: readonly number[]): Sub
     .filter((line) => line !== NEVER)
     .sort((a, b) => a - b);
   const lineOf = new Map(lines.map((line, number) => [line, number]));
-  const column = (name: string): Int32Array => Int32Array.from(columns[name]!);
   const reads = groupsBy(readOfPart, writeNumbers.size + keys.size);
   return {
     originalIds: transactions,
@@ -256,14 +244,14 @@ export function partOf(observed: Observed, transactions: readonly number[]): Sub
       happened: new Uint8Array(transactions.length).fill(1),
       keys: keys.size,
       writes: writeNumbers.size,
-      writeStart: column('writeStart'),
-      writeKey: column('writeKey'),
-      writeOp: column('writeOp'),
-      writer: column('writer'),
-      readStart: column('readStart'),
-      readKey: column('readKey'),
-      readOp: column('readOp'),
-      reader: column('reader'),
+      writeStart: Int32Array.from(writeColumns.start),
+      writeKey: Int32Array.from(writeColumns.key),
+      writeOp: Int32Array.from(writeColumns.op),
+      writer: Int32Array.from(writeColumns.transaction),
+      readStart: Int32Array.from(readColumns.start),
+      readKey: Int32Array.from(readColumns.key),
+      readOp: Int32Array.from(readColumns.op),
+      reader: Int32Array.from(readColumns.transaction),
       readOf: Int32Array.from(readOfPart),
       isReread: Uint8Array.from(isReread),
       readerStart: reads.start,
@@ -276,3 +264,5 @@ export function partOf(observed: Observed, transactions: readonly number[]): Sub
     },
   };
 }
+
+const newColumns = (): Record<keyof Selection, number[]> => ({ start: [0], key: [], op: [], transaction: [] });

@@ -8,13 +8,13 @@
  * The replay then learns which orderings cannot all hold, undoes the latest of them and everything after it, and
  * continues.
  */
+
 import { int32Column, uint8Column } from '../../columns.ts';
 import { implies } from '../consistency-models.ts';
 import { requiredOrder } from '../verdict.ts';
 import { NEVER, type Observed } from './observed.ts';
 import { beforeInProcess, returnsOf } from './time-edges.ts';
-
-const NONE = -1;
+import { NONE } from './version-orders.ts';
 
 /** The states of a point at which a transaction reads or writes. */
 const PENDING = 0;
