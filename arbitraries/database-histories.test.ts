@@ -304,7 +304,7 @@ describe('generated histories', () => {
 
   test('include aborts, ops without a completion, and crashed ops that do and do not take effect', () => {
     const histories = manyHistories({ level: 'strict-serializable', workload: 'list-append', crashPercent: 30 });
-    let [open, failed, seen, late] = [0, 0, 0, 0];
+    let [open, failed, seen, lateTicks] = [0, 0, 0, 0];
     for (const history of histories) {
       const read = new Set<string>();
       for (let i = history.length - 1; i >= 0; i--) {
@@ -314,12 +314,12 @@ describe('generated histories', () => {
         for (const [f, key, value] of history.value(i) as readonly (readonly [string, string, Value])[]) {
           if (type === 'ok' && f === 'r')
             for (const element of value as readonly Value[]) read.add(`${key} ${element}`);
-          if (type === 'info' && f === 'append' && read.has(`${key} ${value}`)) late++;
+          if (type === 'info' && f === 'append' && read.has(`${key} ${value}`)) lateTicks++;
           if (type === 'info' && f === 'append' && !read.has(`${key} ${value}`)) seen++;
         }
       }
     }
-    for (const count of [open, failed, seen, late]) expect(count).toBeGreaterThan(20);
+    for (const count of [open, failed, seen, lateTicks]) expect(count).toBeGreaterThan(20);
   });
 });
 

@@ -5,11 +5,11 @@ import { unbiasedArray } from './lists.ts';
 import { Database, type Isolation } from './simulated-database.ts';
 import {
   chance,
+  chronologically,
   delay,
   type Ending,
   endings,
   historyOf,
-  inOrder,
   intervalsOf,
   type OpInterval,
   type PlanStep,
@@ -87,7 +87,7 @@ interface Plan {
   /** Ticks that the client waits before it times out, if it gets no response. */
   readonly timeout: number;
   /** Extra ticks before the transaction takes effect, if it gets no response. */
-  readonly late: number;
+  readonly lateTicks: number;
   /** Offset of the transaction's effect from real time, in ticks. Negative means early. */
   readonly shift: number;
 }
@@ -95,7 +95,7 @@ interface Plan {
 const delayMax = 3;
 const waitMax = 4;
 const timeoutMax = 8;
-const lateMax = 40;
+const lateTicksMax = 40;
 const shiftMax = 30;
 const stalenessMax = 3;
 
@@ -114,54 +114,56 @@ const stalenessMax = 3;
 export function databaseHistories(options: DatabaseOptions): fc.Arbitrary<History> {
   const clients = options.clients ?? 4;
   const { transactionsMax = transactionsMaxDefault } = options;
-  return unbiasedArray(plans(options, clients), transactionsMax).map((all) => execute(all, options, clients));
+  return unbiasedArray(planArbitrary(options, clients), transactionsMax).map((allPlans) =>
+    execute(allPlans, options, clients),
+  );
 }
 
-function plans(options: DatabaseOptions, clients: number): fc.Arbitrary<Plan> {
+function planArbitrary(options: DatabaseOptions, clients: number): fc.Arbitrary<Plan> {
   const { abortPercent = 10, crashPercent = 10 } = options;
-  const pace = fc.record({ delay: delay(delayMax), staleness: delay(stalenessMax) });
+  const microOpTiming = fc.record({ delay: delay(delayMax), staleness: delay(stalenessMax) });
   return fc
     .record({
       client: fc.nat({ max: clients - 1 }),
       wait: delay(waitMax),
       microOps: microOpsOf(options),
-      paces: fc.array(pace, { minLength: 1, maxLength: 4, size: 'max' }),
+      timings: fc.array(microOpTiming, { minLength: 1, maxLength: 4, size: 'max' }),
       commitDelay: delay(delayMax),
       responseDelay: delay(delayMax),
       aborts: chance(abortPercent),
       ending: endings(crashPercent),
       timeout: fc.nat({ max: timeoutMax }),
-      late: delay(lateMax),
-      shift: fc.tuple(delay(shiftMax), fc.boolean()).map(([by, isLater]) => (isLater ? by : -by)),
+      lateTicks: delay(lateTicksMax),
+      shift: fc.tuple(delay(shiftMax), fc.boolean()).map(([ticks, isLater]) => (isLater ? ticks : -ticks)),
     })
-    .map(({ microOps, paces, ...plan }) => ({
+    .map(({ microOps, timings, ...plan }) => ({
       ...plan,
-      microOps: microOps.map((microOp, i) => ({ ...microOp, ...paces[i % paces.length]! })),
+      microOps: microOps.map((microOp, i) => ({ ...microOp, ...timings[i % timings.length]! })),
     }));
 }
 
-function execute(all: readonly Plan[], options: DatabaseOptions, clients: number): History {
-  const [isolation, kept] = levels[options.level];
+function execute(allPlans: readonly Plan[], options: DatabaseOptions, clients: number): History {
+  const [isolation, orderGuarantee] = levels[options.level];
   const outOfTime = options.outOfTime ?? 'all';
-  const input = assignKeysAndValues(
-    all.map(({ microOps }) => microOps),
+  const requests = assignKeysAndValues(
+    allPlans.map(({ microOps }) => microOps),
     options,
   );
-  const visits = all.map((plan) => ({ ...plan, duration: durationOf(plan) }));
-  const stays = intervalsOf(visits, clients);
-  const database = new Database(isolation, options.workload, input);
+  const timings = allPlans.map((plan) => ({ ...plan, duration: durationOf(plan) }));
+  const intervals = intervalsOf(timings, clients);
+  const database = new Database(isolation, options.workload, requests);
   const outcomes: (Transaction | undefined)[] = [];
-  for (const { plan, part } of inOrder(scheduleSteps(all, stays, kept, outOfTime))) {
-    const { microOps, aborts } = all[plan]!;
+  for (const { plan, part } of chronologically(scheduleSteps(allPlans, intervals, orderGuarantee, outOfTime))) {
+    const { microOps, aborts } = allPlans[plan]!;
     const microOp = microOps[part - 1];
     if (part === 0) database.begin(plan);
     else if (microOp === undefined) outcomes[plan] = database.end(plan, !aborts);
     else database.perform(plan, part - 1, outOfTime === 'none' ? 0 : microOp.staleness);
   }
   return historyOf(
-    visits,
-    stays,
-    input.map((transaction, plan) => {
+    timings,
+    intervals,
+    requests.map((transaction, plan) => {
       const outcome = outcomes[plan];
       const completion =
         outcome === undefined
@@ -172,11 +174,11 @@ function execute(all: readonly Plan[], options: DatabaseOptions, clients: number
   );
 }
 
-const lengthOf = ({ microOps, commitDelay }: Plan): number =>
+const executionTicks = ({ microOps, commitDelay }: Plan): number =>
   microOps.reduce((sum, microOp) => sum + microOp.delay, commitDelay);
 
 const durationOf = (plan: Plan): number =>
-  plan.ending === 'answer' ? lengthOf(plan) + plan.responseDelay : plan.timeout;
+  plan.ending === 'answer' ? executionTicks(plan) + plan.responseDelay : plan.timeout;
 
 /**
  * Schedules the database's work. Part 0 of a plan begins the transaction and the last part ends it. An unshifted
@@ -184,27 +186,27 @@ const durationOf = (plan: Plan): number =>
  * order.
  */
 function scheduleSteps(
-  all: readonly Plan[],
-  stays: readonly OpInterval[],
-  kept: OrderGuarantee,
+  allPlans: readonly Plan[],
+  intervals: readonly OpInterval[],
+  orderGuarantee: OrderGuarantee,
   outOfTime: OutOfTime,
 ): PlanStep[] {
   const sessionEnd = new Map<number, number>();
-  return all.flatMap((plan, number) => {
-    const { process, invoked } = stays[number]!;
-    const late = plan.ending === 'answer' ? 0 : plan.late;
-    const shift = kept === 'realtime' ? 0 : shiftOf(plan, outOfTime);
+  return allPlans.flatMap((plan, planIndex) => {
+    const { process, invoked } = intervals[planIndex]!;
+    const lateTicks = plan.ending === 'answer' ? 0 : plan.lateTicks;
+    const shift = orderGuarantee === 'realtime' ? 0 : shiftOf(plan, outOfTime);
     const earliest =
-      kept === 'process' ? (sessionEnd.get(process) ?? Number.NEGATIVE_INFINITY) : Number.NEGATIVE_INFINITY;
-    let tick = Math.max(invoked + late + shift, earliest);
-    const moments = [{ tick, plan: number, part: 0 }];
+      orderGuarantee === 'process' ? (sessionEnd.get(process) ?? Number.NEGATIVE_INFINITY) : Number.NEGATIVE_INFINITY;
+    let tick = Math.max(invoked + lateTicks + shift, earliest);
+    const steps = [{ tick, plan: planIndex, part: 0 }];
     for (const microOp of plan.microOps) {
       tick += microOp.delay;
-      moments.push({ tick, plan: number, part: moments.length });
+      steps.push({ tick, plan: planIndex, part: steps.length });
     }
     tick += plan.commitDelay;
     sessionEnd.set(process, tick);
-    return [...moments, { tick, plan: number, part: moments.length }];
+    return [...steps, { tick, plan: planIndex, part: steps.length }];
   });
 }
 

@@ -96,7 +96,7 @@ const amounts: Readonly<Record<string, fc.Arbitrary<number>>> = {
   deltaMs: powerOfTwo(18),
   durationMs: powerOfTwo(15),
   dropBytes: powerOfTwo(16),
-  probability: powerOfTwo(20).map((parts) => 1 / parts),
+  probability: powerOfTwo(20).map((denominator) => 1 / denominator),
 };
 
 function faultsOfKind(f: BeginningFault, nodes: readonly string[]): fc.Arbitrary<Fault> {
@@ -119,15 +119,15 @@ const partitions = (nodes: readonly string[]): fc.Arbitrary<Fault> =>
     );
 
 function valuesOf(part: FieldSyntax, nodes: readonly string[]): fc.Arbitrary<unknown> {
-  const some = fc.subarray([...nodes], { minLength: 1 });
-  if (part.is === 'nodes') return some;
+  const nodeSubset = fc.subarray([...nodes], { minLength: 1 });
+  if (part.is === 'nodes') return nodeSubset;
   if (part.is === 'node') return fc.constantFrom(...nodes);
   if (part.is === 'links') return fc.subarray(linksBetween(nodes), { minLength: 1 });
   if (part.is !== 'amounts') return amounts[part.field] ?? powerOfTwo(10);
   const signed = fc.tuple(powerOfTwo(18), fc.boolean()).map(([size, isBehind]) => (isBehind ? -size : size));
   const amount = part.unit === 'ppm' ? fc.integer({ min: -50_000, max: 50_000 }) : signed;
-  return some.chain((chosen) =>
-    fc.tuple(...chosen.map((node) => amount.map((by) => [node, by] as const))).map(Object.fromEntries),
+  return nodeSubset.chain((chosen) =>
+    fc.tuple(...chosen.map((node) => amount.map((offset) => [node, offset] as const))).map(Object.fromEntries),
   );
 }
 
@@ -158,17 +158,17 @@ function buildSchedule(episodes: readonly Episode[], nodes: readonly string[]): 
       { atMs: toMs, episode, begins: false },
     ])
     .sort((a, b) => a.atMs - b.atMs || a.episode - b.episode);
-  const lasting = new Map<number, Fault>();
+  const activeFaults = new Map<number, Fault>();
   const schedule: ScheduledFault[] = [];
   for (const { atMs, episode, begins } of events) {
     if (begins) {
-      const fault = restrictToUnaffected(episodes[episode]!.fault, [...lasting.values()], nodes);
+      const fault = restrictToUnaffected(episodes[episode]!.fault, [...activeFaults.values()], nodes);
       if (fault === undefined) continue;
-      lasting.set(episode, fault);
+      activeFaults.set(episode, fault);
       schedule.push({ atMs, fault });
-    } else if (lasting.has(episode)) {
-      const inverse = inverseOf(lasting.get(episode)!);
-      for (const [other, fault] of lasting) if (undoes(inverse, fault)) lasting.delete(other);
+    } else if (activeFaults.has(episode)) {
+      const inverse = inverseOf(activeFaults.get(episode)!);
+      for (const [other, fault] of activeFaults) if (undoes(inverse, fault)) activeFaults.delete(other);
       schedule.push({ atMs, fault: inverse });
     }
   }
@@ -176,23 +176,27 @@ function buildSchedule(episodes: readonly Episode[], nodes: readonly string[]): 
 }
 
 /** Restricts a fault to nodes that it does not already affect. Returns undefined if none are left. */
-function restrictToUnaffected(fault: Fault, lasting: readonly Fault[], nodes: readonly string[]): Fault | undefined {
+function restrictToUnaffected(
+  fault: Fault,
+  activeFaults: readonly Fault[],
+  nodes: readonly string[],
+): Fault | undefined {
   if (fault.f === 'remove') {
-    const removed = lasting.flatMap((other) => (other.f === 'remove' ? [other.node] : []));
+    const removed = activeFaults.flatMap((other) => (other.f === 'remove' ? [other.node] : []));
     return removed.includes(fault.node) || removed.length === nodes.length - 1 ? undefined : fault;
   }
   if (fault.f !== 'kill' && fault.f !== 'pause') return fault;
-  const down = lasting.flatMap((other) => (other.f === fault.f ? other.nodes : []));
-  const up = fault.nodes.filter((node) => !down.includes(node));
-  return up.length === 0 ? undefined : { ...fault, nodes: up };
+  const affected = activeFaults.flatMap((other) => (other.f === fault.f ? other.nodes : []));
+  const unaffected = fault.nodes.filter((node) => !affected.includes(node));
+  return unaffected.length === 0 ? undefined : { ...fault, nodes: unaffected };
 }
 
 /**
  * Formats a fault as in `partition shape one direction both cut n1-n2 n1-n3`. A two-way link is written `n1-n2`, and a
  * one-way link `n1>n2`.
  */
-function formatFault({ f, ...how }: Fault): string {
-  const details = Object.entries(how).map(([name, value]) => ` ${name} ${formatParameter(value)}`);
+function formatFault({ f, ...fields }: Fault): string {
+  const details = Object.entries(fields).map(([name, value]) => ` ${name} ${formatParameter(value)}`);
   return `${f}${details.join('')}`;
 }
 
@@ -203,9 +207,9 @@ function formatParameter(
   if (!Array.isArray(value)) return Object.entries(value).join(' ').replaceAll(',', ' ');
   const nodes = value.filter((each) => typeof each === 'string');
   const links = value.filter((each) => typeof each !== 'string');
-  const isCut = (from: string, to: string): boolean => links.some((link) => link.from === from && link.to === to);
+  const isBlocked = (from: string, to: string): boolean => links.some((link) => link.from === from && link.to === to);
   const words = links.flatMap(({ from, to }) => {
-    if (!isCut(to, from)) return [`${from}>${to}`];
+    if (!isBlocked(to, from)) return [`${from}>${to}`];
     return from < to ? [`${from}-${to}`] : [];
   });
   return [...nodes, ...words].join(' ');

@@ -17,7 +17,7 @@ export interface HistoryOptions {
 }
 
 const waitMax = 4;
-const stayMax = 10;
+const durationMax = 10;
 
 interface Plan {
   readonly client: number;
@@ -37,11 +37,13 @@ interface Plan {
 export function histories(options: HistoryOptions = {}): fc.Arbitrary<History> {
   const { opsMax = 12, clients = 4, fs } = options;
   const f =
-    fs === undefined ? fc.oneof(fc.constantFrom('read', 'write', 'cas', 'txn'), nonEmpty) : fc.constantFrom(...fs);
+    fs === undefined
+      ? fc.oneof(fc.constantFrom('read', 'write', 'cas', 'txn'), nonEmptyStrings)
+      : fc.constantFrom(...fs);
   const plan: fc.Arbitrary<Plan> = fc.record({
     client: fc.nat({ max: clients - 1 }),
     wait: delay(waitMax),
-    duration: delay(stayMax),
+    duration: delay(durationMax),
     ending: endings(20),
     contents: fc
       .record({
@@ -50,26 +52,26 @@ export function histories(options: HistoryOptions = {}): fc.Arbitrary<History> {
         key: values(),
         input: values(),
         fails: chance(30),
-        found: values(),
+        result: values(),
         error: values(),
       })
-      .map(({ hasKey, key, found, fails, error, ...contents }): OpContents => {
+      .map(({ hasKey, key, result, fails, error, ...contents }): OpContents => {
         const completion = fails
           ? ({ type: 'fail', value: contents.input, error } as const)
-          : ({ type: 'ok', value: found } as const);
+          : ({ type: 'ok', value: result } as const);
         return hasKey ? { ...contents, key, completion } : { ...contents, completion };
       }),
   });
-  return unbiasedArray(plan, opsMax).map((all) =>
+  return unbiasedArray(plan, opsMax).map((plans) =>
     historyOf(
-      all,
-      intervalsOf(all, clients),
-      all.map(({ contents }) => contents),
+      plans,
+      intervalsOf(plans, clients),
+      plans.map(({ contents }) => contents),
     ),
   );
 }
 
-const nonEmpty = trickyStrings().filter((each) => each !== '');
+const nonEmptyStrings = trickyStrings().filter((each) => each !== '');
 
 /**
  * Generates JSON Lines text that a history parser must reject. One line is truncated, has trailing characters, repeats
@@ -80,25 +82,25 @@ export function malformedHistories(options: HistoryOptions = {}): fc.Arbitrary<s
   const damage = fc.record({
     kind: fc.constantFrom(...Object.keys(damages)) as fc.Arbitrary<keyof typeof damages>,
     line: fc.nat({ max: 0xffff }),
-    at: fc.nat({ max: 0xffff }),
+    offset: fc.nat({ max: 0xffff }),
   });
   return fc
     .tuple(
       histories(options).filter(({ length }) => length > 0),
       damage,
     )
-    .map(([history, { kind, line, at }]) => {
+    .map(([history, { kind, line, offset }]) => {
       const lines = [...history.ops()].map((op) => encodeOp(op));
       const index = line % lines.length;
-      return `${lines.with(index, damages[kind](lines[index]!, at)).join('\n')}\n`;
+      return `${lines.with(index, damages[kind](lines[index]!, offset)).join('\n')}\n`;
     });
 }
 
 const damages = {
-  cut: (line: string, at: number) => line.slice(0, 1 + (at % (line.length - 1))),
-  'something behind it': (line: string, at: number) => `${line}${['}', ' x', '"'][at % 3]}`,
+  cut: (line: string, offset: number) => line.slice(0, 1 + (offset % (line.length - 1))),
+  'something behind it': (line: string, offset: number) => `${line}${['}', ' x', '"'][offset % 3]}`,
   'field twice': (line: string) => line.replace('"process":', '"process":0,"process":'),
   'no type': (line: string) => line.replace(/"type":"\w+",/, ''),
-  'impossible value': (line: string, at: number) =>
-    at % 2 === 0 ? line.replace(/"process":\d+/, '"process":0.5') : line.replace(/"type":"\w+"/, '"type":"okay"'),
-} as const satisfies Readonly<Record<string, (line: string, at: number) => string>>;
+  'impossible value': (line: string, offset: number) =>
+    offset % 2 === 0 ? line.replace(/"process":\d+/, '"process":0.5') : line.replace(/"type":"\w+"/, '"type":"okay"'),
+} as const satisfies Readonly<Record<string, (line: string, offset: number) => string>>;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { History } from '../history/history.ts';
 import { isArray, nameOf, type Value } from '../history/value.ts';
 import { boundedArray } from './lists.ts';
-import { readable } from './readable.ts';
+import { withReadableText } from './readable.ts';
 
 /**
  * A kind of change that `mutated` can make.
@@ -27,8 +27,8 @@ export interface MutationOptions {
 interface Change {
   readonly mutation: Mutation;
   /** Selects the entry to change, modulo the number of candidates. */
-  readonly at: number;
-  readonly other: number;
+  readonly selector: number;
+  readonly secondSelector: number;
 }
 
 /**
@@ -42,13 +42,15 @@ interface Change {
 export function mutated(histories: fc.Arbitrary<History>, options: MutationOptions = {}): fc.Arbitrary<History> {
   const change = fc.record({
     mutation: fc.constantFrom(...(options.mutations ?? (Object.keys(mutators) as Mutation[]))),
-    at: fc.nat({ max: 0xffff }),
-    other: fc.nat({ max: 0xffff }),
+    selector: fc.nat({ max: 0xffff }),
+    secondSelector: fc.nat({ max: 0xffff }),
   });
   const changes = boundedArray(change, 1, options.changesMax ?? 2);
   return fc
     .tuple(histories, fc.noBias(changes))
-    .map(([history, all]) => readable(all.reduce((soFar, one) => mutators[one.mutation](soFar, one), history)));
+    .map(([history, changeList]) =>
+      withReadableText(changeList.reduce((soFar, next) => mutators[next.mutation](soFar, next), history)),
+    );
 }
 
 const mutators: Readonly<Record<Mutation, (history: History, change: Change) => History>> = {
@@ -72,41 +74,41 @@ function observesValue(history: History, i: number): boolean {
 
 /** Returns the indexes of the read micro-ops. */
 const readIndexes = (microOps: readonly Value[]): number[] =>
-  [...microOps.keys()].filter((at) => {
-    const microOp = microOps[at];
+  [...microOps.keys()].filter((index) => {
+    const microOp = microOps[index];
     return isArray(microOp) && microOp.length === 3 && ['r', 'read'].includes(nameOf(microOp[0]) ?? '');
   });
 
 const linesWhere = (history: History, matches: (i: number) => boolean): number[] =>
   Array.from({ length: history.length }, (_, i) => i).filter(matches);
 
-const pick = <T>(items: ArrayLike<T>, at: number): T | undefined => items[at % items.length];
+const pick = <T>(items: ArrayLike<T>, selector: number): T | undefined => items[selector % items.length];
 
 const withValue = (history: History, values: ReadonlyMap<number, Value>): History =>
   History.from([...history.ops()].map((op) => (values.has(op.index) ? { ...op, value: values.get(op.index)! } : op)));
 
-function withReadChanged(history: History, { at, other }: Change): History {
+function withReadChanged(history: History, { selector, secondSelector }: Change): History {
   const line = pick(
     linesWhere(history, (i) => observesValue(history, i)),
-    at,
+    selector,
   );
   if (line === undefined) return history;
   const value = history.value(line);
-  if (history.f(line) !== 'txn') return withValue(history, new Map([[line, nearbyValue(value, other)]]));
+  if (history.f(line) !== 'txn') return withValue(history, new Map([[line, nearbyValue(value, secondSelector)]]));
   const microOps = value as readonly Value[];
-  const place = pick(readIndexes(microOps), other)!;
-  const [f, key, found] = microOps[place] as readonly [Value, Value, Value];
-  const changedOps = microOps.with(place, [f, key, nearbyValue(found, other >>> 4)]);
+  const readIndex = pick(readIndexes(microOps), secondSelector)!;
+  const [f, key, result] = microOps[readIndex] as readonly [Value, Value, Value];
+  const changedOps = microOps.with(readIndex, [f, key, nearbyValue(result, secondSelector >>> 4)]);
   return withValue(history, new Map([[line, changedOps]]));
 }
 
-/** Returns a value that is similar to `value`. `way` selects among the variants. */
-function nearbyValue(value: Value, way: number): Value {
+/** Returns a value that is similar to `value`. `variant` selects among the variants. */
+function nearbyValue(value: Value, variant: number): Value {
   if (typeof value === 'boolean') return !value;
-  if (typeof value === 'number') return way % 2 === 0 ? value - 1 : value + 1;
-  if (typeof value === 'string') return way % 2 === 0 && value !== '' ? value.slice(1) : `${value}a`;
+  if (typeof value === 'number') return variant % 2 === 0 ? value - 1 : value + 1;
+  if (typeof value === 'string') return variant % 2 === 0 && value !== '' ? value.slice(1) : `${value}a`;
   if (!isArray(value) || value.length === 0) return isArray(value) ? [0] : 1;
-  switch (way % 4) {
+  switch (variant % 4) {
     case 0:
       return value.slice(0, -1);
     case 1:
@@ -118,57 +120,63 @@ function nearbyValue(value: Value, way: number): Value {
   }
 }
 
-function withReadsSwapped(history: History, { at, other }: Change): History {
+function withReadsSwapped(history: History, { selector, secondSelector }: Change): History {
   const lines = linesWhere(history, (i) => observesValue(history, i) && history.f(i) !== 'txn');
-  const one = pick(lines, at);
-  if (one === undefined) return swappedMicroOps(history, at, other);
-  const alike = lines.filter((i) => history.fIds[i] === history.fIds[one] && history.keyIds[i] === history.keyIds[one]);
-  const two = pick(alike, other)!;
+  const first = pick(lines, selector);
+  if (first === undefined) return swappedMicroOps(history, selector, secondSelector);
+  const candidates = lines.filter(
+    (i) => history.fIds[i] === history.fIds[first] && history.keyIds[i] === history.keyIds[first],
+  );
+  const second = pick(candidates, secondSelector)!;
   const values = [
-    [one, history.value(two)],
-    [two, history.value(one)],
+    [first, history.value(second)],
+    [second, history.value(first)],
   ] as const;
   return withValue(history, new Map(values));
 }
 
 /** Exchanges the results of two reads of the same key, which may be in different transactions. */
-function swappedMicroOps(history: History, at: number, other: number): History {
+function swappedMicroOps(history: History, selector: number, secondSelector: number): History {
   const reads = linesWhere(history, (i) => observesValue(history, i)).flatMap((line) => {
     const microOps = history.value(line) as readonly Value[];
-    return readIndexes(microOps).map((place) => ({ line, place, microOp: microOps[place] as readonly Value[] }));
+    return readIndexes(microOps).map((readIndex) => ({
+      line,
+      place: readIndex,
+      microOp: microOps[readIndex] as readonly Value[],
+    }));
   });
-  const one = pick(reads, at);
-  if (one === undefined) return history;
-  const two = pick(
-    reads.filter(({ microOp }) => microOp[1] === one.microOp[1]),
-    other,
+  const first = pick(reads, selector);
+  if (first === undefined) return history;
+  const second = pick(
+    reads.filter(({ microOp }) => microOp[1] === first.microOp[1]),
+    secondSelector,
   )!;
-  const put = (from: History, to: typeof one, found: Value): History => {
-    const [f, key] = to.microOp;
-    const microOps = (from.value(to.line) as readonly Value[]).with(to.place, [f!, key!, found]);
-    return withValue(from, new Map([[to.line, microOps]]));
+  const withResult = (source: History, read: typeof first, result: Value): History => {
+    const [f, key] = read.microOp;
+    const microOps = (source.value(read.line) as readonly Value[]).with(read.place, [f!, key!, result]);
+    return withValue(source, new Map([[read.line, microOps]]));
   };
-  return put(put(history, one, two.microOp[2]!), two, one.microOp[2]!);
+  return withResult(withResult(history, first, second.microOp[2]!), second, first.microOp[2]!);
 }
 
-function withoutOp(history: History, { at }: Change): History {
-  const invocation = pick(history.clientInvocations(), at);
+function withoutOp(history: History, { selector }: Change): History {
+  const invocation = pick(history.clientInvocations(), selector);
   if (invocation === undefined) return history;
   const completion = history.completionOf(invocation);
   return History.from([...history.ops()].filter(({ index }) => index !== invocation && index !== completion));
 }
 
-function withOutcomeChanged(history: History, { at }: Change): History {
+function withOutcomeChanged(history: History, { selector }: Change): History {
   const line = pick(
     linesWhere(history, (i) => history.isClient(i) && (history.type(i) === 'ok' || history.type(i) === 'fail')),
-    at,
+    selector,
   );
   if (line === undefined || history.invocationOf(line) < 0) return history;
   const value = history.value(history.invocationOf(line));
   const type = history.type(line) === 'ok' ? 'fail' : 'info';
   const process = history.process(line);
   // After an `info`, the client must continue under a new process number.
-  const successor = type === 'info' ? history.processes.reduce((most, one) => Math.max(most, one), 0) + 1 : process;
+  const successor = type === 'info' ? history.processes.reduce((max, each) => Math.max(max, each), 0) + 1 : process;
   return History.from(
     [...history.ops()].map((op) => {
       if (op.index === line) return { ...op, type, value };
@@ -177,10 +185,10 @@ function withOutcomeChanged(history: History, { at }: Change): History {
   );
 }
 
-function withLinesSwapped(history: History, { at }: Change): History {
+function withLinesSwapped(history: History, { selector }: Change): History {
   const line = pick(
     linesWhere(history, (i) => i + 1 < history.length && history.processes[i] !== history.processes[i + 1]),
-    at,
+    selector,
   );
   if (line === undefined) return history;
   const ops = [...history.ops()];

@@ -4,7 +4,16 @@ import type { History } from '../history/history.ts';
 import type { Value } from '../history/value.ts';
 import { unbiasedArray } from './lists.ts';
 import { type Asked, type ObjectName, type SequentialObject, sequentialObjects } from './objects.ts';
-import { chance, delay, type Ending, endings, historyOf, inOrder, intervalsOf, type OpContents } from './timeline.ts';
+import {
+  chance,
+  chronologically,
+  delay,
+  type Ending,
+  endings,
+  historyOf,
+  intervalsOf,
+  type OpContents,
+} from './timeline.ts';
 
 /** Options for `objectHistories`. */
 export interface ObjectOptions {
@@ -34,14 +43,14 @@ interface Plan {
   readonly ending: Ending;
   readonly timeout: number;
   /** Extra ticks before the op takes effect, if it gets no response. */
-  readonly late: number;
+  readonly lateTicks: number;
 }
 
 const opsMaxDefault = 12;
 const delayMax = 6;
 const waitMax = 4;
 const timeoutMax = 8;
-const lateMax = 40;
+const lateTicksMax = 40;
 
 /**
  * Generates linearizable histories (Herlihy and Wing 1990). Each op takes effect atomically between its invocation and
@@ -59,12 +68,12 @@ export function objectHistories<State>(
 ): fc.Arbitrary<History> {
   const specification = (typeof object === 'string' ? sequentialObjects[object] : object) as SequentialObject<unknown>;
   const clients = options.clients ?? 4;
-  return unbiasedArray(plans(specification, options, clients), options.opsMax ?? opsMaxDefault).map((all) =>
-    execute(all, specification, options, clients),
+  return unbiasedArray(planArbitrary(specification, options, clients), options.opsMax ?? opsMaxDefault).map(
+    (allPlans) => execute(allPlans, specification, options, clients),
   );
 }
 
-function plans(
+function planArbitrary(
   { asks }: SequentialObject<unknown>,
   { keyCount = 1, failPercent = 5, crashPercent = 10 }: ObjectOptions,
   clients: number,
@@ -79,44 +88,44 @@ function plans(
     fails: chance(failPercent),
     ending: endings(crashPercent),
     timeout: fc.nat({ max: timeoutMax }),
-    late: delay(lateMax),
+    lateTicks: delay(lateTicksMax),
   });
 }
 
 type Completion = OpContents['completion'];
 
 function execute(
-  all: readonly Plan[],
+  allPlans: readonly Plan[],
   object: SequentialObject<unknown>,
   { keyCount }: ObjectOptions,
   clients: number,
 ): History {
-  const visits = all.map((plan) => {
+  const timings = allPlans.map((plan) => {
     const { ending, effectDelay, responseDelay, timeout } = plan;
     return { ...plan, duration: ending === 'answer' ? effectDelay + responseDelay : timeout };
   });
-  const stays = intervalsOf(visits, clients);
-  const effects = all.map(({ ending, effectDelay, late }, plan) => {
-    return { tick: stays[plan]!.invoked + effectDelay + (ending === 'answer' ? 0 : late), plan, part: 0 };
+  const intervals = intervalsOf(timings, clients);
+  const effects = allPlans.map(({ ending, effectDelay, lateTicks }, plan) => {
+    return { tick: intervals[plan]!.invoked + effectDelay + (ending === 'answer' ? 0 : lateTicks), plan, part: 0 };
   });
   const states = new Map<number, unknown>();
-  const answers: Completion[] = [];
-  for (const { plan } of inOrder(effects)) {
-    const { input, key, fails } = all[plan]!;
+  const completions: Completion[] = [];
+  for (const { plan } of chronologically(effects)) {
+    const { input, key, fails } = allPlans[plan]!;
     const state = states.has(key) ? states.get(key) : object.initial;
-    const done = fails ? undefined : object.apply(state, input, stays[plan]!.process);
-    if (done !== undefined) states.set(key, done.state);
-    answers[plan] = done === undefined ? refusal(input.value, fails) : { type: 'ok', value: done.value };
+    const result = fails ? undefined : object.apply(state, input, intervals[plan]!.process);
+    if (result !== undefined) states.set(key, result.state);
+    completions[plan] = result === undefined ? failure(input.value, fails) : { type: 'ok', value: result.value };
   }
   return historyOf(
-    visits,
-    stays,
-    all.map(({ input, key }, plan): OpContents => {
-      const contents = { f: input.f, input: input.value, completion: answers[plan]! };
+    timings,
+    intervals,
+    allPlans.map(({ input, key }, plan): OpContents => {
+      const contents = { f: input.f, input: input.value, completion: completions[plan]! };
       return keyCount === undefined ? contents : { ...contents, key };
     }),
   );
 }
 
-const refusal = (value: Value, fails: boolean): Completion =>
+const failure = (value: Value, fails: boolean): Completion =>
   fails ? { type: 'fail', value } : { type: 'fail', value, error: 'precondition-failed' };

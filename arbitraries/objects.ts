@@ -35,56 +35,56 @@ const valueMax = 4;
 
 const value = fc.nat({ max: valueMax });
 
-const request = (f: string, of: fc.Arbitrary<Value> = fc.constant(null)): fc.Arbitrary<Asked> =>
-  of.map((given) => ({ f, value: given }));
+const request = (f: string, values: fc.Arbitrary<Value> = fc.constant(null)): fc.Arbitrary<Asked> =>
+  values.map((argument) => ({ f, value: argument }));
 
-function register(asks: fc.Arbitrary<Asked>): SequentialObject<Value> {
+function register(requests: fc.Arbitrary<Asked>): SequentialObject<Value> {
   return {
     initial: null,
-    asks,
-    apply(state, { f, value: given }) {
+    asks: requests,
+    apply(state, { f, value: argument }) {
       if (f === 'read') return { state, value: state };
-      if (f === 'write') return { state: given, value: given };
-      const [expected, replacement] = given as readonly [Value, Value];
-      return state === expected ? { state: replacement, value: given } : undefined;
+      if (f === 'write') return { state: argument, value: argument };
+      const [expected, replacement] = argument as readonly [Value, Value];
+      return state === expected ? { state: replacement, value: argument } : undefined;
     },
   };
 }
 
 const readOrWrite = fc.oneof(request('read'), request('write', value));
 
-/** A queue, stack, or bag. `place` selects the element to remove. Taking from an empty collection returns nil. */
+/** A queue, stack, or bag. `indexToTake` selects the element to remove. Taking from an empty collection returns nil. */
 const collection = (
   put: string,
   take: string,
-  place: (length: number) => number,
+  indexToTake: (length: number) => number,
 ): SequentialObject<readonly Value[]> => ({
   initial: [],
   asks: fc.oneof(request(take), request(put, value)),
-  apply(elements, { f, value: given }) {
-    if (f === put) return { state: [...elements, given], value: given };
+  apply(elements, { f, value: argument }) {
+    if (f === put) return { state: [...elements, argument], value: argument };
     if (elements.length === 0) return { state: elements, value: null };
-    const taken = place(elements.length);
-    return { state: elements.filter((_, at) => at !== taken), value: elements[taken]! };
+    const takenIndex = indexToTake(elements.length);
+    return { state: elements.filter((_, index) => index !== takenIndex), value: elements[takenIndex]! };
   },
 });
 
 const set: SequentialObject<readonly Value[]> = {
   initial: [],
   asks: fc.oneof(request('read'), request('contains', value), request('add', value), request('remove', value)),
-  apply(elements, { f, value: given }) {
+  apply(elements, { f, value: argument }) {
     if (f === 'read') return { state: elements, value: elements };
-    if (f === 'contains') return { state: elements, value: elements.includes(given) };
-    const others = elements.filter((element) => element !== given);
-    return { state: f === 'add' ? [...others, given] : others, value: given };
+    if (f === 'contains') return { state: elements, value: elements.includes(argument) };
+    const otherElements = elements.filter((element) => element !== argument);
+    return { state: f === 'add' ? [...otherElements, argument] : otherElements, value: argument };
   },
 };
 
 const counter: SequentialObject<number> = {
   initial: 0,
   asks: fc.oneof(request('read'), request('add', value)),
-  apply(sum, { f, value: given }) {
-    return f === 'read' ? { state: sum, value: sum } : { state: sum + (given as number), value: given };
+  apply(sum, { f, value: argument }) {
+    return f === 'read' ? { state: sum, value: sum } : { state: sum + (argument as number), value: argument };
   },
 };
 
@@ -95,9 +95,9 @@ const kv: SequentialObject<string> = {
     request('put', fc.constantFrom('a', 'b')),
     request('append', fc.constantFrom('a', 'b')),
   ),
-  apply(text, { f, value: given }) {
+  apply(text, { f, value: argument }) {
     if (f === 'get') return { state: text, value: text };
-    return { state: f === 'put' ? (given as string) : text + (given as string), value: given };
+    return { state: f === 'put' ? (argument as string) : text + (argument as string), value: argument };
   },
 };
 

@@ -10,16 +10,16 @@ const valueLengthMax = 400;
 export function textOf(history: History): string {
   return [...history.ops()]
     .map(({ process, type, f, value, key, error }) => {
-      const of = key === undefined ? '' : ` of ${formatValue(key)}`;
-      const why = error === undefined ? '' : ` (${formatValue(error)})`;
-      return `${process} ${type} ${f} ${formatValue(value, valueLengthMax)}${of}${why}`;
+      const keyText = key === undefined ? '' : ` of ${formatValue(key)}`;
+      const errorText = error === undefined ? '' : ` (${formatValue(error)})`;
+      return `${process} ${type} ${f} ${formatValue(value, valueLengthMax)}${keyText}${errorText}`;
     })
     .join('\n');
 }
 
-/** Makes fast-check print `shown` as `text()`, on separate lines. Mutates and returns `shown`. */
-export const withToString = <Shown extends object>(shown: Shown, text: () => string): Shown =>
-  Object.defineProperty(shown, fc.toStringMethod, { value: () => `\n${text()}\n`, configurable: true });
+/** Makes fast-check print `value` as `text()`, on separate lines. Mutates and returns `value`. */
+export const withToString = <Printed extends object>(value: Printed, text: () => string): Printed =>
+  Object.defineProperty(value, fc.toStringMethod, { value: () => `\n${text()}\n`, configurable: true });
 
 /** Makes fast-check print the history one entry per line. */
-export const readable = (history: History): History => withToString(history, () => textOf(history));
+export const withReadableText = (history: History): History => withToString(history, () => textOf(history));

@@ -31,7 +31,7 @@ interface Store {
   read(transaction: number, key: string, staleness: number): State;
   /** Returns the state on which the transaction's first write to `key` builds, or undefined if it must abort. */
   beforeWrite(transaction: number, key: string): State | undefined;
-  wrote(key: string, state: State): void;
+  afterWrite(key: string, state: State): void;
   /** Returns false if the transaction must abort. */
   commit(transaction: number, writes: States): boolean;
   abort(transaction: number, writes: States): void;
@@ -46,19 +46,19 @@ interface TransactionState {
 
 export class Database {
   readonly #isolation: Isolation;
-  readonly #isLists: boolean;
+  readonly #holdsLists: boolean;
   readonly #requests: readonly Transaction[];
-  readonly #running: readonly TransactionState[];
+  readonly #transactions: readonly TransactionState[];
   readonly #store: Store;
 
   constructor(isolation: Isolation, workload: TransactionWorkload, requests: readonly Transaction[]) {
     this.#isolation = isolation;
-    this.#isLists = workload === 'list-append';
+    this.#holdsLists = workload === 'list-append';
     this.#requests = requests;
-    this.#running = requests.map(() => ({ results: [], writes: new Map(), status: 'running' }));
-    const initial = this.#isLists ? [] : null;
-    const locks = isolation === 'dirty' || isolation === 'committed';
-    this.#store = locks ? new LockingStore(initial, isolation === 'dirty') : new SnapshotStore(initial);
+    this.#transactions = requests.map(() => ({ results: [], writes: new Map(), status: 'running' }));
+    const initial = this.#holdsLists ? [] : null;
+    const usesLocks = isolation === 'dirty' || isolation === 'committed';
+    this.#store = usesLocks ? new LockingStore(initial, isolation === 'dirty') : new SnapshotStore(initial);
   }
 
   begin(transaction: number): void {
@@ -80,37 +80,37 @@ export class Database {
       for (let microOp = 0; microOp < this.#requests[transaction]!.length; microOp++)
         this.#perform(transaction, microOp, 0);
     }
-    const running = this.#running[transaction]!;
-    const { writes, results } = running;
-    if (running.status === 'running' && commits && this.#store.commit(transaction, writes))
-      running.status = 'committed';
-    if (running.status === 'running') this.#abort(transaction);
-    return running.status === 'committed' ? results : undefined;
+    const current = this.#transactions[transaction]!;
+    const { writes, results } = current;
+    if (current.status === 'running' && commits && this.#store.commit(transaction, writes))
+      current.status = 'committed';
+    if (current.status === 'running') this.#abort(transaction);
+    return current.status === 'committed' ? results : undefined;
   }
 
   #perform(transaction: number, microOp: number, staleness: number): void {
-    const { writes, results, status } = this.#running[transaction]!;
+    const { writes, results, status } = this.#transactions[transaction]!;
     if (status !== 'running') return;
     const [f, key, value] = this.#requests[transaction]![microOp]!;
     if (f === 'r') {
       results.push([f, key, writes.has(key) ? writes.get(key)! : this.#store.read(transaction, key, staleness)]);
       return;
     }
-    const before = writes.has(key) ? writes.get(key)! : this.#store.beforeWrite(transaction, key);
-    if (before === undefined) {
+    const previousState = writes.has(key) ? writes.get(key)! : this.#store.beforeWrite(transaction, key);
+    if (previousState === undefined) {
       this.#abort(transaction);
       return;
     }
-    const state = this.#isLists ? [...(before as readonly Value[]), value] : value;
+    const state = this.#holdsLists ? [...(previousState as readonly Value[]), value] : value;
     writes.set(key, state);
     results.push([f, key, value]);
-    this.#store.wrote(key, state);
+    this.#store.afterWrite(key, state);
   }
 
   #abort(transaction: number): void {
-    const running = this.#running[transaction]!;
-    running.status = 'aborted';
-    this.#store.abort(transaction, running.writes);
+    const current = this.#transactions[transaction]!;
+    current.status = 'aborted';
+    this.#store.abort(transaction, current.writes);
   }
 }
 
@@ -142,7 +142,7 @@ class LockingStore implements Store {
     return this.#committedAt(key);
   }
 
-  wrote(key: string, state: State): void {
+  afterWrite(key: string, state: State): void {
     if (this.#isDirty) this.#statesOf(key).push(state);
   }
 
@@ -203,12 +203,12 @@ class SnapshotStore implements Store {
     return this.read(transaction, key);
   }
 
-  wrote(): void {}
+  afterWrite(): void {}
 
   commit(transaction: number, writes: States): boolean {
     const { commits } = this.#snapshots.get(transaction)!;
-    const isOvertaken = [...writes.keys()].some((key) => (this.#latest.get(key) ?? this.#initial).commit > commits);
-    if (isOvertaken) return false;
+    const hasConflict = [...writes.keys()].some((key) => (this.#latest.get(key) ?? this.#initial).commit > commits);
+    if (hasConflict) return false;
     const commit = ++this.#commits;
     this.#latest = new Map([...this.#latest, ...[...writes].map(([key, state]) => [key, { state, commit }] as const)]);
     return true;

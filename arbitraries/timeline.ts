@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { History } from '../history/history.ts';
 import type { Op } from '../history/op.ts';
 import type { Value } from '../history/value.ts';
-import { readable } from './readable.ts';
+import { withReadableText } from './readable.ts';
 
 /** How an op ends for its client: with a response, with a timeout (`info`), or with no completion at all. */
 export type Ending = 'answer' | 'timeout' | 'nothing';
@@ -30,14 +30,14 @@ export interface OpInterval {
 }
 
 /** Computes when each op starts and ends. A client's ops run sequentially in the given order. */
-export function intervalsOf(visits: readonly OpTiming[], clients: number): OpInterval[] {
-  const free = new Map<number, number>();
+export function intervalsOf(timings: readonly OpTiming[], clients: number): OpInterval[] {
+  const idleSince = new Map<number, number>();
   const processes = new Map<number, number>();
-  return visits.map(({ client, wait, duration, ending }) => {
+  return timings.map(({ client, wait, duration, ending }) => {
     const process = processes.get(client) ?? client;
-    const invoked = (free.get(client) ?? 0) + wait;
+    const invoked = (idleSince.get(client) ?? 0) + wait;
     const ended = invoked + duration;
-    free.set(client, ended);
+    idleSince.set(client, ended);
     processes.set(client, ending === 'answer' ? process : process + clients);
     return { process, invoked, ended };
   });
@@ -51,8 +51,8 @@ export interface PlanStep {
 }
 
 /** Sorts chronologically, breaking ties by plan and then by part. */
-export const inOrder = <Each extends PlanStep>(moments: readonly Each[]): Each[] =>
-  [...moments].sort((a, b) => a.tick - b.tick || a.plan - b.plan || a.part - b.part);
+export const chronologically = <Each extends PlanStep>(steps: readonly Each[]): Each[] =>
+  [...steps].sort((a, b) => a.tick - b.tick || a.plan - b.plan || a.part - b.part);
 
 /** The contents of an op's history entries. */
 export interface OpContents {
@@ -67,24 +67,25 @@ const nsPerLine = 1_000_000;
 
 /** Builds a history with one entry per millisecond, which fast-check prints readably. */
 export function historyOf(
-  visits: readonly OpTiming[],
-  stays: readonly OpInterval[],
+  timings: readonly OpTiming[],
+  intervals: readonly OpInterval[],
   contents: readonly OpContents[],
 ): History {
-  const moments: PlanStep[] = visits.flatMap(({ ending }, plan) => {
-    const { invoked, ended } = stays[plan]!;
+  const steps: PlanStep[] = timings.flatMap(({ ending }, plan) => {
+    const { invoked, ended } = intervals[plan]!;
     const invocation = { tick: invoked, plan, part: 0 };
     return ending === 'nothing' ? [invocation] : [invocation, { tick: ended, plan, part: 1 }];
   });
-  return readable(
+  return withReadableText(
     History.from(
-      inOrder(moments).map(({ plan, part }, index): Op => {
+      chronologically(steps).map(({ plan, part }, index): Op => {
         const { f, key, input, completion } = contents[plan]!;
-        const line = { index, time: index * nsPerLine, process: stays[plan]!.process, f };
-        const of = key === undefined ? {} : { key };
-        if (part === 0) return { ...line, ...of, type: 'invoke', value: input };
-        if (visits[plan]!.ending === 'timeout') return { ...line, ...of, type: 'info', value: input, error: 'timeout' };
-        return { ...line, ...of, ...completion };
+        const line = { index, time: index * nsPerLine, process: intervals[plan]!.process, f };
+        const keyField = key === undefined ? {} : { key };
+        if (part === 0) return { ...line, ...keyField, type: 'invoke', value: input };
+        if (timings[plan]!.ending === 'timeout')
+          return { ...line, ...keyField, type: 'info', value: input, error: 'timeout' };
+        return { ...line, ...keyField, ...completion };
       }),
     ),
   );
@@ -92,15 +93,15 @@ export function historyOf(
 
 /** A delay of 0 to `max` ticks: 0 about half of the time, otherwise uniform. Shrinks to 0. */
 export const delay = (max: number): fc.Arbitrary<number> =>
-  fc.nat({ max: 2 * max }).map((drawn) => Math.max(0, drawn - max));
+  fc.nat({ max: 2 * max }).map((sample) => Math.max(0, sample - max));
 
 /** True with the given probability, in percent. Shrinks to false. */
 export const chance = (percent: number): fc.Arbitrary<boolean> =>
-  fc.nat({ max: 99 }).map((drawn) => drawn >= 100 - percent);
+  fc.nat({ max: 99 }).map((sample) => sample >= 100 - percent);
 
 /** Loses the response in `crashPercent` percent of cases; a quarter of those get no completion. Shrinks to `completion`. */
 export const endings = (crashPercent: number): fc.Arbitrary<Ending> =>
-  fc.nat({ max: 399 }).map((drawn) => {
-    const beyond = drawn - (400 - 4 * crashPercent);
-    return beyond < 0 ? 'answer' : beyond < 3 * crashPercent ? 'timeout' : 'nothing';
+  fc.nat({ max: 399 }).map((sample) => {
+    const crashSample = sample - (400 - 4 * crashPercent);
+    return crashSample < 0 ? 'answer' : crashSample < 3 * crashPercent ? 'timeout' : 'nothing';
   });

@@ -69,8 +69,8 @@ function slots({ keyCount = 3, keyDistribution = 'uniform' }: TransactionShape):
     throw new RangeError(`keyCount must be an integer from 1 to ${keyCountMax}, but is ${keyCount}`);
   }
   if (keyDistribution === 'uniform') return fc.nat({ max: keyCount - 1 });
-  const shares = 2 ** keyCount - 1;
-  return fc.nat({ max: shares - 1 }).map((drawn) => keyCount - 32 + Math.clz32(shares - drawn));
+  const totalWeight = 2 ** keyCount - 1;
+  return fc.nat({ max: totalWeight - 1 }).map((sample) => keyCount - 32 + Math.clz32(totalWeight - sample));
 }
 
 /** Assigns keys and unique values to micro-op shapes. */
@@ -79,17 +79,17 @@ export function assignKeysAndValues(
   { workload, keyCount = 3, writesPerKeyMax = 32 }: TransactionShape,
 ): Transaction[] {
   const write = workload === 'list-append' ? 'append' : 'w';
-  const inUse = Array.from({ length: keyCount }, (_, slot) => ({ key: slot, written: 0 }));
-  let keys = keyCount;
+  const activeKeys = Array.from({ length: keyCount }, (_, slot) => ({ key: slot, written: 0 }));
+  let nextKey = keyCount;
   return shapes.map((microOps) =>
     microOps.map(({ slot, writes }): MicroOp => {
-      const of = inUse[slot]!;
-      if (!writes) return ['r', nameOfKey(of.key), null];
-      if (of.written === writesPerKeyMax) {
-        of.key = keys++;
-        of.written = 0;
+      const active = activeKeys[slot]!;
+      if (!writes) return ['r', nameOfKey(active.key), null];
+      if (active.written === writesPerKeyMax) {
+        active.key = nextKey++;
+        active.written = 0;
       }
-      return [write, nameOfKey(of.key), ++of.written];
+      return [write, nameOfKey(active.key), ++active.written];
     }),
   );
 }

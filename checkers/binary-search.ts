@@ -1,10 +1,10 @@
 /** Binary search. */
 
-/** Returns the first index in [low, high) that satisfies `holds`, or `high`. All later indexes must satisfy it too. */
-export function firstWhere(low: number, high: number, holds: (index: number) => boolean): number {
+/** Returns the first index in [low, high) that satisfies `predicate`, or `high`. All later indexes must satisfy it too. */
+export function firstWhere(low: number, high: number, predicate: (index: number) => boolean): number {
   while (low < high) {
     const middle = (low + high) >>> 1;
-    if (holds(middle)) high = middle;
+    if (predicate(middle)) high = middle;
     else low = middle + 1;
   }
   return low;

@@ -29,10 +29,10 @@ export class Groups {
     }
     for (let group = 0; group < groups; group++) start[group + 1]! += start[group]!;
     const members = int32Column(start[groups]!);
-    const free = start.slice();
+    const nextFree = start.slice();
     for (let i = 0; i < length; i++) {
       const group = groupOf(i);
-      if (group >= 0) members[free[group]!++] = i;
+      if (group >= 0) members[nextFree[group]!++] = i;
     }
     this.start = start;
     this.members = members;
@@ -49,6 +49,6 @@ export const groupsBy = (column: ArrayLike<number>, groups: number): Groups =>
 
 /** Returns a function that builds the groups on its first call. */
 export function lazyGroups(groups: number, length: number, groupOf: (member: number) => number): () => Groups {
-  let known: Groups | undefined;
-  return () => (known ??= new Groups(groups, length, groupOf));
+  let cached: Groups | undefined;
+  return () => (cached ??= new Groups(groups, length, groupOf));
 }

@@ -11,15 +11,18 @@ export interface Candidates<Item> {
 }
 
 /**
- * Yields up to `width` candidates at a time, earlier chunks first. The caller answers with the index of the first one
+ * Yields up to `batchSize` candidates at a time, earlier chunks first. The caller answers with the index of the first one
  * that still fails, or -1, and may stop at any time. Returns a list from which no single item can be removed.
  */
-export function* deltaDebugging<Item>(items: readonly Item[], width = 1): Generator<Candidates<Item>, Item[], number> {
+export function* deltaDebugging<Item>(
+  items: readonly Item[],
+  batchSize = 1,
+): Generator<Candidates<Item>, Item[], number> {
   let kept = [...items];
   for (let size = Math.ceil(kept.length / 2); size >= 1; ) {
     const lengthBefore = kept.length;
     for (let from = 0; from < kept.length; ) {
-      const length = Math.min(width, Math.ceil((kept.length - from) / size));
+      const length = Math.min(batchSize, Math.ceil((kept.length - from) / size));
       const lists = Array.from({ length }, (_, i) => kept.toSpliced(from + i * size, size));
       const failing = yield { lists, chunks: kept.length / size };
       if (failing >= 0) kept = lists[failing]!;

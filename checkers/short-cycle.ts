@@ -13,30 +13,30 @@ export interface EdgeList {
  * node. Returns undefined if the graph is acyclic. Takes linear time for each start.
  */
 export function shortCycle({ nodes, from, to }: EdgeList, startsMax: number): number[] | undefined {
-  const out = groupsBy(from, nodes);
-  const target = out.members.map((edge) => to[edge]!);
-  const graph = { nodes, start: out.start, target, kind: new Uint8Array(to.length) };
+  const outgoing = groupsBy(from, nodes);
+  const target = outgoing.members.map((edge) => to[edge]!);
+  const graph = { nodes, start: outgoing.start, target, kind: new Uint8Array(to.length) };
   const component = numberComponents(graph, Uint8Array.of(1)).of;
   const isOnCycle = (edge: number): boolean => component[from[edge]!] === component[to[edge]!];
 
   const shortestThrough = (start: number): number[] => {
-    const cameBy = new Map<number, number>();
+    const incomingEdge = new Map<number, number>();
     const queue = [start];
-    for (let at = 0; !cameBy.has(start); at++) {
-      for (const edge of out.of(queue[at]!)) {
-        if (!isOnCycle(edge) || cameBy.has(to[edge]!)) continue;
-        cameBy.set(to[edge]!, edge);
+    for (let head = 0; !incomingEdge.has(start); head++) {
+      for (const edge of outgoing.of(queue[head]!)) {
+        if (!isOnCycle(edge) || incomingEdge.has(to[edge]!)) continue;
+        incomingEdge.set(to[edge]!, edge);
         queue.push(to[edge]!);
       }
     }
-    const cycle = [cameBy.get(start)!];
-    for (let node = from[cycle[0]!]!; node !== start; node = from[cycle.at(-1)!]!) cycle.push(cameBy.get(node)!);
+    const cycle = [incomingEdge.get(start)!];
+    for (let node = from[cycle[0]!]!; node !== start; node = from[cycle.at(-1)!]!) cycle.push(incomingEdge.get(node)!);
     return cycle.reverse();
   };
 
   let best: number[] | undefined;
   const starts = new Set<number>();
-  for (const edge of out.members) {
+  for (const edge of outgoing.members) {
     if (!isOnCycle(edge) || starts.has(from[edge]!)) continue;
     const cycle = shortestThrough(from[edge]!);
     if (best === undefined || cycle.length < best.length) best = cycle;

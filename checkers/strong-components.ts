@@ -10,7 +10,7 @@ export interface Adjacency {
 }
 
 /** A filter indexed by edge kind. Kinds with 0 are ignored. */
-export type Allowed = Uint8Array;
+export type KindFilter = Uint8Array;
 
 export interface ComponentIds {
   /** Each node's component id. An edge never leads to a component with a greater id. */
@@ -22,57 +22,57 @@ export interface ComponentIds {
  * Finds the strongly connected components over the allowed edges, with an iterative version of Tarjan's algorithm
  * (1972). Linear: about 0.2 s for a million nodes and three million edges.
  */
-export function numberComponents({ nodes, start, target, kind }: Adjacency, allowed: Allowed): ComponentIds {
-  const of = int32Column(nodes).fill(-1);
+export function numberComponents({ nodes, start, target, kind }: Adjacency, allowed: KindFilter): ComponentIds {
+  const componentOf = int32Column(nodes).fill(-1);
   const index = int32Column(nodes);
-  const low = int32Column(nodes);
+  const lowLink = int32Column(nodes);
   const nextEdge = int32Column(nodes);
   const path = int32Column(nodes);
-  const open = int32Column(nodes);
+  const stack = int32Column(nodes);
   let visited = 0;
-  let opened = 0;
+  let stackSize = 0;
   let count = 0;
   for (let root = 0; root < nodes; root++) {
     if (index[root] !== 0) continue;
     let depth = 0;
     path[0] = root;
-    index[root] = low[root] = ++visited;
+    index[root] = lowLink[root] = ++visited;
     nextEdge[root] = start[root]!;
-    open[opened++] = root;
+    stack[stackSize++] = root;
     while (depth >= 0) {
       const node = path[depth]!;
       const end = start[node + 1]!;
       let edge = nextEdge[node]!;
-      let entered = -1;
+      let child = -1;
       for (; edge < end; edge++) {
         if (allowed[kind[edge]!] === 0) continue;
         const to = target[edge]!;
         if (index[to] === 0) {
-          entered = to;
+          child = to;
           edge++;
           break;
         }
-        if (of[to]! < 0 && index[to]! < low[node]!) low[node] = index[to]!;
+        if (componentOf[to]! < 0 && index[to]! < lowLink[node]!) lowLink[node] = index[to]!;
       }
       nextEdge[node] = edge;
-      if (entered >= 0) {
-        index[entered] = low[entered] = ++visited;
-        nextEdge[entered] = start[entered]!;
-        open[opened++] = entered;
-        path[++depth] = entered;
+      if (child >= 0) {
+        index[child] = lowLink[child] = ++visited;
+        nextEdge[child] = start[child]!;
+        stack[stackSize++] = child;
+        path[++depth] = child;
         continue;
       }
-      if (low[node] === index[node]) {
+      if (lowLink[node] === index[node]) {
         let member: number;
         do {
-          member = open[--opened]!;
-          of[member] = count;
+          member = stack[--stackSize]!;
+          componentOf[member] = count;
         } while (member !== node);
         count++;
       }
       depth--;
-      if (depth >= 0 && low[node]! < low[path[depth]!]!) low[path[depth]!] = low[node]!;
+      if (depth >= 0 && lowLink[node]! < lowLink[path[depth]!]!) lowLink[path[depth]!] = lowLink[node]!;
     }
   }
-  return { of, count };
+  return { of: componentOf, count };
 }

@@ -2,7 +2,7 @@
  * Finds the errors that clients threw although no fault had been injected. They are valid outcomes for every checker, but
  * they usually mean that the system or its client has a bug.
  */
-import { cut, displayText, displayTime, plural } from '../history/display.ts';
+import { displayText, displayTime, plural, truncate } from '../history/display.ts';
 import type { Op } from '../history/op.ts';
 import { formatValue } from '../history/value.ts';
 import { isInformative } from './diagnostics/log-tail.ts';
@@ -84,14 +84,14 @@ export class ErrorsWithoutFaults {
     const thrown = [...this.#kinds.values()].flatMap(({ op, invokedAt, lines, completions }) => {
       const count = completions.filter(isThrown).length;
       const log = quotedLines(lines.filter(({ time }) => time >= invokedAt));
-      const error = cut(errorOf(op), errorLengthMax);
+      const error = truncate(errorOf(op), errorLengthMax);
       return count === 0 ? [] : [{ f: op.f, error, count, time: op.time, node: op.node ?? '', log }];
     });
     return thrown.slice(0, kindsMax);
   }
 
   #add(op: Op): void {
-    const kind = kindOfError({ f: op.f, error: cut(errorOf(op), errorLengthMax) });
+    const kind = kindOfError({ f: op.f, error: truncate(errorOf(op), errorLengthMax) });
     const known = this.#kinds.get(kind);
     if (known !== undefined) known.completions.push(op);
     else if (this.#kinds.size < 10 * kindsMax) {
@@ -109,7 +109,7 @@ function quotedLines(lines: readonly LogLine[]): readonly string[] {
   const informative = [...new Set(lines.map(({ text }) => text))].filter(isInformative);
   const first = informative.findIndex((line) => /error|exception|panic|fatal|fail|traceback/i.test(line));
   const quoted = first < 0 ? informative.slice(-logLinesMax) : informative.slice(first, first + logLinesMax);
-  return quoted.map((line) => cut(line.trim(), errorLengthMax));
+  return quoted.map((line) => truncate(line.trim(), errorLengthMax));
 }
 
 /** Describes one kind of error and its log lines, without a final period. */

@@ -8,11 +8,11 @@ import {
   budgetFor,
   checkLinearizable,
   checkPiece,
-  Findings,
   type LinearizableOptions,
   objectsToCheck,
   type Piece,
   piecesOf,
+  VerdictBuilder,
 } from '../checkers/linearizable/linearizable.ts';
 import { Search } from '../checkers/linearizable/search.ts';
 import { noCalls } from '../checkers/models/calls.ts';
@@ -69,7 +69,7 @@ export async function checkLinearizableInParallel(
   const modelOf = modelByKey(model, objects.keys);
   const search = new Search();
   const progress = new Progress(objects.events, options);
-  const findings = new Findings(history, options);
+  const findings = new VerdictBuilder(history, options);
   const queue: QueuedPiece[] = [];
   let pieceIndex = 0;
   let explored = 0;
@@ -78,7 +78,7 @@ export async function checkLinearizableInParallel(
     progress.finishObject(piece.calls.events.length);
   };
   for (let object = 0; object < objects.keys.length; object++) {
-    if (objects.isIdle(object)) continue;
+    if (objects.hasNoCalls(object)) continue;
     const pieces = piecesOf(objects, object, modelOf);
     const isSinglePiece = pieces.length === 1;
     const isOnlyPiece = isSinglePiece && objects.keys.length === 1;

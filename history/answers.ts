@@ -65,14 +65,14 @@ export function withNormalizedResponses(history: History): History {
       edits.setKey(completion, history.keyIds[invocation]!);
     }
     if (history.types[completion] !== okCode) continue;
-    const given = history.value(invocation);
+    const argument = history.value(invocation);
     const value = history.value(completion);
     const result = hasExtras ? resultOf(history, completion) : undefined;
     const f = history.f(invocation);
     const status = hasExtras ? statusNames.find((name) => history.extra(completion)?.[name] === false) : undefined;
     if (status !== undefined) gaps.add('both', `an op of type ok has "${status}": false`, history.line(completion));
     if (updateOps.has(f)) {
-      if (result !== undefined && !confirms(f, result, given)) {
+      if (result !== undefined && !confirms(f, result, argument)) {
         // A false, a 0, or a word may report a failure. Anything else, such as a version, is an observation.
         const mayBeFailure = f !== 'add' && (!result || nameOf(result) !== undefined);
         gaps.add(
@@ -81,27 +81,27 @@ export function withNormalizedResponses(history: History): History {
           history.line(completion),
         );
       }
-      const answer = result === undefined ? value : result;
-      if (f === 'cas' && answer === false) edits.refuse(completion);
-      else if (value !== null && value !== given && isAcknowledgement(value) && !valuesEqual(value, given)) {
+      const response = result === undefined ? value : result;
+      if (f === 'cas' && response === false) edits.failCas(completion);
+      else if (value !== null && value !== argument && isAcknowledgement(value) && !valuesEqual(value, argument)) {
         // The set models interpret the boolean result of an add.
         if (f !== 'add' || typeof value !== 'boolean') edits.setValue(completion, null);
       }
-    } else if (result !== undefined && (value === null || valuesEqual(value, given))) {
-      edits.setValue(completion, tupled(given, result));
+    } else if (result !== undefined && (value === null || valuesEqual(value, argument))) {
+      edits.setValue(completion, withResultInTuple(argument, result));
     }
   }
   return edits.apply().withGaps(gaps.list);
 }
 
 /** Whether the result of a write says only whether it was done. A 1 is the count of changed rows. */
-const confirms = (f: string, result: Value, given: Value): boolean =>
+const confirms = (f: string, result: Value, argument: Value): boolean =>
   result === null ||
   result === '' ||
   isAcknowledgement(result) ||
   (f === 'cas' && result === false) ||
   (f !== 'add' && result === 1) ||
-  valuesEqual(result, given);
+  valuesEqual(result, argument);
 
 function resultOf(history: History, line: number): Value | undefined {
   const extra = history.extra(line);
@@ -111,8 +111,10 @@ function resultOf(history: History, line: number): Value | undefined {
 }
 
 /** If the invocation is `[key nil]`, as with Jepsen's independent keys, puts the result in place of the nil. */
-const tupled = (given: Value, result: Value): Value =>
-  isArray(given) && given.length === 2 && given[1] === null && !isArray(result) ? [given[0]!, result] : result;
+const withResultInTuple = (argument: Value, result: Value): Value =>
+  isArray(argument) && argument.length === 2 && argument[1] === null && !isArray(result)
+    ? [argument[0]!, result]
+    : result;
 
 /** Collects changes to individual lines. If there are none, `apply` returns the original history. */
 class Edits {
@@ -135,7 +137,7 @@ class Edits {
     this.#values.set(line, value);
   }
 
-  refuse(line: number): void {
+  failCas(line: number): void {
     this.#types ??= this.#history.types.slice();
     this.#types[line] = failCode;
     this.#values.set(line, null);

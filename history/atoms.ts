@@ -47,10 +47,10 @@ export class Atom {
 
   /** Returns the end offset if the name occurs at `start`, and otherwise -1. */
   matchEnd(bytes: Uint8Array, start: number): number {
-    const own = this.#bytes;
-    const { length } = own;
+    const nameBytes = this.#bytes;
+    const { length } = nameBytes;
     if (start + length > bytes.length) return -1;
-    for (let i = 0; i < length; i++) if (bytes[start + i] !== own[i]) return -1;
+    for (let i = 0; i < length; i++) if (bytes[start + i] !== nameBytes[i]) return -1;
     return start + length;
   }
 }
@@ -60,11 +60,11 @@ export class FieldAtoms {
   readonly #atoms: Atom[] = [];
 
   /** Returns the predicted atom if it occurs at `start` and is followed by a byte flagged in `ends`. */
-  likely(ordinal: number, bytes: Uint8Array, start: number, ends: Uint8Array): Atom | undefined {
+  predict(ordinal: number, bytes: Uint8Array, start: number, ends: Uint8Array): Atom | undefined {
     const atom = this.#atoms[ordinal];
     if (atom === undefined) return undefined;
-    const stop = atom.matchEnd(bytes, start);
-    return stop > 0 && stop < bytes.length && ends[bytes[stop]!] === 1 ? atom : undefined;
+    const end = atom.matchEnd(bytes, start);
+    return end > 0 && end < bytes.length && ends[bytes[end]!] === 1 ? atom : undefined;
   }
 
   remember(ordinal: number, atom: Atom): void {

@@ -29,9 +29,9 @@ export interface TimeOrder {
 const timeMax = Number.MAX_SAFE_INTEGER;
 
 // Order within one instant: invocations, then completions with an immediate next invocation, then other completions.
-const begins = 0;
-const passes = 1;
-const ends = 2;
+const invocationPhase = 0;
+const handoverPhase = 1;
+const completionPhase = 2;
 
 /**
  * Sorts a well-paired history (see `validatePairing`) in O(n log n) time. Throws a HistoryError if a timestamp is
@@ -43,26 +43,26 @@ export function inTimeOrder(history: History, file = 'history'): TimeOrder {
   const { times, length } = history;
   const next = new Int32Array(length).fill(-1);
   for (let i = 0; i < length; i++) if (previous[i]! >= 0) next[previous[i]!] = i;
-  const touches = (i: number, other: number): boolean => other >= 0 && times[other] === times[i];
+  const isSimultaneous = (i: number, other: number): boolean => other >= 0 && times[other] === times[i];
 
-  const part = new Uint8Array(length);
+  const phase = new Uint8Array(length);
   // A completion and the invocation that immediately follows it are both sorted by the completion.
   const anchor = new Int32Array(length);
   for (let i = 0; i < length; i++) {
     anchor[i] = i;
-    part[i] = begins;
+    phase[i] = invocationPhase;
     if (!history.isClient(i)) continue;
     if (history.types[i] !== invokeCode) {
-      part[i] = touches(i, next[i]!) ? passes : ends;
-    } else if (touches(i, previous[i]!)) {
-      part[i] = passes;
+      phase[i] = isSimultaneous(i, next[i]!) ? handoverPhase : completionPhase;
+    } else if (isSimultaneous(i, previous[i]!)) {
+      phase[i] = handoverPhase;
       anchor[i] = previous[i]!;
     }
   }
   const strict = Uint32Array.from({ length }, (_, i) => i).sort(
-    (a, b) => times[a]! - times[b]! || part[a]! - part[b]! || anchor[a]! - anchor[b]! || a - b,
+    (a, b) => times[a]! - times[b]! || phase[a]! - phase[b]! || anchor[a]! - anchor[b]! || a - b,
   );
-  const tied = firstTie(history, strict, part);
+  const tied = firstTie(history, strict, phase);
   if (tied === undefined) return { history: history.reordered(strict) };
   const isCompletion = (i: number): number => (history.isClient(i) && history.types[i] !== invokeCode ? 1 : 0);
   const relaxed = strict.slice().sort((a, b) => times[a]! - times[b]! || isCompletion(a) - isCompletion(b) || a - b);
@@ -93,21 +93,21 @@ function validateTimes(history: History, previous: Int32Array, file: string): vo
     if (Math.abs(time) > timeMax) {
       throw new HistoryError(`the time ${time} is too large to be compared exactly`, i, file, line);
     }
-    const before = previous[i]!;
-    if (before < 0 || times[before]! <= time) continue;
-    const what = `process ${history.process(i)} was at ${times[before]} on line ${history.line(before)}`;
-    throw new HistoryError(`the time goes back to ${time}, but ${what}`, i, file, line);
+    const previousLine = previous[i]!;
+    if (previousLine < 0 || times[previousLine]! <= time) continue;
+    const previousText = `process ${history.process(i)} was at ${times[previousLine]} on line ${history.line(previousLine)}`;
+    throw new HistoryError(`the time goes back to ${time}, but ${previousText}`, i, file, line);
   }
 }
 
 /** Finds the first two lines on which different clients move from one op to the next at the same instant. */
-function firstTie(history: History, order: Uint32Array, part: Uint8Array): readonly [number, number] | undefined {
-  let passing = -1;
+function firstTie(history: History, order: Uint32Array, phase: Uint8Array): readonly [number, number] | undefined {
+  let handover = -1;
   for (const i of order) {
-    if (part[i] !== passes) continue;
-    const together = passing >= 0 && history.times[passing] === history.times[i];
-    if (!together) passing = i;
-    else if (history.processes[passing] !== history.processes[i]) return [history.line(passing), history.line(i)];
+    if (phase[i] !== handoverPhase) continue;
+    const isSameInstant = handover >= 0 && history.times[handover] === history.times[i];
+    if (!isSameInstant) handover = i;
+    else if (history.processes[handover] !== history.processes[i]) return [history.line(handover), history.line(i)];
   }
   return undefined;
 }

@@ -1,7 +1,7 @@
 /** Assigns process numbers to clients that a file identifies by name or not at all. */
 import { type History, infoCode, invokeCode, nemesisCode } from './history.ts';
 import { HistoryError } from './malformed.ts';
-import { unnamed } from './op-draft.ts';
+import { unnamedClient } from './op-draft.ts';
 import { OpenCalls } from './open-calls.ts';
 
 /**
@@ -29,9 +29,9 @@ export function withNumberedClients(history: History): History {
   const codes = [...isClient.keys()].filter((code) => isClient[code] === 1);
   if (codes.length === 0) return history;
   const names = codes.map((code) => processNames[code]!);
-  const own = next === 0 ? numericSuffixes(names) : undefined;
+  const suffixes = next === 0 ? numericSuffixes(names) : undefined;
   const numbers = new Int32Array(processNames.length).fill(-1);
-  for (const [rank, code] of codes.entries()) numbers[code] = own?.[rank] ?? next + rank;
+  for (const [rank, code] of codes.entries()) numbers[code] = suffixes?.[rank] ?? next + rank;
   return history.revised({
     processes: processes.map((process) =>
       process < nemesisCode && isClient[-1 - process] === 1 ? numbers[-1 - process]! : process,
@@ -44,9 +44,9 @@ export function withNumberedClients(history: History): History {
 function numericSuffixes(names: readonly string[]): readonly number[] | undefined {
   const parts = names.map((name) => /^(.*?)(\d{1,9})$/s.exec(name));
   const numbers = parts.map((part) => Number(part?.[2] ?? -1));
-  const isPlain =
+  const areUsable =
     parts.every((part) => part !== null && part[1] === parts[0]![1]) && new Set(numbers).size === names.length;
-  return isPlain ? numbers : undefined;
+  return areUsable ? numbers : undefined;
 }
 
 /**
@@ -54,7 +54,7 @@ function numericSuffixes(names: readonly string[]): readonly number[] | undefine
  * then cannot be paired. `file` is the name used in messages.
  */
 export function validateUnnamedClient(history: History, file = 'history'): void {
-  const client = [...history.clientNames].find(([, name]) => name === unnamed)?.[0];
+  const client = [...history.clientNames].find(([, name]) => name === unnamedClient)?.[0];
   if (client === undefined) return;
   const open = new OpenCalls(history.processes);
   const isMixed = history.processes.some((process) => process >= 0 && process !== client);
@@ -64,8 +64,8 @@ export function validateUnnamedClient(history: History, file = 'history'): void 
     const isInvocation = history.types[i] === invokeCode;
     const earlier = open.get(client);
     if (isInvocation && earlier >= 0) {
-      const what = `this op overlaps the op on line ${history.line(earlier)}, and neither names its client: add a "process" field to every line`;
-      throw new HistoryError(what, i, file, history.line(i));
+      const message = `this op overlaps the op on line ${history.line(earlier)}, and neither names its client: add a "process" field to every line`;
+      throw new HistoryError(message, i, file, history.line(i));
     }
     if (isInvocation) open.open(client, i);
     else open.close(client);

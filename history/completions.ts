@@ -25,50 +25,51 @@ export function validateCompletions(history: History, file = 'history'): void {
       history.fIds[invocation] === history.fIds[completion] &&
       history.keyIds[invocation] === history.keyIds[completion];
     if (isSame && (history.isNil(completion) || history.hasSameValue(invocation, completion))) continue;
-    const what = mismatch(history, invocation, completion);
-    if (what === undefined) continue;
+    const message = mismatch(history, invocation, completion);
+    if (message === undefined) continue;
     const invoked = `which began on line ${history.line(invocation)}`;
-    throw new HistoryError(`${what}, ${invoked}`, completion, file, history.line(completion));
+    throw new HistoryError(`${message}, ${invoked}`, completion, file, history.line(completion));
   }
 }
 
 /** Describes how a completion differs from its invocation. Returns undefined if they match. */
 function mismatch(history: History, invocation: number, completion: number): string | undefined {
   const f = history.f(invocation);
-  const ended = history.f(completion);
-  if (ended !== f) return `${ended} completes ${withArticle(f)}`;
+  const completedF = history.f(completion);
+  if (completedF !== f) return `${completedF} completes ${withArticle(f)}`;
   if (history.keyIds[invocation] !== history.keyIds[completion]) {
     return 'the completion has a different key from its invocation';
   }
   if (history.types[completion] !== okCode) return undefined;
-  const given = history.value(invocation);
+  const argument = history.value(invocation);
   const returned = history.value(completion);
-  if (returned === null || given === returned) return undefined;
-  if (f === 'txn') return transactionMismatch(given, returned);
-  if (!updateOps.has(f) || valuesEqual(given, returned)) return undefined;
+  if (returned === null || argument === returned) return undefined;
+  if (f === 'txn') return transactionMismatch(argument, returned);
+  if (!updateOps.has(f) || valuesEqual(argument, returned)) return undefined;
   // In the monotonic workload, an add has no argument and returns the new row.
-  if (f === 'add' && (given === null || saysWhetherAdded(given, returned))) return undefined;
-  return `ok completes the ${f} of ${formatValue(given, 40)} with ${formatValue(returned, 40)}`;
+  if (f === 'add' && (argument === null || saysWhetherAdded(argument, returned))) return undefined;
+  return `ok completes the ${f} of ${formatValue(argument, 40)} with ${formatValue(returned, 40)}`;
 }
 
 /** Whether the result is a boolean, alone or paired with the element. */
-const saysWhetherAdded = (given: Value, returned: Value): boolean =>
+const saysWhetherAdded = (argument: Value, returned: Value): boolean =>
   typeof returned === 'boolean' ||
-  (isPair(returned) && typeof returned[1] === 'boolean' && valuesEqual(given, returned[0]));
+  (isPair(returned) && typeof returned[1] === 'boolean' && valuesEqual(argument, returned[0]));
 
-function transactionMismatch(given: Value, returned: Value): string | undefined {
-  if (!isArray(given) || !isArray(returned)) return undefined;
-  if (given.length !== returned.length) {
-    return `ok completes a txn of ${given.length} micro-ops with ${returned.length}`;
+function transactionMismatch(argument: Value, returned: Value): string | undefined {
+  if (!isArray(argument) || !isArray(returned)) return undefined;
+  if (argument.length !== returned.length) {
+    return `ok completes a txn of ${argument.length} micro-ops with ${returned.length}`;
   }
-  for (let i = 0; i < given.length; i++) {
-    const [asked, done] = [given[i]!, returned[i]!];
-    if (!isArray(asked) || !isArray(done) || valuesEqual(asked, done)) continue;
-    const f = nameOf(asked[0]);
-    if (f === 'poll' && nameOf(done[0]) === f) continue;
-    const sameTarget = f !== undefined && f === nameOf(done[0]) && valuesEqual(asked[1] ?? null, done[1] ?? null);
+  for (let i = 0; i < argument.length; i++) {
+    const [requested, completed] = [argument[i]!, returned[i]!];
+    if (!isArray(requested) || !isArray(completed) || valuesEqual(requested, completed)) continue;
+    const f = nameOf(requested[0]);
+    if (f === 'poll' && nameOf(completed[0]) === f) continue;
+    const sameTarget =
+      f !== undefined && f === nameOf(completed[0]) && valuesEqual(requested[1] ?? null, completed[1] ?? null);
     if (sameTarget && observingMicroOps.has(f)) continue;
-    return `ok completes the micro-op ${formatValue(asked, 40)} of a txn with ${formatValue(done, 40)}`;
+    return `ok completes the micro-op ${formatValue(requested, 40)} of a txn with ${formatValue(completed, 40)}`;
   }
   return undefined;
 }

@@ -6,7 +6,7 @@ const chunkLength = 256 * 1024;
 
 export interface Decompression {
   /** Called if the compressed stream is truncated. */
-  onCut(): void;
+  onTruncated(): void;
   /** Throws for data that is corrupt or that this version of Node cannot decompress. */
   refuse(expected: string, found: string): never;
 }
@@ -30,7 +30,7 @@ const headLength = 4;
 /** Decompresses the chunks if they start with a known magic number, and otherwise passes them through. */
 export async function* decompressed(
   chunks: AsyncGenerator<Uint8Array, void, void>,
-  { onCut, refuse }: Decompression,
+  { onTruncated, refuse }: Decompression,
 ): AsyncGenerator<Uint8Array, void, void> {
   let head: Uint8Array = new Uint8Array(0);
   while (head.length < headLength) {
@@ -38,26 +38,26 @@ export async function* decompressed(
     if (next.done === true) break;
     head = head.length === 0 ? next.value : Buffer.concat([head, next.value]);
   }
-  const packing = codecs.find(({ magic }) => magic.every((byte, at) => head[at] === byte));
-  if (packing === undefined) {
+  const codec = codecs.find(({ magic }) => magic.every((byte, index) => head[index] === byte));
+  if (codec === undefined) {
     yield head;
     yield* chunks;
     return;
   }
-  const { name, factory } = packing;
+  const { name, factory } = codec;
   const [zlib, { pipeline, Readable }] = await Promise.all([import('node:zlib'), import('node:stream')]);
-  const unpack = (zlib as Zlib)[factory];
-  if (unpack === undefined) {
+  const createDecompressor = (zlib as Zlib)[factory];
+  if (createDecompressor === undefined) {
     return refuse('a history', `${name} data, which requires Node 22.15 or later: unpack it first (${name} -d)`);
   }
-  const whole = Readable.from(startingWith(head, chunks));
-  const stream = unpack({ chunkSize: chunkLength });
-  pipeline(whole, stream, () => {});
+  const input = Readable.from(startingWith(head, chunks));
+  const stream = createDecompressor({ chunkSize: chunkLength });
+  pipeline(input, stream, () => {});
   try {
     yield* stream as AsyncIterable<Uint8Array>;
   } catch (error) {
     const { code } = error as { code?: unknown };
-    if (code === 'Z_BUF_ERROR') onCut();
+    if (code === 'Z_BUF_ERROR') onTruncated();
     else if (typeof code === 'string' && /^Z(?:STD)?_/.test(code)) refuse(`${name} data`, 'corrupt data');
     else throw error;
   }

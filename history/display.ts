@@ -1,19 +1,20 @@
 /** Formats values, times, and counts for display. */
 import { formatValue, type Value } from './value.ts';
 
-const longestDefault = 160;
+const lengthMaxDefault = 160;
 
 /** Replaces control and bidirectional formatting characters, which could corrupt terminal output. */
 export const displayText = (text: string): string =>
   // biome-ignore lint/suspicious/noControlCharactersInRegex: matching them is the purpose
   text.replace(/[\u0000-\u001f\u007f-\u009f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g, '\ufffd');
 
-/** Formats a value as one line of EDN, truncated with … to `longest` characters. */
-export const displayValue = (value: Value, longest = longestDefault): string =>
-  displayText(formatValue(value, longest));
+/** Formats a value as one line of EDN, truncated with … to `lengthMax` characters. */
+export const displayValue = (value: Value, lengthMax = lengthMaxDefault): string =>
+  displayText(formatValue(value, lengthMax));
 
-/** Truncates text to `most` characters, including a final …. */
-export const cut = (text: string, most: number): string => (text.length <= most ? text : `${text.slice(0, most - 1)}…`);
+/** Truncates text to `lengthMax` characters, including a final …. */
+export const truncate = (text: string, lengthMax: number): string =>
+  text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1)}…`;
 
 /** Formats a count as `12,345`. Avoids locale functions, which differ between machines. */
 export function displayCount(count: number): string {

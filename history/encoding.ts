@@ -20,14 +20,14 @@ export function decoderOf(head: Uint8Array): Decode | string {
   return utf8();
 }
 
-const nothing = new Uint8Array(0);
+const noBytes = new Uint8Array(0);
 
 function utf8(): Decode {
-  let begun = false;
-  return (chunk = nothing) => {
-    const isMarked = !begun && chunk[0] === 0xef && chunk[1] === 0xbb && chunk[2] === 0xbf;
-    begun = true;
-    return isMarked ? chunk.subarray(3) : chunk;
+  let hasStarted = false;
+  return (chunk = noBytes) => {
+    const hasBom = !hasStarted && chunk[0] === 0xef && chunk[1] === 0xbb && chunk[2] === 0xbf;
+    hasStarted = true;
+    return hasBom ? chunk.subarray(3) : chunk;
   };
 }
 

@@ -4,7 +4,7 @@
  * A reader must support each part of its input, refuse the input, or record a gap in `History.gaps`. A gap turns the
  * verdicts that it could affect into unknown; see history-check/gaps.ts.
  */
-import { cut, displayText } from './display.ts';
+import { displayText, truncate } from './display.ts';
 
 /** A part of the input that ftest did not understand and that could change the verdict. */
 export interface Gap {
@@ -34,8 +34,8 @@ export class Gaps {
   add(blocks: Gap['blocks'], reason: string, line?: number): void {
     if (this.#counts[blocks] === listedMax || this.#byReason.has(reason)) return;
     this.#counts[blocks]++;
-    const place = line === undefined ? '' : ` (line ${line})`;
-    this.#byReason.set(reason, { blocks, reason: `${displayText(cut(reason, 300))}${place}` });
+    const lineText = line === undefined ? '' : ` (line ${line})`;
+    this.#byReason.set(reason, { blocks, reason: `${displayText(truncate(reason, 300))}${lineText}` });
   }
 
   /** Records a field whose meaning is unknown. */

@@ -334,7 +334,7 @@ export class History {
    * @internal
    */
   get pairs(): Int32Array {
-    if (this.#pairs === undefined) ({ pairs: this.#pairs, isWhole: this.#isPaired } = pairUp(this));
+    if (this.#pairs === undefined) ({ pairs: this.#pairs, isPaired: this.#isPaired } = pairLines(this));
     return this.#pairs;
   }
 
@@ -405,7 +405,7 @@ export class History {
     let count = 0;
     for (let i = 0; i < this.length; i++) if (matches(i)) count++;
     const lines = new Int32Array(count);
-    for (let i = 0, at = 0; i < this.length; i++) if (matches(i)) lines[at++] = i;
+    for (let i = 0, next = 0; i < this.length; i++) if (matches(i)) lines[next++] = i;
     return lines;
   }
 }
@@ -457,29 +457,29 @@ function permuted<Column extends Float64Array | Int32Array | Uint8Array>(
   return to;
 }
 
-function pairUp(history: History): { readonly pairs: Int32Array; readonly isWhole: boolean } {
+function pairLines(history: History): { readonly pairs: Int32Array; readonly isPaired: boolean } {
   const { length, processes, types } = history;
   const pairs = new Int32Array(length).fill(-1);
   const open = new OpenCalls(processes);
-  let isWhole = true;
+  let isPaired = true;
   for (let i = 0; i < length; i++) {
     const process = processes[i]!;
     if (process < 0) continue;
     const invocation = open.get(process);
     if (types[i] === invokeCode) {
-      if (invocation >= 0) isWhole = false;
+      if (invocation >= 0) isPaired = false;
       open.open(process, i);
       continue;
     }
     if (invocation < 0) {
-      isWhole = false;
+      isPaired = false;
       continue;
     }
     pairs[i] = invocation;
     pairs[invocation] = i;
     open.close(process);
   }
-  return { pairs, isWhole };
+  return { pairs, isPaired };
 }
 
 /**
@@ -495,8 +495,8 @@ export function validatePairing(history: History, file = 'history'): void {
     const invocation = open.get(process);
     const completes = history.types[i] !== invokeCode;
     if (completes && invocation < 0) {
-      const what = `process ${process} completes "${history.f(i)}" with ${history.type(i)} but has no open invocation`;
-      throw new HistoryError(what, i, file, history.line(i));
+      const message = `process ${process} completes "${history.f(i)}" with ${history.type(i)} but has no open invocation`;
+      throw new HistoryError(message, i, file, history.line(i));
     }
     if (!completes && invocation >= 0) {
       const earlier = `its "${history.f(invocation)}" on line ${history.line(invocation)} is still open`;
@@ -713,8 +713,8 @@ export class HistoryBuilder {
     return code;
   }
 
-  #valueCode(given: Value): number {
-    const value = typeof given === 'number' ? given : exactInteger(given);
+  #valueCode(rawValue: Value): number {
+    const value = typeof rawValue === 'number' ? rawValue : exactInteger(rawValue);
     return typeof value === 'number' && (value | 0) === value && value < firstTableCode
       ? value
       : this.#tableCode(value);

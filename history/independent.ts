@@ -61,11 +61,11 @@ export function splitIndependent(history: History): History {
 
 function splitOf(history: History, i: number): Tuple | undefined {
   const invocation = history.invocationOf(i);
-  const own = partsOf(history, i);
-  if (invocation < 0) return own;
+  const tuple = partsOf(history, i);
+  if (invocation < 0) return tuple;
   const invoked = partsOf(history, invocation);
-  if (invoked === undefined) return own;
-  return own !== undefined && valuesEqual(own[0], invoked[0]) ? own : [invoked[0], null];
+  if (invoked === undefined) return tuple;
+  return tuple !== undefined && valuesEqual(tuple[0], invoked[0]) ? tuple : [invoked[0], null];
 }
 
 const partsOf = (history: History, i: number): Tuple | undefined =>

@@ -1,6 +1,6 @@
 /** Supports histories that contain only completions, like Elle's introductory examples. */
 import { type History, HistoryBuilder, invokeCode } from './history.ts';
-import { isTransaction, unnamed } from './op-draft.ts';
+import { isTransaction, unnamedClient } from './op-draft.ts';
 import { isArray, nameOf, type Value } from './value.ts';
 
 /**
@@ -16,10 +16,10 @@ export function withInvocations(history: History): History {
   }
   if (completions === 0) return history;
   const builder = new HistoryBuilder();
-  const isNamed = ![...history.clientNames.values()].includes(unnamed);
+  const isNamed = ![...history.clientNames.values()].includes(unnamedClient);
   for (let i = 0; i < history.length; i++) {
-    const given = history.op(i);
-    const op = isNamed || !history.isClient(i) ? given : { ...given, process: i };
+    const original = history.op(i);
+    const op = isNamed || !history.isClient(i) ? original : { ...original, process: i };
     if (history.isClient(i))
       builder.copy(history, i, { ...op, type: 'invoke', value: invocationValueOf(op.f, op.value) });
     builder.copy(history, i, op);
@@ -27,13 +27,13 @@ export function withInvocations(history: History): History {
   return history.rebuilt(builder).revised({ realTime: false });
 }
 
-const reads = new Set(['r', 'read', 'get', 'dequeue', 'pop', 'drain', 'generate', 'poll']);
+const readFs = new Set(['r', 'read', 'get', 'dequeue', 'pop', 'drain', 'generate', 'poll']);
 
 /** Reconstructs an invocation's value from its completion by erasing read results. */
 function invocationValueOf(f: string, value: Value): Value {
-  if (reads.has(f)) return null;
+  if (readFs.has(f)) return null;
   if (!isTransaction(value)) return value;
-  return value.map((micro) =>
-    isArray(micro) && reads.has(nameOf(micro[0])!) ? [micro[0]!, micro[1] ?? null, null] : micro,
+  return value.map((microOp) =>
+    isArray(microOp) && readFs.has(nameOf(microOp[0])!) ? [microOp[0]!, microOp[1] ?? null, null] : microOp,
   );
 }

@@ -70,7 +70,7 @@ export function withKeysFrom(history: History, field: string): History {
   const keyIds = new Int32Array(history.length).fill(-1);
   const keys: Value[] = [];
   const ids = new Map<string, number>();
-  const taken = new Map<number, Value>();
+  const clearedValues = new Map<number, Value>();
   for (let line = 0; line < history.length; line++) {
     if (!history.isClient(line)) continue;
     const invocation = history.types[line] === invokeCode ? line : history.invocationOf(line);
@@ -80,8 +80,8 @@ export function withKeysFrom(history: History, field: string): History {
     const id = ids.get(name) ?? keys.push(key) - 1;
     ids.set(name, id);
     keyIds[line] = id;
-    if (field === 'value') taken.set(line, null);
+    if (field === 'value') clearedValues.set(line, null);
   }
   const keyed = history.revised({ keyIds, keys });
-  return taken.size === 0 ? keyed : keyed.withValues(taken);
+  return clearedValues.size === 0 ? keyed : keyed.withValues(clearedValues);
 }

@@ -1,11 +1,11 @@
 /** Errors in histories that ftest reads. */
-import { cut } from './display.ts';
+import { truncate } from './display.ts';
 
 const quoteLengthMax = 300;
 
 /** Makes file content safe to quote: truncates it and replaces control, formatting, and line-break characters. */
 const quotable = (text: string): string =>
-  cut(text, quoteLengthMax).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, '\ufffd');
+  truncate(text, quoteLengthMax).replace(/[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}]/gu, '\ufffd');
 
 /** Thrown for a well-formed op that is inconsistent with the preceding lines. */
 export class HistoryError extends Error {
@@ -19,8 +19,8 @@ export class HistoryError extends Error {
   /** The one-based line number in the file. */
   readonly line: number;
 
-  constructor(what: string, index: number, file: string, line: number) {
-    super(`${file}:${line}: ${quotable(what)}`);
+  constructor(message: string, index: number, file: string, line: number) {
+    super(`${file}:${line}: ${quotable(message)}`);
     this.index = index;
     this.file = file;
     this.line = line;

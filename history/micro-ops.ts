@@ -3,7 +3,7 @@ import type { History } from './history.ts';
 import { entriesOf, isArray, nameOf, type Value } from './value.ts';
 
 /** Read and write micro-ops. Others, such as Kafka's, are left unchanged. */
-const known = new Set(['r', 'w', 'read', 'write', 'append']);
+const microOpNames = new Set(['r', 'w', 'read', 'write', 'append']);
 
 const fNames = ['f', 'op', 'type', 'operation', 'action'];
 const keyNames = ['key', 'k', 'variable', 'register', 'list'];
@@ -23,38 +23,40 @@ export function withMicroOps(history: History): History {
     for (const line of completion < 0 ? [invocation] : [invocation, completion]) {
       const value = history.value(line);
       if (!isArray(value) || value.length === 0) continue;
-      const spelled = normalizedTransaction(value);
-      if (spelled !== undefined) values.set(line, spelled);
+      const rewritten = normalizedTransaction(value);
+      if (rewritten !== undefined) values.set(line, rewritten);
     }
     if (isTransaction(values.get(invocation) ?? history.value(invocation))) transactions++;
     else if (values.size === 0) return history;
   }
-  const spelled = values.size === 0 ? history : history.withValues(values);
+  const normalized = values.size === 0 ? history : history.withValues(values);
   const fs = new Set(Array.from(invocations, (line) => history.f(line)));
-  const isPlain = transactions !== invocations.length || (fs.size === 1 && fs.has('txn'));
-  return isPlain ? spelled : spelled.renamed(new Map([...fs].map((f) => [f, 'txn'])));
+  const keepsNames = transactions !== invocations.length || (fs.size === 1 && fs.has('txn'));
+  return keepsNames ? normalized : normalized.renamed(new Map([...fs].map((f) => [f, 'txn'])));
 }
 
 const isTransaction = (value: Value): boolean =>
-  isArray(value) && value.length > 0 && value.every((micro) => isArray(micro) && known.has(nameOf(micro[0]) ?? ''));
+  isArray(value) &&
+  value.length > 0 &&
+  value.every((microOp) => isArray(microOp) && microOpNames.has(nameOf(microOp[0]) ?? ''));
 
 /** Returns the normalized transaction, or undefined if the value is not a transaction or is already normalized. */
 function normalizedTransaction(value: readonly Value[]): Value | undefined {
   let isChanged = false;
-  const spelled: Value[] = [];
-  for (const micro of value) {
-    const parts = isArray(micro) ? micro : partsOf(micro);
+  const rewritten: Value[] = [];
+  for (const microOp of value) {
+    const parts = isArray(microOp) ? microOp : partsOf(microOp);
     const name = nameOf(parts?.[0]);
-    const plain = name?.toLowerCase();
-    if (parts === undefined || plain === undefined || !known.has(plain)) return undefined;
-    isChanged ||= parts !== micro || plain !== name;
-    spelled.push(plain === name ? parts : [plain, ...parts.slice(1)]);
+    const lowerCase = name?.toLowerCase();
+    if (parts === undefined || lowerCase === undefined || !microOpNames.has(lowerCase)) return undefined;
+    isChanged ||= parts !== microOp || lowerCase !== name;
+    rewritten.push(lowerCase === name ? parts : [lowerCase, ...parts.slice(1)]);
   }
-  return isChanged ? spelled : undefined;
+  return isChanged ? rewritten : undefined;
 }
 
-function partsOf(micro: Value): readonly Value[] | undefined {
-  const entries = entriesOf(micro);
+function partsOf(microOp: Value): readonly Value[] | undefined {
+  const entries = entriesOf(microOp);
   if (entries === undefined) return undefined;
   const fields = new Map(entries.map(([name, field]) => [nameOf(name) ?? '', field]));
   const find = (names: readonly string[]): Value | undefined =>

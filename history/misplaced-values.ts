@@ -3,7 +3,7 @@ import { resultNames, updateOps } from './answers.ts';
 import type { Gap } from './gaps.ts';
 import { type History, invokeCode, okCode } from './history.ts';
 
-const reads: ReadonlySet<string> = new Set(['read', 'get', 'dequeue', 'pop']);
+const readFs: ReadonlySet<string> = new Set(['read', 'get', 'dequeue', 'pop']);
 
 /** Whether an op needs an argument. An `add` does not, because in Jepsen's monotonic test its value is the result. */
 const hasArgument = (f: string): boolean => updateOps.has(f) && f !== 'add';
@@ -13,20 +13,20 @@ const hasArgument = (f: string): boolean => updateOps.has(f) && f !== 'add';
  * that other ops lack. Without the gap such ops would count as writes and reads of nil.
  */
 export class MisplacedValues {
-  readonly #writes = new Side();
-  readonly #reads = new Side();
+  readonly #writes = new ValuelessLines();
+  readonly #reads = new ValuelessLines();
   readonly #otherFields = new Set<string>(['final?', 'final', ...resultNames]);
   /** Without other completions, a field such as a latency looks like a result. */
   #hasOtherCompletions = false;
 
   /** Adds a history or its next part, in linear time. */
   add(history: History): this {
-    for (let line = 0; line < history.length && (this.#writes.isOpen || this.#reads.isOpen); line++) {
+    for (let line = 0; line < history.length && (this.#writes.isValueless || this.#reads.isValueless); line++) {
       if (!history.isClient(line)) continue;
       const [f, type] = [history.f(line), history.types[line]];
       if (type === invokeCode && hasArgument(f)) this.#writes.add(history, line);
-      if (type === okCode && reads.has(f)) this.#reads.add(history, line);
-      else if (this.#reads.isOpen) {
+      if (type === okCode && readFs.has(f)) this.#reads.add(history, line);
+      else if (this.#reads.isValueless) {
         this.#hasOtherCompletions ||= type === okCode;
         for (const field of fieldsOf(history, line)) this.#otherFields.add(field);
       }
@@ -35,8 +35,8 @@ export class MisplacedValues {
   }
 
   get gaps(): readonly Gap[] {
-    const ofReads = this.#hasOtherCompletions ? this.#reads.gaps('read', this.#otherFields) : [];
-    return [...this.#writes.gaps('write', new Set()), ...ofReads];
+    const readGaps = this.#hasOtherCompletions ? this.#reads.gaps('read', this.#otherFields) : [];
+    return [...this.#writes.gaps('write', new Set()), ...readGaps];
   }
 }
 
@@ -46,19 +46,21 @@ function fieldsOf(history: History, line: number): readonly string[] {
 }
 
 /** The extra fields of some lines, as long as none of those lines has a value. */
-class Side {
-  isOpen = true;
+class ValuelessLines {
+  isValueless = true;
   readonly #fields = new Set<string>();
 
   add(history: History, line: number): void {
-    this.isOpen &&= history.isNil(line);
-    if (this.isOpen) for (const field of fieldsOf(history, line)) this.#fields.add(field);
+    this.isValueless &&= history.isNil(line);
+    if (this.isValueless) for (const field of fieldsOf(history, line)) this.#fields.add(field);
   }
 
   gaps(noun: string, ignored: ReadonlySet<string>): readonly Gap[] {
-    const fields = this.isOpen ? [...this.#fields].filter((field) => !ignored.has(field)).slice(0, 5) : [];
+    const fields = this.isValueless ? [...this.#fields].filter((field) => !ignored.has(field)).slice(0, 5) : [];
     if (fields.length === 0) return [];
-    const named = fields.map((field) => JSON.stringify(field.slice(0, 40))).join(' or ');
-    return [{ blocks: 'both', reason: `no ${noun} has a "value": if it is in the field ${named}, rename that field` }];
+    const fieldList = fields.map((field) => JSON.stringify(field.slice(0, 40))).join(' or ');
+    return [
+      { blocks: 'both', reason: `no ${noun} has a "value": if it is in the field ${fieldList}, rename that field` },
+    ];
   }
 }

@@ -6,9 +6,9 @@ export class Numbering {
   /** The values, indexed by id. */
   readonly values: Value[] = [];
   private readonly smallMax: number;
-  private small = new Int32Array(16);
-  private readonly atoms = new Map<Value, number>();
-  private readonly others = new Map<string, number>();
+  private smallIds = new Int32Array(16);
+  private readonly scalarIds = new Map<Value, number>();
+  private readonly compoundIds = new Map<string, number>();
 
   /** Integers below `smallMax` index an array instead of a map, which is faster but takes up to `4 * smallMax` bytes. */
   constructor(smallMax = 1 << 24) {
@@ -19,22 +19,22 @@ export class Numbering {
   of(value: Value): number {
     const known = this.find(value);
     if (known >= 0) return known;
-    const number = this.values.push(value) - 1;
-    if (isSmall(value, this.smallMax)) this.setSmall(value, number);
-    else if (isAtom(value)) this.atoms.set(exactInteger(value), number);
-    else this.others.set(valueKey(value), number);
-    return number;
+    const id = this.values.push(value) - 1;
+    if (isSmall(value, this.smallMax)) this.setSmall(value, id);
+    else if (isScalar(value)) this.scalarIds.set(exactInteger(value), id);
+    else this.compoundIds.set(valueKey(value), id);
+    return id;
   }
 
   /** Returns the value's id, or -1 if it has none. */
   find(value: Value): number {
-    if (isSmall(value, this.smallMax)) return value < this.small.length ? this.small[value]! - 1 : -1;
-    return (isAtom(value) ? this.atoms.get(exactInteger(value)) : this.others.get(valueKey(value))) ?? -1;
+    if (isSmall(value, this.smallMax)) return value < this.smallIds.length ? this.smallIds[value]! - 1 : -1;
+    return (isScalar(value) ? this.scalarIds.get(exactInteger(value)) : this.compoundIds.get(valueKey(value))) ?? -1;
   }
 
-  private setSmall(value: number, number: number): void {
-    if (value >= this.small.length) this.small = grownTo(this.small, value + 1);
-    this.small[value] = number + 1;
+  private setSmall(value: number, id: number): void {
+    if (value >= this.smallIds.length) this.smallIds = grownTo(this.smallIds, value + 1);
+    this.smallIds[value] = id + 1;
   }
 }
 
@@ -42,4 +42,4 @@ const isSmall = (value: Value, smallMax: number): value is number =>
   typeof value === 'number' && (value | 0) === value && value >= 0 && value < smallMax;
 
 /** Whether a Map compares the value as EDN does. Keywords qualify because they are interned. */
-const isAtom = (value: Value): boolean => value === null || typeof value !== 'object' || value instanceof Keyword;
+const isScalar = (value: Value): boolean => value === null || typeof value !== 'object' || value instanceof Keyword;

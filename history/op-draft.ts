@@ -8,7 +8,7 @@ import type { OpType, Process } from './op.ts';
 import { exactInteger, isArray, Literal, nameOf, Tagged, type Value } from './value.ts';
 
 /** The client name for lines that have no process. See clients.ts. */
-export const unnamed = '';
+export const unnamedClient = '';
 
 export class OpDraft implements OpFields {
   time = Number.NaN;
@@ -90,9 +90,9 @@ export class OpDraft implements OpFields {
    * without a process belongs to the unnamed client.
    */
   resolve(): 'process' | 'type' | 'f' | undefined {
-    if (this.extra !== undefined) this.#adopt(this.extra);
+    if (this.extra !== undefined) this.#applyAliases(this.extra);
     if (!this.hasType) return this.hasProcess ? 'type' : 'process';
-    if (!this.hasProcess) this.process = unnamed as Process;
+    if (!this.hasProcess) this.process = unnamedClient as Process;
     if (this.f !== '' || this.process === 'nemesis') return undefined;
     // Elle needs no f, since all its ops are transactions; histories written for it often have none.
     if (!isTransaction(this.value)) return this.hasProcess ? 'f' : 'process';
@@ -100,7 +100,7 @@ export class OpDraft implements OpFields {
     return undefined;
   }
 
-  #adopt(extra: Extra): void {
+  #applyAliases(extra: Extra): void {
     if (!this.hasProcess) this.#find(extra, processNames, (value) => value !== null && this.setProcess(value));
     if (!this.hasType) this.#find(extra, typeNames, (value) => this.setType(value));
     if (Number.isNaN(this.time)) this.#find(extra, timeNames, (value) => value !== null && this.setTime(value));
@@ -134,8 +134,8 @@ function processOf(value: Value): Process | undefined {
 function typeOf(value: Value): OpType | undefined {
   const name = nameOf(value);
   if (isType(name)) return name;
-  const plain = name?.normalize('NFKC').trim().toLowerCase();
-  const word = /^[:\s]*([a-z]+)[.\s]*$/.exec(plain ?? '')?.[1];
+  const normalized = name?.normalize('NFKC').trim().toLowerCase();
+  const word = /^[:\s]*([a-z]+)[.\s]*$/.exec(normalized ?? '')?.[1];
   return isType(word) ? word : undefined;
 }
 
@@ -156,4 +156,4 @@ function timeOf(value: Value): number | bigint | undefined {
 
 /** Whether a value is a list of micro-ops, each with a name: `[["append", 8, 1], ["r", 8, null]]`. */
 export const isTransaction = (value: Value): value is readonly Value[] =>
-  isArray(value) && value.length > 0 && value.every((micro) => isArray(micro) && nameOf(micro[0]) !== undefined);
+  isArray(value) && value.length > 0 && value.every((microOp) => isArray(microOp) && nameOf(microOp[0]) !== undefined);

@@ -37,7 +37,7 @@ export const linesMax = 1 << 26;
 const endOfFile = 'the end of the file';
 
 /** Thrown internally when the buffer ends in the middle of a form. */
-const incomplete = new Error('more bytes are needed');
+const incompleteForm = new Error('more bytes are needed');
 
 const utf8 = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -48,10 +48,10 @@ export interface FormatReader {
   /** Consumes the next chunk, which must not be modified afterwards. Throws MalformedHistory. */
   feed(chunk: Uint8Array): void;
   /**
-   * Ends the input and returns the history. `cut` means that the input is known to be truncated. Throws
+   * Ends the input and returns the history. `isTruncated` means that the input is known to be truncated. Throws
    * MalformedHistory.
    */
-  finish(cut: boolean): History;
+  finish(isTruncated: boolean): History;
   /** Throws MalformedHistory at the current position, for an error that the parser cannot see. */
   refuse(expected: string, found: string): never;
 }
@@ -61,7 +61,7 @@ export abstract class OpReader implements FormatReader {
   protected pos = 0;
   protected end = 0;
   /** Whether all input has been fed. */
-  protected final = false;
+  protected isFinal = false;
   /** The one-based line number at `pos`. */
   protected line = 1;
   /** The offset of that line's start in `bytes`. Negative if the start has been discarded. */
@@ -72,20 +72,20 @@ export abstract class OpReader implements FormatReader {
   readonly #tolerateTruncatedTail: boolean;
   readonly #formLengthMax: number;
   protected readonly builder = new HistoryBuilder();
-  readonly #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
+  readonly #pendingChunks: Uint8Array[] = [];
+  #pendingBytes = 0;
   #markPos = 0;
   #markLine = 1;
   #markLineStart = 0;
 
   readonly #draft = new OpDraft();
-  #seen = 0;
+  #seenFields = 0;
   /** A deferred error in the first op, which may turn out not to be an op at all. */
   #deferredError: MalformedHistory | undefined;
-  #opAt = 0;
+  #opOffset = 0;
   #opLine = 1;
   /** The bytes of this form that were compared as set elements or map keys, counted once per nesting level. */
-  #compared = 0;
+  #comparedBytes = 0;
 
   constructor(options: ReadOptions) {
     this.#file = options.file ?? 'history';
@@ -95,33 +95,33 @@ export abstract class OpReader implements FormatReader {
 
   feed(chunk: Uint8Array): void {
     if (chunk.length === 0) return;
-    this.#waiting.push(chunk);
-    this.#waitingBytes += chunk.length;
-    const left = this.end - this.pos;
-    if (this.#waitingBytes < left && this.#waitingBytes + left <= this.#formLengthMax) return;
-    this.#join();
+    this.#pendingChunks.push(chunk);
+    this.#pendingBytes += chunk.length;
+    const unparsed = this.end - this.pos;
+    if (this.#pendingBytes < unparsed && this.#pendingBytes + unparsed <= this.#formLengthMax) return;
+    this.#refillBuffer();
     this.#readForms();
     if (this.end - this.pos > this.#formLengthMax) this.#refuseLength();
   }
 
-  finish(cut = false): History {
-    this.#join();
-    this.final = true;
+  finish(isTruncated = false): History {
+    this.#refillBuffer();
+    this.isFinal = true;
     try {
       this.#readForms();
       this.finishTop();
     } catch (error) {
       const truncated = error instanceof MalformedHistory && error.found === endOfFile;
-      if (truncated && cut && !this.#tolerateTruncatedTail) this.#refuseCut();
+      if (truncated && isTruncated && !this.#tolerateTruncatedTail) this.#refuseTruncated();
       if (!truncated || !this.#tolerateTruncatedTail) throw error;
       return this.#build(this.#markLine);
     }
-    if (!cut) return this.#build();
-    if (!this.#tolerateTruncatedTail) this.#refuseCut();
+    if (!isTruncated) return this.#build();
+    if (!this.#tolerateTruncatedTail) this.#refuseTruncated();
     return this.#build(this.line);
   }
 
-  #refuseCut(): never {
+  #refuseTruncated(): never {
     return this.malformed(this.end, 'the rest of the compressed file', 'a truncated stream');
   }
 
@@ -141,21 +141,21 @@ export abstract class OpReader implements FormatReader {
   protected abstract finishTop(): void;
 
   /** Formats a field or type name in the input's syntax. */
-  protected abstract spell(name: string): string;
+  protected abstract formatName(name: string): string;
 
   /** Records the start of a form, from which parsing restarts if the form is incomplete. */
   protected mark(): void {
     this.#markPos = this.pos;
     this.#markLine = this.line;
     this.#markLineStart = this.lineStart;
-    this.#compared = 0;
+    this.#comparedBytes = 0;
   }
 
   /** Resets the reader to parse a single value from a complete text. */
   protected load(text: string): void {
     this.bytes = Buffer.from(text);
     this.end = this.bytes.length;
-    this.final = true;
+    this.isFinal = true;
     this.pos = 0;
     this.line = 1;
     this.lineStart = 0;
@@ -170,42 +170,42 @@ export abstract class OpReader implements FormatReader {
 
   /** Handles the end of the buffer: waits for more input, or throws if there is none. */
   protected needMore(expected: string): never {
-    if (!this.final) throw incomplete;
+    if (!this.isFinal) throw incompleteForm;
     return this.malformed(this.end, expected, endOfFile);
   }
 
-  /** Throws for unexpected input at `at`. */
-  protected unexpected(expected: string, at = this.pos): never {
-    if (at >= this.end) this.needMore(expected);
-    const byte = this.bytes[at]!;
-    if (byte === newline || (byte === 0x0d && this.bytes[at + 1] === newline)) {
-      return this.malformed(at, expected, 'the end of the line');
+  /** Throws for unexpected input at `offset`. */
+  protected unexpected(expected: string, offset = this.pos): never {
+    if (offset >= this.end) this.needMore(expected);
+    const byte = this.bytes[offset]!;
+    if (byte === newline || (byte === 0x0d && this.bytes[offset + 1] === newline)) {
+      return this.malformed(offset, expected, 'the end of the line');
     }
-    if (byte === 0x20) return this.malformed(at, expected, 'a space');
+    if (byte === 0x20) return this.malformed(offset, expected, 'a space');
     if (byte < 0x20 || byte === 0x7f) {
-      return this.malformed(at, expected, `the byte 0x${byte.toString(16).padStart(2, '0')}`);
+      return this.malformed(offset, expected, `the byte 0x${byte.toString(16).padStart(2, '0')}`);
     }
-    let stop = at + 1;
-    while (stop < this.end && stop < at + 24 && !endsWord(this.bytes[stop]!) && !endsWord(byte)) stop++;
-    if (stop === this.end && stop < at + 24 && !this.final) throw incomplete;
-    return this.malformed(at, expected, this.bytes.toString('utf8', at, stop));
+    let stop = offset + 1;
+    while (stop < this.end && stop < offset + 24 && !endsWord(this.bytes[stop]!) && !endsWord(byte)) stop++;
+    if (stop === this.end && stop < offset + 24 && !this.isFinal) throw incompleteForm;
+    return this.malformed(offset, expected, this.bytes.toString('utf8', offset, stop));
   }
 
-  protected malformed(at: number, expected: string, found: string): never {
-    const { line, column } = this.#placeOf(at);
+  protected malformed(offset: number, expected: string, found: string): never {
+    const { line, column } = this.#positionOf(offset);
     throw new MalformedHistory(this.#file, line, column, expected, found);
   }
 
-  #placeOf(at: number): { readonly line: number; readonly column: number } {
+  #positionOf(offset: number): { readonly line: number; readonly column: number } {
     const { bytes } = this;
     let line = this.#markLine;
     let lineStart = this.#markLineStart;
-    for (let i = this.#markPos; i < at; i++) {
+    for (let i = this.#markPos; i < offset; i++) {
       if (bytes[i] !== newline) continue;
       line++;
       lineStart = i + 1;
     }
-    return { line, column: at - lineStart + 1 - continuationBytes(bytes, Math.max(lineStart, 0), at) };
+    return { line, column: offset - lineStart + 1 - continuationBytes(bytes, Math.max(lineStart, 0), offset) };
   }
 
   protected checkDepth(depth: number): void {
@@ -222,28 +222,28 @@ export abstract class OpReader implements FormatReader {
   }
 
   /**
-   * Must be called before comparing the value between `at` and `pos`. Comparison takes linear time, so nested sets cost
+   * Must be called before comparing the value between `offset` and `pos`. Comparison takes linear time, so nested sets cost
    * depth times length. This bounds that cost.
    */
-  protected compares(at: number): void {
-    this.#compared += this.pos - at;
-    if (this.#compared > 2 * this.#formLengthMax) this.malformed(at, 'fewer nested sets and maps', 'more');
+  protected chargeComparison(offset: number): void {
+    this.#comparedBytes += this.pos - offset;
+    if (this.#comparedBytes > 2 * this.#formLengthMax) this.malformed(offset, 'fewer nested sets and maps', 'more');
   }
 
-  /** Builds a map and rejects duplicate keys. `at` is the map's offset. */
-  protected map(entries: readonly (readonly [Value, Value])[], at: number): Value {
-    if (entries.some(([key]) => isCompound(key))) this.compares(at);
+  /** Builds a map and rejects duplicate keys. `offset` is the map's offset. */
+  protected map(entries: readonly (readonly [Value, Value])[], offset: number): Value {
+    if (entries.some(([key]) => isCompound(key))) this.chargeComparison(offset);
     const map = mapOf(entries);
     const size = map instanceof ValueMap ? map.entries.length : Object.keys(map as object).length;
-    if (size !== entries.length) this.malformed(at, 'a map with unique keys', 'a duplicate key');
+    if (size !== entries.length) this.malformed(offset, 'a map with unique keys', 'a duplicate key');
     return map;
   }
 
   protected beginOp(): void {
     this.#draft.clear();
     this.#deferredError = undefined;
-    this.#seen = 0;
-    this.#opAt = this.pos;
+    this.#seenFields = 0;
+    this.#opOffset = this.pos;
     this.#opLine = this.line;
   }
 
@@ -258,37 +258,42 @@ export abstract class OpReader implements FormatReader {
   }
 
   /** Whether nothing read so far identifies the input as a history. */
-  protected get isStrange(): boolean {
+  protected get isUnrecognized(): boolean {
     return this.builder.length === 0 && !this.#draft.hasProcess && !this.#draft.hasType;
   }
 
-  /** Stores one field of the op. `nameAt` and `at` are the offsets of its name and value. */
-  protected assign({ name, field }: Pick<Atom, 'name' | 'field'>, value: Value, nameAt: number, at: number): void {
+  /** Stores one field of the op. `nameAt` and `offset` are the offsets of its name and value. */
+  protected assign({ name, field }: Pick<Atom, 'name' | 'field'>, value: Value, nameAt: number, offset: number): void {
     const draft = this.#draft;
-    if ((this.#seen & field) !== 0) this.malformed(nameAt, 'each field once', `a second ${this.spell(name)}`);
-    this.#seen |= field;
+    if ((this.#seenFields & field) !== 0)
+      this.malformed(nameAt, 'each field once', `a second ${this.formatName(name)}`);
+    this.#seenFields |= field;
     switch (field) {
       case fields.index:
         // Line order determines the index.
         return;
       case fields.time:
         if (!draft.setTime(value)) {
-          this.#refuseValue(at, `nanoseconds or a date such as 2026-01-31T12:00:00Z for ${this.spell('time')}`, value);
+          this.#refuseValue(
+            offset,
+            `nanoseconds or a date such as 2026-01-31T12:00:00Z for ${this.formatName('time')}`,
+            value,
+          );
         }
         return;
       case fields.process:
         if (!draft.setProcess(value)) {
-          this.#refuseValue(at, `a non-negative integer or a name for ${this.spell('process')}`, value);
+          this.#refuseValue(offset, `a non-negative integer or a name for ${this.formatName('process')}`, value);
         }
         return;
       case fields.type:
         if (!draft.setType(value)) {
-          const types = ['invoke', 'ok', 'fail', 'info'].map((type) => this.spell(type)).join(', ');
-          this.#refuseValue(at, `one of ${types} for type`, value);
+          const types = ['invoke', 'ok', 'fail', 'info'].map((type) => this.formatName(type)).join(', ');
+          this.#refuseValue(offset, `one of ${types} for type`, value);
         }
         return;
       case fields.f:
-        if (!draft.setF(value)) this.#refuseValue(at, `a name for ${this.spell('f')}`, value);
+        if (!draft.setF(value)) this.#refuseValue(offset, `a name for ${this.formatName('f')}`, value);
         return;
       case fields.key:
         draft.key = value;
@@ -314,7 +319,7 @@ export abstract class OpReader implements FormatReader {
     const missing = draft.resolve();
     if (this.#deferredError !== undefined) this.#throwDeferred(this.#deferredError);
     if (missing !== undefined) this.#refuseMissing(missing);
-    if (this.builder.length >= linesMax) this.malformed(this.#opAt, `at most ${linesMax} ops`, 'more');
+    if (this.builder.length >= linesMax) this.malformed(this.#opOffset, `at most ${linesMax} ops`, 'more');
     if (this.pos - this.#markPos > this.#formLengthMax) this.#refuseLength();
     this.builder.push(draft);
     this.builder.setLine(this.#opLine);
@@ -322,33 +327,33 @@ export abstract class OpReader implements FormatReader {
   }
 
   #refuseMissing(missing: string): never {
-    const [expected, found] = [`an op with the field ${this.spell(missing)}`, 'an op without it'];
+    const [expected, found] = [`an op with the field ${this.formatName(missing)}`, 'an op without it'];
     const { hasProcess, hasType } = this.#draft;
-    if (hasProcess || hasType || this.builder.length > 0) this.malformed(this.#opAt, expected, found);
-    this.noHistory(this.#opAt, expected, found);
+    if (hasProcess || hasType || this.builder.length > 0) this.malformed(this.#opOffset, expected, found);
+    this.notAHistory(this.#opOffset, expected, found);
   }
 
   /** Other files may use the same field names, such as `type` in package.json. */
-  #throwDeferred(doubt: MalformedHistory): never {
-    if (this.#draft.hasProcess || this.#draft.hasType) throw doubt;
-    throw new NoHistory(doubt.file, doubt.line, doubt.column, doubt.expected, doubt.found);
+  #throwDeferred(error: MalformedHistory): never {
+    if (this.#draft.hasProcess || this.#draft.hasType) throw error;
+    throw new NoHistory(error.file, error.line, error.column, error.expected, error.found);
   }
 
-  /** Throws NoHistory because the file's first form, at `at`, is not an op. */
-  protected noHistory(at: number, expected: string, found: string): never {
-    const { line, column } = this.#placeOf(at);
+  /** Throws NoHistory because the file's first form, at `offset`, is not an op. */
+  protected notAHistory(offset: number, expected: string, found: string): never {
+    const { line, column } = this.#positionOf(offset);
     throw new NoHistory(this.#file, line, column, expected, found);
   }
 
   #addExtra(name: string, value: Value, nameAt: number): void {
     this.#draft.extra ??= {};
     const { extra } = this.#draft;
-    if (Object.hasOwn(extra, name)) this.malformed(nameAt, 'each field once', `a second ${this.spell(name)}`);
+    if (Object.hasOwn(extra, name)) this.malformed(nameAt, 'each field once', `a second ${this.formatName(name)}`);
     setField(extra, name, value);
   }
 
-  #refuseValue(at: number, expected: string, value: Value): void {
-    const { line, column } = this.#placeOf(at);
+  #refuseValue(offset: number, expected: string, value: Value): void {
+    const { line, column } = this.#positionOf(offset);
     const error = new MalformedHistory(this.#file, line, column, expected, formatValue(value, 40));
     if (this.builder.length > 0) throw error;
     this.#deferredError ??= error;
@@ -359,17 +364,17 @@ export abstract class OpReader implements FormatReader {
   }
 
   /** Discards the consumed bytes and appends the waiting chunks. */
-  #join(): void {
-    if (this.#waiting.length === 0) return;
+  #refillBuffer(): void {
+    if (this.#pendingChunks.length === 0) return;
     this.lineStart += continuationBytes(this.bytes, Math.max(this.lineStart, 0), this.pos) - this.pos;
-    const left = this.bytes.subarray(this.pos, this.end);
-    const all = left.length === 0 ? this.#waiting : [left, ...this.#waiting];
-    const [first] = all as [Uint8Array, ...Uint8Array[]];
-    this.bytes = all.length > 1 ? Buffer.concat(all) : Buffer.from(first.buffer, first.byteOffset, first.length);
+    const unparsed = this.bytes.subarray(this.pos, this.end);
+    const chunks = unparsed.length === 0 ? this.#pendingChunks : [unparsed, ...this.#pendingChunks];
+    const [first] = chunks as [Uint8Array, ...Uint8Array[]];
+    this.bytes = chunks.length > 1 ? Buffer.concat(chunks) : Buffer.from(first.buffer, first.byteOffset, first.length);
     this.pos = 0;
     this.end = this.bytes.length;
-    this.#waiting.length = 0;
-    this.#waitingBytes = 0;
+    this.#pendingChunks.length = 0;
+    this.#pendingBytes = 0;
   }
 
   #readForms(): void {
@@ -379,7 +384,7 @@ export abstract class OpReader implements FormatReader {
     } catch (error) {
       // For example, a Map holds at most 2^24 keys.
       if (error instanceof RangeError) this.malformed(this.#markPos, 'a history that fits in memory', error.message);
-      if (error !== incomplete) throw error;
+      if (error !== incompleteForm) throw error;
       this.pos = this.#markPos;
       this.line = this.#markLine;
       this.lineStart = this.#markLineStart;

@@ -5,15 +5,15 @@
 export class OpenCalls {
   readonly #lines: Int32Array;
   /** The sorted process column, or undefined if process numbers are used directly. */
-  readonly #ranked: Int32Array | undefined;
+  readonly #sortedProcesses: Int32Array | undefined;
 
   /** Takes `History.processes`, in which negative entries are not clients. */
   constructor(processes: Int32Array) {
-    let last = -1;
-    for (const process of processes) if (process > last) last = process;
-    const sparse = last > 4 * processes.length + 1024;
-    this.#ranked = sparse ? processes.slice().sort() : undefined;
-    this.#lines = new Int32Array(sparse ? processes.length : last + 1).fill(-1);
+    let highest = -1;
+    for (const process of processes) if (process > highest) highest = process;
+    const sparse = highest > 4 * processes.length + 1024;
+    this.#sortedProcesses = sparse ? processes.slice().sort() : undefined;
+    this.#lines = new Int32Array(sparse ? processes.length : highest + 1).fill(-1);
   }
 
   /** Returns the client's open line, or -1. */
@@ -29,14 +29,14 @@ export class OpenCalls {
     this.#lines[this.#rank(process)] = -1;
   }
 
-  /** Returns the client's first index in `#ranked`. */
+  /** Returns the client's first index in `#sortedProcesses`. */
   #rank(process: number): number {
-    const ranked = this.#ranked;
-    if (ranked === undefined) return process;
+    const sorted = this.#sortedProcesses;
+    if (sorted === undefined) return process;
     let low = 0;
-    for (let high = ranked.length; low < high; ) {
+    for (let high = sorted.length; low < high; ) {
       const middle = (low + high) >>> 1;
-      if (ranked[middle]! < process) low = middle + 1;
+      if (sorted[middle]! < process) low = middle + 1;
       else high = middle;
     }
     return low;

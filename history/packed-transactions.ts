@@ -28,11 +28,15 @@ export interface PackedTransactions {
 
 /** Returns the value of a line as a list of micro-ops. */
 export function unpackLine({ start, isWrite, key, value, keys, values }: PackedTransactions, line: number): Value {
-  const [t, isCompletion] = [line >>> 1, (line & 1) === 1];
-  const microOps = new Array<Value>(start[t + 1]! - start[t]!);
-  for (let i = 0, m = start[t]!; i < microOps.length; i++, m++) {
-    const isKnown = isWrite[m] === 1 || (isCompletion && value[m] !== unreadId);
-    microOps[i] = [isWrite[m] === 1 ? 'w' : 'r', keys.values[key[m]!]!, isKnown ? values.values[value[m]!]! : null];
+  const [transaction, isCompletion] = [line >>> 1, (line & 1) === 1];
+  const microOps = new Array<Value>(start[transaction + 1]! - start[transaction]!);
+  for (let i = 0, microOp = start[transaction]!; i < microOps.length; i++, microOp++) {
+    const isKnown = isWrite[microOp] === 1 || (isCompletion && value[microOp] !== unreadId);
+    microOps[i] = [
+      isWrite[microOp] === 1 ? 'w' : 'r',
+      keys.values[key[microOp]!]!,
+      isKnown ? values.values[value[microOp]!]! : null,
+    ];
   }
   return microOps;
 }

@@ -332,9 +332,9 @@ describe('readHistory', () => {
 
   test('rejects a truncated gzip stream unless truncation is tolerated', async () => {
     const bytes = gzipSync(lines);
-    const cut = bytes.subarray(0, bytes.length - 3000);
-    await expect(read(cut)).rejects.toThrow(MalformedHistory);
-    const history = await read(cut, { tolerateTruncatedTail: true });
+    const isTruncated = bytes.subarray(0, bytes.length - 3000);
+    await expect(read(isTruncated)).rejects.toThrow(MalformedHistory);
+    const history = await read(isTruncated, { tolerateTruncatedTail: true });
     expect(history.length).toBeGreaterThan(1000);
     expect(history.length).toBeLessThan(20_000);
     expect([history.length, history.length + 1]).toContain(history.cutAtLine);

@@ -19,7 +19,7 @@ import { SessionTextReader } from './formats/session-text.ts';
 import type { History } from './history.ts';
 import { MalformedHistory, NoHistory } from './malformed.ts';
 import type { FormatReader, ReadOptions } from './op-reader.ts';
-import { signatureLength, unreadable } from './unreadable.ts';
+import { describeBinary, signatureLength } from './unreadable.ts';
 
 export type { ReadOptions } from './op-reader.ts';
 
@@ -51,12 +51,12 @@ export async function readHistory(
   options: ReadHistoryOptions = {},
 ): Promise<History> {
   if (typeof input !== 'string') return readChunks(input, options);
-  const clients = statSync(input).isDirectory() ? operationFilesIn(input) : [];
-  const chunks = clients.length > 0 ? joined(clients) : chunksOf(input);
+  const clientFiles = statSync(input).isDirectory() ? operationFilesIn(input) : [];
+  const chunks = clientFiles.length > 0 ? joined(clientFiles) : chunksOf(input);
   const history = await readChunks(chunks, { file: input, ...options });
-  if (clients.length > 0) {
+  if (clientFiles.length > 0) {
     const watches = watchFilesIn(input);
-    return withEtcdWatches(history, watches).withGaps(unreadFilesIn(input, [...clients, ...watches]));
+    return withEtcdWatches(history, watches).withGaps(unreadFilesIn(input, [...clientFiles, ...watches]));
   }
   const report = reportOf(input);
   return report === undefined ? history : history.withGaps(unreadFilesIn(report, [input]));
@@ -68,12 +68,12 @@ async function* chunksOf(path: string): AsyncGenerator<Uint8Array, void, void> {
   if (!stats.isFile()) return yield* createReadStream(path, { highWaterMark: chunkLength }) as AsyncIterable<Buffer>;
   const file = openSync(path, 'r');
   try {
-    for (let left = stats.size; ; ) {
+    for (let remaining = stats.size; ; ) {
       // The file may have grown, so only an empty read ends it.
-      const chunk = Buffer.allocUnsafe(left > 0 ? Math.min(left, chunkLength) : 1 << 16);
+      const chunk = Buffer.allocUnsafe(remaining > 0 ? Math.min(remaining, chunkLength) : 1 << 16);
       const length = readSync(file, chunk);
       if (length === 0) return;
-      left -= length;
+      remaining -= length;
       // Let timers and signal handlers run.
       await new Promise(setImmediate);
       yield chunk.subarray(0, length);
@@ -93,7 +93,7 @@ async function* joined(files: readonly string[]): AsyncGenerator<Uint8Array, voi
 
 async function readChunks(chunks: AsyncIterable<Uint8Array>, options: ReadHistoryOptions): Promise<History> {
   const reader = new HistoryReader(options);
-  let [bytes, fed, cut] = [0, 0, false];
+  let [bytes, decompressedBytes, isTruncated] = [0, 0, false];
   async function* counted(): AsyncGenerator<Uint8Array, void, void> {
     for await (const chunk of chunks) {
       bytes += chunk.length;
@@ -101,18 +101,18 @@ async function readChunks(chunks: AsyncIterable<Uint8Array>, options: ReadHistor
     }
   }
   const onTruncated = (): void => {
-    cut = true;
+    isTruncated = true;
   };
   const refuse = (expected: string, found: string): never => reader.refuse(expected, found);
-  for await (const chunk of decompressed(counted(), { onCut: onTruncated, refuse })) {
+  for await (const chunk of decompressed(counted(), { onTruncated, refuse })) {
     reader.feed(chunk);
-    fed += chunk.length;
-    if (fed > expandedMin && fed > bytes * expansionMax) {
+    decompressedBytes += chunk.length;
+    if (decompressedBytes > expandedMin && decompressedBytes > bytes * expansionMax) {
       reader.refuse(`compressed data that expands to at most ${expansionMax} times its size`, 'more');
     }
     options.onProgress?.(bytes);
   }
-  return reader.finish(cut);
+  return reader.finish(isTruncated);
 }
 
 /** Parses an uncompressed history from memory, detecting its format and encoding. Throws `MalformedHistory`. */
@@ -137,18 +137,18 @@ export class HistoryReader {
   /** Consumes a chunk, which must not be modified afterwards. Throws MalformedHistory. */
   feed(chunk: Uint8Array): void {
     if (this.#decode !== undefined) {
-      this.#take(this.#decoded(chunk));
+      this.#feedDecoded(this.#decoded(chunk));
       return;
     }
     this.#head = Buffer.concat([this.#head, chunk]);
     if (this.#head.length >= encodingHeadLength) this.#beginDecoding();
   }
 
-  finish(cut = false): History {
+  finish(isTruncated = false): History {
     if (this.#decode === undefined) this.#beginDecoding();
-    this.#take(this.#decoded(undefined));
-    this.#reader ??= this.#begin(true);
-    return withNumberedClients(this.#reader!.finish(cut));
+    this.#feedDecoded(this.#decoded(undefined));
+    this.#reader ??= this.#createReader(true);
+    return withNumberedClients(this.#reader!.finish(isTruncated));
   }
 
   /** Throws MalformedHistory at the current position, for an error that the parser cannot see. */
@@ -163,7 +163,7 @@ export class HistoryReader {
     this.#decode = decode;
     const head = this.#head;
     this.#head = Buffer.alloc(0);
-    this.#take(this.#decoded(head));
+    this.#feedDecoded(this.#decoded(head));
   }
 
   #decoded(chunk: Uint8Array | undefined): Uint8Array {
@@ -174,7 +174,7 @@ export class HistoryReader {
     }
   }
 
-  #take(text: Uint8Array): void {
+  #feedDecoded(text: Uint8Array): void {
     if (text.length === 0) return;
     if (this.#reader !== undefined) {
       this.#reader.feed(text);
@@ -184,22 +184,22 @@ export class HistoryReader {
       this.#head.length === 0
         ? Buffer.from(text.buffer, text.byteOffset, text.length)
         : Buffer.concat([this.#head, text]);
-    this.#reader = this.#begin(false);
+    this.#reader = this.#createReader(false);
   }
 
   /** Creates the format's reader and feeds it the buffered input. Returns undefined if more input is needed. */
-  #begin(final: boolean): FormatReader | undefined {
+  #createReader(isFinal: boolean): FormatReader | undefined {
     const head = this.#head;
-    if (head.length < signatureLength && !final) return undefined;
-    const what = unreadable(head);
-    if (what !== undefined) this.#refuseWhole(what);
-    const format = formatOf(head, final, formatOfExtension(this.#options.file ?? ''));
+    if (head.length < signatureLength && !isFinal) return undefined;
+    const binaryKind = describeBinary(head);
+    if (binaryKind !== undefined) this.#refuseFile(binaryKind);
+    const format = formatOf(head, isFinal, formatOfExtension(this.#options.file ?? ''));
     if (format === undefined) return undefined;
     if (format === 'none') {
-      const wanted = isOtherTable(head.toString('utf8', 0, 4096))
+      const advice = isOtherTable(head.toString('utf8', 0, 4096))
         ? 'a table of ops needs a header with the columns process, type, f, and value'
         : 'ftest reads JSON lines, EDN, CSV, and the other formats in docs/reference/history-formats.md';
-      this.#refuseWhole(`${beginningOf(head)}: ${wanted}`);
+      this.#refuseFile(`${beginningOf(head)}: ${advice}`);
     }
     const reader = new readers[format](this.#options);
     this.#reader = reader;
@@ -208,7 +208,7 @@ export class HistoryReader {
     return reader;
   }
 
-  #refuseWhole(found: string): never {
+  #refuseFile(found: string): never {
     throw new NoHistory(this.#options.file ?? 'history', 1, 1, 'a history', found);
   }
 }

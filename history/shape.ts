@@ -75,12 +75,13 @@ function structOf(
 ): Value | undefined {
   let struct: Record<string, Value> | undefined;
   for (const [key, item] of entries) {
-    const given = nameOf(key) ?? '';
-    const name = Object.hasOwn(shape, given)
-      ? given
-      : Object.keys(shape).find((known) => fieldName(known) === fieldName(given));
+    const givenName = nameOf(key) ?? '';
+    const name = Object.hasOwn(shape, givenName)
+      ? givenName
+      : Object.keys(shape).find((known) => fieldName(known) === fieldName(givenName));
     if (name === undefined) {
-      if (!isZero(item) && entriesOf(item)?.every(([, inner]) => isZero(inner)) !== true) onUnknown(`${path}.${given}`);
+      if (!isZero(item) && entriesOf(item)?.every(([, inner]) => isZero(inner)) !== true)
+        onUnknown(`${path}.${givenName}`);
       continue;
     }
     const field = read(item, shape[name]!, `${path}.${name}`, onUnknown);

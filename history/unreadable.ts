@@ -26,7 +26,7 @@ const signatures: readonly (readonly [bytes: string, what: string, at?: number])
 export const signatureLength = 262;
 
 /** Describes a binary file, or returns undefined. Spreadsheets are zip archives with characteristic member names. */
-export function unreadable(head: Uint8Array): string | undefined {
+export function describeBinary(head: Uint8Array): string | undefined {
   const text = Buffer.from(head.buffer, head.byteOffset, Math.min(head.length, 4096)).toString('latin1');
   for (const [bytes, what, at = 0] of signatures) {
     if (!text.startsWith(bytes, at)) continue;

@@ -14,11 +14,11 @@ export interface ObjectResult {
   /** If impossible and decided without a search: calls that are not linearizable on their own. */
   readonly core?: readonly number[];
   /**
-   * If undecided: a description of the limit that was reached. When known, `at` is the call at which the search
+   * If undecided: a description of the limit that was reached. When known, `stoppedAt` is the call at which the search
    * stopped, `pending` is the number of calls pending then, and `crashed` lists the crashed calls that still mattered.
    */
   readonly limit?: string;
-  readonly at?: number;
+  readonly stoppedAt?: number;
   readonly pending?: number;
   readonly crashed?: readonly number[];
   /** If linearizable: computes a linearization, omitting unconstrained calls. This can cost as much as the check. */
@@ -34,7 +34,7 @@ export function checkObject(
   model: Model,
   calls: Calls,
   budget: number,
-  shouldContinue?: (walked: number) => boolean,
+  shouldContinue?: (eventsDone: number) => boolean,
   decision: Decision | undefined = model.decide?.(calls),
 ): ObjectResult {
   if (decision?.linearizable === false) {
@@ -45,7 +45,7 @@ export function checkObject(
     return {
       outcome: 'linearizable',
       explored: 0,
-      order: (again) => decision.order?.() ?? checkBySearch(again, model, calls, budget).order?.(again),
+      order: (nextSearch) => decision.order?.() ?? checkBySearch(nextSearch, model, calls, budget).order?.(nextSearch),
     };
   }
   return checkBySearch(search, model, calls, budget, shouldContinue);
@@ -71,10 +71,10 @@ export function checkBySearch(
   model: Model,
   calls: Calls,
   budget: number,
-  shouldContinue?: (walked: number) => boolean,
+  shouldContinue?: (eventsDone: number) => boolean,
 ): ObjectResult {
   const problem = model.compile(calls);
-  const { outcome, explored, call, pending, crashed, lacking, by } = decide(
+  const { outcome, explored, call, pending, crashed, exhausted, searchOptions } = decide(
     search,
     problem,
     budget,
@@ -83,13 +83,20 @@ export function checkBySearch(
   );
   if (outcome === 'impossible') return { outcome, explored, call };
   if (outcome === 'exhausted')
-    return { outcome: 'undecided', explored, limit: limitOf(lacking, budget), at: call, pending, crashed };
-  const options = { budget, rules: allRules, ...by, trace: true };
-  return { outcome, explored, order: (again) => again.run(problem, options).configurations(1)[0]?.order };
+    return {
+      outcome: 'undecided',
+      explored,
+      limit: describeLimit(exhausted, budget),
+      stoppedAt: call,
+      pending,
+      crashed,
+    };
+  const options = { budget, rules: allRules, ...searchOptions, trace: true };
+  return { outcome, explored, order: (nextSearch) => nextSearch.run(problem, options).configurations(1)[0]?.order };
 }
 
-function limitOf(lacking: ExhaustedResource | undefined, budget: number): string {
-  if (lacking === 'time') return 'there was no time left';
-  if (lacking === 'memory') return 'the search reached its memory limit';
+function describeLimit(exhausted: ExhaustedResource | undefined, budget: number): string {
+  if (exhausted === 'time') return 'there was no time left';
+  if (exhausted === 'memory') return 'the search reached its memory limit';
   return `the budget of ${budget} configurations is exhausted`;
 }

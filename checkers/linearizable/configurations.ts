@@ -7,18 +7,18 @@ import { grownTo } from '../../history/typed-arrays.ts';
  */
 export class Layout {
   words = 1;
-  stateAt = 2;
-  usageAt = 3;
-  nodeAt = 4;
+  stateOffset = 2;
+  usageOffset = 3;
+  nodeOffset = 4;
   stride = 5;
 
   /** Sizes the layout for at most `pending` concurrent calls. */
   fit(pending: number): void {
     this.words = (pending + 31) >>> 5;
-    this.stateAt = this.words * 2;
-    this.usageAt = this.stateAt + 1;
-    this.nodeAt = this.stateAt + 2;
-    this.stride = this.stateAt + 3;
+    this.stateOffset = this.words * 2;
+    this.usageOffset = this.stateOffset + 1;
+    this.nodeOffset = this.stateOffset + 2;
+    this.stride = this.stateOffset + 3;
   }
 }
 
@@ -47,10 +47,10 @@ export class ConfigurationList {
   /** Removes the configurations marked REMOVED, preserving the order of the rest. */
   compact(): void {
     const { data } = this;
-    const { stride, stateAt } = this.layout;
+    const { stride, stateOffset } = this.layout;
     let end = 0;
-    for (let base = 0, all = this.count * stride; base < all; base += stride) {
-      if (data[base + stateAt] === REMOVED) continue;
+    for (let base = 0, length = this.count * stride; base < length; base += stride) {
+      if (data[base + stateOffset] === REMOVED) continue;
       if (end !== base) for (let i = 0; i < stride; i++) data[end + i] = data[base + i]!;
       end += stride;
     }

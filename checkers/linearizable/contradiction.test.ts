@@ -14,7 +14,7 @@ import { Search } from './search.ts';
 
 const search = new Search();
 const model = casRegister();
-const questions = (): Queries => ({ search: new BoundedSearch(search, 1e7), model });
+const queries = (): Queries => ({ search: new BoundedSearch(search, 1e7), model });
 
 const without = (calls: readonly number[], call: number): number[] => calls.filter((other) => other !== call);
 
@@ -24,7 +24,7 @@ describe('shrinking a non-linearizable history', () => {
     fc.assert(
       fc.property(anySmallHistory, (calls) => {
         if (isLinearizable(calls)) return;
-        const conflict = conflictOf(questions(), new CallsPrefix(model, calls))?.calls;
+        const conflict = conflictOf(queries(), new CallsPrefix(model, calls))?.calls;
         expect(conflict).toBeDefined();
         conflicts++;
         expect(isPossible(calls, conflict!)).toBe(false);
@@ -39,7 +39,7 @@ describe('shrinking a non-linearizable history', () => {
     let excerpts = 0;
     fc.assert(
       fc.property(fc.oneof(anySmallHistory, crashedFirst), fc.integer({ min: 1, max: 4 }), (calls, shortest) => {
-        const found = conflictOf(questions(), new CallsPrefix(model, calls), shortest);
+        const found = conflictOf(queries(), new CallsPrefix(model, calls), shortest);
         expect(found !== undefined).toBe(!isLinearizable(calls));
         if (found === undefined) return;
         if (found.first > 0) excerpts++;
@@ -58,7 +58,7 @@ describe('shrinking a non-linearizable history', () => {
       fc.property(anySmallHistory, (calls) => {
         const { call } = search.run(model.compile(calls), { budget: 1e6, rules: allRules });
         if (call < 0) return;
-        expect(conflictOf(questions(), new CallsPrefix(model, calls, call))?.calls).toContain(call);
+        expect(conflictOf(queries(), new CallsPrefix(model, calls, call))?.calls).toContain(call);
       }),
       { numRuns },
     );
@@ -68,8 +68,8 @@ describe('shrinking a non-linearizable history', () => {
     let impossible = 0;
     fc.assert(
       fc.property(fc.oneof(anySmallHistory, crashedFirst), fc.integer({ min: 1, max: 6 }), (calls, size) => {
-        const until = new CallsPrefix(model, calls);
-        const begun = until.problemOf(until.last(size)!)!;
+        const prefix = new CallsPrefix(model, calls);
+        const begun = prefix.problemOf(prefix.excerpt(size)!)!;
         const { problem, states } = begun;
         const { outcome } = search.run(problem, { budget: 1e6, rules: allRules, states, crashedRepeat: true });
         if (outcome !== 'impossible') return;
@@ -85,7 +85,7 @@ describe('shrinking a non-linearizable history', () => {
     fc.assert(
       fc.property(anySmallHistory, (calls) => {
         if (isLinearizable(calls)) return;
-        const conflict = conflictWithin(questions(), calls);
+        const conflict = conflictWithin(queries(), calls);
         expect(conflict).toBeDefined();
         expect(isLinearizable(selectCalls(calls, conflict!))).toBe(false);
       }),
@@ -97,7 +97,7 @@ describe('shrinking a non-linearizable history', () => {
     fc.assert(
       fc.property(anySmallHistory, (calls) => {
         if (isLinearizable(calls)) return;
-        const minimal = minimalSubset(questions(), calls);
+        const minimal = minimalSubset(queries(), calls);
         expect(isLinearizable(selectCalls(calls, minimal))).toBe(false);
         for (const call of minimal) expect(isLinearizable(selectCalls(calls, without(minimal, call)))).toBe(true);
       }),

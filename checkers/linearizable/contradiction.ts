@@ -31,8 +31,8 @@ export interface Queries {
 }
 
 /** Checks a subset of the calls as a standalone history. */
-const checkSubset = ({ model, search }: Queries, calls: Calls, some: readonly number[]): SearchResult['outcome'] =>
-  some.length === 0 ? 'linearizable' : search.query(model.compile(selectCalls(calls, some)));
+const checkSubset = ({ model, search }: Queries, calls: Calls, subset: readonly number[]): SearchResult['outcome'] =>
+  subset.length === 0 ? 'linearizable' : search.query(model.compile(selectCalls(calls, subset)));
 
 /** Mutually contradictory calls in ascending order, and the first call of the excerpt that contains them. */
 export interface Conflict {
@@ -45,73 +45,76 @@ export interface Conflict {
  * excerpt took effect any number of times, or never, between its invocation and its return. The result is minimal if it
  * has at most `conflictSizeMax` calls. Returns undefined if the earlier history cannot be summarized or the budget runs out.
  *
- * The excerpt starts at `shortest` calls and doubles until it is contradictory. The calls are then selected from it,
+ * The excerpt starts at `initialSize` calls and doubles until it is contradictory. The calls are then selected from it,
  * which relies on monotonicity: making a call optional never makes the rest impossible. Takes O(k log n) queries to
  * find k calls in an excerpt of n.
  */
-export function conflictOf(questions: Queries, until: CallsPrefix, shortest = 16): Conflict | undefined {
-  for (let size = shortest; ; size *= 2) {
-    const excerpt = until.last(size);
+export function conflictOf(queries: Queries, prefix: CallsPrefix, initialSize = 16): Conflict | undefined {
+  for (let size = initialSize; ; size *= 2) {
+    const excerpt = prefix.excerpt(size);
     if (excerpt === undefined) return undefined;
-    const { calls, standIns, untouched } = excerpt;
-    const table = new QueryTable(questions.search, questions.model, calls, standIns, untouched);
-    if (!until.canSummarize(table)) return undefined;
-    const changes = Uint8Array.from(calls.fate, (_, place) => (table.changes(place) ? OPTIONAL : ABSENT));
-    const contradict = (held: readonly number[]): boolean => {
-      const roles = changes.slice();
-      for (const place of held) roles[place] = REQUIRED;
+    const { calls, placeholders, mayBeInitial } = excerpt;
+    const table = new QueryTable(queries.search, queries.model, calls, placeholders, mayBeInitial);
+    if (!prefix.canSummarize(table)) return undefined;
+    const defaultRoles = Uint8Array.from(calls.fate, (_, index) => (table.mutates(index) ? OPTIONAL : ABSENT));
+    const contradicts = (required: readonly number[]): boolean => {
+      const roles = defaultRoles.slice();
+      for (const index of required) roles[index] = REQUIRED;
       return table.query(roles) === 'impossible';
     };
     const candidates: number[] = [];
-    for (let place = excerpt.earlier; place < calls.length; place++)
-      if (table.constrains(place)) candidates.push(place);
+    for (let index = excerpt.earlier; index < calls.length; index++)
+      if (table.constrains(index)) candidates.push(index);
     // Later candidates are preferred, so mutations go last: they explain more than reads of their values do.
-    candidates.sort((a, b) => changes[a]! - changes[b]! || a - b);
-    if (size < until.length && !contradict(candidates)) continue;
-    const found = minimalContradiction(
-      contradict,
+    candidates.sort((a, b) => defaultRoles[a]! - defaultRoles[b]! || a - b);
+    if (size < prefix.length && !contradicts(candidates)) continue;
+    const conflict = minimalContradiction(
+      contradicts,
       candidates,
-      until.call < 0 ? -1 : excerpt.numbers.lastIndexOf(until.call),
+      prefix.call < 0 ? -1 : excerpt.numbers.lastIndexOf(prefix.call),
     );
-    if (found === undefined) return undefined;
-    return { calls: ascending(found.map((place) => excerpt.numbers[place]!)), first: Math.max(0, until.length - size) };
+    if (conflict === undefined) return undefined;
+    return {
+      calls: ascending(conflict.map((index) => excerpt.numbers[index]!)),
+      first: Math.max(0, prefix.length - size),
+    };
   }
 }
 
 /**
  * Returns a subset of the candidates that is still contradictory, or undefined if the candidates are not. The subset is
  * minimal if it has at most `conflictSizeMax` calls. It is the one that would remain after dropping each unnecessary candidate
- * from first to last. `likely` names a candidate that is probably necessary, and is ignored if it is not in the list.
+ * from first to last. `likelyMember` names a candidate that is probably necessary, and is ignored if it is not in the list.
  *
  * Adding calls never removes a contradiction. Each member is therefore found by searching for the shortest suffix of
  * the candidates that suffices together with the members found so far. That suffix is usually short, so the search is
  * exponential.
  */
 function minimalContradiction(
-  contradict: (held: readonly number[]) => boolean,
+  contradicts: (required: readonly number[]) => boolean,
   candidates: readonly number[],
-  likely?: number,
+  likelyMember?: number,
 ): number[] | undefined {
-  const isKnown = likely !== undefined && candidates.includes(likely);
-  const found: number[] = isKnown ? [likely] : [];
-  const others = isKnown ? candidates.filter((one) => one !== likely) : candidates;
-  const suffices = (count: number): boolean => contradict([...found, ...others.slice(others.length - count)]);
+  const hasLikely = likelyMember !== undefined && candidates.includes(likelyMember);
+  const conflict: number[] = hasLikely ? [likelyMember] : [];
+  const remaining = hasLikely ? candidates.filter((call) => call !== likelyMember) : candidates;
+  const suffices = (count: number): boolean => contradicts([...conflict, ...remaining.slice(remaining.length - count)]);
   for (let from = 0; ; ) {
-    let enough = 0;
-    let few = -1;
-    while (!suffices(enough)) {
-      if (enough === others.length - from) return undefined;
-      few = enough;
-      enough = Math.min(others.length - from, Math.max(1, enough * 2));
+    let sufficient = 0;
+    let insufficient = -1;
+    while (!suffices(sufficient)) {
+      if (sufficient === remaining.length - from) return undefined;
+      insufficient = sufficient;
+      sufficient = Math.min(remaining.length - from, Math.max(1, sufficient * 2));
     }
-    enough = firstWhere(few + 1, enough, suffices);
-    if (enough === 0) break;
-    from = others.length - enough;
-    found.push(others[from++]!);
-    if (found.length > conflictSizeMax) return [...found, ...others.slice(from)];
+    sufficient = firstWhere(insufficient + 1, sufficient, suffices);
+    if (sufficient === 0) break;
+    from = remaining.length - sufficient;
+    conflict.push(remaining[from++]!);
+    if (conflict.length > conflictSizeMax) return [...conflict, ...remaining.slice(from)];
   }
-  if (!isKnown || found.length === 1 || !contradict(found.slice(1))) return found;
-  return minimalContradiction(contradict, found.slice(1));
+  if (!hasLikely || conflict.length === 1 || !contradicts(conflict.slice(1))) return conflict;
+  return minimalContradiction(contradicts, conflict.slice(1));
 }
 
 /**
@@ -120,29 +123,29 @@ function minimalContradiction(
  * undefined if there are too many calls or the budget runs out. This is the fallback for objects whose earlier history
  * cannot be summarized.
  */
-export function conflictWithin(questions: Queries, calls: Calls): number[] | undefined {
+export function conflictWithin(queries: Queries, calls: Calls): number[] | undefined {
   if (calls.length > relaxedCallsMax) return undefined;
-  const problem = questions.model.compile(calls);
+  const problem = queries.model.compile(calls);
   const matters = problem.matters.slice().fill(ALWAYS);
-  const contradict = (held: readonly number[]): boolean => {
-    const isHeld = new Set(held);
-    const events = problem.events.filter((event) => (event & 1) === 0 || isHeld.has(event >>> 1));
-    return questions.search.query({ ...problem, matters, events }) === 'impossible';
+  const contradicts = (required: readonly number[]): boolean => {
+    const requiredSet = new Set(required);
+    const events = problem.events.filter((event) => (event & 1) === 0 || requiredSet.has(event >>> 1));
+    return queries.search.query({ ...problem, matters, events }) === 'impossible';
   };
-  const all = [...calls.invocation.keys()];
-  const found = minimalContradiction(contradict, all)?.sort((a, b) => a - b);
+  const allCalls = [...calls.invocation.keys()];
+  const conflict = minimalContradiction(contradicts, allCalls)?.sort((a, b) => a - b);
   // A model may assume that returned calls took effect, which the relaxation above violates, so verify the result.
-  return found !== undefined && isImpossible(questions, calls, found) ? found : undefined;
+  return conflict !== undefined && isImpossible(queries, calls, conflict) ? conflict : undefined;
 }
 
 /**
  * Shrinks a non-linearizable history while keeping, if possible, a producer for every observed value. Returns the calls
  * in ascending order, or undefined if the budget runs out.
  */
-export function closedSubset(questions: Queries, calls: Calls): number[] | undefined {
-  const all = [...calls.invocation.keys()];
-  if (!isImpossible(questions, calls, all)) return undefined;
-  return minimize(all, (part) => isClosed(questions, calls, part) && isImpossible(questions, calls, part));
+export function closedSubset(queries: Queries, calls: Calls): number[] | undefined {
+  const allCalls = [...calls.invocation.keys()];
+  if (!isImpossible(queries, calls, allCalls)) return undefined;
+  return minimize(allCalls, (subset) => isClosed(queries, calls, subset) && isImpossible(queries, calls, subset));
 }
 
 /**
@@ -151,57 +154,57 @@ export function closedSubset(questions: Queries, calls: Calls): number[] | undef
  * Returns an empty list if the budget runs out. Small inputs are searched exhaustively, and larger ones by delta
  * debugging.
  */
-export function minimalSubset(questions: Queries, calls: Calls): number[] {
-  if (calls.length <= exhaustiveMax) return minimalSubsetExhaustive(questions, calls);
+export function minimalSubset(queries: Queries, calls: Calls): number[] {
+  if (calls.length <= exhaustiveMax) return minimalSubsetExhaustive(queries, calls);
   if (calls.length > shrinkCallsMax) return [];
-  const closed = closedSubset(questions, calls);
+  const closed = closedSubset(queries, calls);
   if (closed === undefined) return [];
-  if (isMinimal(questions, calls, closed)) return closed;
-  const any = minimize(closed, (part) => isImpossible(questions, calls, part));
-  return isMinimal(questions, calls, any) ? any : [];
+  if (isMinimal(queries, calls, closed)) return closed;
+  const minimal = minimize(closed, (subset) => isImpossible(queries, calls, subset));
+  return isMinimal(queries, calls, minimal) ? minimal : [];
 }
 
-function minimalSubsetExhaustive(questions: Queries, calls: Calls): number[] {
+function minimalSubsetExhaustive(queries: Queries, calls: Calls): number[] {
   const { length } = calls;
-  const table = new QueryTable(questions.search, questions.model, calls);
+  const table = new QueryTable(queries.search, queries.model, calls);
   const outcomes = Array.from({ length: 1 << length }, (_, mask) =>
-    mask === 0 ? 'linearizable' : table.query(Uint8Array.from({ length }, (_, place) => (mask >>> place) & REQUIRED)),
+    mask === 0 ? 'linearizable' : table.query(Uint8Array.from({ length }, (_, index) => (mask >>> index) & REQUIRED)),
   );
   let best: number[] = [];
   let bestIsClosed = false;
   outcomes.forEach((outcome, mask) => {
     if (outcome !== 'impossible') return;
-    const part = indexesIn(mask, length);
-    if (part.some((place) => outcomes[mask & ~(1 << place)] !== 'linearizable')) return;
-    const closed = isClosed(questions, calls, part);
-    if (best.length > 0 && ((bestIsClosed && !closed) || (bestIsClosed === closed && best.length < part.length)))
+    const subset = indexesIn(mask, length);
+    if (subset.some((index) => outcomes[mask & ~(1 << index)] !== 'linearizable')) return;
+    const closed = isClosed(queries, calls, subset);
+    if (best.length > 0 && ((bestIsClosed && !closed) || (bestIsClosed === closed && best.length < subset.length)))
       return;
-    best = part;
+    best = subset;
     bestIsClosed = closed;
   });
   return best;
 }
 
 const indexesIn = (mask: number, length: number): number[] =>
-  Array.from({ length }, (_, place) => place).filter((place) => (mask & (1 << place)) !== 0);
+  Array.from({ length }, (_, index) => index).filter((index) => (mask & (1 << index)) !== 0);
 
-const isImpossible = (questions: Queries, calls: Calls, part: readonly number[]): boolean =>
-  checkSubset(questions, calls, part) === 'impossible';
+const isImpossible = (queries: Queries, calls: Calls, subset: readonly number[]): boolean =>
+  checkSubset(queries, calls, subset) === 'impossible';
 
-const isMinimal = (questions: Queries, calls: Calls, part: readonly number[]): boolean =>
-  isImpossible(questions, calls, part) &&
-  part.every((_, index) => checkSubset(questions, calls, part.toSpliced(index, 1)) === 'linearizable');
+const isMinimal = (queries: Queries, calls: Calls, subset: readonly number[]): boolean =>
+  isImpossible(queries, calls, subset) &&
+  subset.every((_, index) => checkSubset(queries, calls, subset.toSpliced(index, 1)) === 'linearizable');
 
 /** Whether every value observed in the subset is initial or is produced by another call in the subset. */
-function isClosed(questions: Queries, calls: Calls, part: readonly number[]): boolean {
-  const { leaves, expects } = questions.model.words;
-  return part.every((call) => {
+function isClosed(queries: Queries, calls: Calls, subset: readonly number[]): boolean {
+  const { leaves: writtenValue, expects } = queries.model.words;
+  return subset.every((call) => {
     const expected = expects?.(calls, call);
     if (expected === undefined) return true;
-    const isLeft = part.some((other) => {
-      const left = other === call ? undefined : leaves?.(calls, other);
-      return left !== undefined && valuesEqual(left, expected);
+    const isWritten = subset.some((other) => {
+      const written = other === call ? undefined : writtenValue?.(calls, other);
+      return written !== undefined && valuesEqual(written, expected);
     });
-    return isLeft || checkSubset(questions, calls, [call]) === 'linearizable';
+    return isWritten || checkSubset(queries, calls, [call]) === 'linearizable';
   });
 }

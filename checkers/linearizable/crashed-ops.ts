@@ -11,7 +11,7 @@ const usagesMax = 1 << 12;
 export interface CrashedSnapshot {
   readonly sizes: readonly number[];
   readonly base: readonly number[];
-  readonly open: readonly number[];
+  readonly observable: readonly number[];
   readonly usages: Usages;
 }
 
@@ -22,10 +22,10 @@ export class CrashedOps {
   /** The number of ops per class that every configuration has used. A configuration's usage is relative to this. */
   base: number[] = [];
   /** The classes whose effects can still be observed. */
-  open: number[] = [];
+  observable: number[] = [];
   usages = new Usages();
   private classOf = new Int32Array(0);
-  private expireAt = 0;
+  private nextExpiry = 0;
 
   begin(ops: number): void {
     if (this.classOf.length < ops) this.classOf = new Int32Array(ops * 2);
@@ -33,8 +33,8 @@ export class CrashedOps {
     this.op.length = 0;
     this.calls.length = 0;
     this.base.length = 0;
-    this.open.length = 0;
-    this.expireAt = 0;
+    this.observable.length = 0;
+    this.nextExpiry = 0;
     if (this.usages.size > 1) this.usages = new Usages();
   }
 
@@ -46,22 +46,22 @@ export class CrashedOps {
       this.classOf[op] = index;
       this.calls.push([]);
       this.base.push(0);
-      this.open.push(index);
+      this.observable.push(index);
     }
     this.calls[index]!.push(call);
   }
 
   /** Drops ops whose effect no later call can observe. Runs only periodically, to amortize the cost. */
-  expire(matters: Int32Array, at: number): void {
-    if (at < this.expireAt) return;
-    const { open, op } = this;
-    this.expireAt = at + open.length;
+  expire(matters: Int32Array, position: number): void {
+    if (position < this.nextExpiry) return;
+    const { observable, op } = this;
+    this.nextExpiry = position + observable.length;
     let kept = 0;
-    for (let i = 0; i < open.length; i++) {
-      const index = open[i]!;
-      if (matters[op[index]!]! >= at) open[kept++] = index;
+    for (let i = 0; i < observable.length; i++) {
+      const index = observable[i]!;
+      if (matters[op[index]!]! >= position) observable[kept++] = index;
     }
-    open.length = kept;
+    observable.length = kept;
   }
 
   /** Returns how many ops of a class a configuration has used. */
@@ -74,29 +74,35 @@ export class CrashedOps {
    * so they move into `base`.
    */
   rebase({ data, count, layout }: ConfigurationList): void {
-    const old = this.usages;
-    if (old.size <= usagesMax) return;
-    const { stride, usageAt } = layout;
+    const oldUsages = this.usages;
+    if (oldUsages.size <= usagesMax) return;
+    const { stride, usageOffset } = layout;
     const end = count * stride;
-    let common = data[usageAt]!;
-    for (let base = stride; base < end; base += stride) common = old.meet(common, data[base + usageAt]!);
-    const shared = old.listOf(common);
+    let common = data[usageOffset]!;
+    for (let base = stride; base < end; base += stride)
+      common = oldUsages.intersection(common, data[base + usageOffset]!);
+    const commonCounts = oldUsages.listOf(common);
     this.usages = new Usages();
-    for (let i = 0; i < shared.length; i += 2) {
-      const index = shared[i]!;
-      this.base[index] = this.base[index]! + shared[i + 1]!;
+    for (let i = 0; i < commonCounts.length; i += 2) {
+      const index = commonCounts[i]!;
+      this.base[index] = this.base[index]! + commonCounts[i + 1]!;
     }
     for (let base = 0; base < end; base += stride) {
-      data[base + usageAt] = this.usages.adopt(old.listOf(data[base + usageAt]!), shared);
+      data[base + usageOffset] = this.usages.adopt(oldUsages.listOf(data[base + usageOffset]!), commonCounts);
     }
   }
 
   snapshot(): CrashedSnapshot {
-    const { base, open, usages } = this;
-    return { sizes: this.calls.map((calls) => calls.length), base: base.slice(), open: open.slice(), usages };
+    const { base, observable, usages } = this;
+    return {
+      sizes: this.calls.map((calls) => calls.length),
+      base: base.slice(),
+      observable: observable.slice(),
+      usages,
+    };
   }
 
-  restore({ sizes, base, open, usages }: CrashedSnapshot): void {
+  restore({ sizes, base, observable, usages }: CrashedSnapshot): void {
     for (let index = sizes.length; index < this.op.length; index++) this.classOf[this.op[index]!] = -1;
     this.op.length = sizes.length;
     this.calls.length = sizes.length;
@@ -104,8 +110,8 @@ export class CrashedOps {
       this.calls[index]!.length = size;
     });
     this.base = base.slice();
-    this.open = open.slice();
+    this.observable = observable.slice();
     this.usages = usages;
-    this.expireAt = 0;
+    this.nextExpiry = 0;
   }
 }

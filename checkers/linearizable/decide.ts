@@ -3,13 +3,13 @@ import { type Problem, UNCONSTRAINED } from '../models/automaton.ts';
 import type { Rules } from '../models/search-rules.ts';
 import type { Search, SearchOptions, SearchResult } from './search.ts';
 
-/** An object with at most `smallMax` events first gets an exact search within `smallBudget`, which usually suffices. */
-const smallMax = 400;
+/** An object with at most `smallEventsMax` events first gets an exact search within `smallBudget`, which usually suffices. */
+const smallEventsMax = 400;
 const smallBudget = 2_000;
 
 /** The initial beam width, and its growth factor per attempt. */
 const firstWidth = 4;
-const widening = 8;
+const widthFactor = 8;
 
 /** The exact search's budget in each attempt, per unit of width. */
 const exactPerWidth = 4_000;
@@ -18,9 +18,9 @@ const exactPerWidth = 4_000;
 const joinedBudgetBase = 250_000;
 const joinedPerEvent = 64;
 
-export interface Decided extends SearchResult {
+export interface DecidingResult extends SearchResult {
   /** The options of the deciding search. Rerunning it with `trace` reproduces the result. */
-  readonly by: Partial<SearchOptions>;
+  readonly searchOptions: Partial<SearchOptions>;
 }
 
 /**
@@ -38,53 +38,65 @@ export function decide(
   problem: Problem,
   budget: number,
   rules: Rules,
-  shouldContinue?: SearchOptions['goOn'],
-): Decided {
-  const options = { rules, ...(shouldContinue === undefined ? {} : { goOn: shouldContinue }) };
-  if (!rules.bracket) return { ...search.run(problem, { ...options, budget }), by: {} };
-  const crashed = hasCrashed(problem);
-  let left = budget;
+  shouldContinue?: SearchOptions['shouldContinue'],
+): DecidingResult {
+  const options = { rules, ...(shouldContinue === undefined ? {} : { shouldContinue }) };
+  if (!rules.bracket) return { ...search.run(problem, { ...options, budget }), searchOptions: {} };
+  const anyCrashed = hasCrashed(problem);
+  let remaining = budget;
   let explored = 0;
-  let joins = true;
-  const attempt = (more: Partial<SearchOptions>): Decided => {
-    const result = search.run(problem, { ...options, budget: left, ...more });
-    left -= result.explored;
+  let mayJoin = true;
+  const attempt = (overrides: Partial<SearchOptions>): DecidingResult => {
+    const result = search.run(problem, { ...options, budget: remaining, ...overrides });
+    remaining -= result.explored;
     explored += result.explored;
-    return { ...result, explored, by: more };
+    return { ...result, explored, searchOptions: overrides };
   };
-  if (problem.events.length <= smallMax) {
-    const small = attempt({ budget: Math.min(left, smallBudget) });
-    if (small.outcome !== 'exhausted' || isOutOfResources(small, left)) return small;
+  if (problem.events.length <= smallEventsMax) {
+    const quick = attempt({ budget: Math.min(remaining, smallBudget) });
+    if (quick.outcome !== 'exhausted' || isOutOfResources(quick, remaining)) return quick;
   }
-  if (crashed && problem.hasManyStates) {
+  if (anyCrashed && problem.hasManyStates) {
     // An op that timed out usually takes effect soon or never, and this keeps the cost of each event constant.
-    const recent = attempt({ budget: left / 2, width: firstWidth, excess: 'dropped', retries: 6, prefersRecent: true });
-    if (recent.outcome === 'linearizable' || isOutOfResources(recent, left)) return recent;
+    const recent = attempt({
+      budget: remaining / 2,
+      width: firstWidth,
+      excess: 'dropped',
+      retries: 6,
+      prefersRecent: true,
+    });
+    if (recent.outcome === 'linearizable' || isOutOfResources(recent, remaining)) return recent;
   }
   const first = attempt({ width: firstWidth, excess: 'dropped', retries: 3 });
   if (first.outcome !== 'impossible' || !first.narrowed) return first;
-  for (let width = firstWidth; ; width *= widening) {
-    if (crashed) {
-      const whole = attempt({ budget: Math.min(left, width * exactPerWidth) });
-      if (whole.outcome !== 'exhausted' || isOutOfResources(whole, left)) return whole;
+  for (let width = firstWidth; ; width *= widthFactor) {
+    if (anyCrashed) {
+      const exact = attempt({ budget: Math.min(remaining, width * exactPerWidth) });
+      if (exact.outcome !== 'exhausted' || isOutOfResources(exact, remaining)) return exact;
     }
-    if (joins) {
-      const share = (joinedBudgetBase + problem.events.length * joinedPerEvent) * (width / firstWidth);
-      const joined = attempt({ budget: Math.min(left, share), width, excess: 'joined', crashedRepeat: true });
+    if (mayJoin) {
+      const joinedBudget = (joinedBudgetBase + problem.events.length * joinedPerEvent) * (width / firstWidth);
+      const joined = attempt({
+        budget: Math.min(remaining, joinedBudget),
+        width,
+        excess: 'joined',
+        crashedRepeat: true,
+      });
       if (joined.outcome === 'impossible') return joined;
-      if (isOutOfResources(joined, left)) return joined;
-      if (joined.outcome === 'linearizable') joins = joined.narrowed;
+      if (isOutOfResources(joined, remaining)) return joined;
+      if (joined.outcome === 'linearizable') mayJoin = joined.narrowed;
     }
-    const kept = attempt({ width: width * widening, excess: 'dropped', retries: 5 });
-    if (kept.outcome !== 'impossible' || !kept.narrowed) return kept;
+    const beam = attempt({ width: width * widthFactor, excess: 'dropped', retries: 5 });
+    if (beam.outcome !== 'impossible' || !beam.narrowed) return beam;
   }
 }
 
 /** Whether the budget or the time has run out. */
-const isOutOfResources = ({ lacking }: SearchResult, left: number): boolean => left <= 0 || lacking === 'time';
+const isOutOfResources = ({ exhausted }: SearchResult, remaining: number): boolean =>
+  remaining <= 0 || exhausted === 'time';
 
 function hasCrashed({ op, events }: Problem): boolean {
   const returned = new Uint8Array(op.length);
   for (const event of events) if ((event & 1) === 1) returned[event >>> 1] = 1;
-  return op.some((number, call) => number !== UNCONSTRAINED && returned[call] === 0);
+  return op.some((opId, call) => opId !== UNCONSTRAINED && returned[call] === 0);
 }

@@ -8,8 +8,8 @@ import type { CrashedOps } from './crashed-ops.ts';
 const comparedMax = 48;
 
 /** Upper bounds on a configuration's score and index. Their product is exactly representable. */
-const SCORES = 2 ** 20;
-const COUNTS = 2 ** 32;
+const SCORE_LIMIT = 2 ** 20;
+const INDEX_LIMIT = 2 ** 32;
 
 export class Dominance {
   /** Whether pruning discarded a configuration that no other one dominates, which makes the search inexact. */
@@ -30,15 +30,15 @@ export class Dominance {
     this.crashed = crashed;
   }
 
-  begin(isOn: boolean, isThrifty: boolean): void {
-    this.isEnabled = isOn;
-    this.ignoresUsage = isThrifty;
+  begin(isEnabled: boolean, ignoresUsage: boolean): void {
+    this.isEnabled = isEnabled;
+    this.ignoresUsage = ignoresUsage;
     this.isLossy = false;
   }
 
   /** Whether usage `one` is contained in `other`. If `ignoresUsage`, assumes that it is and records the loss. */
   usesNoMore(one: number, other: number): boolean {
-    if (one === other || (this.isEnabled && this.crashed.usages.isWithin(one, other))) return true;
+    if (one === other || (this.isEnabled && this.crashed.usages.isSubset(one, other))) return true;
     if (this.ignoresUsage) this.isLossy = true;
     return this.ignoresUsage;
   }
@@ -46,14 +46,14 @@ export class Dominance {
   /** Removes dominated configurations. Some may remain if a state has very many. */
   reduce(list: ConfigurationList): void {
     const { count, data } = list;
-    const { stride, stateAt } = list.layout;
+    const { stride, stateOffset } = list.layout;
     if (this.nextOfState.length < count) this.nextOfState = new Int32Array(count * 2);
     const { nextOfState } = this;
     const epoch = ++this.epoch;
     let dropped = 0;
     for (let index = 0; index < count; index++) {
       const base = index * stride;
-      const state = data[base + stateAt]!;
+      const state = data[base + stateOffset]!;
       if (this.stamps.length <= state) {
         this.stamps = grownTo(this.stamps, state + 1);
         this.firstOfState = grownTo(this.firstOfState, state + 1);
@@ -72,7 +72,7 @@ export class Dominance {
           break;
         }
         if (this.dominates(list, base, other * stride)) {
-          data[other * stride + stateAt] = REMOVED;
+          data[other * stride + stateOffset] = REMOVED;
           dropped++;
           if (previous < 0) this.firstOfState[state] = next;
           else nextOfState[previous] = next;
@@ -80,7 +80,7 @@ export class Dominance {
         other = next;
       }
       if (isDominated) {
-        data[base + stateAt] = REMOVED;
+        data[base + stateOffset] = REMOVED;
         dropped++;
         continue;
       }
@@ -92,13 +92,13 @@ export class Dominance {
 
   /** Whether the configuration at `one` can do everything that the one at `other` can. Both have the same state. */
   private dominates({ data, layout }: ConfigurationList, one: number, other: number): boolean {
-    const { stateAt, usageAt } = layout;
+    const { stateOffset, usageOffset } = layout;
     if (!this.isEnabled) {
-      for (let i = 0; i <= usageAt; i++) if (data[one + i] !== data[other + i]) return false;
+      for (let i = 0; i <= usageOffset; i++) if (data[one + i] !== data[other + i]) return false;
       return true;
     }
-    for (let i = 0; i < stateAt; i++) if ((data[other + i]! & ~data[one + i]!) !== 0) return false;
-    return this.usesNoMore(data[one + usageAt]!, data[other + usageAt]!);
+    for (let i = 0; i < stateOffset; i++) if ((data[other + i]! & ~data[one + i]!) !== 0) return false;
+    return this.usesNoMore(data[one + usageOffset]!, data[other + usageOffset]!);
   }
 
   /**
@@ -108,23 +108,23 @@ export class Dominance {
   narrow(list: ConfigurationList, width: number, joins: boolean): void {
     const { usages } = this.crashed;
     const { count, data } = list;
-    const { stride, stateAt, usageAt } = list.layout;
+    const { stride, stateOffset, usageOffset } = list.layout;
     const order = this.bestFirst(list);
     this.isLossy = true;
     const joinedOfState = new Map<number, number>();
     for (let i = width; i < count; i++) {
-      const base = (order[i]! % COUNTS) * stride;
-      const state = data[base + stateAt]!;
+      const base = (order[i]! % INDEX_LIMIT) * stride;
+      const state = data[base + stateOffset]!;
       const joined = joins ? joinedOfState.get(state) : undefined;
       if (joins && joined === undefined) {
         joinedOfState.set(state, base);
         continue;
       }
       if (joined !== undefined) {
-        for (let word = 0; word < stateAt; word++) data[joined + word] = data[joined + word]! | data[base + word]!;
-        data[joined + usageAt] = usages.meet(data[joined + usageAt]!, data[base + usageAt]!);
+        for (let word = 0; word < stateOffset; word++) data[joined + word] = data[joined + word]! | data[base + word]!;
+        data[joined + usageOffset] = usages.intersection(data[joined + usageOffset]!, data[base + usageOffset]!);
       }
-      data[base + stateAt] = REMOVED;
+      data[base + stateOffset] = REMOVED;
     }
     list.compact();
     if (joinedOfState.size === 0) return;
@@ -133,27 +133,27 @@ export class Dominance {
   }
 
   /**
-   * Returns the configurations' indexes, each offset by a multiple of COUNTS, alternating between states. Within a
+   * Returns the configurations' indexes, each offset by a multiple of INDEX_LIMIT, alternating between states. Within a
    * state, those with the most settled and open calls and the fewest crashed ops used come first.
    */
   private bestFirst({ count, data, layout }: ConfigurationList): Float64Array {
-    const { words, stride, stateAt, usageAt } = layout;
+    const { words, stride, stateOffset, usageOffset } = layout;
     const order = new Float64Array(count);
     for (let index = 0; index < count; index++) {
       const base = index * stride;
       let score = 0;
       for (let i = 0; i < words; i++) score += 3 * popcount(data[base + i]!) + 2 * popcount(data[base + words + i]!);
-      score -= 2 * this.crashed.usages.total(data[base + usageAt]!);
-      order[index] = (SCORES - score) * COUNTS + index;
+      score -= 2 * this.crashed.usages.total(data[base + usageOffset]!);
+      order[index] = (SCORE_LIMIT - score) * INDEX_LIMIT + index;
     }
     order.sort();
     const ranks = new Map<number, number>();
     for (let i = 0; i < count; i++) {
-      const index = order[i]! % COUNTS;
-      const state = data[index * stride + stateAt]!;
+      const index = order[i]! % INDEX_LIMIT;
+      const state = data[index * stride + stateOffset]!;
       const rank = ranks.get(state) ?? 0;
       ranks.set(state, rank + 1);
-      order[i] = rank * COUNTS + index;
+      order[i] = rank * INDEX_LIMIT + index;
     }
     return order.sort();
   }
@@ -161,9 +161,9 @@ export class Dominance {
   /** Sorts by the number of crashed ops used, in ascending order. */
   private sortByUsage(list: ConfigurationList): void {
     const { count, data } = list;
-    const { stride, usageAt } = list.layout;
+    const { stride, usageOffset } = list.layout;
     const order = Array.from({ length: count }, (_, index) => index);
-    const totals = order.map((index) => this.crashed.usages.total(data[index * stride + usageAt]!));
+    const totals = order.map((index) => this.crashed.usages.total(data[index * stride + usageOffset]!));
     order.sort((a, b) => totals[a]! - totals[b]!);
     const sorted = new Int32Array(data.length);
     order.forEach((index, position) => {
@@ -176,6 +176,6 @@ export class Dominance {
 /** Counts the set bits. */
 function popcount(word: number): number {
   const pairs = word - ((word >>> 1) & 0x55555555);
-  const fours = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
-  return Math.imul((fours + (fours >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
+  const nibbles = (pairs & 0x33333333) + ((pairs >>> 2) & 0x33333333);
+  return Math.imul((nibbles + (nibbles >>> 4)) & 0x0f0f0f0f, 0x01010101) >>> 24;
 }

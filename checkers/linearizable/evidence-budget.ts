@@ -19,15 +19,20 @@ export class BoundedSearch {
   }
 
   /** The remaining allowance, or 0 after the deadline. */
-  get left(): number {
+  get remaining(): number {
     return this.isOverdue() ? 0 : this.allowance;
   }
 
   /** Runs a search of at most `budget` configurations. Returns undefined if the allowance is spent. */
   run(problem: Problem, options: Partial<SearchOptions> & { readonly budget: number }): SearchResult | undefined {
-    const budget = Math.min(options.budget, this.left - problem.events.length);
+    const budget = Math.min(options.budget, this.remaining - problem.events.length);
     if (budget <= 0) return undefined;
-    const result = this.search.run(problem, { rules: allRules, goOn: () => !this.isOverdue(), ...options, budget });
+    const result = this.search.run(problem, {
+      rules: allRules,
+      shouldContinue: () => !this.isOverdue(),
+      ...options,
+      budget,
+    });
     this.allowance -= result.explored + problem.events.length;
     return result;
   }

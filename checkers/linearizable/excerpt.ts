@@ -21,17 +21,17 @@ const anotherValue = new Literal('another value');
 
 export interface Excerpt {
   /**
-   * The stand-ins, then the earlier calls that are still pending when the excerpt starts, then the excerpt's own calls.
+   * The placeholders, then the earlier calls that are still pending when the excerpt starts, then the excerpt's own calls.
    */
   readonly calls: Calls;
-  /** Each call's number in the full history, or -1 for a stand-in. */
+  /** Each call's number in the full history, or -1 for a placeholder. */
   readonly numbers: readonly number[];
-  /** The number of leading calls that are stand-ins for the earlier history. */
-  readonly standIns: number;
-  /** The number of leading calls that were invoked before the excerpt, including the stand-ins. */
+  /** The number of leading calls that are placeholders for the earlier history. */
+  readonly placeholders: number;
+  /** The number of leading calls that were invoked before the excerpt, including the placeholders. */
   readonly earlier: number;
   /** Whether the object may still be in its initial state. */
-  readonly untouched: boolean;
+  readonly mayBeInitial: boolean;
 }
 
 /**
@@ -54,123 +54,130 @@ export class CallsPrefix {
   /**
    * The calls still pending at the end, in ascending order. For a register, only the first of equal calls is listed.
    */
-  private readonly open: readonly number[];
-  private different: readonly number[] | undefined;
+  private readonly stillPending: readonly number[];
+  private distinctCalls: readonly number[] | undefined;
 
   /** Truncates the history after the return of `call`, if given. */
   constructor(model: Model, calls: Calls, call?: number) {
     this.model = model;
     this.call = call ?? -1;
     this.isRegister = model.isRegister === true;
-    const until = call === undefined ? calls : callsUntilReturn(calls, call);
+    const prefix = call === undefined ? calls : callsUntilReturn(calls, call);
     const endLine = call === undefined ? Number.POSITIVE_INFINITY : calls.completion[call]!;
-    const { length, completion, f, input } = until;
-    const fate = until.fate.slice();
-    const output = until.output.slice();
+    const { length, completion, f, input } = prefix;
+    const fate = prefix.fate.slice();
+    const output = prefix.output.slice();
     const returningLater: number[] = [];
-    const open: number[] = [];
-    const known = new Set<string>();
-    for (let one = 0; one < length; one++) {
-      if (fate[one] !== CRASHED) {
-        if (completion[one]! <= endLine) continue;
-        returningLater.push(one);
+    const stillPending: number[] = [];
+    const seenOps = new Set<string>();
+    for (let other = 0; other < length; other++) {
+      if (fate[other] !== CRASHED) {
+        if (completion[other]! <= endLine) continue;
+        returningLater.push(other);
         // A register call can keep its output. Other models may assume that a call with an output took effect.
         if (!this.isRegister) {
-          fate[one] = CRASHED;
-          output[one] = null;
+          fate[other] = CRASHED;
+          output[other] = null;
         }
       }
-      const op = this.isRegister ? `${f[one]} ${valueKey(input[one]!)}` : `${one}`;
-      if (!known.has(op)) open.push(one);
-      known.add(op);
+      const op = this.isRegister ? `${f[other]} ${valueKey(input[other]!)}` : `${other}`;
+      if (!seenOps.has(op)) stillPending.push(other);
+      seenOps.add(op);
     }
-    this.calls = { ...until, fate, output };
+    this.calls = { ...prefix, fate, output };
     this.length = length;
     this.returningLater = returningLater;
-    this.open = open;
+    this.stillPending = stillPending;
   }
 
   /** Returns an excerpt of the last `size` calls invoked, or undefined if the earlier history cannot be summarized. */
-  last(size: number): Excerpt | undefined {
+  excerpt(size: number): Excerpt | undefined {
     const first = Math.max(0, this.length - size);
     const from = first === 0 ? 0 : this.calls.events.lastIndexOf(first * 2);
     const events = this.calls.events.subarray(from);
-    const earlier: number[] = [];
-    for (const event of events) if ((event & 1) === 1 && event >>> 1 < first) earlier.push(event >>> 1);
-    for (const call of this.open) if (call < first) earlier.push(call);
-    earlier.sort((a, b) => a - b);
-    const last = Array.from({ length: this.length - first }, (_, index) => first + index);
-    if (first === 0) return this.assemble([], earlier, last, events, true);
-    if (this.isRegister) return this.registerExcerpt(first, earlier, last, events);
-    this.different ??= this.firstOfEachOp();
-    const standIns = this.different.filter((call) => call < first);
-    return standIns.length > distinctOpsMax ? undefined : this.assemble(standIns, earlier, last, events, true);
+    const earlierCalls: number[] = [];
+    for (const event of events) if ((event & 1) === 1 && event >>> 1 < first) earlierCalls.push(event >>> 1);
+    for (const call of this.stillPending) if (call < first) earlierCalls.push(call);
+    earlierCalls.sort((a, b) => a - b);
+    const recent = Array.from({ length: this.length - first }, (_, index) => first + index);
+    if (first === 0) return this.assemble([], earlierCalls, recent, events, true);
+    if (this.isRegister) return this.registerExcerpt(first, earlierCalls, recent, events);
+    this.distinctCalls ??= this.firstOfEachOp();
+    const placeholders = this.distinctCalls.filter((call) => call < first);
+    return placeholders.length > distinctOpsMax
+      ? undefined
+      : this.assemble(placeholders, earlierCalls, recent, events, true);
   }
 
   /** Compiles an excerpt and lists its possible start states. Returns undefined if there are too many. */
   problemOf(excerpt: Excerpt, rules: Rules = allRules): { problem: Problem; states: readonly number[] } | undefined {
     const problem = relaxEarlierCalls(this.model.compile(excerpt.calls, rules), excerpt);
     const { automaton, op } = problem;
-    const states = reachableStates(automaton, op.subarray(0, excerpt.standIns), excerpt.untouched);
-    return states && { problem: { ...problem, op: op.slice().fill(UNCONSTRAINED, 0, excerpt.standIns) }, states };
+    const states = reachableStates(automaton, op.subarray(0, excerpt.placeholders), excerpt.mayBeInitial);
+    return states && { problem: { ...problem, op: op.slice().fill(UNCONSTRAINED, 0, excerpt.placeholders) }, states };
   }
 
   /** Whether the ops reach few enough states, in any order and with any repetition, to be summarized. */
-  canSummarize(table: { leadsToFew(most: number): boolean }): boolean {
-    return this.isRegister || table.leadsToFew(distinctOpsMax);
+  canSummarize(table: { reachesAtMost(limit: number): boolean }): boolean {
+    return this.isRegister || table.reachesAtMost(distinctOpsMax);
   }
 
   private registerExcerpt(
     first: number,
-    earlier: readonly number[],
-    last: readonly number[],
+    earlierCalls: readonly number[],
+    recent: readonly number[],
     events: Int32Array,
   ): Excerpt {
     const { calls } = this;
-    const wanted = new ValueKeyedMap<boolean>();
-    const leaving = new ValueKeyedMap<number[]>();
-    const taken: number[] = [];
-    const take = (start: number): void => {
+    const observed = new ValueKeyedMap<boolean>();
+    const crashedWriters = new ValueKeyedMap<number[]>();
+    const included: number[] = [];
+    const include = (start: number): void => {
       const stack = [start];
       for (let call = stack.pop(); call !== undefined; call = stack.pop()) {
-        taken.push(call);
+        included.push(call);
         const value = this.observedValue(call);
-        if (value === undefined || wanted.get(value) !== undefined) continue;
-        wanted.set(value, false);
+        if (value === undefined || observed.get(value) !== undefined) continue;
+        observed.set(value, false);
         // An earlier crashed call is included only if some op observes the value that it writes.
-        for (const other of (leaving.get(value) ?? []).toReversed()) stack.push(other);
+        for (const other of (crashedWriters.get(value) ?? []).toReversed()) stack.push(other);
       }
     };
-    for (const call of earlier) {
+    for (const call of earlierCalls) {
       const value = calls.fate[call] === CRASHED ? this.writtenValue(call) : undefined;
       if (value === undefined) continue;
-      addTo(leaving, value, call);
+      addTo(crashedWriters, value, call);
     }
-    for (const call of earlier) if (calls.fate[call] !== CRASHED) take(call);
-    for (const call of last) take(call);
-    if (taken.some((call) => calls.fate[call] === REFUSED)) {
+    for (const call of earlierCalls) if (calls.fate[call] !== CRASHED) include(call);
+    for (const call of recent) include(call);
+    if (included.some((call) => calls.fate[call] === REFUSED)) {
       // A refused cas only observes that the value differs, so one crashed write of another value is enough.
-      const elsewhere = leaving.entries().flatMap(([value, others]) => (wanted.get(value) === undefined ? others : []));
-      const write = elsewhere.find((call) => this.observedValue(call) === undefined);
-      for (const call of write === undefined ? elsewhere : [write]) take(call);
+      const otherWrites = crashedWriters
+        .entries()
+        .flatMap(([value, writers]) => (observed.get(value) === undefined ? writers : []));
+      const write = otherWrites.find((call) => this.observedValue(call) === undefined);
+      for (const call of write === undefined ? otherWrites : [write]) include(call);
     }
 
-    let left = 0;
-    let other = false;
-    for (let call = first - 1; call >= 0 && (!other || left < wanted.size); call--) {
+    let writtenCount = 0;
+    let hasOtherValue = false;
+    for (let call = first - 1; call >= 0 && (!hasOtherValue || writtenCount < observed.size); call--) {
       const value = this.writtenValue(call);
       if (value === undefined) continue;
-      const known = wanted.get(value);
-      if (known === undefined) other = true;
-      else if (!known) {
-        wanted.set(value, true);
-        left++;
+      const hasWriter = observed.get(value);
+      if (hasWriter === undefined) hasOtherValue = true;
+      else if (!hasWriter) {
+        observed.set(value, true);
+        writtenCount++;
       }
     }
-    const values = wanted.entries().flatMap(([value, isLeft]) => (isLeft ? [value] : []));
-    if (other) values.push(anotherValue);
-    const some = taken.filter((call) => call < first).sort((a, b) => a - b);
-    return withWrites(values, this.assemble([], some, last, events, !this.isOverwritten(calls.invocation[first]!)));
+    const values = observed.entries().flatMap(([value, isWritten]) => (isWritten ? [value] : []));
+    if (hasOtherValue) values.push(anotherValue);
+    const includedEarlier = included.filter((call) => call < first).sort((a, b) => a - b);
+    return withWrites(
+      values,
+      this.assemble([], includedEarlier, recent, events, !this.isOverwritten(calls.invocation[first]!)),
+    );
   }
 
   /** Whether any write had returned before this line. */
@@ -195,38 +202,38 @@ export class CallsPrefix {
   private firstOfEachOp(): number[] {
     const { op } = this.model.compile(this.calls, { ...allRules, dropUnobservable: false, mergeUnobserved: false });
     const seen = new Set<number>([UNCONSTRAINED]);
-    const found: number[] = [];
-    for (let call = 0; call < this.length && found.length <= distinctOpsMax; call++) {
+    const firstCalls: number[] = [];
+    for (let call = 0; call < this.length && firstCalls.length <= distinctOpsMax; call++) {
       if (seen.has(op[call]!)) continue;
       seen.add(op[call]!);
-      found.push(call);
+      firstCalls.push(call);
     }
-    return found;
+    return firstCalls;
   }
 
   private assemble(
-    standIns: readonly number[],
-    earlier: readonly number[],
-    last: readonly number[],
+    placeholders: readonly number[],
+    earlierCalls: readonly number[],
+    recent: readonly number[],
     events: Int32Array,
-    untouched: boolean,
+    mayBeInitial: boolean,
   ): Excerpt {
-    const all = [...standIns, ...earlier, ...last];
-    const begun = standIns.length + earlier.length;
-    const placeOf = new Map<number, number>();
-    for (let place = standIns.length; place < all.length; place++) placeOf.set(all[place]!, place);
-    const codes = Array.from({ length: begun }, (_, place) => place * 2);
+    const allCalls = [...placeholders, ...earlierCalls, ...recent];
+    const earlierCount = placeholders.length + earlierCalls.length;
+    const indexOf = new Map<number, number>();
+    for (let index = placeholders.length; index < allCalls.length; index++) indexOf.set(allCalls[index]!, index);
+    const codes = Array.from({ length: earlierCount }, (_, index) => index * 2);
     for (const event of events) {
-      const place = placeOf.get(event >>> 1);
-      if (place !== undefined) codes.push(place * 2 + (event & 1));
+      const index = indexOf.get(event >>> 1);
+      if (index !== undefined) codes.push(index * 2 + (event & 1));
     }
-    const calls = { ...selectCalls({ ...this.calls, events: noEvents }, all), events: Int32Array.from(codes) };
+    const calls = { ...selectCalls({ ...this.calls, events: noEvents }, allCalls), events: Int32Array.from(codes) };
     return {
-      calls: asCrashed(calls, (place) => place < standIns.length),
-      numbers: all.map((call, place) => (place < standIns.length ? -1 : call)),
-      standIns: standIns.length,
-      earlier: begun,
-      untouched,
+      calls: asCrashed(calls, (index) => index < placeholders.length),
+      numbers: allCalls.map((call, index) => (index < placeholders.length ? -1 : call)),
+      placeholders: placeholders.length,
+      earlier: earlierCount,
+      mayBeInitial,
     };
   }
 }
@@ -243,70 +250,74 @@ export function asCrashed(calls: Calls, isCrashed: (call: number) => boolean): C
 
 const noEvents = new Int32Array(0);
 
-/** Prepends a stand-in write for each of the values. */
-function withWrites(values: readonly Value[], { calls, numbers, earlier, untouched }: Excerpt): Excerpt {
+/** Prepends a placeholder write for each of the values. */
+function withWrites(values: readonly Value[], { calls, numbers, earlier, mayBeInitial }: Excerpt): Excerpt {
   const count = values.length;
-  const shifted = <Column extends Int32Array | Uint8Array>(column: Column, into: Column, filling: number): Column => {
-    into.fill(filling, 0, count);
-    into.set(column, count);
-    return into;
+  const prepended = <Column extends Int32Array | Uint8Array>(
+    column: Column,
+    target: Column,
+    fillValue: number,
+  ): Column => {
+    target.fill(fillValue, 0, count);
+    target.set(column, count);
+    return target;
   };
   const length = count + calls.length;
   return {
     calls: {
       length,
-      invocation: shifted(calls.invocation, new Int32Array(length), -1),
-      completion: shifted(calls.completion, new Int32Array(length), -1),
-      fate: shifted(calls.fate, new Uint8Array(length), RETURNED),
-      process: shifted(calls.process, new Int32Array(length), 0),
+      invocation: prepended(calls.invocation, new Int32Array(length), -1),
+      completion: prepended(calls.completion, new Int32Array(length), -1),
+      fate: prepended(calls.fate, new Uint8Array(length), RETURNED),
+      process: prepended(calls.process, new Int32Array(length), 0),
       f: [...values.map(() => 'write'), ...calls.f],
       input: [...values, ...calls.input],
       output: [...values, ...calls.output],
       events: calls.events.map((event) => event + count * 2),
     },
     numbers: [...values.map(() => -1), ...numbers],
-    standIns: count,
+    placeholders: count,
     earlier: count + earlier,
-    untouched,
+    mayBeInitial,
   };
 }
 
 /** Whether a call returns within the excerpt but may have taken effect before it. */
-export const mayBeBefore = ({ calls, standIns, earlier }: Excerpt, place: number): boolean =>
-  place >= standIns && place < earlier && calls.fate[place] !== CRASHED;
+export const mayBeBefore = ({ calls, placeholders, earlier }: Excerpt, index: number): boolean =>
+  index >= placeholders && index < earlier && calls.fate[index] !== CRASHED;
 
 /** Relaxes a problem so that calls invoked before the excerpt may already have taken effect, and so act as no-ops. */
 function relaxEarlierCalls(problem: Problem, excerpt: Excerpt): Problem {
   const { automaton } = problem;
   const op = problem.op.slice();
   const originals: number[] = [];
-  const numberOf = new Map<number, number>();
-  for (let place = excerpt.standIns; place < excerpt.earlier; place++) {
-    const original = op[place]!;
-    if (original === UNCONSTRAINED || !mayBeBefore(excerpt, place)) continue;
-    if (!automaton.readOnly(original) && !numberOf.has(original)) {
-      numberOf.set(original, automaton.ops + originals.push(original) - 1);
+  const relaxedOpOf = new Map<number, number>();
+  for (let index = excerpt.placeholders; index < excerpt.earlier; index++) {
+    const original = op[index]!;
+    if (original === UNCONSTRAINED || !mayBeBefore(excerpt, index)) continue;
+    if (!automaton.readOnly(original) && !relaxedOpOf.has(original)) {
+      relaxedOpOf.set(original, automaton.ops + originals.push(original) - 1);
     }
-    op[place] = numberOf.get(original) ?? UNCONSTRAINED;
+    op[index] = relaxedOpOf.get(original) ?? UNCONSTRAINED;
   }
   if (originals.length === 0) return { ...problem, op };
-  const known = automaton.ops;
-  const originalOf = (number: number): number => originals[number - known]!;
+  const baseOps = automaton.ops;
+  const originalOf = (opId: number): number => originals[opId - baseOps]!;
   return {
     ...problem,
     op,
     automaton: {
       initial: automaton.initial,
-      ops: known + originals.length,
-      step: (state, number) => automaton.step(state, number),
-      branching: (number) => number >= known || automaton.branching?.(number) === true,
-      branches: (state, number) =>
-        number < known
-          ? automaton.branches!(state, number)
-          : [...new Set([state, ...statesAfter(automaton, state, originalOf(number))])],
-      readOnly: (number) => number < known && automaton.readOnly(number),
-      total: (number) => number < known && automaton.total(number),
-      overwrites: (number) => number < known && automaton.overwrites(number),
+      ops: baseOps + originals.length,
+      step: (state, opId) => automaton.step(state, opId),
+      branching: (opId) => opId >= baseOps || automaton.branching?.(opId) === true,
+      branches: (state, opId) =>
+        opId < baseOps
+          ? automaton.branches!(state, opId)
+          : [...new Set([state, ...statesAfter(automaton, state, originalOf(opId))])],
+      readOnly: (opId) => opId < baseOps && automaton.readOnly(opId),
+      total: (opId) => opId < baseOps && automaton.total(opId),
+      overwrites: (opId) => opId < baseOps && automaton.overwrites(opId),
       describe: (state) => automaton.describe(state),
     },
     matters: Int32Array.from([...problem.matters, ...originals.map((original) => problem.matters[original]!)]),
@@ -315,49 +326,49 @@ function relaxEarlierCalls(problem: Problem, excerpt: Excerpt): Problem {
 
 /**
  * Returns the states that the ops reach in any order and with any repetition, or undefined if there are more than
- * `most`.
+ * `limit`.
  */
 export function reachableStates(
   automaton: Automaton,
   ops: Int32Array,
-  untouched: boolean,
-  most = statesMax,
+  mayBeInitial: boolean,
+  limit = statesMax,
 ): readonly number[] | undefined {
-  const states = new Set<number>(untouched ? [automaton.initial] : []);
-  const moving: number[] = [];
+  const states = new Set<number>(mayBeInitial ? [automaton.initial] : []);
+  const mutatingOps: number[] = [];
   for (const op of new Set(ops)) {
     if (op === UNCONSTRAINED || automaton.readOnly(op)) continue;
     if (automaton.overwrites(op)) states.add(automaton.step(automaton.initial, op));
-    else moving.push(op);
+    else mutatingOps.push(op);
   }
   for (const state of states) {
-    for (const op of moving) for (const next of statesAfter(automaton, state, op)) states.add(next);
-    if (states.size > most) return undefined;
+    for (const op of mutatingOps) for (const next of statesAfter(automaton, state, op)) states.add(next);
+    if (states.size > limit) return undefined;
   }
   return [...states];
 }
 
 /** A map keyed by values, with EDN equality. */
 class ValueKeyedMap<Item> {
-  private readonly atoms = new Map<Value, readonly [Value, Item]>();
-  private readonly others = new Map<string, readonly [Value, Item]>();
+  private readonly scalars = new Map<Value, readonly [Value, Item]>();
+  private readonly compounds = new Map<string, readonly [Value, Item]>();
 
   get size(): number {
-    return this.atoms.size + this.others.size;
+    return this.scalars.size + this.compounds.size;
   }
 
   get(value: Value): Item | undefined {
-    return (isAtom(value) ? this.atoms.get(value) : this.others.get(valueKey(value)))?.[1];
+    return (isScalar(value) ? this.scalars.get(value) : this.compounds.get(valueKey(value)))?.[1];
   }
 
   set(value: Value, item: Item): void {
-    if (isAtom(value)) this.atoms.set(value, [value, item]);
-    else this.others.set(valueKey(value), [value, item]);
+    if (isScalar(value)) this.scalars.set(value, [value, item]);
+    else this.compounds.set(valueKey(value), [value, item]);
   }
 
   entries(): (readonly [Value, Item])[] {
-    return [...this.atoms.values(), ...this.others.values()];
+    return [...this.scalars.values(), ...this.compounds.values()];
   }
 }
 
-const isAtom = (value: Value): boolean => typeof value === 'string' || value === null || Number.isSafeInteger(value);
+const isScalar = (value: Value): boolean => typeof value === 'string' || value === null || Number.isSafeInteger(value);

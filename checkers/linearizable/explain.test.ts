@@ -205,10 +205,10 @@ describe.each(objects)('explaining a %s', (_, model, specification, player) => {
   test('no excerpt of a linearizable history is impossible', () => {
     fc.assert(
       fc.property(playedHistories(player), fc.integer({ min: 1, max: 8 }), (calls, size) => {
-        const until = new CallsPrefix(model, calls);
-        if (!until.canSummarize(new QueryTable(new BoundedSearch(search, allowance), model, calls))) return;
-        const excerpt = until.last(size);
-        const begun = excerpt === undefined ? undefined : until.problemOf(excerpt);
+        const prefix = new CallsPrefix(model, calls);
+        if (!prefix.canSummarize(new QueryTable(new BoundedSearch(search, allowance), model, calls))) return;
+        const excerpt = prefix.excerpt(size);
+        const begun = excerpt === undefined ? undefined : prefix.problemOf(excerpt);
         if (begun === undefined) return;
         const options = { budget: 20_000, rules: allRules, states: begun.states, crashedRepeat: true };
         if (search.run(begun.problem, options).outcome !== 'impossible') return;

@@ -1,6 +1,6 @@
 /** Builds the counterexample for a non-linearizable object: the impossible op, the states before it, and the reason. */
 
-import { cut } from '../../history/display.ts';
+import { truncate } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { explainedBy } from '../explained.ts';
@@ -66,44 +66,46 @@ export interface FailingObject {
  */
 export function explain(search: BoundedSearch, failing: FailingObject, isExplanationEnough = false): KeyFailure {
   const { history, key, calls, model, core } = failing;
-  const { until, known, call } = deadEnd(search, failing);
-  const questions = { search, model };
-  const near = conflictOf(questions, until);
+  const { prefix, fullTrace, call } = deadEnd(search, failing);
+  const queries = { search, model };
+  const nearConflict = conflictOf(queries, prefix);
   // No window is needed if the whole history was traced.
-  const size = near === undefined || known !== undefined ? undefined : windowOf(questions, until, near);
-  const conflict = near?.calls ?? conflictAmong(questions, until, failing);
+  const windowSize =
+    nearConflict === undefined || fullTrace !== undefined ? undefined : windowOf(queries, prefix, nearConflict);
+  const conflict = nearConflict?.calls ?? conflictAmong(queries, prefix, failing);
   const traced =
-    known ??
-    (size === undefined ? undefined : traceWindow(search, until, size)) ??
-    (core === undefined ? undefined : traceCore(search, until, core)) ??
-    traceAll(search, until, search.left);
+    fullTrace ??
+    (windowSize === undefined ? undefined : traceWindow(search, prefix, windowSize)) ??
+    (core === undefined ? undefined : traceCore(search, prefix, core)) ??
+    traceAll(search, prefix, search.remaining);
 
   const explainer = new Explanation({ history, calls, key, model, call });
   const contradicting =
     conflict !== undefined && conflict.length <= conflictSizeMax ? withOrigins(explainer, conflict) : undefined;
   const needsMinimal = !isExplanationEnough || contradicting === undefined || contradicting.length === 1;
-  const minimal = needsMinimal ? minimalAmong(questions, calls, until, call, contradicting ?? core) : [];
+  const minimal = needsMinimal ? minimalAmong(queries, calls, prefix, call, contradicting ?? core) : [];
   // A single call contradicts something before the window, usually the initial value, so add the minimal subset.
-  const told = contradicting?.length === 1 ? ascending([...minimal, ...contradicting]) : contradicting;
+  const reported = contradicting?.length === 1 ? ascending([...minimal, ...contradicting]) : contradicting;
   const configurations = traced?.configurations ?? [];
   const states = configurations.map(({ state }) => state);
-  const isAnyUnknown = calls.fate.subarray(0, until.length).includes(CRASHED);
-  const whyDead = configurations.map(({ state, changing }) =>
-    explainer.whyDead(state, changing, traced!.crashed, isAnyUnknown),
+  const hasCrashedCalls = calls.fate.subarray(0, prefix.length).includes(CRASHED);
+  const reasons = configurations.map(({ state, mutating }) =>
+    explainer.whyImpossible(state, mutating, traced!.crashed, hasCrashedCalls),
   );
   const lineOf = (number: number): number => calls.invocation[number]!;
   const firstValue = explainer.possibleInitialValue();
-  const clash = told === undefined ? undefined : explainer.clash(told);
+  const clash = reported === undefined ? undefined : explainer.classify(reported);
   const involved = [call, ...(conflict ?? [])];
-  const first = size === undefined ? involved.reduce((least, one) => Math.min(least, one)) : until.length - size;
+  const first =
+    windowSize === undefined ? involved.reduce((least, each) => Math.min(least, each)) : prefix.length - windowSize;
   const longestFirst = configurations
-    .map(({ path, order }, index) => ({ path, order, why: whyDead[index]! }))
+    .map(({ path, order }, index) => ({ path, order, why: reasons[index]! }))
     .sort((a, b) => b.order.length - a.order.length);
   return {
     key,
     completion: calls.completion[call]!,
     minimal: minimal.map(lineOf),
-    ...(told === undefined ? {} : { conflict: told.map(lineOf) }),
+    ...(reported === undefined ? {} : { conflict: reported.map(lineOf) }),
     window: { from: lineOf(first), to: calls.completion[lastReturned(calls, involved)]! },
     basis: traced?.basis ?? 'history',
     prefix: [...new Set(longestFirst[0]?.order)].slice(-stepsMax).map(lineOf),
@@ -111,17 +113,19 @@ export function explain(search: BoundedSearch, failing: FailingObject, isExplana
       configurations.map(({ state, pending }, index) => ({
         state,
         pending: pending.map(lineOf),
-        whyDead: whyDead[index]!,
+        whyDead: reasons[index]!,
       })),
     ),
-    paths: longestFirst.flatMap(({ path, order, why }, index) => {
-      const isKnown = longestFirst.findIndex((other) => `${other.order}` === `${order}`) < index;
-      return path === undefined || isKnown ? [] : [pathOf(path, order.map(lineOf), { op: lineOf(call), why })];
+    paths: longestFirst.flatMap(({ path, order, why: reason }, index) => {
+      const isDuplicate = longestFirst.findIndex((other) => `${other.order}` === `${order}`) < index;
+      return path === undefined || isDuplicate
+        ? []
+        : [pathOf(path, order.map(lineOf), { op: lineOf(call), why: reason })];
     }),
     ...explainedBy(
-      told === undefined
-        ? explainer.sentencesWithoutConflict(until.calls, states, traced?.basis === 'core')
-        : explainer.sentences(told, states, traced?.basis === 'core'),
+      reported === undefined
+        ? explainer.sentencesWithoutConflict(prefix.calls, states, traced?.basis === 'core')
+        : explainer.sentences(reported, states, traced?.basis === 'core'),
     ),
     ...(firstValue === undefined ? {} : { firstValue }),
     ...(clash === undefined ? {} : { clash }),
@@ -154,92 +158,94 @@ export function unexplained({ history, key, calls, model, call, core = [] }: Fai
 function deadEnd(
   search: BoundedSearch,
   failing: FailingObject,
-): { until: CallsPrefix; known: Traced | undefined; call: number } {
+): { prefix: CallsPrefix; fullTrace: DeadEndTrace | undefined; call: number } {
   const { calls, model } = failing;
   const failingCall = failing.call ?? failingCallOfCore(search, failing);
-  const until = new CallsPrefix(model, calls, failingCall);
-  const known = until.length <= fullTraceCallsMax ? traceAll(search, until, traceBudget) : undefined;
-  if (known?.call === failingCall || until.length > fullTraceCallsMax) return { until, known, call: failingCall };
-  const other = known === undefined ? new CallsPrefix(model, calls) : new CallsPrefix(model, calls, known.call);
-  const again = other.length <= fullTraceCallsMax ? traceAll(search, other, traceBudget) : undefined;
-  if (again !== undefined) return { until: other, known: again, call: again.call };
-  return { until, known, call: known?.call ?? failingCall };
+  const prefix = new CallsPrefix(model, calls, failingCall);
+  const fullTrace = prefix.length <= fullTraceCallsMax ? traceAll(search, prefix, traceBudget) : undefined;
+  if (fullTrace?.call === failingCall || prefix.length > fullTraceCallsMax)
+    return { prefix, fullTrace, call: failingCall };
+  const extended =
+    fullTrace === undefined ? new CallsPrefix(model, calls) : new CallsPrefix(model, calls, fullTrace.call);
+  const extendedTrace = extended.length <= fullTraceCallsMax ? traceAll(search, extended, traceBudget) : undefined;
+  if (extendedTrace !== undefined) return { prefix: extended, fullTrace: extendedTrace, call: extendedTrace.call };
+  return { prefix, fullTrace, call: fullTrace?.call ?? failingCall };
 }
 
 /** Removes configurations that differ only in their path, because they look identical in a report. */
 function distinct(configurations: KeyFailure['configurations']): KeyFailure['configurations'] {
-  return [...new Map(configurations.map((one) => [`${one.state} ${one.pending}`, one])).values()];
+  return [...new Map(configurations.map((each) => [`${each.state} ${each.pending}`, each])).values()];
 }
 
 /** Returns the call at whose return the core stops being linearizable. */
 function failingCallOfCore(search: BoundedSearch, { calls, model, core = [] }: FailingObject): number {
-  const found = search.run(model.compile(selectCalls(calls, core)), { budget: traceBudget });
-  if (found?.outcome === 'impossible') return core[found.call]!;
+  const result = search.run(model.compile(selectCalls(calls, core)), { budget: traceBudget });
+  if (result?.outcome === 'impossible') return core[result.call]!;
   return lastReturned(calls, core);
 }
 
-const lastReturned = ({ completion }: Calls, some: readonly number[]): number =>
-  some.reduce((last, one) => (completion[one]! > completion[last]! ? one : last));
+const lastReturned = ({ completion }: Calls, subset: readonly number[]): number =>
+  subset.reduce((last, each) => (completion[each]! > completion[last]! ? each : last));
 
 /** Finds a conflict in the core or, without a core, in a short history up to the dead end. */
 function conflictAmong(
-  questions: Queries,
-  until: CallsPrefix,
+  queries: Queries,
+  prefix: CallsPrefix,
   { calls, core }: FailingObject,
 ): readonly number[] | undefined {
-  if (core === undefined) return conflictWithin(questions, until.calls);
-  const part = selectCalls(calls, core);
-  const found = conflictWithin(questions, part);
-  return (found !== undefined && found.length <= conflictSizeMax ? found : closedSubset(questions, part))?.map(
-    (place) => core[place]!,
+  if (core === undefined) return conflictWithin(queries, prefix.calls);
+  const coreCalls = selectCalls(calls, core);
+  const result = conflictWithin(queries, coreCalls);
+  return (result !== undefined && result.length <= conflictSizeMax ? result : closedSubset(queries, coreCalls))?.map(
+    (index) => core[index]!,
   );
 }
 
 /** Adds the calls that may have written the observed values, unless that would exceed `conflictSizeMax`. */
 function withOrigins(explainer: Explanation, conflict: readonly number[]): readonly number[] {
-  const told = explainer.withOrigins(conflict);
-  return told.length <= conflictSizeMax ? told : conflict;
+  const reported = explainer.withOrigins(conflict);
+  return reported.length <= conflictSizeMax ? reported : conflict;
 }
 
 /**
- * Returns a minimal subset of the calls in `told`. If `told` is absent or linearizable on its own, tries the failing
+ * Returns a minimal subset of the calls in `reported`. If `reported` is absent or linearizable on its own, tries the failing
  * call alone, then paired with each recent call, and finally shrinks the trailing calls.
  */
 function minimalAmong(
-  questions: Queries,
+  queries: Queries,
   calls: Calls,
   { length }: CallsPrefix,
   call: number,
-  told: readonly number[] | undefined,
+  reported: readonly number[] | undefined,
 ): readonly number[] {
-  const ofTold = told === undefined ? [] : minimalSubset(questions, selectCalls(calls, told));
-  if (ofTold.length > 0) return ofTold.map((place) => told![place]!);
+  const minimalReported = reported === undefined ? [] : minimalSubset(queries, selectCalls(calls, reported));
+  if (minimalReported.length > 0) return minimalReported.map((index) => reported![index]!);
   const first = Math.max(0, length - lastCallsMax);
   const last = Array.from({ length: length - first }, (_, index) => first + index);
-  const near = selectCalls(calls, last);
+  const recentCalls = selectCalls(calls, last);
   const pairs = last.slice(-pairedMax).flatMap((other) => (other < call ? [[other - first, call - first]] : []));
-  for (const some of [[call - first], ...pairs.reverse()]) {
-    const minimal = minimalSubset(questions, selectCalls(near, some));
+  for (const subset of [[call - first], ...pairs.reverse()]) {
+    const minimal = minimalSubset(queries, selectCalls(recentCalls, subset));
     // Skip the pair if the other op is impossible on its own, because that says nothing about this call.
-    if (minimal.length === some.length) return minimal.map((place) => last[some[place]!]!);
+    if (minimal.length === subset.length) return minimal.map((index) => last[subset[index]!]!);
   }
-  return minimalSubset(questions, near).map((place) => last[place]!);
+  return minimalSubset(queries, recentCalls).map((index) => last[index]!);
 }
 
 /** Returns the number of trailing calls that form an impossible window. Tries starting at the conflict first. */
-function windowOf(questions: Queries, until: CallsPrefix, { calls, first }: Conflict): number | undefined {
-  for (let size = until.length - calls[0]!; ; size *= 2) {
-    const excerpt = until.last(Math.min(size, until.length));
-    const begun = excerpt === undefined ? undefined : until.problemOf(excerpt);
-    if (begun === undefined) return undefined;
-    const outcome = questions.search.query(begun.problem, { states: begun.states, crashedRepeat: true });
-    if (outcome === 'impossible') return Math.min(size, until.length);
-    if (size >= (until.length - first) * windowGrowthMax || size >= until.length) return undefined;
+function windowOf(queries: Queries, prefix: CallsPrefix, { calls, first }: Conflict): number | undefined {
+  for (let windowSize = prefix.length - calls[0]!; ; windowSize *= 2) {
+    const excerpt = prefix.excerpt(Math.min(windowSize, prefix.length));
+    const compiled = excerpt === undefined ? undefined : prefix.problemOf(excerpt);
+    if (compiled === undefined) return undefined;
+    const outcome = queries.search.query(compiled.problem, { states: compiled.states, crashedRepeat: true });
+    if (outcome === 'impossible') return Math.min(windowSize, prefix.length);
+    if (windowSize >= (prefix.length - first) * windowGrowthMax || windowSize >= prefix.length) return undefined;
   }
 }
 
 /** The configurations that a failed search had reached at its dead end. */
-interface Traced {
+interface DeadEndTrace {
   readonly basis: KeyFailure['basis'];
   readonly call: number;
   /** The number of crashed calls that could still have taken effect. */
@@ -251,7 +257,7 @@ interface TracedConfiguration {
   readonly state: string;
   readonly pending: readonly number[];
   /** The pending calls that can change the state. */
-  readonly changing: readonly number[];
+  readonly mutating: readonly number[];
   readonly order: readonly number[];
   /** The start state and the state after each call in `order`. Undefined if the order cannot be replayed. */
   readonly path: readonly string[] | undefined;
@@ -263,23 +269,23 @@ interface TraceInput {
   readonly problem: Problem;
   readonly states?: readonly number[];
   /** The same problem without merged states. */
-  readonly plain: { readonly problem: Problem; readonly states: readonly number[] };
+  readonly unmerged: { readonly problem: Problem; readonly states: readonly number[] };
   /** Each call's number in the full history. */
   readonly numbers: ArrayLike<number>;
   /** Calls that return after the dead end. */
   readonly returningLater: readonly number[];
   /** Whether a call that appears in the order may really have taken effect before the window. */
-  readonly isBefore?: (place: number) => boolean;
+  readonly isBefore?: (index: number) => boolean;
 }
 
 /** Searches with tracing. `crashedRepeat` says when to let crashed ops repeat, which makes the search smaller. */
 function trace(
   search: BoundedSearch,
-  ground: TraceInput,
+  input: TraceInput,
   budget: number,
   crashedRepeat: 'never' | 'at once' | 'if need be' = 'never',
-): Traced | undefined {
-  const { problem, states, plain, numbers } = ground;
+): DeadEndTrace | undefined {
+  const { problem, states, unmerged, numbers } = input;
   const options = { budget, trace: true, ...(states === undefined ? {} : { states }) };
   let result = search.run(problem, { ...options, crashedRepeat: crashedRepeat === 'at once' });
   // Letting crashed ops repeat only adds behaviors, so an impossible result still holds.
@@ -287,30 +293,30 @@ function trace(
     result = search.run(problem, { ...options, crashedRepeat: true });
   }
   if (result?.outcome !== 'impossible') return undefined;
-  const { automaton, op } = plain.problem;
-  const numberOf = (place: number): number => numbers[place]!;
-  const changing = new Set<number>();
-  for (let place = 0; place < op.length; place++) {
-    if (op[place] !== UNCONSTRAINED && !automaton.readOnly(op[place]!)) changing.add(numberOf(place));
+  const { automaton, op } = unmerged.problem;
+  const numberOf = (index: number): number => numbers[index]!;
+  const mutating = new Set<number>();
+  for (let index = 0; index < op.length; index++) {
+    if (op[index] !== UNCONSTRAINED && !automaton.readOnly(op[index]!)) mutating.add(numberOf(index));
   }
-  const later = new Set(ground.returningLater);
+  const returningLater = new Set(input.returningLater);
   return {
-    basis: ground.basis,
+    basis: input.basis,
     call: numberOf(result.call),
-    crashed: result.crashed.filter((place) => !later.has(numberOf(place))).length,
+    crashed: result.crashed.filter((index) => !returningLater.has(numberOf(index))).length,
     configurations: result.configurations(configurationsMax).map(({ state, pending, order }) => {
-      const replayed = replay(plain.problem, plain.states, order);
+      const replayed = replay(unmerged.problem, unmerged.states, order);
       // Omit calls that changed nothing and may have taken effect before the window.
       const steps = [...order.keys()].filter(
-        (step) => ground.isBefore?.(order[step]!) !== true || replayed?.[step] !== replayed?.[step + 1],
+        (step) => input.isBefore?.(order[step]!) !== true || replayed?.[step] !== replayed?.[step + 1],
       );
-      const happened = new Set(order.map(numberOf));
-      const open = [...pending.map(numberOf), ...ground.returningLater.filter((call) => !happened.has(call))];
-      open.sort((a, b) => a - b);
+      const linearized = new Set(order.map(numberOf));
+      const pendingCalls = [...pending.map(numberOf), ...input.returningLater.filter((call) => !linearized.has(call))];
+      pendingCalls.sort((a, b) => a - b);
       return {
         state: replayed?.at(-1) ?? problem.automaton.describe(state),
-        pending: open,
-        changing: open.filter((call) => changing.has(call)),
+        pending: pendingCalls,
+        mutating: pendingCalls.filter((call) => mutating.has(call)),
         order: steps.map((step) => numberOf(order[step]!)),
         path: replayed === undefined ? undefined : [replayed[0]!, ...steps.map((step) => replayed[step + 1]!)],
       };
@@ -322,7 +328,7 @@ function traceAll(
   search: BoundedSearch,
   { model, calls, returningLater }: CallsPrefix,
   budget: number,
-): Traced | undefined {
+): DeadEndTrace | undefined {
   const numbers = [...calls.invocation.keys()];
   return trace(
     search,
@@ -332,37 +338,37 @@ function traceAll(
   );
 }
 
-function traceWindow(search: BoundedSearch, until: CallsPrefix, size: number): Traced | undefined {
-  const excerpt = until.last(size);
-  const begun = excerpt === undefined ? undefined : until.problemOf(excerpt);
-  const plain = excerpt === undefined ? undefined : until.problemOf(excerpt, unmergedRules);
-  if (excerpt === undefined || begun === undefined || plain === undefined) return undefined;
-  const ground: TraceInput = {
+function traceWindow(search: BoundedSearch, prefix: CallsPrefix, windowSize: number): DeadEndTrace | undefined {
+  const excerpt = prefix.excerpt(windowSize);
+  const compiled = excerpt === undefined ? undefined : prefix.problemOf(excerpt);
+  const unmerged = excerpt === undefined ? undefined : prefix.problemOf(excerpt, unmergedRules);
+  if (excerpt === undefined || compiled === undefined || unmerged === undefined) return undefined;
+  const input: TraceInput = {
     basis: 'window',
-    ...begun,
-    plain,
+    ...compiled,
+    unmerged,
     numbers: excerpt.numbers,
-    returningLater: until.returningLater,
-    isBefore: (place) => mayBeBefore(excerpt, place),
+    returningLater: prefix.returningLater,
+    isBefore: (index) => mayBeBefore(excerpt, index),
   };
-  return trace(search, ground, traceBudget, 'at once');
+  return trace(search, input, traceBudget, 'at once');
 }
 
-function traceCore(search: BoundedSearch, until: CallsPrefix, core: readonly number[]): Traced | undefined {
-  const some = core.filter((call) => call < until.length);
-  const part = selectCalls(until.calls, some);
-  const returningLater = until.returningLater.filter((call) => some.includes(call));
+function traceCore(search: BoundedSearch, prefix: CallsPrefix, core: readonly number[]): DeadEndTrace | undefined {
+  const subset = core.filter((call) => call < prefix.length);
+  const coreCalls = selectCalls(prefix.calls, subset);
+  const returningLater = prefix.returningLater.filter((call) => subset.includes(call));
   return trace(
     search,
-    { basis: 'core', ...compileBoth(until.model, part), numbers: some, returningLater },
+    { basis: 'core', ...compileBoth(prefix.model, coreCalls), numbers: subset, returningLater },
     traceBudget,
   );
 }
 
 /** Compiles the calls with and without merged states. */
-function compileBoth(model: Model, calls: Calls): Pick<TraceInput, 'problem' | 'plain'> {
-  const plain = model.compile(calls, unmergedRules);
-  return { problem: model.compile(calls), plain: { problem: plain, states: [plain.automaton.initial] } };
+function compileBoth(model: Model, calls: Calls): Pick<TraceInput, 'problem' | 'unmerged'> {
+  const unmerged = model.compile(calls, unmergedRules);
+  return { problem: model.compile(calls), unmerged: { problem: unmerged, states: [unmerged.automaton.initial] } };
 }
 
 /**
@@ -375,8 +381,8 @@ function replay({ automaton, op }: Problem, starts: readonly number[], order: re
   for (const call of order) {
     const next = new Map<number, number>();
     for (const state of steps.at(-1)!.keys()) {
-      const after = op[call] === UNCONSTRAINED ? [state] : statesAfter(automaton, state, op[call]!);
-      for (const one of after) if (!next.has(one)) next.set(one, state);
+      const successors = op[call] === UNCONSTRAINED ? [state] : statesAfter(automaton, state, op[call]!);
+      for (const each of successors) if (!next.has(each)) next.set(each, state);
     }
     if (next.size === 0) return undefined;
     steps.push(next);
@@ -390,13 +396,13 @@ function replay({ automaton, op }: Problem, starts: readonly number[], order: re
   return states.reverse();
 }
 
-function pathOf(states: readonly string[], lines: readonly number[], dies: Path['dies']): Path {
+function pathOf(states: readonly string[], lines: readonly number[], failure: Path['dies']): Path {
   const skipped = Math.max(0, lines.length - stepsMax);
-  const short = states.map((state) => cut(state, stateLengthMax));
+  const truncated = states.map((state) => truncate(state, stateLengthMax));
   return {
     skipped,
-    start: short[skipped]!,
-    steps: lines.slice(skipped).map((op, index) => ({ op, state: short[skipped + index + 1]! })),
-    dies,
+    start: truncated[skipped]!,
+    steps: lines.slice(skipped).map((op, index) => ({ op, state: truncated[skipped + index + 1]! })),
+    dies: failure,
   };
 }

@@ -38,38 +38,38 @@ export function registerFastPath(history: History, model: Model): Uint8Array | u
 
   const { pairs } = history;
   const accepted = new Uint8Array(history.keys.length + 1).fill(1);
-  const held = new Array<Value>(accepted.length).fill(null);
+  const currentValue = new Array<Value>(accepted.length).fill(null);
   // Each process's pending write or cas, and whether it has taken effect. Pending ops form a linked list per key.
-  const open = new Int32Array(clients).fill(-1);
-  const isDone = new Uint8Array(clients);
+  const pendingLine = new Int32Array(clients).fill(-1);
+  const isApplied = new Uint8Array(clients);
   const next = new Int32Array(clients);
   const previous = new Int32Array(clients);
-  const first = new Int32Array(accepted.length).fill(-1);
+  const firstPending = new Int32Array(accepted.length).fill(-1);
 
   const unlink = (process: number, key: number): void => {
     const [before, after] = [previous[process]!, next[process]!];
     if (before >= 0) next[before] = after;
-    else first[key] = after;
+    else firstPending[key] = after;
     if (after >= 0) previous[after] = before;
-    open[process] = -1;
+    pendingLine[process] = -1;
   };
   const writtenBy = (line: number): Value => {
     const value = history.value(line);
     return kindOfF[fIds[line]!] === CAS ? (value as readonly Value[])[1]! : value;
   };
   const apply = (line: number, key: number): void => {
-    held[key] = writtenBy(line);
+    currentValue[key] = writtenBy(line);
   };
   /** Whether the key holds the value. Linearizes a pending op if that makes it so. */
-  const holds = (value: Value, key: number): boolean => {
-    if (isSame(held[key]!, value)) return true;
-    for (let process = first[key]!; process >= 0; process = next[process]!) {
-      const line = open[process]!;
-      if (isDone[process] === 1 || !isSame(writtenBy(line), value)) continue;
+  const canObserve = (value: Value, key: number): boolean => {
+    if (isSame(currentValue[key]!, value)) return true;
+    for (let process = firstPending[key]!; process >= 0; process = next[process]!) {
+      const line = pendingLine[process]!;
+      if (isApplied[process] === 1 || !isSame(writtenBy(line), value)) continue;
       const isCas = kindOfF[fIds[line]!] === CAS;
-      if (isCas && !isSame((history.value(line) as readonly Value[])[0]!, held[key]!)) continue;
+      if (isCas && !isSame((history.value(line) as readonly Value[])[0]!, currentValue[key]!)) continue;
       apply(line, key);
-      isDone[process] = 1;
+      isApplied[process] = 1;
       return true;
     }
     return false;
@@ -87,26 +87,26 @@ export function registerFastPath(history: History, model: Model): Uint8Array | u
       if (kind === CAS && !isPair(history.value(line))) return undefined;
       if (kind === READ) continue;
       // The process's previous op crashed. It could still take effect, but that case is left to the search.
-      if (open[process]! >= 0) unlink(process, keyIds[open[process]!]! + 1);
-      open[process] = line;
-      isDone[process] = 0;
+      if (pendingLine[process]! >= 0) unlink(process, keyIds[pendingLine[process]!]! + 1);
+      pendingLine[process] = line;
+      isApplied[process] = 0;
       previous[process] = -1;
-      next[process] = first[key]!;
-      if (first[key]! >= 0) previous[first[key]!] = process;
-      first[key] = process;
+      next[process] = firstPending[key]!;
+      if (firstPending[key]! >= 0) previous[firstPending[key]!] = process;
+      firstPending[key] = process;
       continue;
     }
     if (type === infoCode || accepted[key] === 0) continue;
     if (kind === READ) {
-      if (type === okCode && !holds(history.value(line), key)) accepted[key] = 0;
+      if (type === okCode && !canObserve(history.value(line), key)) accepted[key] = 0;
       continue;
     }
-    const isOpen = open[process] === invocation;
-    const done = isDone[process] === 1;
-    if (isOpen) unlink(process, key);
-    if (!isOpen || (type === failCode && done)) accepted[key] = 0;
-    else if (type === failCode || done) continue;
-    else if (kind === CAS && !holds((history.value(invocation) as readonly Value[])[0]!, key)) accepted[key] = 0;
+    const isPending = pendingLine[process] === invocation;
+    const wasApplied = isApplied[process] === 1;
+    if (isPending) unlink(process, key);
+    if (!isPending || (type === failCode && wasApplied)) accepted[key] = 0;
+    else if (type === failCode || wasApplied) continue;
+    else if (kind === CAS && !canObserve((history.value(invocation) as readonly Value[])[0]!, key)) accepted[key] = 0;
     else apply(invocation, key);
   }
   return accepted;

@@ -6,16 +6,16 @@ import type { Dominance } from './dominance.ts';
 /** The configuration was produced by an overwrite that nothing has read yet. */
 export const UNREAD = 1;
 /** The configuration survives the return, provided that the returning call is settled. */
-export const WANTED = 2;
+export const SURVIVES = 2;
 
 /** The number of comparisons that cost as much as exploring one configuration. */
 const comparedPerConfiguration = 32;
 
 export class FoundConfigurations extends ConfigurationList {
-  /** Each configuration's UNREAD and WANTED flags. */
+  /** Each configuration's UNREAD and SURVIVES flags. */
   flags = new Uint8Array(1 << 5);
   /** The cost of the comparisons so far, in configurations. */
-  compared = 0;
+  comparisonCost = 0;
 
   // An open-addressing hash table. An entry is valid only if its stamp equals `epoch`.
   private table = new Int32Array(1 << 6);
@@ -32,11 +32,11 @@ export class FoundConfigurations extends ConfigurationList {
   }
 
   /** Adds the configuration stored just past the end of the list, unless an existing one dominates it. */
-  admit(marks: number, dominance: Dominance): boolean {
-    const entry = this.freeEntryFor(this.count * this.layout.stride, marks, dominance);
+  admit(flags: number, dominance: Dominance): boolean {
+    const entry = this.freeEntryFor(this.count * this.layout.stride, flags, dominance);
     if (entry < 0) return false;
     if (this.flags.length <= this.count) this.flags = moved(this.flags, new Uint8Array(this.flags.length * 2));
-    this.flags[this.count] = marks;
+    this.flags[this.count] = flags;
     this.stamps[entry] = this.epoch;
     this.table[entry] = this.count++;
     if (this.count * 2 > this.mask) this.grow();
@@ -44,23 +44,23 @@ export class FoundConfigurations extends ConfigurationList {
   }
 
   /** Returns a free table entry for the configuration at `base`, or -1 if an existing one dominates it. */
-  freeEntryFor(base: number, marks: number, dominance: Dominance): number {
+  freeEntryFor(base: number, flags: number, dominance: Dominance): number {
     const { data, table, stamps, mask, epoch } = this;
-    const { stateAt, stride } = this.layout;
+    const { stateOffset, stride } = this.layout;
     let entry = this.hashAt(base) & mask;
     let compared = 0;
     while (stamps[entry] === epoch) {
       // Configurations that differ only in usage share a hash, so long probes are charged to the budget.
       if (++compared === comparedPerConfiguration) {
         compared = 0;
-        this.compared++;
+        this.comparisonCost++;
       }
       const index = table[entry]!;
       const other = index * stride;
       let i = 0;
-      while (i <= stateAt && data[other + i] === data[base + i]) i++;
-      if (i > stateAt && dominance.usesNoMore(data[other + i]!, data[base + i]!)) {
-        this.flags[index] = this.flags[index]! | (marks & WANTED);
+      while (i <= stateOffset && data[other + i] === data[base + i]) i++;
+      if (i > stateOffset && dominance.usesNoMore(data[other + i]!, data[base + i]!)) {
+        this.flags[index] = this.flags[index]! | (flags & SURVIVES);
         return -1;
       }
       entry = (entry + 1) & mask;
@@ -71,7 +71,7 @@ export class FoundConfigurations extends ConfigurationList {
   private hashAt(base: number): number {
     const { data } = this;
     let hash = 0;
-    for (let i = 0, { stateAt } = this.layout; i <= stateAt; i++) {
+    for (let i = 0, { stateOffset } = this.layout; i <= stateOffset; i++) {
       hash = Math.imul(hash ^ data[base + i]!, 0x9e3779b1) ^ (hash >>> 15);
     }
     return hash ^ (hash >>> 16);

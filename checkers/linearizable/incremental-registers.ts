@@ -34,11 +34,11 @@ const linesMaxDefault = 20_000;
 const keysMaxDefault = 1_000_000;
 
 /** A register is compacted only if it has at most this many possible values and unobserved crashed ops. */
-const choicesMax = 16;
+const possibleValuesMax = 16;
 const unobservedMax = 100_000;
 
 /** The reason why a register could not be compacted, or could not be decided. */
-export type Obstacle = 'overlap' | 'repeated-values' | 'possible-values' | 'crashed-ops' | 'budget';
+export type UndecidedReason = 'overlap' | 'repeated-values' | 'possible-values' | 'crashed-ops' | 'budget';
 
 /** The first process number for retained crashed ops. It is above every client's number. */
 const firstRetiredProcess = 2 ** 30;
@@ -54,7 +54,7 @@ export class IncrementalRegisterChecker {
   /** The number of registers abandoned because they exceeded `linesMax` or the search budget. */
   undecided = 0;
   /** The reason why the first of them was abandoned. */
-  obstacle: Obstacle | undefined;
+  obstacle: UndecidedReason | undefined;
   /** Whether any register was ignored because of `keysMax`. */
   isFull = false;
 
@@ -104,7 +104,7 @@ class IncrementalRegister {
   readonly #key: Value;
   readonly #linesMax: number;
   /** The possible values at the last compaction. */
-  #held: readonly Value[];
+  #possibleValues: readonly Value[];
   #isCompacted = false;
   /**
    * The invocations of crashed ops from before the last compaction that may still take effect, by the value that they
@@ -113,94 +113,97 @@ class IncrementalRegister {
   readonly #unobserved = new Map<string, Op>();
   #crashed: Op[] = [];
   #lines: Op[] = [];
-  readonly #open = new Set<Process>();
+  readonly #pendingProcesses = new Set<Process>();
   isAbandoned = false;
   /** The reason why the lines have not been compacted. */
-  obstacle: Obstacle = 'overlap';
+  obstacle: UndecidedReason = 'overlap';
 
   constructor(key: Value, initial: Value, linesMax: number) {
     this.#key = key;
-    this.#held = [initial];
+    this.#possibleValues = [initial];
     this.#linesMax = linesMax;
   }
 
   /** Appends a line. Returns whether it completes an op, in which case the register needs checking. */
   push(op: Op): boolean {
-    if (op.type === 'invoke') this.#open.add(op.process);
-    else if (!this.#open.delete(op.process)) return false;
+    if (op.type === 'invoke') this.#pendingProcesses.add(op.process);
+    else if (!this.#pendingProcesses.delete(op.process)) return false;
     this.#lines.push(op);
-    if (this.#unobserved.size > 0) this.#recall(op);
+    if (this.#unobserved.size > 0) this.#reviveCrashed(op);
     return op.type !== 'invoke';
   }
 
   /** Moves the crashed ops that write a value which the line mentions, and those on which a cas among them depends. */
-  #recall(line: Op): void {
-    const mentioning = [line];
-    for (const { f, value } of mentioning) {
+  #reviveCrashed(line: Op): void {
+    const worklist = [line];
+    for (const { f, value } of worklist) {
       for (const written of (f === 'cas' && isArray(value) ? value : [value]).map((each) => valueKey(each))) {
         const op = this.#unobserved.get(written);
         if (op === undefined) continue;
         this.#unobserved.delete(written);
         // Renumber the op, because its client may reuse the process number.
         this.#crashed.push({ ...op, process: firstRetiredProcess + this.#crashed.length });
-        mentioning.push(op);
+        worklist.push(op);
       }
     }
   }
 
   check(): IncrementalFailure | undefined {
-    const verdicts = this.#held.map((held) => this.#verdict(held, this.#lines));
-    const possible = this.#held.filter((_, i) => verdicts[i]!.valid !== false);
+    const verdicts = this.#possibleValues.map((initial) => this.#verdict(initial, this.#lines));
+    const possible = this.#possibleValues.filter((_, i) => verdicts[i]!.valid !== false);
     if (possible.length === 0) {
-      const told = this.#isCompacted ? { held: this.#held[0]! } : {};
-      return { key: this.#key, verdict: verdicts[0]!, ...told };
+      const compacted = this.#isCompacted ? { held: this.#possibleValues[0]! } : {};
+      return { key: this.#key, verdict: verdicts[0]!, ...compacted };
     }
-    this.#held = possible;
-    if (this.#open.size === 0) this.obstacle = this.#compact() ?? 'overlap';
+    this.#possibleValues = possible;
+    if (this.#pendingProcesses.size === 0) this.obstacle = this.#compact() ?? 'overlap';
     const isUndecided = verdicts.some(({ valid }) => valid === 'unknown');
     if (isUndecided) this.obstacle = 'budget';
-    if (isUndecided || this.#lines.length > this.#linesMax) this.#giveUp();
+    if (isUndecided || this.#lines.length > this.#linesMax) this.#abandon();
     return undefined;
   }
 
-  #giveUp(): void {
+  #abandon(): void {
     this.isAbandoned = true;
     this.#lines = [];
     this.#crashed = [];
     this.#unobserved.clear();
   }
 
-  #verdict(held: Value, lines: readonly Op[]): LinearizableVerdict {
-    const all = [...this.#crashed, ...lines].map(({ key: _, ...op }, index): Op => ({ ...op, index }));
-    return checkLinearizable(History.from(all), { model: casRegister({ initial: held }) });
+  #verdict(initial: Value, lines: readonly Op[]): LinearizableVerdict {
+    const ops = [...this.#crashed, ...lines].map(({ key: _, ...op }, index): Op => ({ ...op, index }));
+    return checkLinearizable(History.from(ops), { model: casRegister({ initial }) });
   }
 
   /** Compacts the history to the possible values and the outstanding crashed ops, or returns why that would lose something. */
-  #compact(): Obstacle | undefined {
-    const { done, crashed } = this.#outcomes();
-    const left = [...done, ...crashed].map(({ f, value }) => valueKey(writtenBy(f, value)));
-    const areValuesDistinct = new Set([...left, ...this.#held.map(valueKey)]).size === left.length + this.#held.length;
+  #compact(): UndecidedReason | undefined {
+    const { completed, crashed } = this.#outcomes();
+    const written = [...completed, ...crashed].map(({ f, value }) => valueKey(writtenBy(f, value)));
+    const areValuesDistinct =
+      new Set([...written, ...this.#possibleValues.map(valueKey)]).size ===
+      written.length + this.#possibleValues.length;
     if (!areValuesDistinct) return 'repeated-values';
-    const seen = observedValues(this.#lines);
+    const observed = observedValues(this.#lines);
     // If a crashed cas was observed, the write of its expected value must have taken effect too.
-    for (let before = -1; before !== seen.size; ) {
-      before = seen.size;
+    for (let previousSize = -1; previousSize !== observed.size; ) {
+      previousSize = observed.size;
       for (const { f, value } of crashed) {
-        if (f === 'cas' && seen.has(valueKey(writtenBy(f, value)))) seen.add(valueKey((value as readonly Value[])[0]!));
+        if (f === 'cas' && observed.has(valueKey(writtenBy(f, value))))
+          observed.add(valueKey((value as readonly Value[])[0]!));
       }
     }
-    const isSeen = ({ f, value }: Op): boolean => seen.has(valueKey(writtenBy(f, value)));
-    const open = crashed.filter((op) => !isSeen(op));
-    const candidates = this.#lastOf(done, crashed.filter(isSeen));
-    if (open.length + this.#unobserved.size > unobservedMax) return 'crashed-ops';
-    if (candidates.length > choicesMax) return 'possible-values';
+    const isObserved = ({ f, value }: Op): boolean => observed.has(valueKey(writtenBy(f, value)));
+    const unobserved = crashed.filter((op) => !isObserved(op));
+    const candidates = this.#candidateValues(completed, crashed.filter(isObserved));
+    if (unobserved.length + this.#unobserved.size > unobservedMax) return 'crashed-ops';
+    if (candidates.length > possibleValuesMax) return 'possible-values';
     const possible = candidates.map((value) => this.#mayHold(value));
     // An undecided value would remain possible forever and could hide later violations.
     if (possible.includes('unknown')) return 'budget';
-    const held = candidates.filter((_, i) => possible[i]);
-    if (held.length === 0) return 'possible-values';
-    this.#held = held;
-    for (const op of open) this.#unobserved.set(valueKey(writtenBy(op.f, op.value)), op);
+    const possibleValues = candidates.filter((_, i) => possible[i]);
+    if (possibleValues.length === 0) return 'possible-values';
+    this.#possibleValues = possibleValues;
+    for (const op of unobserved) this.#unobserved.set(valueKey(writtenBy(op.f, op.value)), op);
     this.#crashed = [];
     this.#lines = [];
     this.#isCompacted = true;
@@ -208,34 +211,34 @@ class IncrementalRegister {
   }
 
   /** Returns the completions of the successful mutations and the invocations of the crashed ones. */
-  #outcomes(): { readonly done: readonly Op[]; readonly crashed: readonly Op[] } {
+  #outcomes(): { readonly completed: readonly Op[]; readonly crashed: readonly Op[] } {
     const invocations = new Map<Process, Op>();
-    const done: Op[] = [];
+    const completed: Op[] = [];
     const crashed = [...this.#crashed];
     for (const op of this.#lines) {
       if (op.f === 'read') continue;
       if (op.type === 'invoke') invocations.set(op.process, op);
-      else if (op.type === 'ok') done.push({ ...op, value: invocations.get(op.process)!.value });
+      else if (op.type === 'ok') completed.push({ ...op, value: invocations.get(op.process)!.value });
       else if (op.type === 'info') crashed.push(invocations.get(op.process)!);
     }
-    return { done, crashed };
+    return { completed, crashed };
   }
 
   /**
    * Returns the candidates for the current value: those written by ops that no successful mutation strictly follows.
    */
-  #lastOf(done: readonly Op[], crashed: readonly Op[]): readonly Value[] {
-    const begun = new Map<Process, number>();
+  #candidateValues(completed: readonly Op[], crashed: readonly Op[]): readonly Value[] {
+    const invokedAt = new Map<Process, number>();
     const spans: { readonly from: number; readonly to: number }[] = [];
     this.#lines.forEach(({ f, type, process }, line) => {
       if (f === 'read') return;
-      if (type === 'invoke') begun.set(process, line);
-      else if (type === 'ok') spans.push({ from: begun.get(process)!, to: line });
+      if (type === 'invoke') invokedAt.set(process, line);
+      else if (type === 'ok') spans.push({ from: invokedAt.get(process)!, to: line });
     });
-    const lastBegun = spans.reduce((last, { from }) => Math.max(last, from), -1);
-    const last = done.filter((_, i) => spans[i]!.to > lastBegun);
-    const left = [...last, ...crashed].map(({ f, value }) => writtenBy(f, value));
-    return done.length === 0 ? [...this.#held, ...left] : left;
+    const lastInvoked = spans.reduce((last, { from }) => Math.max(last, from), -1);
+    const last = completed.filter((_, i) => spans[i]!.to > lastInvoked);
+    const written = [...last, ...crashed].map(({ f, value }) => writtenBy(f, value));
+    return completed.length === 0 ? [...this.#possibleValues, ...written] : written;
   }
 
   /** Whether a read invoked now could return this value. */
@@ -243,7 +246,7 @@ class IncrementalRegister {
     const process = 1 + [...this.#crashed, ...this.#lines].reduce((last, op) => Math.max(last, Number(op.process)), 0);
     const read = { index: 0, time: 0, process, f: 'read', value: null } as const;
     const lines: Op[] = [...this.#lines, { ...read, type: 'invoke' }, { ...read, type: 'ok', value }];
-    const verdicts = this.#held.map((held) => this.#verdict(held, lines).valid);
+    const verdicts = this.#possibleValues.map((initial) => this.#verdict(initial, lines).valid);
     return verdicts.includes(true) || (verdicts.includes('unknown') ? 'unknown' : false);
   }
 }
@@ -253,12 +256,12 @@ const writtenBy = (f: string, value: Value): Value => (f === 'cas' && isArray(va
 
 /** Returns the values that successful reads and cas ops observed. */
 function observedValues(lines: readonly Op[]): Set<string> {
-  const seen = new Set<string>();
+  const observed = new Set<string>();
   const invocations = new Map<Process, Value>();
   for (const { type, process, f, value } of lines) {
     if (type === 'invoke') invocations.set(process, value);
-    else if (type === 'ok' && f === 'read') seen.add(valueKey(value));
-    else if (type === 'ok' && f === 'cas') seen.add(valueKey((invocations.get(process) as readonly Value[])[0]!));
+    else if (type === 'ok' && f === 'read') observed.add(valueKey(value));
+    else if (type === 'ok' && f === 'cas') observed.add(valueKey((invocations.get(process) as readonly Value[])[0]!));
   }
-  return seen;
+  return observed;
 }

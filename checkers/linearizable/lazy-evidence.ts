@@ -20,12 +20,12 @@ const fields: Readonly<Record<keyof KeyFailure, true>> = {
 
 /** Returns a failure that calls `explain` when one of its fields is first read. */
 export function lazyFailure(explain: () => KeyFailure): KeyFailure {
-  let found: KeyFailure | undefined;
+  let computed: KeyFailure | undefined;
   const failure = {};
   for (const field of Object.keys(fields) as (keyof KeyFailure)[]) {
     const get = (): unknown => {
-      found ??= explain();
-      return found[field];
+      computed ??= explain();
+      return computed[field];
     };
     // These must be own properties to survive JSON serialization, spreading, and structured cloning.
     Object.defineProperty(failure, field, { enumerable: true, get });

@@ -80,22 +80,22 @@ export function checkLinearizable(history: History, options: LinearizableOptions
   const { onProgress, isOverdue } = options;
   const objects = objectsToCheck(history, options);
   const search = new Search();
-  let done = 0;
-  const shouldContinue = (walked: number): boolean => {
-    onProgress?.(done + walked, objects.events);
+  let eventsChecked = 0;
+  const shouldContinue = (eventsDone: number): boolean => {
+    onProgress?.(eventsChecked + eventsDone, objects.events);
     return isOverdue?.() !== true;
   };
-  const findings = new Findings(history, options);
+  const builder = new VerdictBuilder(history, options);
   const modelOf = modelByKey(options.model, objects.keys);
   for (let object = 0; object < objects.keys.length; object++) {
-    if (objects.isIdle(object)) continue;
+    if (objects.hasNoCalls(object)) continue;
     for (const piece of piecesOf(objects, object, modelOf)) {
       const result = checkPiece(search, piece, options.budget ?? budgetFor(piece.calls), shouldContinue);
-      findings.add(object, piece, result);
-      done += piece.calls.events.length;
+      builder.add(object, piece, result);
+      eventsChecked += piece.calls.events.length;
     }
   }
-  return findings.verdict(objects, search);
+  return builder.verdict(objects, search);
 }
 
 /** Splits a history into objects. Unless linearizations are requested, omits the calls that the fast path accepts. */
@@ -103,8 +103,8 @@ export function objectsToCheck(
   history: History,
   { model, observeFailedCas = false, linearization = false }: LinearizableOptions,
 ): Objects {
-  const shown = observeFailedCas || linearization ? undefined : registerFastPath(history, model);
-  return objectsOf(history, observeFailedCas, shown);
+  const accepted = observeFailedCas || linearization ? undefined : registerFastPath(history, model);
+  return objectsOf(history, observeFailedCas, accepted);
 }
 
 export const budgetFor = (calls: Calls): number => baseBudget + budgetPerCall * calls.length;
@@ -125,7 +125,7 @@ export const checkPiece = (
   search: Search,
   { model, calls, decision }: Piece,
   budget: number,
-  shouldContinue: (walked: number) => boolean,
+  shouldContinue: (eventsDone: number) => boolean,
 ): ObjectResult =>
   decision === undefined
     ? checkBySearch(search, model, calls, budget, shouldContinue)
@@ -133,7 +133,7 @@ export const checkPiece = (
 
 /** The result for a piece, and the piece's position for ordering the output. */
 interface Finding {
-  readonly place: number;
+  readonly index: number;
   readonly piece: Piece;
   readonly result: ObjectResult;
 }
@@ -142,13 +142,13 @@ interface Finding {
  * Accumulates results into a verdict. To bound memory, it retains calls only for the first few failing objects, and for
  * linearizable ones only if linearizations were requested.
  */
-export class Findings {
+export class VerdictBuilder {
   private readonly history: History;
   private readonly options: LinearizableOptions;
   /** The earliest failures, sorted by the line at which each became certain. */
-  private failing: (Finding & { readonly at: number })[] = [];
-  private failed = 0;
-  private readonly undecided: { readonly place: number; readonly key: Value; readonly reason: string }[] = [];
+  private failing: (Finding & { readonly failedLine: number })[] = [];
+  private failedCount = 0;
+  private readonly undecided: { readonly index: number; readonly key: Value; readonly reason: string }[] = [];
   private readonly linearizable: Finding[] = [];
 
   constructor(history: History, options: LinearizableOptions) {
@@ -157,23 +157,23 @@ export class Findings {
   }
 
   /** Records a result. Results may arrive in any order. */
-  add(place: number, piece: Piece, result: ObjectResult): void {
+  add(index: number, piece: Piece, result: ObjectResult): void {
     if (result.outcome === 'undecided') {
-      this.undecided.push({ place, key: piece.key, reason: whyUndecided(this.history, piece, result) });
+      this.undecided.push({ index, key: piece.key, reason: whyUndecided(this.history, piece, result) });
     } else if (result.outcome === 'linearizable') {
-      if (this.options.linearization === true) this.linearizable.push({ place, piece, result });
+      if (this.options.linearization === true) this.linearizable.push({ index, piece, result });
     } else {
-      this.failed++;
-      const at = failedAt(piece.calls, result);
-      if (this.failing.length === failuresMax && at > this.failing.at(-1)!.at) return;
-      this.failing.push({ place, piece, result, at });
-      this.failing.sort((a, b) => a.at - b.at || a.place - b.place);
+      this.failedCount++;
+      const failedLine = failedAt(piece.calls, result);
+      if (this.failing.length === failuresMax && failedLine > this.failing.at(-1)!.failedLine) return;
+      this.failing.push({ index, piece, result, failedLine });
+      this.failing.sort((a, b) => a.failedLine - b.failedLine || a.index - b.index);
       this.failing.length = Math.min(this.failing.length, failuresMax);
     }
   }
 
   verdict({ keys, ops }: Objects, search: Search): LinearizableVerdict {
-    const { history, options, failed } = this;
+    const { history, options, failedCount } = this;
     const failures = this.failing.map(({ piece, result: { call, core } }, index) => {
       const failing = { ...piece, history, call, core };
       if (options.evidence === false) return unexplained(failing);
@@ -186,25 +186,25 @@ export class Findings {
       // The verdict's reason quotes the first failure, so that one is computed eagerly.
       return index === 0 ? explained() : lazyFailure(explained);
     });
-    const undecided = this.undecided.sort(byPlace).map(({ key, reason }) => ({ key, reason }));
-    const valid: Validity = failed > 0 ? false : undecided.length > 0 ? 'unknown' : true;
+    const undecided = this.undecided.sort(byIndex).map(({ key, reason }) => ({ key, reason }));
+    const valid: Validity = failedCount > 0 ? false : undecided.length > 0 ? 'unknown' : true;
     const orders =
-      options.linearization === true ? linearizationsOf(search, this.linearizable.sort(byPlace)) : undefined;
-    const shown = orders === undefined ? {} : { linearizations: orders };
-    const more = failed > failures.length ? { failureCount: failed } : {};
-    const verdict = { keys: keys.length, ops, failures, ...more, undecided, ...shown };
+      options.linearization === true ? linearizationsOf(search, this.linearizable.sort(byIndex)) : undefined;
+    const orderFields = orders === undefined ? {} : { linearizations: orders };
+    const remainder = failedCount > failures.length ? { failureCount: failedCount } : {};
+    const verdict = { keys: keys.length, ops, failures, ...remainder, undecided, ...orderFields };
     return valid === true
       ? { valid, ...verdict }
-      : { valid, reason: reasonOf(failures, failed, undecided), ...verdict };
+      : { valid, reason: reasonOf(failures, failedCount, undecided), ...verdict };
   }
 }
 
-const byPlace = (a: { readonly place: number }, b: { readonly place: number }): number => a.place - b.place;
+const byIndex = (a: { readonly index: number }, b: { readonly index: number }): number => a.index - b.index;
 
 /** Returns the line at which the violation became certain. */
 function failedAt(calls: Calls, { call, core }: ObjectResult): number {
   if (call !== undefined) return calls.completion[call]!;
-  return core!.reduce((last, one) => Math.max(last, calls.completion[one]!), -1);
+  return core!.reduce((last, each) => Math.max(last, calls.completion[each]!), -1);
 }
 
 function linearizationsOf(search: Search, findings: readonly Finding[]): Linearization[] {
@@ -216,32 +216,36 @@ function linearizationsOf(search: Search, findings: readonly Finding[]): Lineari
 
 function reasonOf(
   failures: LinearizableVerdict['failures'],
-  failed: number,
+  failedCount: number,
   undecided: readonly { reason: string }[],
 ): string {
   const [first] = failures;
   if (first === undefined) {
-    const more = undecided.length > 1 ? `, and ${undecided.length - 1} more` : '';
-    return `${undecided[0]!.reason}${more}`;
+    const remainder = undecided.length > 1 ? `, and ${undecided.length - 1} more` : '';
+    return `${undecided[0]!.reason}${remainder}`;
   }
-  const others = failed > 1 ? ` (and ${failed - 1} more)` : '';
-  return `${nameOf(first.key)}${others} is not linearizable: ${explanationOf(first).at(-1)!}`;
+  const otherFailures = failedCount > 1 ? ` (and ${failedCount - 1} more)` : '';
+  return `${describeKey(first.key)}${otherFailures} is not linearizable: ${explanationOf(first).at(-1)!}`;
 }
 
 /** Describes what made the search hard, and when: `key 7 undecided: 14 concurrent unknown writes at 12.4 s`. */
-function whyUndecided(history: History, { key, calls }: Piece, { at, pending, crashed, limit }: ObjectResult): string {
-  if (at === undefined) return `${nameOf(key)} undecided: ${limit!}`;
-  const line = calls.completion[at]!;
-  const when = formatWhen(history, line);
+function whyUndecided(
+  history: History,
+  { key, calls }: Piece,
+  { stoppedAt, pending, crashed, limit }: ObjectResult,
+): string {
+  if (stoppedAt === undefined) return `${describeKey(key)} undecided: ${limit!}`;
+  const line = calls.completion[stoppedAt]!;
+  const timeText = formatWhen(history, line);
   const fs = new Set(crashed!.map((call) => calls.f[call]!));
   const [f] = fs;
   const ops = fs.size === 1 ? (f === 'cas' ? 'cas ops' : `${f}s`) : 'ops';
-  const unknown = crashed!.length > 0 ? ` and ${crashed!.length} unknown ${ops}` : '';
-  const many =
+  const unknownText = crashed!.length > 0 ? ` and ${crashed!.length} unknown ${ops}` : '';
+  const concurrency =
     crashed!.length > pending!
       ? `${crashed!.length} concurrent unknown ${ops}`
-      : `${pending!} concurrent ops${unknown}`;
-  return `${nameOf(key)} undecided: ${many} ${when}; ${limit!}`;
+      : `${pending!} concurrent ops${unknownText}`;
+  return `${describeKey(key)} undecided: ${concurrency} ${timeText}; ${limit!}`;
 }
 
-const nameOf = (key: Value): string => (key === null ? 'the object' : `key ${formatValue(key)}`);
+const describeKey = (key: Value): string => (key === null ? 'the object' : `key ${formatValue(key)}`);

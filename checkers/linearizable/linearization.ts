@@ -17,12 +17,12 @@ export function linearizationOf(key: Value, model: Model, calls: Calls, order: A
   const { automaton, op } = model.compile(calls, unmergedRules);
   const lines = Array.from(order, (call) => calls.invocation[call]!);
   const states: string[] = [];
-  let possible: readonly number[] = [automaton.initial];
+  let possibleStates: readonly number[] = [automaton.initial];
   for (let i = 0; i < order.length && i < statesMax; i++) {
-    const number = op[order[i]!]!;
-    if (number !== UNCONSTRAINED)
-      possible = [...new Set(possible.flatMap((state) => statesAfter(automaton, state, number)))];
-    states.push(possible.map((state) => automaton.describe(state)).join(' or '));
+    const opId = op[order[i]!]!;
+    if (opId !== UNCONSTRAINED)
+      possibleStates = [...new Set(possibleStates.flatMap((state) => statesAfter(automaton, state, opId)))];
+    states.push(possibleStates.map((state) => automaton.describe(state)).join(' or '));
   }
   return { key, order: lines, states };
 }

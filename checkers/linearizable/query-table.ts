@@ -24,9 +24,9 @@ export class QueryTable {
   private readonly search: BoundedSearch;
   private readonly model: Model;
   private readonly calls: Calls;
-  /** The number of leading calls that are stand-ins for the earlier history. */
-  private readonly standIns: number;
-  private readonly untouched: boolean;
+  /** The number of leading calls that are placeholders for the earlier history. */
+  private readonly placeholders: number;
+  private readonly mayBeInitial: boolean;
   /** The op of each call as observed, followed by the op of each call as crashed. */
   private readonly ops: Int32Array;
   private readonly problem: Problem;
@@ -34,73 +34,73 @@ export class QueryTable {
   private readonly optional: Uint8Array;
   private readonly states: readonly number[] | undefined;
 
-  constructor(search: BoundedSearch, model: Model, calls: Calls, standIns = 0, untouched = true) {
+  constructor(search: BoundedSearch, model: Model, calls: Calls, placeholders = 0, mayBeInitial = true) {
     this.search = search;
     this.model = model;
     this.calls = calls;
-    this.standIns = standIns;
-    this.untouched = untouched;
+    this.placeholders = placeholders;
+    this.mayBeInitial = mayBeInitial;
     const { automaton, op, events } = model.compile(withCrashedCopies(calls));
     this.ops = op;
     this.op = new Int32Array(calls.length);
     this.optional = new Uint8Array(calls.length);
     const matters = new Int32Array(automaton.ops).fill(ALWAYS);
     this.problem = { automaton, op: this.op, matters, events };
-    this.states = reachableStates(automaton, op.subarray(0, standIns), untouched);
+    this.states = reachableStates(automaton, op.subarray(0, placeholders), mayBeInitial);
   }
 
   /** Whether the call constrains the order at all. */
-  constrains(place: number): boolean {
-    return this.ops[place] !== UNCONSTRAINED;
+  constrains(index: number): boolean {
+    return this.ops[index] !== UNCONSTRAINED;
   }
 
-  changes(place: number): boolean {
-    return this.constrains(place) && !this.problem.automaton.readOnly(this.ops[place]!);
+  mutates(index: number): boolean {
+    return this.constrains(index) && !this.problem.automaton.readOnly(this.ops[index]!);
   }
 
-  /** Whether the calls reach at most `most` states, in any order and with any repetition. */
-  leadsToFew(most: number): boolean {
-    return reachableStates(this.problem.automaton, this.ops.subarray(0, this.calls.length), true, most) !== undefined;
+  /** Whether the calls reach at most `limit` states, in any order and with any repetition. */
+  reachesAtMost(limit: number): boolean {
+    return reachableStates(this.problem.automaton, this.ops.subarray(0, this.calls.length), true, limit) !== undefined;
   }
 
   /** Runs a query. `roles` holds ABSENT, REQUIRED, or OPTIONAL for each call. */
   query(roles: Uint8Array): SearchResult['outcome'] {
     if (this.model.infersInitial === true || this.model.infersOwners === true) return this.queryRecompiled(roles);
     if (this.states === undefined) return 'exhausted';
-    const { op, ops, optional, states, standIns } = this;
+    const { op, ops, optional, states, placeholders } = this;
     const { length } = op;
-    for (let place = 0; place < length; place++) {
-      const role = place < standIns ? ABSENT : roles[place]!;
-      op[place] = role === ABSENT ? UNCONSTRAINED : ops[role === REQUIRED ? place : length + place]!;
-      optional[place] = role === OPTIONAL ? 1 : 0;
+    for (let index = 0; index < length; index++) {
+      const role = index < placeholders ? ABSENT : roles[index]!;
+      op[index] = role === ABSENT ? UNCONSTRAINED : ops[role === REQUIRED ? index : length + index]!;
+      optional[index] = role === OPTIONAL ? 1 : 0;
     }
     return this.search.query(this.problem, { states, optional });
   }
 
   private queryRecompiled(roles: Uint8Array): SearchResult['outcome'] {
-    const { calls, standIns, untouched } = this;
+    const { calls, placeholders, mayBeInitial } = this;
     const kept: number[] = [];
-    for (let place = 0; place < calls.length; place++)
-      if (place < standIns || roles[place] !== ABSENT) kept.push(place);
-    const part = selectCalls(calls, kept);
-    const optional = Uint8Array.from(kept, (place) => (place >= standIns && roles[place] === OPTIONAL ? 1 : 0));
+    for (let index = 0; index < calls.length; index++)
+      if (index < placeholders || roles[index] !== ABSENT) kept.push(index);
+    const keptCalls = selectCalls(calls, kept);
+    const optional = Uint8Array.from(kept, (index) => (index >= placeholders && roles[index] === OPTIONAL ? 1 : 0));
     // A model may assume that returned calls took effect, so optional calls are compiled as crashed.
-    const { automaton, op } = this.model.compile(asCrashed(part, (place) => optional[place] === 1));
-    const states = reachableStates(automaton, op.subarray(0, standIns), untouched);
+    const { automaton, op } = this.model.compile(asCrashed(keptCalls, (index) => optional[index] === 1));
+    const states = reachableStates(automaton, op.subarray(0, placeholders), mayBeInitial);
     if (states === undefined) return 'exhausted';
     const matters = new Int32Array(automaton.ops).fill(ALWAYS);
-    const own = op.slice().fill(UNCONSTRAINED, 0, standIns);
-    return this.search.query({ automaton, op: own, matters, events: part.events }, { states, optional });
+    const queryOps = op.slice().fill(UNCONSTRAINED, 0, placeholders);
+    return this.search.query({ automaton, op: queryOps, matters, events: keptCalls.events }, { states, optional });
   }
 }
 
 /** Appends a crashed copy of each call. The copies have no events. */
 function withCrashedCopies(calls: Calls): Calls {
   const { length, invocation, completion, fate, process, f, input, output, events } = calls;
-  const doubled = <Column extends Int32Array | Uint8Array>(column: Column, into: Column): Column => {
-    into.set(column);
-    into.set(column, length);
-    return into;
+  const doubled = <Column extends Int32Array | Uint8Array>(column: Column, target: Column): Column => {
+    target.set(column);
+    target.set(column, length);
+    return target;
   };
   const outcomes = new Uint8Array(length * 2).fill(CRASHED);
   outcomes.set(fate);

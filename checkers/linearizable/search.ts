@@ -4,7 +4,7 @@ import { BeamBacktracking, type Snapshot } from './beam-backtracking.ts';
 import { ConfigurationList, isSettled, Layout } from './configurations.ts';
 import { CrashedOps } from './crashed-ops.ts';
 import { Dominance } from './dominance.ts';
-import { FoundConfigurations, UNREAD, WANTED } from './found-configurations.ts';
+import { FoundConfigurations, SURVIVES, UNREAD } from './found-configurations.ts';
 import { PendingCalls } from './pending-calls.ts';
 import { Trace } from './trace.ts';
 
@@ -35,7 +35,7 @@ export interface SearchOptions {
   /** Calls flagged with 1 may take effect any number of times, or never, between their invocation and their return. */
   readonly optional?: Uint8Array;
   /** Called periodically with the number of events processed. The search stops if it returns false. */
-  readonly goOn?: (walked: number) => boolean;
+  readonly shouldContinue?: (eventsDone: number) => boolean;
 }
 
 export type ExhaustedResource = 'configurations' | 'memory' | 'time';
@@ -51,8 +51,8 @@ export interface Configuration {
 
 export interface SearchResult {
   readonly outcome: 'linearizable' | 'impossible' | 'exhausted';
-  /** If exhausted, the resource that ran out: the budget, the memory limit, or the time allowed by `goOn`. */
-  readonly lacking?: ExhaustedResource;
+  /** If exhausted, the resource that ran out: the budget, the memory limit, or the time allowed by `shouldContinue`. */
+  readonly exhausted?: ExhaustedResource;
   /** The call at which no configuration survived or the search gave up, or -1 if the history is linearizable. */
   readonly call: number;
   readonly explored: number;
@@ -92,7 +92,7 @@ const speculativeAge = 32;
 /** With `prefersRecent`, the configurations for one dead end. A real violation must leave room for the other searches. */
 const deadEndBudget = 250_000;
 
-/** `goOn` is called once every `ticksMask + 1` events or configurations. */
+/** `shouldContinue` is called once every `ticksMask + 1` events or configurations. */
 const ticksMask = (1 << 12) - 1;
 
 /**
@@ -128,18 +128,18 @@ export class Search {
   private readonly layout = new Layout();
   /** The live configurations. `found` holds those reachable from them during a return. */
   private current = new ConfigurationList(this.layout);
-  private spare = new ConfigurationList(this.layout);
+  private spareList = new ConfigurationList(this.layout);
   private readonly found = new FoundConfigurations(this.layout);
   /** Configurations that use one more crashed op, and their flags. They are explored at the next level. */
   private readonly deferred = new ConfigurationList(this.layout);
-  private readonly deferredMarks: number[] = [];
+  private readonly deferredFlags: number[] = [];
 
   private readonly pending = new PendingCalls();
   private readonly crashed = new CrashedOps();
   private readonly dominance = new Dominance(this.crashed);
   /** The ops that may currently repeat freely, and the number of pending optional calls per op. */
   private readonly optionalOps: number[] = [];
-  private optionalOpen = new Int32Array(0);
+  private optionalPending = new Int32Array(0);
   private trace: Trace | undefined;
 
   private problem!: Problem;
@@ -154,62 +154,62 @@ export class Search {
   private returned = new Int32Array(0);
 
   /** The position of the current event, and the returning call's word and bit. */
-  private at = 0;
+  private position = 0;
   private returningWord = 0;
   private returningBit = 0;
-  private wantedCount = 0;
+  private survivorCount = 0;
   /** How often the beam search has returned to the current event. */
-  private retried = 0;
+  private retryCount = 0;
   private exploredBeforeRetries = 0;
 
   private explored = 0;
   private exploredAtLastPoll = 0;
   private ticks = 0;
-  private lacking: ExhaustedResource | undefined;
+  private exhausted: ExhaustedResource | undefined;
 
   run(problem: Problem, options: SearchOptions): SearchResult {
     const { automaton, op: opOf, events } = problem;
-    const { optional, goOn } = options;
+    const { optional, shouldContinue } = options;
     this.begin(problem, options);
 
     const { crashed, pending, returned } = this;
     const { readsAtOnce } = this.rules;
     const slotOf = new Int32Array(opOf.length);
-    const retries = (options.retries ?? 0) > 0 ? new BeamBacktracking(this.width, options.retries!) : undefined;
-    for (let at = 0; at < events.length; at++) {
-      const event = events[at]!;
+    const backtracking = (options.retries ?? 0) > 0 ? new BeamBacktracking(this.width, options.retries!) : undefined;
+    for (let position = 0; position < events.length; position++) {
+      const event = events[position]!;
       const call = event >>> 1;
       const op = opOf[call]!;
-      if ((++this.ticks & ticksMask) === 0 && goOn?.(at) === false) {
+      if ((++this.ticks & ticksMask) === 0 && shouldContinue?.(position) === false) {
         this.exhaust('time');
         return this.result('exhausted', call);
       }
       if (op === UNCONSTRAINED) continue;
-      this.retried = retries?.retriesAt(at) ?? 0;
-      if (this.retried === 0) this.exploredBeforeRetries = this.explored;
-      if (retries?.isDue(at, crashed.op.length / (options.prefersRecent ? 16 : 1)) === true) {
-        this.width = retries.widthAt(at);
-        retries.push(this.snapshot(at));
+      this.retryCount = backtracking?.retriesAt(position) ?? 0;
+      if (this.retryCount === 0) this.exploredBeforeRetries = this.explored;
+      if (backtracking?.isDue(position, crashed.op.length / (options.prefersRecent ? 16 : 1)) === true) {
+        this.width = backtracking.widthAt(position);
+        backtracking.push(this.snapshot(position));
       }
-      this.at = at;
+      this.position = position;
       if (crashed.op.length > 0) {
         crashed.rebase(this.current);
-        crashed.expire(problem.matters, at);
+        crashed.expire(problem.matters, position);
       }
       if (optional?.[call] === 1) {
         if (automaton.readOnly(op)) continue;
         if ((event & 1) === 0) this.openOptional(op);
-        else if (!this.closeOver()) return this.result('exhausted', call);
+        else if (!this.addReachable()) return this.result('exhausted', call);
         else this.closeOptional(op);
       } else if ((event & 1) === 1) {
         const slot = slotOf[call]!;
-        const outcome = this.returns(slot);
+        const outcome = this.processReturn(slot);
         if (outcome === DEAD && this.dominance.isLossy) {
-          const snapshot = retries?.after(at);
+          const snapshot = backtracking?.backtrack(position);
           if (snapshot !== undefined) {
             this.restore(snapshot);
-            this.width = retries!.widthAt(snapshot.at);
-            at = snapshot.at - 1;
+            this.width = backtracking!.widthAt(snapshot.position);
+            position = snapshot.position - 1;
             continue;
           }
         }
@@ -220,10 +220,10 @@ export class Search {
       } else if (returned[call] === NEVER) {
         crashed.add(automaton, call, op);
       } else {
-        slotOf[call] = this.invoke(call, op);
+        slotOf[call] = this.processInvocation(call, op);
       }
     }
-    this.at = events.length;
+    this.position = events.length;
     return this.result('linearizable', -1);
   }
 
@@ -240,32 +240,32 @@ export class Search {
     this.trace = options.trace === true ? new Trace() : undefined;
     this.explored = 0;
     this.exploredAtLastPoll = 0;
-    this.found.compared = 0;
-    this.lacking = undefined;
+    this.found.comparisonCost = 0;
+    this.exhausted = undefined;
     this.invoked = new Int32Array(opOf.length);
     this.returned = new Int32Array(opOf.length).fill(NEVER);
-    for (let at = 0; at < events.length; at++) {
-      const event = events[at]!;
-      ((event & 1) === 1 ? this.returned : this.invoked)[event >>> 1] = at;
+    for (let position = 0; position < events.length; position++) {
+      const event = events[position]!;
+      ((event & 1) === 1 ? this.returned : this.invoked)[event >>> 1] = position;
     }
 
-    const most = this.mostPending(problem, options.optional);
-    this.layout.fit(most);
-    this.pending.begin(automaton, this.layout.words, most);
+    const peak = this.mostPending(problem, options.optional);
+    this.layout.fit(peak);
+    this.pending.begin(automaton, this.layout.words, peak);
     this.crashed.begin(automaton.ops);
     this.dominance.begin(this.rules.dominance, options.excess === 'dropped');
-    if (this.optionalOpen.length < automaton.ops) this.optionalOpen = new Int32Array(automaton.ops * 2);
-    else if (this.optionalOps.length > 0) this.optionalOpen.fill(0);
+    if (this.optionalPending.length < automaton.ops) this.optionalPending = new Int32Array(automaton.ops * 2);
+    else if (this.optionalOps.length > 0) this.optionalPending.fill(0);
     this.optionalOps.length = 0;
 
     const { current } = this;
-    const { stride, stateAt, nodeAt } = this.layout;
+    const { stride, stateOffset, nodeOffset } = this.layout;
     const states = options.states ?? [automaton.initial];
     if (current.data.length < stride * states.length) current.data = new Int32Array(stride * states.length * 2);
     current.data.fill(0, 0, stride * states.length);
     for (let index = 0; index < states.length; index++) {
-      current.data[index * stride + stateAt] = states[index]!;
-      current.data[index * stride + nodeAt] = -1;
+      current.data[index * stride + stateOffset] = states[index]!;
+      current.data[index * stride + nodeOffset] = -1;
     }
     current.count = states.length;
   }
@@ -274,22 +274,22 @@ export class Search {
   private mostPending({ op: opOf, events }: Problem, optional: Uint8Array | undefined): number {
     const { returned } = this;
     let pending = 0;
-    let most = 1;
-    for (let at = 0; at < events.length; at++) {
-      const event = events[at]!;
+    let peak = 1;
+    for (let position = 0; position < events.length; position++) {
+      const event = events[position]!;
       const call = event >>> 1;
       if (opOf[call] === UNCONSTRAINED || returned[call] === NEVER || optional?.[call] === 1) continue;
       if ((event & 1) === 1) pending--;
-      else if (++pending > most) most = pending;
+      else if (++pending > peak) peak = pending;
     }
-    return most;
+    return peak;
   }
 
   /** Captures the search state before the event at this position. */
-  private snapshot(at: number): Snapshot {
+  private snapshot(position: number): Snapshot {
     const { current, layout, pending, crashed } = this;
     const configurations = current.data.slice(0, current.count * layout.stride);
-    return { at, configurations, pending: pending.snapshot(), crashed: crashed.snapshot() };
+    return { position, configurations, pending: pending.snapshot(), crashed: crashed.snapshot() };
   }
 
   private restore({ configurations, pending, crashed }: Snapshot): void {
@@ -302,38 +302,38 @@ export class Search {
   }
 
   /** Processes the invocation of a call that will return. Returns its slot. */
-  private invoke(call: number, op: number): number {
+  private processInvocation(call: number, op: number): number {
     const { automaton, current, trace } = this;
-    const { stride, words, stateAt, nodeAt } = this.layout;
-    const reads = this.rules.readsAtOnce && automaton.readOnly(op);
-    const slot = this.pending.allocate(call, op, this.returned[call]!, reads);
+    const { stride, words, stateOffset, nodeOffset } = this.layout;
+    const isReadOnly = this.rules.readsAtOnce && automaton.readOnly(op);
+    const slot = this.pending.allocate(call, op, this.returned[call]!, isReadOnly);
     const { data, count } = current;
     const word = slot >>> 5;
     const bit = 1 << (slot & 31);
     const end = count * stride;
-    if (!reads) {
-      for (let at = words + word; at < end; at += stride) data[at] = data[at]! | bit;
+    if (!isReadOnly) {
+      for (let offset = words + word; offset < end; offset += stride) data[offset] = data[offset]! | bit;
       return slot;
     }
     for (let base = 0; base < end; base += stride) {
-      if (automaton.step(data[base + stateAt]!, op) === ILLEGAL) continue;
+      if (automaton.step(data[base + stateOffset]!, op) === ILLEGAL) continue;
       data[base + word] = data[base + word]! | bit;
-      if (trace !== undefined) data[base + nodeAt] = trace.add(data[base + nodeAt]!, call, this.at);
+      if (trace !== undefined) data[base + nodeOffset] = trace.add(data[base + nodeOffset]!, call, this.position);
     }
     return slot;
   }
 
   private openOptional(op: number): void {
-    if (this.optionalOpen[op]!++ === 0) this.optionalOps.push(op);
+    if (this.optionalPending[op]!++ === 0) this.optionalOps.push(op);
   }
 
   private closeOptional(op: number): void {
-    if (--this.optionalOpen[op]! === 0) this.optionalOps.splice(this.optionalOps.indexOf(op), 1);
+    if (--this.optionalPending[op]! === 0) this.optionalOps.splice(this.optionalOps.indexOf(op), 1);
   }
 
   /** Extends the current set with every reachable configuration. Returns false if a limit is reached. */
-  private closeOver(): boolean {
-    if (!this.search(0, 0)) return false;
+  private addReachable(): boolean {
+    if (!this.explore(0, 0)) return false;
     const { found, current } = this;
     [found.data, current.data] = [current.data, found.data];
     current.count = found.count;
@@ -344,7 +344,7 @@ export class Search {
    * Processes the return of the call in `slot`. An open call is linearized now, after any pending calls that make it
    * legal. A settled call may also return as it is. DEAD and EXHAUSTED leave the configurations unchanged.
    */
-  private returns(slot: number): typeof ALIVE | typeof DEAD | typeof EXHAUSTED {
+  private processReturn(slot: number): typeof ALIVE | typeof DEAD | typeof EXHAUSTED {
     const { data, count } = this.current;
     const { stride, words } = this.layout;
     const word = slot >>> 5;
@@ -352,8 +352,8 @@ export class Search {
     const end = count * stride;
     for (let base = word; base < end; base += stride) {
       if ((data[base]! & bit) !== 0 && (data[base + words]! & bit) === 0) continue;
-      if (!this.search(word, bit)) return EXHAUSTED;
-      return this.keepWanted(word, bit) ? ALIVE : DEAD;
+      if (!this.explore(word, bit)) return EXHAUSTED;
+      return this.keepSurvivors(word, bit) ? ALIVE : DEAD;
     }
     for (let base = word; base < end; base += stride) data[base] = data[base]! & ~bit;
     return ALIVE;
@@ -363,43 +363,43 @@ export class Search {
    * Fills `found` with the current configurations and those reachable from them. Does not expand configurations in
    * which the returning call, given by `word` and `bit`, is settled and not open. Returns false if a limit is reached.
    */
-  private search(word: number, bit: number): boolean {
+  private explore(word: number, bit: number): boolean {
     const { current, found, deferred, crashed } = this;
-    const { stride, usageAt } = this.layout;
+    const { stride, usageOffset } = this.layout;
     const { usages } = crashed;
     const { count } = current;
     found.clear(count);
     deferred.count = 0;
     this.returningWord = word;
     this.returningBit = bit;
-    this.wantedCount = 0;
-    let taken = 0;
+    this.survivorCount = 0;
+    let admitted = 0;
     let expanded = 0;
     // Explore in order of the number of crashed ops used, so that dominating configurations are found first. `current`
     // is already sorted this way.
-    while (taken < count || deferred.count > 0) {
-      const lowest = deferred.count > 0 ? deferred.data[usageAt]! : current.data[taken * stride + usageAt]!;
+    while (admitted < count || deferred.count > 0) {
+      const lowest = deferred.count > 0 ? deferred.data[usageOffset]! : current.data[admitted * stride + usageOffset]!;
       const level = usages.total(lowest);
       const levelBegin = found.count;
-      while (taken < count && usages.total(current.data[taken * stride + usageAt]!) <= level) {
-        found.copyToEnd(current.data, taken++ * stride);
-        this.admit(WANTED);
+      while (admitted < count && usages.total(current.data[admitted * stride + usageOffset]!) <= level) {
+        found.copyToEnd(current.data, admitted++ * stride);
+        this.admit(SURVIVES);
       }
       const deferredCount = deferred.count;
       deferred.count = 0;
       for (let i = 0; i < deferredCount; i++) {
         found.copyToEnd(deferred.data, i * stride);
-        this.admit(this.deferredMarks[i]!);
+        this.admit(this.deferredFlags[i]!);
       }
       while (expanded < found.count) {
-        if (!this.isDone(expanded)) this.expand(expanded);
+        if (!this.isLinearized(expanded)) this.expand(expanded);
         expanded++;
         if (!this.isWithinLimits()) return false;
       }
-      if (this.crashedRepeat || crashed.open.length === 0) continue;
+      if (this.crashedRepeat || crashed.observable.length === 0) continue;
       const classes = this.classesToTry();
       for (let index = levelBegin; index < expanded && classes.length > 0; index++) {
-        if (!this.isDone(index)) this.expandCrashed(index, classes);
+        if (!this.isLinearized(index)) this.expandCrashed(index, classes);
         if (!this.isWithinLimits()) return false;
       }
     }
@@ -408,31 +408,31 @@ export class Search {
 
   /** Returns the classes of crashed ops to try at the next level. A beam search omits some. */
   private classesToTry(): readonly number[] {
-    const { crashed, options, retried, invoked } = this;
-    const isNeeded = options.excess !== 'dropped' || this.wantedCount === 0;
-    if (isNeeded && !options.prefersRecent) return crashed.open;
+    const { crashed, options, retryCount, invoked } = this;
+    const isNeeded = options.excess !== 'dropped' || this.survivorCount === 0;
+    if (isNeeded && !options.prefersRecent) return crashed.observable;
     this.dominance.isLossy = true;
-    if (!isNeeded && (!options.prefersRecent || retried === 0)) return [];
-    const since = this.at - (isNeeded ? neededAge * 4 ** retried : speculativeAge * 2 ** retried);
-    return crashed.open.filter((of) => invoked[crashed.calls[of]!.at(-1)!]! >= since);
+    if (!isNeeded && (!options.prefersRecent || retryCount === 0)) return [];
+    const since = this.position - (isNeeded ? neededAge * 4 ** retryCount : speculativeAge * 2 ** retryCount);
+    return crashed.observable.filter((classId) => invoked[crashed.calls[classId]!.at(-1)!]! >= since);
   }
 
   /** Whether the returning call is settled and not open in this configuration. */
-  private isDone(index: number): boolean {
+  private isLinearized(index: number): boolean {
     const { data } = this.found;
-    const at = index * this.layout.stride + this.returningWord;
-    return (data[at]! & ~data[at + this.layout.words]! & this.returningBit) !== 0;
+    const offset = index * this.layout.stride + this.returningWord;
+    return (data[offset]! & ~data[offset + this.layout.words]! & this.returningBit) !== 0;
   }
 
   private isWithinLimits(): boolean {
     const { found, deferred } = this;
-    const explored = this.explored + found.compared;
+    const explored = this.explored + found.comparisonCost;
     if (explored + deferred.count > this.options.budget) return this.exhaust('configurations');
     if (this.options.prefersRecent && this.explored - this.exploredBeforeRetries > deadEndBudget)
       return this.exhaust('configurations');
     if ((++this.ticks & ticksMask) === 0 || explored - this.exploredAtLastPoll > ticksMask) {
       this.exploredAtLastPoll = explored;
-      if (this.options.goOn?.(this.at) === false) return this.exhaust('time');
+      if (this.options.shouldContinue?.(this.position) === false) return this.exhaust('time');
     }
     if (this.crashed.op.length > 0 && (this.automaton.bytes?.() ?? 0) > this.stateBytesMax) {
       return this.exhaust('memory');
@@ -441,33 +441,33 @@ export class Search {
     return true;
   }
 
-  private exhaust(lacking: ExhaustedResource): false {
-    this.lacking = lacking;
+  private exhaust(exhausted: ExhaustedResource): false {
+    this.exhausted = exhausted;
     return false;
   }
 
   /**
-   * Replaces the current set with the WANTED configurations in which the returning call is settled, and clears that
+   * Replaces the current set with the SURVIVES configurations in which the returning call is settled, and clears that
    * call's bits. Returns false and changes nothing if there are none.
    */
-  private keepWanted(word: number, bit: number): boolean {
-    const { found, spare: kept } = this;
+  private keepSurvivors(word: number, bit: number): boolean {
+    const { found, spareList: kept } = this;
     const { data, flags, count } = found;
     const { stride, words } = this.layout;
     if (kept.data.length < count * stride) kept.data = new Int32Array(data.length);
-    const into = kept.data;
+    const target = kept.data;
     let end = 0;
     for (let index = 0; index < count; index++) {
       const base = index * stride;
-      if ((data[base + word]! & bit) === 0 || (flags[index]! & WANTED) === 0) continue;
-      for (let i = 0; i < stride; i++) into[end + i] = data[base + i]!;
-      into[end + word] = into[end + word]! & ~bit;
-      into[end + words + word] = into[end + words + word]! & ~bit;
+      if ((data[base + word]! & bit) === 0 || (flags[index]! & SURVIVES) === 0) continue;
+      for (let i = 0; i < stride; i++) target[end + i] = data[base + i]!;
+      target[end + word] = target[end + word]! & ~bit;
+      target[end + words + word] = target[end + words + word]! & ~bit;
       end += stride;
     }
     if (end === 0) return false;
     kept.count = end / stride;
-    this.spare = this.current;
+    this.spareList = this.current;
     this.current = kept;
     if (kept.count > 1) this.dominance.reduce(kept);
     return true;
@@ -476,14 +476,14 @@ export class Search {
   /** Adds the successors of a configuration for each pending, optional, or repeatable op. */
   private expand(index: number): void {
     const { automaton, found, pending, crashed } = this;
-    const { words, stride, stateAt } = this.layout;
-    const { moving, op: opOfSlot } = pending;
+    const { words, stride, stateOffset } = this.layout;
+    const { mutating, op: opOfSlot } = pending;
     const { equalInOrder } = this.rules;
     const base = index * stride;
-    const state = found.data[base + stateAt]!;
+    const state = found.data[base + stateOffset]!;
     const unread = (found.flags[index]! & UNREAD) !== 0;
-    for (let i = 0; i < moving.length; i++) {
-      const slot = moving[i]!;
+    for (let i = 0; i < mutating.length; i++) {
+      const slot = mutating[i]!;
       const word = slot >>> 5;
       const bit = 1 << (slot & 31);
       if ((found.data[base + words + word]! & bit) === 0) continue;
@@ -500,8 +500,8 @@ export class Search {
     }
     for (let i = 0; i < this.optionalOps.length; i++) this.repeat(index, this.optionalOps[i]!, UNCONSTRAINED);
     if (!this.crashedRepeat) return;
-    if (this.problem.hasManyStates) this.explored += this.costOf(crashed.open);
-    for (const of of crashed.open) this.repeat(index, crashed.op[of]!, crashed.calls[of]![0]!);
+    if (this.problem.hasManyStates) this.explored += this.costOf(crashed.observable);
+    for (const classId of crashed.observable) this.repeat(index, crashed.op[classId]!, crashed.calls[classId]![0]!);
   }
 
   /** Returns the cost of trying these classes, in configurations. With many states, few steps are memoized. */
@@ -512,41 +512,42 @@ export class Search {
   /** Queues the successors of a configuration for each available crashed op. */
   private expandCrashed(index: number, classes: readonly number[]): void {
     const { automaton, found, crashed } = this;
-    const { stride, stateAt, usageAt } = this.layout;
+    const { stride, stateOffset, usageOffset } = this.layout;
     const base = index * stride;
-    const state = found.data[base + stateAt]!;
-    const usage = found.data[base + usageAt]!;
+    const state = found.data[base + stateOffset]!;
+    const usage = found.data[base + usageOffset]!;
     const unread = (found.flags[index]! & UNREAD) !== 0;
     this.explored += this.costOf(classes);
     for (let i = 0; i < classes.length; i++) {
-      const of = classes[i]!;
-      const op = crashed.op[of]!;
+      const classId = classes[i]!;
+      const op = crashed.op[classId]!;
       if (unread && automaton.overwrites(op)) continue;
-      const calls = crashed.calls[of]!;
-      const used = crashed.used(usage, of);
+      const calls = crashed.calls[classId]!;
+      const used = crashed.used(usage, classId);
       if (used >= calls.length) continue;
       if (this.rules.equalInOrder && this.pending.isOpen(found.data, base, op)) continue;
       if (automaton.branching?.(op) === true) {
-        for (const next of automaton.branches!(state, op)) this.useCrashed(index, next, op, of, calls[used]!);
+        for (const next of automaton.branches!(state, op)) this.useCrashed(index, next, op, classId, calls[used]!);
         continue;
       }
       const next = automaton.step(state, op);
-      if (next !== ILLEGAL && (next !== state || this.settles(op))) this.useCrashed(index, next, op, of, calls[used]!);
+      if (next !== ILLEGAL && (next !== state || this.settles(op)))
+        this.useCrashed(index, next, op, classId, calls[used]!);
     }
   }
 
   /** Adds the successor in which the call in `slot` takes effect. */
   private linearize(index: number, next: number, op: number, slot: number): void {
     const { found } = this;
-    const { words, stateAt, stride } = this.layout;
+    const { words, stateOffset, stride } = this.layout;
     const base = index * stride;
     const child = found.copyToEnd(found.data, base);
     const { data } = found;
-    const at = child + (slot >>> 5);
+    const offset = child + (slot >>> 5);
     const bit = 1 << (slot & 31);
-    data[at] = data[at]! | bit;
-    data[at + words] = data[at + words]! & ~bit;
-    data[child + stateAt] = next;
+    data[offset] = data[offset]! | bit;
+    data[offset + words] = data[offset + words]! & ~bit;
+    data[child + stateOffset] = next;
     const flags = this.settle(base, child, op);
     if (this.admit(flags) && this.trace !== undefined) this.traceChild(base, child, this.pending.call[slot]!, slot);
   }
@@ -554,9 +555,9 @@ export class Search {
   /** Adds the successors for an op that is not consumed by taking effect. */
   private repeat(index: number, op: number, call: number): void {
     const { automaton, found } = this;
-    const { stateAt, stride } = this.layout;
+    const { stateOffset, stride } = this.layout;
     const base = index * stride;
-    const state = found.data[base + stateAt]!;
+    const state = found.data[base + stateOffset]!;
     if ((found.flags[index]! & UNREAD) !== 0 && automaton.overwrites(op)) return;
     if (automaton.branching?.(op) !== true) this.repeatTo(base, automaton.step(state, op), op, call);
     else for (const next of automaton.branches!(state, op)) this.repeatTo(base, next, op, call);
@@ -564,28 +565,28 @@ export class Search {
 
   private repeatTo(base: number, next: number, op: number, call: number): void {
     const { found } = this;
-    const { stateAt } = this.layout;
-    if (next === ILLEGAL || (next === found.data[base + stateAt] && !this.settles(op))) return;
+    const { stateOffset } = this.layout;
+    if (next === ILLEGAL || (next === found.data[base + stateOffset] && !this.settles(op))) return;
     const child = found.copyToEnd(found.data, base);
-    found.data[child + stateAt] = next;
+    found.data[child + stateOffset] = next;
     const flags = this.settle(base, child, op);
     if (this.admit(flags) && this.trace !== undefined) this.traceChild(base, child, call, -1);
   }
 
-  /** Queues the successor that uses a crashed op of class `of`, to be explored after those that use fewer. */
-  private useCrashed(index: number, next: number, op: number, of: number, call: number): void {
+  /** Queues the successor that uses a crashed op of class `classId`, to be explored after those that use fewer. */
+  private useCrashed(index: number, next: number, op: number, classId: number, call: number): void {
     const { found, deferred, crashed } = this;
-    const { stride, stateAt, usageAt } = this.layout;
+    const { stride, stateOffset, usageOffset } = this.layout;
     const base = index * stride;
     const child = found.copyToEnd(found.data, base);
     const { data } = found;
-    data[child + stateAt] = next;
+    data[child + stateOffset] = next;
     const flags = this.settle(base, child, op);
-    data[child + usageAt] = crashed.usages.withOne(data[child + usageAt]!, of);
+    data[child + usageOffset] = crashed.usages.incremented(data[child + usageOffset]!, classId);
     if (found.freeEntryFor(child, flags, this.dominance) < 0) return;
     if (this.trace !== undefined) this.traceChild(base, child, call, -1);
     deferred.copyToEnd(data, child);
-    this.deferredMarks[deferred.count++] = flags;
+    this.deferredFlags[deferred.count++] = flags;
   }
 
   /** Adds the configuration stored just past the end of `found`, unless an existing one dominates it. */
@@ -593,9 +594,9 @@ export class Search {
     const { found } = this;
     if (!found.admit(flags, this.dominance)) return false;
     this.explored++;
-    if ((flags & WANTED) !== 0) {
-      const at = (found.count - 1) * this.layout.stride + this.returningWord;
-      if ((found.data[at]! & this.returningBit) !== 0) this.wantedCount++;
+    if ((flags & SURVIVES) !== 0) {
+      const offset = (found.count - 1) * this.layout.stride + this.returningWord;
+      if ((found.data[offset]! & this.returningBit) !== 0) this.survivorCount++;
     }
     return true;
   }
@@ -607,20 +608,20 @@ export class Search {
 
   /**
    * Settles the calls that are implied by the op that led from `base` to `child`. Returns the child's flags: UNREAD if
-   * the op is an overwrite that nothing reads, and WANTED if the returning call took effect or became settled.
+   * the op is an overwrite that nothing reads, and SURVIVES if the returning call took effect or became settled.
    */
   private settle(base: number, child: number, op: number): number {
     const { pending, returningWord: word } = this;
     const { data } = this.found;
-    const { words, stateAt } = this.layout;
+    const { words, stateOffset } = this.layout;
     let flags = 0;
     if (this.settles(op)) {
-      const { total } = pending;
+      const { totalSlots: total } = pending;
       for (let i = 0; i < words; i++) data[child + i] = data[child + i]! | (data[child + words + i]! & total[i]!);
       flags = UNREAD;
     }
-    if (pending.reading.length > 0) {
-      const from = pending.legalAt(data[child + stateAt]!);
+    if (pending.readOnly.length > 0) {
+      const from = pending.legalOffset(data[child + stateOffset]!);
       const { legal } = pending;
       for (let i = 0; i < words; i++) {
         const settled = data[child + i]!;
@@ -631,51 +632,52 @@ export class Search {
       }
     }
     const settledNow = data[child + word]! & ~data[base + word]!;
-    const happenedNow = data[base + words + word]! & ~data[child + words + word]!;
-    return ((settledNow | happenedNow) & this.returningBit) === 0 ? flags : flags | WANTED;
+    const appliedNow = data[base + words + word]! & ~data[child + words + word]!;
+    return ((settledNow | appliedNow) & this.returningBit) === 0 ? flags : flags | SURVIVES;
   }
 
   /** Records the call that led from `base` to `child`, followed by the reads that it made legal. */
   private traceChild(base: number, child: number, call: number, slot: number): void {
-    const { pending, at } = this;
+    const { pending, position } = this;
     const { data } = this.found;
-    const { nodeAt } = this.layout;
+    const { nodeOffset } = this.layout;
     const trace = this.trace!;
-    let node = data[base + nodeAt]!;
-    if (call !== UNCONSTRAINED) node = trace.add(node, call, at);
-    for (const reading of pending.reading) {
-      if (reading !== slot && isSettled(data, child, reading) && !isSettled(data, base, reading)) {
-        node = trace.add(node, pending.call[reading]!, at);
+    let node = data[base + nodeOffset]!;
+    if (call !== UNCONSTRAINED) node = trace.add(node, call, position);
+    for (const readSlot of pending.readOnly) {
+      if (readSlot !== slot && isSettled(data, child, readSlot) && !isSettled(data, base, readSlot)) {
+        node = trace.add(node, pending.call[readSlot]!, position);
       }
     }
-    data[child + nodeAt] = node;
+    data[child + nodeOffset] = node;
   }
 
   private result(outcome: SearchResult['outcome'], call: number): SearchResult {
-    const { crashed, pending, lacking } = this;
+    const { crashed, pending, exhausted } = this;
     return {
       outcome,
-      ...(lacking === undefined ? {} : { lacking }),
+      ...(exhausted === undefined ? {} : { exhausted }),
       call,
-      explored: this.explored + this.found.compared,
+      explored: this.explored + this.found.comparisonCost,
       narrowed: this.dominance.isLossy,
-      pending: pending.moving.length + pending.reading.length,
-      crashed: crashed.open.length === 0 ? [] : crashed.open.flatMap((of) => crashed.calls[of]!),
+      pending: pending.mutating.length + pending.readOnly.length,
+      crashed: crashed.observable.length === 0 ? [] : crashed.observable.flatMap((classId) => crashed.calls[classId]!),
       configurations: (limit) => this.configurations(limit),
     };
   }
 
   private configurations(limit: number): Configuration[] {
-    const { pending, at, problem, invoked, returned, trace } = this;
+    const { pending, position, problem, invoked, returned, trace } = this;
     const { data, count } = this.current;
-    const { stride, stateAt, nodeAt } = this.layout;
-    const slots = [...pending.moving, ...pending.reading].sort((a, b) => pending.call[a]! - pending.call[b]!);
+    const { stride, stateOffset, nodeOffset } = this.layout;
+    const slots = [...pending.mutating, ...pending.readOnly].sort((a, b) => pending.call[a]! - pending.call[b]!);
     return Array.from({ length: Math.min(count, limit) }, (_, index) => {
       const base = index * stride;
       return {
-        state: data[base + stateAt]!,
+        state: data[base + stateOffset]!,
         pending: slots.filter((slot) => !isSettled(data, base, slot)).map((slot) => pending.call[slot]!),
-        order: trace?.orderOf(data[base + nodeAt]!, at, problem, invoked, returned, this.options.optional) ?? [],
+        order:
+          trace?.orderOf(data[base + nodeOffset]!, position, problem, invoked, returned, this.options.optional) ?? [],
       };
     });
   }

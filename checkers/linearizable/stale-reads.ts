@@ -20,7 +20,7 @@ interface Producer {
 interface Register {
   readonly producers: Map<string, Producer>;
   /** The completed write that was invoked last. */
-  newest: { readonly begun: number; readonly value: Value } | undefined;
+  newest: { readonly invoked: number; readonly value: Value } | undefined;
 }
 
 interface Pending {
@@ -34,30 +34,31 @@ const valuesMax = 2_000_000;
 export class StaleReadDetector {
   readonly #registers = new Map<string, Register>();
   readonly #pending = new Map<Op['process'], Pending>();
-  #values = 0;
+  #valueCount = 0;
 
   /** Processes the next op, and returns a message if it is a stale read. Registers must start at nil. */
   onOp(op: Op): string | undefined {
-    if (op.process === 'nemesis' || this.#values > valuesMax) return undefined;
-    const name = formatValue(op.key ?? null);
-    const register = getOrInsert(this.#registers, name, () => ({ producers: new Map(), newest: undefined }));
+    if (op.process === 'nemesis' || this.#valueCount > valuesMax) return undefined;
+    const keyText = formatValue(op.key ?? null);
+    const register = getOrInsert(this.#registers, keyText, () => ({ producers: new Map(), newest: undefined }));
     if (op.type === 'invoke') {
       this.#pending.set(op.process, { op, newest: register.newest });
-      const left = writtenBy(op);
-      if (left !== undefined) this.#recordAttempt(register, formatValue(left));
+      const written = writtenBy(op);
+      if (written !== undefined) this.#recordAttempt(register, formatValue(written));
       return undefined;
     }
-    const begun = this.#pending.get(op.process);
+    const invoked = this.#pending.get(op.process);
     this.#pending.delete(op.process);
-    if (begun === undefined || op.type !== 'ok') return undefined;
-    const wrong = contradiction(register, begun, op);
-    const left = writtenBy(begun.op);
-    if (left !== undefined) {
-      const producer = register.producers.get(formatValue(left));
+    if (invoked === undefined || op.type !== 'ok') return undefined;
+    const violation = staleReadMessage(register, invoked, op);
+    const written = writtenBy(invoked.op);
+    if (written !== undefined) {
+      const producer = register.producers.get(formatValue(written));
       if (producer !== undefined) producer.returned = op.index;
-      if (begun.op.index > (register.newest?.begun ?? -1)) register.newest = { begun: begun.op.index, value: left };
+      if (invoked.op.index > (register.newest?.invoked ?? -1))
+        register.newest = { invoked: invoked.op.index, value: written };
     }
-    return wrong;
+    return violation;
   }
 
   #recordAttempt({ producers }: Register, value: string): void {
@@ -65,7 +66,7 @@ export class StaleReadDetector {
     if (producer !== undefined) producer.attempts++;
     else {
       producers.set(value, { attempts: 1, returned: undefined });
-      this.#values++;
+      this.#valueCount++;
     }
   }
 }
@@ -76,14 +77,15 @@ function writtenBy({ f, value }: Op): Value | undefined {
   return f === 'cas' && isArray(value) ? value[1] : undefined;
 }
 
-function contradiction({ producers }: Register, { op, newest }: Pending, { value, node }: Op): string | undefined {
-  const seen = op.f === 'read' ? value : op.f === 'cas' && isArray(op.value) ? op.value[0] : undefined;
-  if (seen === undefined || newest === undefined) return undefined;
-  const producer = producers.get(formatValue(seen));
-  const isInitial = producer === undefined && seen === null;
-  const isOver = producer?.attempts === 1 && producer.returned !== undefined && producer.returned < newest.begun;
-  if (!isInitial && !isOver) return undefined;
-  const on = op.node ?? node;
-  const of = op.key === undefined ? '' : ` for key ${displayValue(op.key, 40)}`;
-  return `${on === undefined ? `process ${op.process}` : on} saw the stale value ${displayValue(seen, 40)}${of} after it was overwritten by ${displayValue(newest.value, 40)}`;
+function staleReadMessage({ producers }: Register, { op, newest }: Pending, { value, node }: Op): string | undefined {
+  const observed = op.f === 'read' ? value : op.f === 'cas' && isArray(op.value) ? op.value[0] : undefined;
+  if (observed === undefined || newest === undefined) return undefined;
+  const producer = producers.get(formatValue(observed));
+  const isInitial = producer === undefined && observed === null;
+  const isOverwritten =
+    producer?.attempts === 1 && producer.returned !== undefined && producer.returned < newest.invoked;
+  if (!isInitial && !isOverwritten) return undefined;
+  const nodeName = op.node ?? node;
+  const keyText = op.key === undefined ? '' : ` for key ${displayValue(op.key, 40)}`;
+  return `${nodeName === undefined ? `process ${op.process}` : nodeName} saw the stale value ${displayValue(observed, 40)}${keyText} after it was overwritten by ${displayValue(newest.value, 40)}`;
 }

@@ -9,7 +9,7 @@ export class Usages {
   /** Each usage as a flat list of class and count pairs, sorted by class. */
   private readonly lists: number[][] = [[]];
   private readonly totals: number[] = [0];
-  private readonly next = new Map<number, number>();
+  private readonly successors = new Map<number, number>();
   private readonly byText = new Map<string, number>([['', 0]]);
 
   /** Returns the number of ops used across all classes. */
@@ -17,43 +17,44 @@ export class Usages {
     return this.totals[usage]!;
   }
 
-  countOf(usage: number, number: number): number {
+  countOf(usage: number, classId: number): number {
     const list = this.lists[usage]!;
-    for (let i = 0; i < list.length; i += 2) if (list[i] === number) return list[i + 1]!;
+    for (let i = 0; i < list.length; i += 2) if (list[i] === classId) return list[i + 1]!;
     return 0;
   }
 
   /** Returns the usage with one more op of this class. */
-  withOne(usage: number, number: number): number {
-    const key = usage * CLASSES_MAX + number;
-    const known = this.next.get(key);
+  incremented(usage: number, classId: number): number {
+    const key = usage * CLASSES_MAX + classId;
+    const known = this.successors.get(key);
     if (known !== undefined) return known;
     const list = this.lists[usage]!.slice();
-    let at = 0;
-    while (at < list.length && list[at]! < number) at += 2;
-    if (list[at] === number) list[at + 1]!++;
-    else list.splice(at, 0, number, 1);
+    let offset = 0;
+    while (offset < list.length && list[offset]! < classId) offset += 2;
+    if (list[offset] === classId) list[offset + 1]!++;
+    else list.splice(offset, 0, classId, 1);
     const id = this.intern(list, this.totals[usage]! + 1);
-    this.next.set(key, id);
+    this.successors.set(key, id);
     return id;
   }
 
   /** Whether `one` is a sub-multiset of `other`. */
-  isWithin(one: number, other: number): boolean {
+  isSubset(one: number, other: number): boolean {
     if (one === other || one === 0) return true;
     if (this.totals[one]! >= this.totals[other]!) return false;
-    const less = this.lists[one]!;
-    const more = this.lists[other]!;
-    let at = 0;
-    for (let i = 0; i < less.length; i += 2) {
-      while (at < more.length && more[at]! < less[i]!) at += 2;
-      if (at >= more.length || more[at] !== less[i] || more[at + 1]! < less[i + 1]!) return false;
+    const subset = this.lists[one]!;
+    const superset = this.lists[other]!;
+    let offset = 0;
+    for (let i = 0; i < subset.length; i += 2) {
+      while (offset < superset.length && superset[offset]! < subset[i]!) offset += 2;
+      if (offset >= superset.length || superset[offset] !== subset[i] || superset[offset + 1]! < subset[i + 1]!)
+        return false;
     }
     return true;
   }
 
   /** Returns the intersection, which has the smaller count for each class. */
-  meet(one: number, other: number): number {
+  intersection(one: number, other: number): number {
     if (one === other) return one;
     const list: number[] = [];
     let total = 0;
@@ -80,11 +81,11 @@ export class Usages {
   adopt(list: readonly number[], base: readonly number[]): number {
     const rest: number[] = [];
     let total = 0;
-    let at = 0;
+    let offset = 0;
     for (let i = 0; i < list.length; i += 2) {
-      const taken = base[at] === list[i] ? base[at + 1]! : 0;
-      if (base[at] === list[i]) at += 2;
-      const count = list[i + 1]! - taken;
+      const baseCount = base[offset] === list[i] ? base[offset + 1]! : 0;
+      if (base[offset] === list[i]) offset += 2;
+      const count = list[i + 1]! - baseCount;
       if (count === 0) continue;
       rest.push(list[i]!, count);
       total += count;

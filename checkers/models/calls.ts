@@ -40,8 +40,8 @@ export const noCalls: Calls = {
 };
 
 /** Returns the selected calls and their events, renumbered from 0. */
-export function selectCalls(calls: Calls, keep: readonly number[]): Calls {
-  return splitCalls(calls, [keep])[0]!;
+export function selectCalls(calls: Calls, selected: readonly number[]): Calls {
+  return splitCalls(calls, [selected])[0]!;
 }
 
 /** Truncates the events after this call's return and drops calls invoked later. Call numbers are preserved. */
@@ -76,15 +76,15 @@ export function splitCalls(calls: Calls, parts: readonly (readonly number[])[]):
     const part = partOf[event >>> 1]!;
     if (part >= 0) events[part]!.push(numberOf[event >>> 1]! * 2 + (event & 1));
   }
-  return parts.map((keep, index) => ({
-    length: keep.length,
-    invocation: Int32Array.from(keep, (call) => calls.invocation[call]!),
-    completion: Int32Array.from(keep, (call) => calls.completion[call]!),
-    fate: Uint8Array.from(keep, (call) => calls.fate[call]!),
-    process: Int32Array.from(keep, (call) => calls.process[call]!),
-    f: keep.map((call) => calls.f[call]!),
-    input: keep.map((call) => calls.input[call]!),
-    output: keep.map((call) => calls.output[call]!),
+  return parts.map((selected, index) => ({
+    length: selected.length,
+    invocation: Int32Array.from(selected, (call) => calls.invocation[call]!),
+    completion: Int32Array.from(selected, (call) => calls.completion[call]!),
+    fate: Uint8Array.from(selected, (call) => calls.fate[call]!),
+    process: Int32Array.from(selected, (call) => calls.process[call]!),
+    f: selected.map((call) => calls.f[call]!),
+    input: selected.map((call) => calls.input[call]!),
+    output: selected.map((call) => calls.output[call]!),
     events: Int32Array.from(events[index]!),
   }));
 }

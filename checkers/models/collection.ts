@@ -9,7 +9,7 @@ import { type Decision, type Model, ModelMismatch, unknownOp, type Words } from 
 import { OpNumbers } from './op-numbers.ts';
 import { isEmptyMarker } from './polynomial/elements.ts';
 import { spansOf } from './polynomial/spans.ts';
-import { unproduced } from './polynomial/unproduced.ts';
+import { findUnproduced } from './polynomial/unproduced.ts';
 import { allRules, type Rules } from './search-rules.ts';
 import { ValueNumbers } from './value-numbers.ts';
 
@@ -28,9 +28,9 @@ export interface CollectionNames {
   readonly collection: string;
   /** The name of the insert op, and its past tense. */
   readonly put: string;
-  readonly hasPut: string;
+  readonly putPastTense: string;
   readonly take: string;
-  readonly hasTaken: string;
+  readonly takePastTense: string;
 }
 
 /** A collection's states and elements, both numbered from 0. State 0 is the empty collection. */
@@ -41,7 +41,7 @@ export interface CollectionStates {
   /** Returns the state without the next element (an arbitrary one if unordered), or ILLEGAL if it is empty. */
   takeAny(state: number): number;
   /** Returns the first `limit` elements, in removal order if there is one, and the total count. */
-  elements(state: number, limit: number): { readonly some: readonly number[]; readonly count: number };
+  elements(state: number, limit: number): { readonly listed: readonly number[]; readonly count: number };
 }
 
 export interface CollectionKind {
@@ -65,7 +65,7 @@ export interface CollectionCalls {
 const empty = 0;
 
 /** The maximum number of elements in a state's description. */
-const shownMax = 20;
+const listedMax = 20;
 
 export function collectionModel({ names, summary, ordered, states, decide }: CollectionKind): Model {
   const words = wordsOf(names);
@@ -78,7 +78,7 @@ export function collectionModel({ names, summary, ordered, states, decide }: Col
     fs: [names.put, names.take],
     words,
     compile: (calls, rules = allRules) => compile(calls, collectionCallsOf(calls, names), ordered, states, rules),
-    decide: (calls) => decide(calls) ?? (supportsAll(calls) ? unproduced(calls, words) : undefined),
+    decide: (calls) => decide(calls) ?? (supportsAll(calls) ? findUnproduced(calls, words) : undefined),
   };
 }
 
@@ -100,10 +100,10 @@ export function collectionCallsOf(calls: Calls, { model, put, take }: Collection
     if (f === put) {
       if (isEmptyMarker(input)) {
         const index = calls.invocation[call]!;
-        const what = `op ${index} is ${withArticle(put)} of ${formatValue(input)}`;
+        const description = `op ${index} is ${withArticle(put)} of ${formatValue(input)}`;
         throw new ModelMismatch(
           index,
-          `${what}, but that value is reserved for a ${take} that finds nothing; use another value`,
+          `${description}, but that value is reserved for a ${take} that finds nothing; use another value`,
         );
       }
       kind[call] = PUT;
@@ -153,28 +153,28 @@ function compile(
     if (kind[call] === TAKE || kind[call] === FOUND_EMPTY) lastObservation.observe(TAKE, returnedAt);
     if (kind[call] === FOUND_EMPTY) lastObservation.observe(FOUND_EMPTY, returnedAt);
   }
-  const takeMatters = lastObservation.of(ordered ? TAKE : FOUND_EMPTY);
-  const anyPutMatters = ordered || lastObservation.of(FOUND_EMPTY) !== NEVER_OBSERVED;
-  const other = elements.anonymous('an element that was never taken');
+  const takeObservableUntil = lastObservation.of(ordered ? TAKE : FOUND_EMPTY);
+  const isAnyPutObservable = ordered || lastObservation.of(FOUND_EMPTY) !== NEVER_OBSERVED;
+  const untakenId = elements.placeholder('an element that was never taken');
 
   const ops = new OpNumbers();
   const op = new Int32Array(length).fill(UNCONSTRAINED);
-  const matters: number[] = [];
+  const lastRelevant: number[] = [];
   for (let call = 0; call < length; call++) {
-    const item = element[call]!;
-    const isUntaken = kind[call] === PUT && lastTake.of(item) === NEVER_OBSERVED;
-    const until = kind[call] === PUT ? lastTake.of(item) : takeMatters;
+    const elementId = element[call]!;
+    const isUntaken = kind[call] === PUT && lastTake.of(elementId) === NEVER_OBSERVED;
+    const observableUntil = kind[call] === PUT ? lastTake.of(elementId) : takeObservableUntil;
     if (rules.dropUnobservable) {
-      if (isUntaken && !anyPutMatters) continue;
-      if (calls.fate[call] === CRASHED && until === NEVER_OBSERVED) continue;
+      if (isUntaken && !isAnyPutObservable) continue;
+      if (calls.fate[call] === CRASHED && observableUntil === NEVER_OBSERVED) continue;
     }
-    op[call] = ops.of(kind[call]!, isUntaken && rules.mergeUnobserved ? other : item);
-    matters[op[call]!] = until;
+    op[call] = ops.of(kind[call]!, isUntaken && rules.mergeUnobserved ? untakenId : elementId);
+    lastRelevant[op[call]!] = observableUntil;
   }
   const automaton = new CollectionAutomaton(ops, states(elements.count), elements, ordered);
-  const mattersOfOp = new Int32Array(ops.count).fill(ALWAYS);
-  if (rules.dropUnobservable) mattersOfOp.set(matters);
-  return { automaton, op, matters: mattersOfOp, events: calls.events };
+  const observableUntilByOp = new Int32Array(ops.count).fill(ALWAYS);
+  if (rules.dropUnobservable) observableUntilByOp.set(lastRelevant);
+  return { automaton, op, matters: observableUntilByOp, events: calls.events };
 }
 
 class CollectionAutomaton implements Automaton {
@@ -222,14 +222,14 @@ class CollectionAutomaton implements Automaton {
 
   describe(state: number): string {
     if (state === empty) return 'nothing';
-    const { some, count } = this.states.elements(state, shownMax);
-    const shown = some.map((element) => this.names.describe(element));
-    if (count > some.length) shown.push(`… ${count - some.length} more`);
-    return this.ordered ? `[${shown.join(' ')}]` : `{${shown.join(' ')}}`;
+    const { listed, count } = this.states.elements(state, listedMax);
+    const texts = listed.map((element) => this.names.describe(element));
+    if (count > listed.length) texts.push(`… ${count - listed.length} more`);
+    return this.ordered ? `[${texts.join(' ')}]` : `{${texts.join(' ')}}`;
   }
 }
 
-function wordsOf({ collection, put, hasPut, take, hasTaken }: CollectionNames): Words {
+function wordsOf({ collection, put, putPastTense, take, takePastTense }: CollectionNames): Words {
   const foundEmpty = (calls: Calls, call: number): boolean => isEmptyMarker(calls.output[call]!);
   return {
     noun(calls, call) {
@@ -238,10 +238,10 @@ function wordsOf({ collection, put, hasPut, take, hasTaken }: CollectionNames): 
       return foundEmpty(calls, call) ? `${take} that found nothing` : `${take} of ${formatValue(calls.output[call]!)}`;
     },
     past(calls, call) {
-      if (calls.f[call] === put) return `${hasPut} ${formatValue(calls.input[call]!)}`;
+      if (calls.f[call] === put) return `${putPastTense} ${formatValue(calls.input[call]!)}`;
       return foundEmpty(calls, call)
         ? `found the ${collection} empty`
-        : `${hasTaken} ${formatValue(calls.output[call]!)}`;
+        : `${takePastTense} ${formatValue(calls.output[call]!)}`;
     },
     expects(calls, call) {
       if (calls.f[call] === put || calls.fate[call] !== RETURNED || foundEmpty(calls, call)) return undefined;

@@ -7,7 +7,7 @@ import { ALWAYS, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
 import { isUnknown } from './initial-values.ts';
 import { LastReturns, NEVER_OBSERVED } from './last-returns.ts';
-import { KeyedStates, MachineAutomaton } from './memoized-automaton.ts';
+import { KeyedStates, MemoizedAutomaton } from './memoized-automaton.ts';
 import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
 import { spansOf } from './polynomial/spans.ts';
 import { allRules, type Rules } from './search-rules.ts';
@@ -34,7 +34,7 @@ export function counter(options: CounterOptions = {}): Model {
   const fs = [...signs.keys(), 'read'];
   const { initial = 0 } = options;
   const byKey = entriesOf(initial);
-  for (const value of byKey?.map(([, of]) => of) ?? [initial]) {
+  for (const value of byKey?.map(([, initialValue]) => initialValue) ?? [initial]) {
     if (asInteger(value) !== undefined || isUnknown(value)) continue;
     throw new TypeError(`invalid initial value ${formatValue(value)} for a counter; expected an integer`);
   }
@@ -48,8 +48,8 @@ export function counter(options: CounterOptions = {}): Model {
     beginningWith: (value) => counter(value === undefined ? {} : { initial: value }),
     compile(calls, rules = allRules) {
       if (byKey === undefined) return compile(calls, asInteger(initial), fs, rules);
-      const what = `invalid initial value ${formatValue(initial)} for a counter without keys`;
-      throw new ModelMismatch(calls.invocation[0] ?? 0, `${what}; expected an integer`);
+      const description = `invalid initial value ${formatValue(initial)} for a counter without keys`;
+      throw new ModelMismatch(calls.invocation[0] ?? 0, `${description}; expected an integer`);
     },
   };
 }
@@ -70,9 +70,9 @@ function addendOf({ invocation, f, input }: Calls, call: number): bigint | undef
   );
 }
 
-/** The counter's state. If `isOpen`, the initial value is still unknown and `value` is the total added to it. */
+/** The counter's state. If `isRelative`, the initial value is still unknown and `value` is the total added to it. */
 interface Sum {
-  readonly isOpen: boolean;
+  readonly isRelative: boolean;
   readonly value: bigint;
 }
 
@@ -83,12 +83,12 @@ interface Sum {
  */
 function compile(calls: Calls, initial: bigint | undefined, fs: readonly string[], rules: Rules): Problem {
   const returns = spansOf(calls).returned;
-  const reads = new LastReturns(1);
+  const lastRead = new LastReturns(1);
   const numbers = new Map<string, number>();
   const addends: (bigint | undefined)[] = [];
-  const shown: bigint[] = [];
-  const opens: boolean[] = [];
-  const mayOpen = initial === undefined ? callsBeforeFirstRead(calls, rules) : undefined;
+  const readValues: bigint[] = [];
+  const fixesInitial: boolean[] = [];
+  const mayFixInitial = initial === undefined ? callsBeforeFirstRead(calls, rules) : undefined;
   const op = new Int32Array(calls.length).fill(UNCONSTRAINED);
   for (let call = 0; call < calls.length; call++) {
     const f = calls.f[call]!;
@@ -96,57 +96,58 @@ function compile(calls: Calls, initial: bigint | undefined, fs: readonly string[
     if (!fs.includes(f)) throw unknownOp(calls, call, 'counter', fs);
     const addend = addendOf(calls, call);
     if (addend === 0n || (addend === undefined && calls.fate[call] === CRASHED)) continue;
-    let read = 0n;
+    let readValue = 0n;
     if (addend === undefined) {
       const value = asInteger(calls.output[call]!);
       if (value === undefined) {
-        const what = `op ${index} read ${formatValue(calls.output[call]!)} from a counter`;
-        throw new ModelMismatch(index, `${what}; expected an integer`);
+        const description = `op ${index} read ${formatValue(calls.output[call]!)} from a counter`;
+        throw new ModelMismatch(index, `${description}; expected an integer`);
       }
-      read = value;
-      reads.observe(0, returns[call]!);
+      readValue = value;
+      lastRead.observe(0, returns[call]!);
     }
-    const isOpening = addend === undefined && mayOpen?.[call] === 1;
-    const key = addend === undefined ? `read ${read} ${isOpening}` : `add ${addend}`;
+    const isFixing = addend === undefined && mayFixInitial?.[call] === 1;
+    const key = addend === undefined ? `read ${readValue} ${isFixing}` : `add ${addend}`;
     op[call] = getOrInsert(numbers, key, () => {
-      shown.push(read);
-      opens.push(isOpening);
+      readValues.push(readValue);
+      fixesInitial.push(isFixing);
       return addends.push(addend) - 1;
     });
   }
 
-  const isRead = (number: number): boolean => addends[number] === undefined;
-  const automaton = new MachineAutomaton<Sum>(
+  const isRead = (opId: number): boolean => addends[opId] === undefined;
+  const automaton = new MemoizedAutomaton<Sum>(
     {
-      initial: { isOpen: initial === undefined, value: initial ?? 0n },
+      initial: { isRelative: initial === undefined, value: initial ?? 0n },
       ops: addends.length,
-      after(sum, number) {
-        const addend = addends[number];
+      successors(sum, opId) {
+        const addend = addends[opId];
         if (addend !== undefined) return [{ ...sum, value: sum.value + addend }];
-        if (sum.isOpen) return [opens[number] === true ? { isOpen: false, value: shown[number]! } : sum];
-        return shown[number] === sum.value ? [sum] : [];
+        if (sum.isRelative)
+          return [fixesInitial[opId] === true ? { isRelative: false, value: readValues[opId]! } : sum];
+        return readValues[opId] === sum.value ? [sum] : [];
       },
-      readOnly: (number) => isRead(number) && opens[number] === false,
-      total: (number) => !isRead(number),
-      describe: ({ isOpen, value }) => (isOpen ? `an unknown value plus ${value}` : String(value)),
+      readOnly: (opId) => isRead(opId) && fixesInitial[opId] === false,
+      total: (opId) => !isRead(opId),
+      describe: ({ isRelative, value }) => (isRelative ? `an unknown value plus ${value}` : String(value)),
     },
-    new KeyedStates(({ isOpen, value }) => (isOpen ? `${value}` : value)),
+    new KeyedStates(({ isRelative, value }) => (isRelative ? `${value}` : value)),
   );
-  const matters = new Int32Array(addends.length).fill(rules.dropUnobservable ? reads.of(0) : ALWAYS);
-  if (rules.dropUnobservable && reads.of(0) === NEVER_OBSERVED) op.fill(UNCONSTRAINED);
+  const matters = new Int32Array(addends.length).fill(rules.dropUnobservable ? lastRead.of(0) : ALWAYS);
+  if (rules.dropUnobservable && lastRead.of(0) === NEVER_OBSERVED) op.fill(UNCONSTRAINED);
   return { automaton, op, matters, events: calls.events };
 }
 
 /** Flags the calls invoked before any read returned. Flags every call if the rules disallow using real-time order. */
 function callsBeforeFirstRead(calls: Calls, { dropUnobservable }: Rules): Uint8Array {
-  const before = new Uint8Array(calls.length).fill(1);
+  const isEarly = new Uint8Array(calls.length).fill(1);
   let hasRead = false;
   for (const event of calls.events) {
     const call = event >>> 1;
-    if ((event & 1) === 0) before[call] = hasRead ? 0 : 1;
+    if ((event & 1) === 0) isEarly[call] = hasRead ? 0 : 1;
     else hasRead ||= dropUnobservable && calls.f[call] === 'read';
   }
-  return before;
+  return isEarly;
 }
 
 const counterWords: Words = {

@@ -13,7 +13,7 @@ import {
 import { getOrInsert } from '../group-by.ts';
 import { ALWAYS } from './automaton.ts';
 import { type Calls, CRASHED, REFUSED, RETURNED } from './calls.ts';
-import { HashedStates, KeyedStates, MachineAutomaton, type StateNumbers } from './memoized-automaton.ts';
+import { HashedStates, KeyedStates, MemoizedAutomaton, type StateNumbers } from './memoized-automaton.ts';
 import type { Model, Words } from './model.ts';
 import { unknownOp } from './model.ts';
 
@@ -119,15 +119,15 @@ export function defineModel<State>(definition: ModelDefinition<State>): Model {
     compile(calls) {
       const { ops, op } = opsOf(calls, definition);
       const { readOnly, total, overwrites, init } = definition;
-      const automaton = new MachineAutomaton<State>(
+      const automaton = new MemoizedAutomaton<State>(
         {
           initial: init,
           ops: ops.length,
-          after: (state, number) => checkedAfter(definition, state, ops[number]!),
+          successors: (state, opId) => checkedSuccessors(definition, state, ops[opId]!),
           branching: () => definition.steps !== undefined,
-          readOnly: (number) => readOnly?.(ops[number]!) === true,
-          total: (number) => total?.(ops[number]!) === true,
-          overwrites: (number) => overwrites?.(ops[number]!) === true,
+          readOnly: (opId) => readOnly?.(ops[opId]!) === true,
+          total: (opId) => total?.(ops[opId]!) === true,
+          overwrites: (opId) => overwrites?.(ops[opId]!) === true,
           describe: (state) => describe(definition, state),
         },
         statesOf(definition),
@@ -158,17 +158,22 @@ function opsOf<State>(
   return { ops, op };
 }
 
-function checkedAfter<State>(definition: ModelDefinition<State>, state: State, call: ObservedCall): readonly State[] {
+function checkedSuccessors<State>(
+  definition: ModelDefinition<State>,
+  state: State,
+  call: ObservedCall,
+): readonly State[] {
   const isUnchanged = mutationGuard(definition, state);
   const next = definition.step === undefined ? definition.steps(state, call) : definition.step(state, call);
-  const what = `of the model ${definition.name}, called with ${call.f} of ${formatValue(call.input)},`;
-  const shape = definition.step === undefined ? 'steps' : 'step';
+  const context = `of the model ${definition.name}, called with ${call.f} of ${formatValue(call.input)},`;
+  const method = definition.step === undefined ? 'steps' : 'step';
   if (next === undefined)
-    throw new TypeError(`${shape} ${what} returned undefined; expected ${expectedResults[shape]}`);
-  if (!isUnchanged()) throw new TypeError(`${shape} ${what} mutated its state argument; return a new state instead`);
+    throw new TypeError(`${method} ${context} returned undefined; expected ${expectedResults[method]}`);
+  if (!isUnchanged())
+    throw new TypeError(`${method} ${context} mutated its state argument; return a new state instead`);
   if (definition.step !== undefined) return next === illegal ? [] : [next as State];
   if (!Array.isArray(next))
-    throw new TypeError(`${shape} ${what} did not return a list; expected ${expectedResults[shape]}`);
+    throw new TypeError(`${method} ${context} did not return a list; expected ${expectedResults[method]}`);
   return next as readonly State[];
 }
 
@@ -180,7 +185,7 @@ function mutationGuard<State>({ name, key, equal, hash }: Definition<State>, sta
     const before = hash?.(state);
     return () => hash?.(state) === before;
   }
-  const keyOf = key ?? ((one: State) => plainKey(name, one));
+  const keyOf = key ?? ((each: State) => plainKey(name, each));
   const before = keyOf(state);
   return () => keyOf(state) === before;
 }
@@ -230,16 +235,16 @@ function isValue(state: unknown): state is Value {
 
 const defaultWords: Words = {
   noun: ({ f, input, output, fate }, call) => {
-    const of = input[call] === null ? '' : ` of ${formatValue(input[call]!)}`;
-    const returned =
+    const inputText = input[call] === null ? '' : ` of ${formatValue(input[call]!)}`;
+    const outputText =
       fate[call] === RETURNED && output[call] !== null ? `, returning ${formatValue(output[call]!)}` : '';
-    return `${f[call]}${of}${returned}`;
+    return `${f[call]}${inputText}${outputText}`;
   },
   past: ({ f, input, output, fate }, call) => {
-    const did = fate[call] === REFUSED ? 'was refused' : 'performed';
-    const of = input[call] === null ? '' : ` of ${formatValue(input[call]!)}`;
-    const returned =
+    const verb = fate[call] === REFUSED ? 'was refused' : 'performed';
+    const inputText = input[call] === null ? '' : ` of ${formatValue(input[call]!)}`;
+    const outputText =
       fate[call] === RETURNED && output[call] !== null ? `, which returned ${formatValue(output[call]!)}` : '';
-    return `${did} ${f[call]}${of}${returned}`;
+    return `${verb} ${f[call]}${inputText}${outputText}`;
   },
 };

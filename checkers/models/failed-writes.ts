@@ -14,8 +14,8 @@ export function failedWriteClause(history: History, key: Value, value: Value): s
     if (!valuesEqual(history.key(line) ?? null, key)) continue;
     const f = history.f(line);
     const input = history.value(line);
-    const left = f === 'write' ? input : f === 'cas' && isArray(input) ? input[1] : undefined;
-    if (left === undefined || !valuesEqual(left, value)) continue;
+    const written = f === 'write' ? input : f === 'cas' && isArray(input) ? input[1] : undefined;
+    if (written === undefined || !valuesEqual(written, value)) continue;
     return ` except process ${history.process(line)}, whose ${f} failed ${formatWhen(history, completion)}`;
   }
   return '';

@@ -10,9 +10,9 @@ export const fifoQueueNames: CollectionNames = {
   model: 'fifo-queue',
   collection: 'queue',
   put: 'enqueue',
-  hasPut: 'enqueued',
+  putPastTense: 'enqueued',
   take: 'dequeue',
-  hasTaken: 'dequeued',
+  takePastTense: 'dequeued',
 };
 
 /** Creates a FIFO queue model with `enqueue` and `dequeue`. A dequeue from an empty queue returns nil or `empty`. */
@@ -31,7 +31,7 @@ const empty = 0;
 const root = 0;
 
 /** The base of the rolling hash. It is odd, and therefore invertible modulo 2^32. */
-const base = 0x9e3779b1;
+const hashBase = 0x9e3779b1;
 
 /**
  * Interned queue states. A queue is the last `length` elements of a path in a trie of all enqueue sequences, so queues
@@ -47,10 +47,10 @@ class QueueStates implements CollectionStates {
   private readonly children = new PairTable();
 
   // The queues: each one's last node, length, and hash, and the next queue with the same length and hash, plus 1.
-  private readonly lasts = new IntList();
+  private readonly lastNodes = new IntList();
   private readonly lengths = new IntList();
   private readonly hashes = new IntList();
-  private readonly nextAlike = new IntList();
+  private readonly nextInBucket = new IntList();
   private readonly byPath = new PairTable();
   private readonly byHash = new PairTable();
   private readonly powers = new IntList();
@@ -69,8 +69,8 @@ class QueueStates implements CollectionStates {
   put(state: number, element: number): number {
     const known = this.enqueued.get(state, element);
     if (known !== ABSENT) return known;
-    const hash = (Math.imul(this.hashes.at(state), base) + element + 1) | 0;
-    const next = this.queue(this.child(this.lasts.at(state), element), this.lengths.at(state) + 1, hash);
+    const hash = (Math.imul(this.hashes.at(state), hashBase) + element + 1) | 0;
+    const next = this.intern(this.child(this.lastNodes.at(state), element), this.lengths.at(state) + 1, hash);
     this.enqueued.set(state, element, next);
     return next;
   }
@@ -86,34 +86,35 @@ class QueueStates implements CollectionStates {
     const known = this.dequeued.at(state) - 1;
     if (known >= 0) return known;
     const length = this.lengths.at(state) - 1;
-    const last = this.lasts.at(state);
+    const last = this.lastNodes.at(state);
     const head = this.elementAt.at(this.ancestor(last, length));
     const hash = (this.hashes.at(state) - Math.imul(head + 1, this.power(length))) | 0;
-    const rest = length === 0 ? empty : this.queue(last, length, hash);
+    const rest = length === 0 ? empty : this.intern(last, length, hash);
     this.heads.set(state, head);
     this.dequeued.set(state, rest + 1);
     return rest;
   }
 
-  elements(state: number, limit: number): { some: number[]; count: number } {
+  elements(state: number, limit: number): { listed: number[]; count: number } {
     const count = this.lengths.at(state);
     const skipped = Math.max(0, count - limit);
-    const some: number[] = [];
-    let node = this.ancestor(this.lasts.at(state), skipped);
-    for (; some.length < count - skipped; node = this.parents.at(node)) some.push(this.elementAt.at(node));
-    return { some: some.reverse(), count };
+    const listed: number[] = [];
+    let node = this.ancestor(this.lastNodes.at(state), skipped);
+    for (; listed.length < count - skipped; node = this.parents.at(node)) listed.push(this.elementAt.at(node));
+    return { listed: listed.reverse(), count };
   }
 
-  private queue(last: number, length: number, hash: number): number {
-    const here = this.byPath.get(last, length);
-    if (here !== ABSENT) return here;
+  private intern(last: number, length: number, hash: number): number {
+    const cached = this.byPath.get(last, length);
+    if (cached !== ABSENT) return cached;
     const key = (hash ^ Math.imul(length, 0x85ebca6b)) | 0;
     const first = this.byHash.get(key, length);
     let queue = first;
-    while (queue >= 0 && !this.endAlike(this.lasts.at(queue), last, length)) queue = this.nextAlike.at(queue) - 1;
+    while (queue >= 0 && !this.haveSameSuffix(this.lastNodes.at(queue), last, length))
+      queue = this.nextInBucket.at(queue) - 1;
     if (queue < 0) {
       queue = this.addQueue(last, length, hash);
-      this.nextAlike.set(queue, first === ABSENT ? 0 : first + 1);
+      this.nextInBucket.set(queue, first === ABSENT ? 0 : first + 1);
       this.byHash.set(key, length, queue);
     }
     this.byPath.set(last, length, queue);
@@ -121,14 +122,14 @@ class QueueStates implements CollectionStates {
   }
 
   /** Whether the paths to the two nodes end in the same `length` elements. */
-  private endAlike(one: number, other: number, length: number): boolean {
-    for (let left = length; left > 0 && one !== other; left--) {
+  private haveSameSuffix(one: number, other: number, length: number): boolean {
+    for (let remaining = length; remaining > 0 && one !== other; remaining--) {
       if (this.elementAt.at(one) !== this.elementAt.at(other)) return false;
       one = this.parents.at(one);
       other = this.parents.at(other);
       // Stop early if the remainders are known to be the same queue, as is usual for long runs of equal elements.
-      const known = this.byPath.get(one, left - 1);
-      if (known !== ABSENT && known === this.byPath.get(other, left - 1)) return true;
+      const known = this.byPath.get(one, remaining - 1);
+      if (known !== ABSENT && known === this.byPath.get(other, remaining - 1)) return true;
     }
     return true;
   }
@@ -138,9 +139,9 @@ class QueueStates implements CollectionStates {
     if (known !== ABSENT) return known;
     const shortcut = this.shortcuts.at(node);
     const farther = this.shortcuts.at(shortcut);
-    const isEven =
+    const hasEqualJumps =
       this.depths.at(node) - this.depths.at(shortcut) === this.depths.at(shortcut) - this.depths.at(farther);
-    const child = this.addNode(node, element, this.depths.at(node) + 1, isEven ? farther : node);
+    const child = this.addNode(node, element, this.depths.at(node) + 1, hasEqualJumps ? farther : node);
     this.children.set(node, element, child);
     return child;
   }
@@ -155,9 +156,10 @@ class QueueStates implements CollectionStates {
     return node;
   }
 
-  /** Returns `base` raised to this power, modulo 2^32. */
+  /** Returns `hashBase` raised to this power, modulo 2^32. */
   private power(exponent: number): number {
-    while (this.powers.length <= exponent) this.powers.push(Math.imul(this.powers.at(this.powers.length - 1), base));
+    while (this.powers.length <= exponent)
+      this.powers.push(Math.imul(this.powers.at(this.powers.length - 1), hashBase));
     return this.powers.at(exponent);
   }
 
@@ -169,7 +171,7 @@ class QueueStates implements CollectionStates {
   }
 
   private addQueue(last: number, length: number, hash: number): number {
-    this.lasts.push(last);
+    this.lastNodes.push(last);
     this.lengths.push(length);
     return this.hashes.push(hash);
   }

@@ -10,7 +10,7 @@ import { ValueNumbers } from './value-numbers.ts';
 /**
  * A placeholder for an initial value that no call observed. Its name is not a valid EDN symbol, so it cannot collide.
  */
-const unseen = new Literal('an unknown value');
+const unobservedValue = new Literal('an unknown value');
 
 export interface InferredInitialValue {
   /** The initial value or an equivalent one. Undefined if it depends on which of several calls is linearized first. */
@@ -39,34 +39,34 @@ export function inferInitialValue(calls: Calls, nilReadIsUnknown: boolean, inRea
   let overwriter = -1;
   let overwrittenAt = ALWAYS;
   for (let call = 0; call < length; call++) {
-    const left = registerWords.leaves!(calls, call);
-    if (left === undefined) continue;
-    const number = values.of(left);
+    const writtenValue = registerWords.leaves!(calls, call);
+    if (writtenValue === undefined) continue;
+    const valueId = values.of(writtenValue);
     const expected = registerWords.expects!(calls, call);
-    if (expected !== undefined && values.of(expected) === number) continue;
-    written.add(number);
+    if (expected !== undefined && values.of(expected) === valueId) continue;
+    written.add(valueId);
     if (!inRealTime || fate[call] !== RETURNED || returns[call]! >= overwrittenAt) continue;
     overwrittenAt = returns[call]!;
     overwriter = call;
   }
 
   const overwriters = overwriter < 0 ? [] : [overwriter];
-  let seen: Value | undefined;
+  let observed: Value | undefined;
   let isRefused = false;
-  let isOpen = false;
+  let isAmbiguous = false;
   for (let call = 0; call < length; call++) {
     if (invokedAt[call]! >= overwrittenAt) continue;
     if (fate[call] === REFUSED) isRefused = true;
     const expected = registerWords.expects!(calls, call);
     if (expected === undefined || (nilReadIsUnknown && expected === null && calls.f[call] === 'read')) continue;
-    const number = values.of(expected);
-    if (fate[call] === RETURNED && !written.has(number)) {
+    const valueId = values.of(expected);
+    if (fate[call] === RETURNED && !written.has(valueId)) {
       return { value: expected, isCertain: true, witnesses: [call, ...overwriters], overwrittenAt };
     }
-    if (seen !== undefined && values.of(seen) !== number) isOpen = true;
-    seen = expected;
+    if (observed !== undefined && values.of(observed) !== valueId) isAmbiguous = true;
+    observed = expected;
   }
-  const rest = { isCertain: false, witnesses: overwriters, overwrittenAt };
-  if (seen === undefined) return { value: unseen, ...rest };
-  return { value: isOpen || isRefused ? undefined : seen, ...rest };
+  const uncertain = { isCertain: false, witnesses: overwriters, overwrittenAt };
+  if (observed === undefined) return { value: unobservedValue, ...uncertain };
+  return { value: isAmbiguous || isRefused ? undefined : observed, ...uncertain };
 }

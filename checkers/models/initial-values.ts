@@ -23,8 +23,8 @@ export class InitialValues {
 
   /** Returns the key's initial value, or undefined if none is given. */
   of(key: Value): Value | undefined {
-    const given = this.byKey.get(valueKey(key));
-    return given === undefined ? this.byKey.get(valueKey(nameOf(key) ?? valueKey(key))) : given;
+    const value = this.byKey.get(valueKey(key));
+    return value === undefined ? this.byKey.get(valueKey(nameOf(key) ?? valueKey(key))) : value;
   }
 }
 
@@ -40,12 +40,13 @@ export function initialValueByKey(
 ): (key: Value) => Value | undefined {
   const hasKeys = keys.some((key) => key !== null);
   if (!hasKeys || initial === undefined || entriesOf(initial) === undefined) return () => initial;
-  const given = new InitialValues(initial);
-  if (given.isEmpty || keys.some((key) => given.of(key) !== undefined)) return (key) => given.of(key);
-  const some = keys.slice(0, 3).map((key) => formatValue(key));
+  const initialValues = new InitialValues(initial);
+  if (initialValues.isEmpty || keys.some((key) => initialValues.of(key) !== undefined))
+    return (key) => initialValues.of(key);
+  const listed = keys.slice(0, 3).map((key) => formatValue(key));
   throw new ModelMismatch(
     0,
-    `the initial values ${formatValue(initial)} match none of the history's keys; its keys are ${some.join(', ')}${keys.length > 3 ? ', …' : ''}`,
+    `the initial values ${formatValue(initial)} match none of the history's keys; its keys are ${listed.join(', ')}${keys.length > 3 ? ', …' : ''}`,
   );
 }
 
@@ -53,10 +54,10 @@ export function initialValueByKey(
 export function modelByKey(model: Model, keys: readonly Value[]): (key: Value) => Model {
   const initial = model.options?.initial;
   if (model.beginningWith === undefined || initial === undefined) return () => model;
-  const first = initialValueByKey(initial, keys);
+  const initialOf = initialValueByKey(initial, keys);
   const models = new Map<Value | undefined, Model>([[initial, model]]);
   return (key) => {
-    const value = first(key);
+    const value = initialOf(key);
     return getOrInsert(models, value, () => model.beginningWith!(value));
   };
 }

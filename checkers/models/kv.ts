@@ -9,7 +9,7 @@ import { getOrInsert } from '../group-by.ts';
 import { ALWAYS, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED, RETURNED } from './calls.ts';
 import { LastReturns, NEVER_OBSERVED } from './last-returns.ts';
-import { KeyedStates, MachineAutomaton } from './memoized-automaton.ts';
+import { KeyedStates, MemoizedAutomaton } from './memoized-automaton.ts';
 import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
 import { spansOf } from './polynomial/spans.ts';
 import { decideStrings } from './polynomial/strings.ts';
@@ -87,7 +87,7 @@ function textOf({ invocation, f }: Calls, call: number, value: Value): string {
 
 function compile(calls: Calls, { ops, op }: KvOps, rules: Rules): Problem {
   const automaton = rules.mergeUnobserved ? observedAutomaton(ops) : plainAutomaton(ops);
-  const matters = rules.dropUnobservable ? mattersOf(calls, ops, op) : new Int32Array(ops.length).fill(ALWAYS);
+  const matters = rules.dropUnobservable ? observableUntil(calls, ops, op) : new Int32Array(ops.length).fill(ALWAYS);
   return { automaton, op, matters, events: calls.events };
 }
 
@@ -99,14 +99,14 @@ const flagsOf = (ops: readonly KvOp[]) => ({
 });
 
 /** Builds an automaton whose states are the strings themselves. */
-function plainAutomaton(ops: readonly KvOp[]): MachineAutomaton<string> {
-  const after = (state: string, op: number): readonly string[] => {
+function plainAutomaton(ops: readonly KvOp[]): MemoizedAutomaton<string> {
+  const successors = (state: string, op: number): readonly string[] => {
     const { kind, text } = ops[op]!;
     if (kind === GET) return state === text ? [state] : [];
     return [kind === PUT ? text : state + text];
   };
-  return new MachineAutomaton(
-    { ...flagsOf(ops), initial: '', after, describe: (state) => formatValue(state) },
+  return new MemoizedAutomaton(
+    { ...flagsOf(ops), initial: '', successors, describe: (state) => formatValue(state) },
     new KeyedStates((state) => state),
   );
 }
@@ -123,31 +123,31 @@ interface Prefix {
  * can succeed on them until the next put. A step's cost depends on the length of its argument and the logarithm of the
  * number of gets, but not on the length of the stored string.
  */
-function observedAutomaton(ops: readonly KvOp[]): MachineAutomaton<Prefix> {
-  const got = ops.flatMap(({ kind, text }) => (kind === GET ? [text] : [])).sort(compareTexts);
+function observedAutomaton(ops: readonly KvOp[]): MemoizedAutomaton<Prefix> {
+  const results = ops.flatMap(({ kind, text }) => (kind === GET ? [text] : [])).sort(compareStrings);
   const extended = ({ from, to, length }: Prefix, text: string): Prefix => {
-    const continuation = (i: number): string => got[i]!.slice(length, length + text.length);
+    const continuation = (i: number): string => results[i]!.slice(length, length + text.length);
     return {
       from: firstWhere(from, to, (i) => continuation(i) >= text),
       to: firstWhere(from, to, (i) => continuation(i) > text),
       length: length + text.length,
     };
   };
-  const empty: Prefix = { from: 0, to: got.length, length: 0 };
+  const empty: Prefix = { from: 0, to: results.length, length: 0 };
   const isExact = ({ from, to, length }: Prefix, text: string): boolean =>
-    from < to && length === text.length && got[from] === text;
-  const after = (state: Prefix, op: number): readonly Prefix[] => {
+    from < to && length === text.length && results[from] === text;
+  const successors = (state: Prefix, op: number): readonly Prefix[] => {
     const { kind, text } = ops[op]!;
     if (kind === GET) return isExact(state, text) ? [state] : [];
     return [extended(kind === PUT ? empty : state, text)];
   };
-  return new MachineAutomaton<Prefix>(
+  return new MemoizedAutomaton<Prefix>(
     {
       ...flagsOf(ops),
       initial: empty,
-      after,
+      successors,
       describe: ({ from, to, length }) =>
-        from < to ? formatValue(got[from]!.slice(0, length)) : length === 0 ? '""' : 'a string that no get returns',
+        from < to ? formatValue(results[from]!.slice(0, length)) : length === 0 ? '""' : 'a string that no get returns',
     },
     // Assumes strings shorter than 2^29 characters and fewer than 2^24 gets.
     new KeyedStates(({ from, to, length }) => (from < to ? from * 2 ** 29 + length : -1)),
@@ -155,9 +155,9 @@ function observedAutomaton(ops: readonly KvOp[]): MachineAutomaton<Prefix> {
 }
 
 /** Compares by UTF-16 code units, like `<`. */
-const compareTexts = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);
+const compareStrings = (one: string, other: string): number => (one < other ? -1 : one > other ? 1 : 0);
 
-/** The maximum number of characters that `mattersOf` scans. After that, crashed ops are assumed to always matter. */
+/** The maximum number of characters that `observableUntil` scans. After that, crashed ops are assumed to always matter. */
 const scannedMax = 2 ** 28;
 
 /**
@@ -165,31 +165,31 @@ const scannedMax = 2 ** 28;
  * put, or contains the text of the append. If the op is linearized later or never observed, removing it changes the
  * string only until the next put, and no get reads it in between.
  */
-function mattersOf(calls: Calls, ops: readonly KvOp[], op: Int32Array): Int32Array {
+function observableUntil(calls: Calls, ops: readonly KvOp[], op: Int32Array): Int32Array {
   const returns = spansOf(calls).returned;
-  const gotUntil = new LastReturns(ops.length);
+  const lastGetReturn = new LastReturns(ops.length);
   const hasCrashed = new Uint8Array(ops.length);
   for (let call = 0; call < calls.length; call++) {
-    const number = op[call]!;
-    if (number === UNCONSTRAINED) continue;
-    if (ops[number]!.kind === GET) gotUntil.observe(number, returns[call]!);
-    else if (calls.fate[call] === CRASHED) hasCrashed[number] = 1;
+    const opId = op[call]!;
+    if (opId === UNCONSTRAINED) continue;
+    if (ops[opId]!.kind === GET) lastGetReturn.observe(opId, returns[call]!);
+    else if (calls.fate[call] === CRASHED) hasCrashed[opId] = 1;
   }
-  const gets = [...ops.keys()].filter((number) => ops[number]!.kind === GET);
-  gets.sort((one, other) => gotUntil.of(other) - gotUntil.of(one));
+  const gets = [...ops.keys()].filter((opId) => ops[opId]!.kind === GET);
+  gets.sort((one, other) => lastGetReturn.of(other) - lastGetReturn.of(one));
   let scanned = 0;
-  const lastGet = (sees: (got: string) => boolean): number => {
-    for (const number of gets) {
-      const got = ops[number]!.text;
-      scanned += got.length;
+  const lastGet = (observes: (results: string) => boolean): number => {
+    for (const opId of gets) {
+      const results = ops[opId]!.text;
+      scanned += results.length;
       if (scanned > scannedMax) return ALWAYS;
-      if (sees(got)) return gotUntil.of(number);
+      if (observes(results)) return lastGetReturn.of(opId);
     }
     return NEVER_OBSERVED;
   };
-  return Int32Array.from(ops, ({ kind, text }, number) => {
-    if (hasCrashed[number] === 0) return ALWAYS;
-    return lastGet(kind === PUT ? (got) => got.startsWith(text) : (got) => got.includes(text));
+  return Int32Array.from(ops, ({ kind, text }, opId) => {
+    if (hasCrashed[opId] === 0) return ALWAYS;
+    return lastGet(kind === PUT ? (results) => results.startsWith(text) : (results) => results.includes(text));
   });
 }
 

@@ -5,7 +5,7 @@ import { getOrInsert } from '../group-by.ts';
 import { ALWAYS, type Problem } from './automaton.ts';
 import { type Calls, RETURNED } from './calls.ts';
 import { LastReturns } from './last-returns.ts';
-import { KeyedStates, MachineAutomaton } from './memoized-automaton.ts';
+import { KeyedStates, MemoizedAutomaton } from './memoized-automaton.ts';
 import { type Model, ModelMismatch, type ModelOptions, unknownOp, type Words } from './model.ts';
 import { spansOf } from './polynomial/spans.ts';
 import { allRules, type Rules } from './search-rules.ts';
@@ -23,14 +23,14 @@ export interface LockKind {
   readonly options?: ModelOptions;
 }
 
-const acquires: readonly string[] = ['acquire', 'lock'];
-const releases: readonly string[] = ['release', 'unlock'];
-const fs: readonly string[] = [...acquires, ...releases];
+const acquireFs: readonly string[] = ['acquire', 'lock'];
+const releaseFs: readonly string[] = ['release', 'unlock'];
+const fs: readonly string[] = [...acquireFs, ...releaseFs];
 
 /** The owner of a call whose client is unknown. */
-const SOMEONE = -1;
+const UNKNOWN_OWNER = -1;
 /** The owner of a free lock. */
-const NOBODY = -2;
+const NO_OWNER = -2;
 
 /**
  * Creates a lock model.
@@ -61,14 +61,14 @@ export function lockModel(kind: LockKind): Model {
 
 interface LockOp {
   readonly isAcquire: boolean;
-  /** The owner's number, or SOMEONE. */
+  /** The owner's number, or UNKNOWN_OWNER. */
   readonly owner: number;
   /** The token that an acquire returned. Undefined if it is unknown or irrelevant. */
   readonly token: bigint | undefined;
 }
 
 interface LockState {
-  /** The holder, or NOBODY if the lock is free. */
+  /** The holder, or NO_OWNER if the lock is free. */
   readonly owner: number;
   /** The holder's reentrant hold count. */
   readonly holds: number;
@@ -78,7 +78,7 @@ interface LockState {
   readonly token: bigint | undefined;
 }
 
-const free: LockState = { owner: NOBODY, holds: 0, isTokenUnknown: false, token: undefined };
+const freeLock: LockState = { owner: NO_OWNER, holds: 0, isTokenUnknown: false, token: undefined };
 
 /**
  * Compiles the calls. Crashed ops stop mattering (see `matters`) in two cases:
@@ -92,8 +92,8 @@ function compile(calls: Calls, kind: LockKind, rules: Rules): Problem {
   const { owners, names } = ownersOf(calls, kind);
   const returns = spansOf(calls).returned;
   // The extra last entry covers all owners.
-  const all = names.length;
-  const released = new LastReturns(all + 1);
+  const anyOwner = names.length;
+  const released = new LastReturns(anyOwner + 1);
   const acquired = new LastReturns(1);
   const ops: LockOp[] = [];
   const numbers = new Map<string, number>();
@@ -101,13 +101,13 @@ function compile(calls: Calls, kind: LockKind, rules: Rules): Problem {
   for (let call = 0; call < calls.length; call++) {
     const f = calls.f[call]!;
     if (!fs.includes(f)) throw unknownOp(calls, call, kind.name, fs);
-    const isAcquire = acquires.includes(f);
+    const isAcquire = acquireFs.includes(f);
     const owner = owners[call]!;
     if (calls.fate[call] === RETURNED) {
       if (isAcquire) acquired.observe(0, returns[call]!);
       else {
-        released.observe(all, returns[call]!);
-        if (owner === SOMEONE) for (let one = 0; one < all; one++) released.observe(one, returns[call]!);
+        released.observe(anyOwner, returns[call]!);
+        if (owner === UNKNOWN_OWNER) for (let each = 0; each < anyOwner; each++) released.observe(each, returns[call]!);
         else released.observe(owner, returns[call]!);
       }
     }
@@ -119,17 +119,17 @@ function compile(calls: Calls, kind: LockKind, rules: Rules): Problem {
 
   const matters = new Int32Array(ops.length).fill(ALWAYS);
   if (rules.dropUnobservable) {
-    ops.forEach(({ isAcquire, owner }, number) => {
-      if (isAcquire) matters[number] = released.of(owner === SOMEONE ? all : owner);
-      else if (!kind.owned && kind.holdsMax === 1) matters[number] = acquired.of(0);
+    ops.forEach(({ isAcquire, owner }, opId) => {
+      if (isAcquire) matters[opId] = released.of(owner === UNKNOWN_OWNER ? anyOwner : owner);
+      else if (!kind.owned && kind.holdsMax === 1) matters[opId] = acquired.of(0);
     });
   }
-  const automaton = new MachineAutomaton<LockState>(
+  const automaton = new MemoizedAutomaton<LockState>(
     {
-      initial: free,
+      initial: freeLock,
       ops: ops.length,
-      after: (state, number) => after(state, ops[number]!, names.length, kind.holdsMax, kind.fenced),
-      branching: (number) => ops[number]!.isAcquire && ops[number]!.owner === SOMEONE,
+      successors: (state, opId) => successors(state, ops[opId]!, names.length, kind.holdsMax, kind.fenced),
+      branching: (opId) => ops[opId]!.isAcquire && ops[opId]!.owner === UNKNOWN_OWNER,
       describe: (state) => describe(state, names, kind),
     },
     new KeyedStates(({ owner, holds, isTokenUnknown, token }) => `${owner} ${holds} ${isTokenUnknown} ${token}`),
@@ -137,7 +137,7 @@ function compile(calls: Calls, kind: LockKind, rules: Rules): Problem {
   return { automaton, op, matters, events: calls.events };
 }
 
-function after(
+function successors(
   state: LockState,
   { isAcquire, owner, token }: LockOp,
   owners: number,
@@ -145,21 +145,21 @@ function after(
   fenced: boolean,
 ): readonly LockState[] {
   if (!isAcquire) {
-    if (state.owner === NOBODY || (owner !== SOMEONE && owner !== state.owner)) return [];
-    return [state.holds > 1 ? { ...state, holds: state.holds - 1 } : { ...free, token: tokenAfter(state) }];
+    if (state.owner === NO_OWNER || (owner !== UNKNOWN_OWNER && owner !== state.owner)) return [];
+    return [state.holds > 1 ? { ...state, holds: state.holds - 1 } : { ...freeLock, token: tokenAfter(state) }];
   }
-  if (state.owner === NOBODY) {
+  if (state.owner === NO_OWNER) {
     if (token !== undefined && state.token !== undefined && token <= state.token) return [];
-    const held = { holds: 1, isTokenUnknown: fenced && token === undefined, token: token ?? state.token };
-    const who = owner === SOMEONE ? Array.from({ length: owners }, (_, one) => one) : [owner];
-    return who.map((one) => ({ ...held, owner: one }));
+    const acquiredState = { holds: 1, isTokenUnknown: fenced && token === undefined, token: token ?? state.token };
+    const candidates = owner === UNKNOWN_OWNER ? Array.from({ length: owners }, (_, each) => each) : [owner];
+    return candidates.map((each) => ({ ...acquiredState, owner: each }));
   }
-  if ((owner !== SOMEONE && owner !== state.owner) || state.holds >= holdsMax) return [];
-  const again = { ...state, holds: state.holds + 1 };
-  if (token === undefined) return [again];
-  if (!state.isTokenUnknown) return token === state.token ? [again] : [];
+  if ((owner !== UNKNOWN_OWNER && owner !== state.owner) || state.holds >= holdsMax) return [];
+  const reacquired = { ...state, holds: state.holds + 1 };
+  if (token === undefined) return [reacquired];
+  if (!state.isTokenUnknown) return token === state.token ? [reacquired] : [];
   if (state.token !== undefined && token <= state.token) return [];
-  return [{ ...again, isTokenUnknown: false, token }];
+  return [{ ...reacquired, isTokenUnknown: false, token }];
 }
 
 /**
@@ -181,16 +181,16 @@ function ownersOf(
   for (let call = 0; call < calls.length; call++) {
     const client = clientOf(calls, call);
     const process = calls.process[call]!;
-    owners[call] = client === undefined ? SOMEONE : numbers.of(client);
+    owners[call] = client === undefined ? UNKNOWN_OWNER : numbers.of(client);
     if (client === undefined) continue;
     const known = clientOfProcess.get(process);
-    clientOfProcess.set(process, known === undefined || known === owners[call] ? owners[call]! : SOMEONE);
+    clientOfProcess.set(process, known === undefined || known === owners[call] ? owners[call]! : UNKNOWN_OWNER);
   }
   const hasClients = numbers.count > 0;
   for (let call = 0; call < calls.length; call++) {
     const process = calls.process[call]!;
     if (!hasClients) owners[call] = numbers.of(process);
-    else if (owners[call] === SOMEONE) owners[call] = clientOfProcess.get(process) ?? SOMEONE;
+    else if (owners[call] === UNKNOWN_OWNER) owners[call] = clientOfProcess.get(process) ?? UNKNOWN_OWNER;
   }
   const names = Array.from({ length: numbers.count }, (_, owner) =>
     hasClients ? `client ${numbers.describe(owner)}` : `process ${numbers.describe(owner)}`,
@@ -206,10 +206,10 @@ function tokenOf(calls: Calls, call: number, name: string): bigint {
   const token = returnedToken(calls, call);
   if (token !== undefined) return token;
   const index = calls.invocation[call]!;
-  const what = `op ${index}, ${calls.f[call]}, returned ${formatValue(calls.output[call]!)}`;
+  const description = `op ${index}, ${calls.f[call]}, returned ${formatValue(calls.output[call]!)}`;
   throw new ModelMismatch(
     index,
-    `${what}; the ${name} model expects a fencing token, either as an integer or as a map with \`fence\``,
+    `${description}; the ${name} model expects a fencing token, either as an integer or as a map with \`fence\``,
   );
 }
 
@@ -224,40 +224,45 @@ function describe(
   names: readonly string[],
   kind: LockKind,
 ): string {
-  const last = kind.fenced && token !== undefined ? `, last known token ${token}` : '';
-  if (owner === NOBODY) return `a free lock${last}`;
-  const who = kind.owned ? ` by ${names[owner]}` : '';
+  const lastTokenText = kind.fenced && token !== undefined ? `, last known token ${token}` : '';
+  if (owner === NO_OWNER) return `a free lock${lastTokenText}`;
+  const ownerText = kind.owned ? ` by ${names[owner]}` : '';
   const holdCount = kind.holdsMax > 1 ? ` ${holds === 1 ? 'once' : `${holds} times`}` : '';
-  const itsToken = kind.fenced ? ` with ${isTokenUnknown ? `an unknown token${last}` : `token ${token}`}` : '';
-  return who === '' && holdCount === '' && itsToken === '' ? 'a held lock' : `a lock held${holdCount}${who}${itsToken}`;
+  const tokenText = kind.fenced
+    ? ` with ${isTokenUnknown ? `an unknown token${lastTokenText}` : `token ${token}`}`
+    : '';
+  return ownerText === '' && holdCount === '' && tokenText === ''
+    ? 'a held lock'
+    : `a lock held${holdCount}${ownerText}${tokenText}`;
 }
 
 const wordsOf = ({ owned, fenced, holdsMax }: LockKind): Words => ({
   describesObject: true,
-  noun: (calls, call) => `${calls.f[call]}${owned ? byClient(calls, call) : ''}${fenced ? withToken(calls, call) : ''}`,
+  noun: (calls, call) =>
+    `${calls.f[call]}${owned ? clientText(calls, call) : ''}${fenced ? tokenClause(calls, call) : ''}`,
   past(calls, call) {
-    const did = acquires.includes(calls.f[call]!) ? 'acquired' : 'released';
-    return `${did} the lock${owned ? byClient(calls, call) : ''}${fenced ? withToken(calls, call) : ''}`;
+    const verb = acquireFs.includes(calls.f[call]!) ? 'acquired' : 'released';
+    return `${verb} the lock${owned ? clientText(calls, call) : ''}${fenced ? tokenClause(calls, call) : ''}`;
   },
   tally(calls) {
     let [acquired, released] = [0, 0];
     for (let call = 0; call < calls.length; call++) {
-      if (!acquires.includes(calls.f[call]!)) released++;
+      if (!acquireFs.includes(calls.f[call]!)) released++;
       else if (calls.fate[call] === RETURNED) acquired++;
     }
     if (acquired <= released + holdsMax) return undefined;
     const holds = holdsMax === 1 ? 'once' : `${holdsMax} times`;
-    const begun = released === 1 ? 'only 1 release had begun' : `only ${released} releases had begun`;
-    return `By then ${acquired} acquires had returned but ${begun}, and the lock can be held at most ${holds}.`;
+    const releasesText = released === 1 ? 'only 1 release had begun' : `only ${released} releases had begun`;
+    return `By then ${acquired} acquires had returned but ${releasesText}, and the lock can be held at most ${holds}.`;
   },
 });
 
-function byClient(calls: Calls, call: number): string {
+function clientText(calls: Calls, call: number): string {
   const client = clientOf(calls, call);
   return client === undefined ? '' : ` as client ${nameOf(client) ?? formatValue(client)}`;
 }
 
-function withToken(calls: Calls, call: number): string {
-  const token = acquires.includes(calls.f[call]!) ? returnedToken(calls, call) : undefined;
+function tokenClause(calls: Calls, call: number): string {
+  const token = acquireFs.includes(calls.f[call]!) ? returnedToken(calls, call) : undefined;
   return token === undefined ? '' : ` with token ${token}`;
 }

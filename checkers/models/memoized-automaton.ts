@@ -8,9 +8,9 @@ export interface Machine<State> {
   readonly initial: State;
   readonly ops: number;
   /** Returns the op's successor states: none if it is illegal, and at most one unless it is branching. */
-  after(state: State, op: number): readonly State[];
+  successors(state: State, op: number): readonly State[];
   /** A cheap test for steps that the search need not try. They count as illegal, and are not memoized. */
-  refuses?(state: State, op: number): boolean;
+  prunes?(state: State, op: number): boolean;
   /** Returns the approximate memory of a state. */
   bytesOf?(state: State): number;
   branching?(op: number): boolean;
@@ -55,7 +55,7 @@ export class KeyedStates<State> implements StateNumbers<State> {
 export class HashedStates<State> implements StateNumbers<State> {
   private readonly hashOf: (state: State) => number;
   private readonly equal: (one: State, other: State) => boolean;
-  private readonly alike = new Map<number, number[]>();
+  private readonly buckets = new Map<number, number[]>();
   private readonly states: State[] = [];
 
   constructor(hashOf: (state: State) => number, equal: (one: State, other: State) => boolean) {
@@ -65,10 +65,10 @@ export class HashedStates<State> implements StateNumbers<State> {
 
   of(state: State): number {
     const hash = this.hashOf(state);
-    const known = this.alike.get(hash)?.find((number) => this.equal(this.states[number]!, state));
+    const known = this.buckets.get(hash)?.find((number) => this.equal(this.states[number]!, state));
     if (known !== undefined) return known;
     const number = this.states.push(state) - 1;
-    addTo(this.alike, hash, number);
+    addTo(this.buckets, hash, number);
     return number;
   }
 
@@ -78,7 +78,7 @@ export class HashedStates<State> implements StateNumbers<State> {
 }
 
 /** A memoizing automaton. Its memory grows with the number of states reached and steps tried. */
-export class MachineAutomaton<State> implements Automaton {
+export class MemoizedAutomaton<State> implements Automaton {
   readonly initial: number;
   readonly ops: number;
   private readonly machine: Machine<State>;
@@ -86,7 +86,7 @@ export class MachineAutomaton<State> implements Automaton {
   /** Maps a state and an op to the next state or, for a branching op, to an index into `lists`. */
   private readonly steps = new PairTable();
   private readonly lists: number[][] = [];
-  private newest = 0;
+  private highestState = 0;
   private stateBytes = 0;
 
   constructor(machine: Machine<State>, numbers: StateNumbers<State>) {
@@ -101,10 +101,10 @@ export class MachineAutomaton<State> implements Automaton {
   }
 
   step(state: number, op: number): number {
-    if (this.machine.refuses?.(this.numbers.state(state), op) === true) return ILLEGAL;
+    if (this.machine.prunes?.(this.numbers.state(state), op) === true) return ILLEGAL;
     const known = this.steps.get(state, op);
     if (known !== ABSENT) return known;
-    const next = this.after(state, op)[0] ?? ILLEGAL;
+    const next = this.successors(state, op)[0] ?? ILLEGAL;
     this.steps.cache(state, op, next);
     return next;
   }
@@ -116,7 +116,7 @@ export class MachineAutomaton<State> implements Automaton {
   branches(state: number, op: number): readonly number[] {
     const known = this.steps.get(state, op);
     if (known !== ABSENT) return this.lists[known]!;
-    const list = [...new Set(this.after(state, op))];
+    const list = [...new Set(this.successors(state, op))];
     this.steps.set(state, op, this.lists.push(list) - 1);
     return list;
   }
@@ -137,11 +137,11 @@ export class MachineAutomaton<State> implements Automaton {
     return this.machine.describe(this.numbers.state(state));
   }
 
-  private after(state: number, op: number): number[] {
-    return this.machine.after(this.numbers.state(state), op).map((next) => {
+  private successors(state: number, op: number): number[] {
+    return this.machine.successors(this.numbers.state(state), op).map((next) => {
       const number = this.numbers.of(next);
-      if (number > this.newest) this.stateBytes += this.machine.bytesOf?.(next) ?? 0;
-      this.newest = Math.max(this.newest, number);
+      if (number > this.highestState) this.stateBytes += this.machine.bytesOf?.(next) ?? 0;
+      this.highestState = Math.max(this.highestState, number);
       return number;
     });
   }

@@ -33,11 +33,11 @@ export interface MultiRegisterOptions {
 export function multiRegister(options: MultiRegisterOptions = {}): Model {
   if (options.initial === null) return multiRegister({ ...options, initial: {} });
   if (isUnknown(options.initial)) {
-    const { initial: _, ...others } = options;
-    return multiRegister(others);
+    const { initial: _, ...withoutInitial } = options;
+    return multiRegister(withoutInitial);
   }
-  const given = options.initial === undefined ? undefined : entriesOf(options.initial);
-  if (options.initial !== undefined && given === undefined) {
+  const givenValues = options.initial === undefined ? undefined : entriesOf(options.initial);
+  if (options.initial !== undefined && givenValues === undefined) {
     throw new TypeError(
       `invalid initial value ${formatValue(options.initial)} for multi-register; expected a map from keys to values`,
     );
@@ -46,7 +46,7 @@ export function multiRegister(options: MultiRegisterOptions = {}): Model {
     name: 'multi-register',
     summary: 'Keyed registers that atomic transactions read and write.',
     options,
-    infersInitial: given === undefined || given.some(([, value]) => isUnknown(value)),
+    infersInitial: givenValues === undefined || givenValues.some(([, value]) => isUnknown(value)),
     fs,
     words: multiRegisterWords,
     compile: (calls, rules = allRules) => new Compilation(calls, options, rules).problem(),
@@ -55,12 +55,12 @@ export function multiRegister(options: MultiRegisterOptions = {}): Model {
 }
 
 /**
- * A transaction's external reads (`guards`) and final writes (`leaves`), as flat lists of key and value numbers sorted
+ * A transaction's external reads (`reads`) and final writes (`writes`), as flat lists of key and value numbers sorted
  * by key.
  */
 interface Transaction {
-  guards: readonly number[];
-  leaves: readonly number[];
+  reads: readonly number[];
+  writes: readonly number[];
   /** Whether the transaction's reads contradict each other or its own writes. */
   readonly isImpossible: boolean;
 }
@@ -69,37 +69,37 @@ interface Transactions {
   readonly keys: readonly Value[];
   readonly values: ValueNumbers;
   /** One transaction per call. */
-  readonly all: readonly Transaction[];
+  readonly transactions: readonly Transaction[];
 }
 
 function transactionsOf(calls: Calls, { nilReadIsUnknown = false }: MultiRegisterOptions): Transactions {
   const keyNumbers = new ValueNumbers();
   const keys: Value[] = [];
   const values = new ValueNumbers();
-  const all: Transaction[] = [];
+  const transactions: Transaction[] = [];
   for (let call = 0; call < calls.length; call++) {
     if (calls.f[call] !== 'txn') throw unknownOp(calls, call, 'multi-register', fs);
-    const micros = microOpsOf(calls, call);
+    const callMicroOps = microOpsOf(calls, call);
     const crashed = calls.fate[call] === CRASHED;
-    const guards = new Map<number, number>();
-    const leaves = new Map<number, number>();
+    const reads = new Map<number, number>();
+    const writes = new Map<number, number>();
     let isImpossible = false;
-    for (const { isRead, key, value } of micros) {
-      const at = keyNumbers.of(key);
-      keys[at] = key;
+    for (const { isRead, key, value } of callMicroOps) {
+      const keyId = keyNumbers.of(key);
+      keys[keyId] = key;
       if (!isRead) {
-        leaves.set(at, values.of(value));
+        writes.set(keyId, values.of(value));
         continue;
       }
       if (crashed || (nilReadIsUnknown && value === null)) continue;
-      const seen = values.of(value);
-      const known = leaves.get(at) ?? guards.get(at);
-      if (known === undefined) guards.set(at, seen);
-      else if (known !== seen) isImpossible = true;
+      const readValue = values.of(value);
+      const known = writes.get(keyId) ?? reads.get(keyId);
+      if (known === undefined) reads.set(keyId, readValue);
+      else if (known !== readValue) isImpossible = true;
     }
-    all.push({ guards: pairsOf(guards), leaves: pairsOf(leaves), isImpossible });
+    transactions.push({ reads: pairsOf(reads), writes: pairsOf(writes), isImpossible });
   }
-  return { keys, values, all };
+  return { keys, values, transactions };
 }
 
 const pairsOf = (map: ReadonlyMap<number, number>): number[] => [...map].sort(([a], [b]) => a - b).flat();
@@ -116,14 +116,16 @@ interface MicroOp {
 function microOpsOf(calls: Calls, call: number): readonly MicroOp[] {
   const invoked = microOps(calls, call, calls.input[call]!, 'is a txn of');
   if (calls.fate[call] === CRASHED) return invoked;
-  const done = microOps(calls, call, calls.output[call]!, 'is a txn that returned');
+  const completed = microOps(calls, call, calls.output[call]!, 'is a txn that returned');
   const isSame =
-    done.length === invoked.length &&
-    done.every(({ isRead, key, value }, at) => {
-      const before = invoked[at]!;
-      return isRead === before.isRead && valuesEqual(key, before.key) && (isRead || valuesEqual(value, before.value));
+    completed.length === invoked.length &&
+    completed.every(({ isRead, key, value }, index) => {
+      const original = invoked[index]!;
+      return (
+        isRead === original.isRead && valuesEqual(key, original.key) && (isRead || valuesEqual(value, original.value))
+      );
     });
-  if (isSame) return done;
+  if (isSame) return completed;
   const index = calls.invocation[call]!;
   throw new ModelMismatch(
     index,
@@ -131,34 +133,34 @@ function microOpsOf(calls: Calls, call: number): readonly MicroOp[] {
   );
 }
 
-function microOps(calls: Calls, call: number, value: Value, what: string): readonly MicroOp[] {
+function microOps(calls: Calls, call: number, value: Value, verb: string): readonly MicroOp[] {
   const index = calls.invocation[call]!;
   const refuse = (): never => {
     const expected = 'expected a list of [read key value] and [write key value]';
-    throw new ModelMismatch(index, `op ${index} ${what} ${formatValue(value)}; ${expected}`);
+    throw new ModelMismatch(index, `op ${index} ${verb} ${formatValue(value)}; ${expected}`);
   };
   if (!isArray(value)) return refuse();
-  return value.map((micro) => {
-    if (!isArray(micro)) return refuse();
-    const f = nameOf(micro[0]);
+  return value.map((microOp) => {
+    if (!isArray(microOp)) return refuse();
+    const f = nameOf(microOp[0]);
     const isRead = f === 'read' || f === 'r';
     const isWrite = f === 'write' || f === 'w';
-    if ((!isRead || micro.length !== 2) && (micro.length !== 3 || (!isRead && !isWrite))) return refuse();
-    return { isRead, key: micro[1]!, value: micro[2] ?? null };
+    if ((!isRead || microOp.length !== 2) && (microOp.length !== 3 || (!isRead && !isWrite))) return refuse();
+    return { isRead, key: microOp[1]!, value: microOp[2] ?? null };
   });
 }
 
 /** Iterates over a flat list of key and value pairs. */
-function visit(pairs: readonly number[], see: (key: number, value: number) => void): void {
-  for (let i = 0; i < pairs.length; i += 2) see(pairs[i]!, pairs[i + 1]!);
+function forEachPair(pairs: readonly number[], visitor: (key: number, value: number) => void): void {
+  for (let i = 0; i < pairs.length; i += 2) visitor(pairs[i]!, pairs[i + 1]!);
 }
 
 /** Groups the calls by connected component of keys. Keys that are never read do not connect transactions. */
 function partsOf(calls: Calls, options: MultiRegisterOptions): readonly (readonly number[])[] | undefined {
-  const { keys, all } = transactionsOf(calls, options);
-  if (all.some(({ isImpossible }) => isImpossible)) return undefined;
+  const { keys, transactions } = transactionsOf(calls, options);
+  if (transactions.some(({ isImpossible }) => isImpossible)) return undefined;
   const isRead = new Uint8Array(keys.length);
-  for (const { guards } of all) visit(guards, (key) => (isRead[key] = 1));
+  for (const { reads } of transactions) forEachPair(reads, (key) => (isRead[key] = 1));
   const parents = Int32Array.from({ length: keys.length }, (_, key) => key);
   const rootOf = (key: number): number => {
     while (parents[key] !== key) {
@@ -167,18 +169,18 @@ function partsOf(calls: Calls, options: MultiRegisterOptions): readonly (readonl
     }
     return key;
   };
-  const keysOf = ({ guards, leaves }: Transaction): number[] => {
-    const found: number[] = [];
-    visit(guards, (key) => found.push(key));
-    visit(leaves, (key) => isRead[key] === 1 && found.push(key));
-    return found;
+  const keysOf = ({ reads, writes }: Transaction): number[] => {
+    const touchedKeys: number[] = [];
+    forEachPair(reads, (key) => touchedKeys.push(key));
+    forEachPair(writes, (key) => isRead[key] === 1 && touchedKeys.push(key));
+    return touchedKeys;
   };
-  for (const transaction of all) {
-    const [first, ...others] = keysOf(transaction);
-    for (const other of others) parents[rootOf(other)] = rootOf(first!);
+  for (const transaction of transactions) {
+    const [first, ...otherKeys] = keysOf(transaction);
+    for (const other of otherKeys) parents[rootOf(other)] = rootOf(first!);
   }
   const parts = new Map<number, number[]>();
-  all.forEach((transaction, call) => {
+  transactions.forEach((transaction, call) => {
     const [first] = keysOf(transaction);
     if (first === undefined) return;
     addTo(parts, rootOf(first), call);
@@ -187,7 +189,7 @@ function partsOf(calls: Calls, options: MultiRegisterOptions): readonly (readonl
 }
 
 /** The state of a register that has not been written and whose initial value is still undetermined. */
-const OPEN = 0;
+const UNDETERMINED = 0;
 
 class Compilation {
   private readonly calls: Calls;
@@ -195,86 +197,86 @@ class Compilation {
   private readonly rules: Rules;
   private readonly keys: readonly Value[];
   private readonly values: ValueNumbers;
-  private readonly all: readonly Transaction[];
+  private readonly transactions: readonly Transaction[];
   private readonly returns: Int32Array;
   /** For each key and value, the last return of a transaction that reads it. */
-  private readonly looks: LastReturns;
-  private readonly placeOf = new PairTable();
-  private places = 0;
+  private readonly lastReads: LastReturns;
+  private readonly pairIds = new PairTable();
+  private pairCount = 0;
 
   constructor(calls: Calls, options: MultiRegisterOptions, rules: Rules) {
     this.calls = calls;
     this.options = options;
     this.rules = rules;
-    const { keys, values, all } = transactionsOf(calls, options);
+    const { keys, values, transactions } = transactionsOf(calls, options);
     this.keys = keys;
     this.values = values;
-    this.all = all;
+    this.transactions = transactions;
     this.returns = spansOf(calls).returned;
-    for (const { guards } of all) visit(guards, (key, value) => this.placeFor(key, value));
-    this.looks = new LastReturns(this.places);
-    all.forEach(({ guards }, call) => {
-      visit(guards, (key, value) => this.looks.observe(this.placeFor(key, value), this.returns[call]!));
+    for (const { reads } of transactions) forEachPair(reads, (key, value) => this.internPair(key, value));
+    this.lastReads = new LastReturns(this.pairCount);
+    transactions.forEach(({ reads }, call) => {
+      forEachPair(reads, (key, value) => this.lastReads.observe(this.internPair(key, value), this.returns[call]!));
     });
   }
 
   problem(): Problem {
-    const { calls, rules, all, keys, values } = this;
+    const { calls, rules, transactions, keys, values } = this;
     const isRead = new Uint8Array(keys.length);
-    for (const { guards } of all) visit(guards, (key) => (isRead[key] = 1));
+    for (const { reads } of transactions) forEachPair(reads, (key) => (isRead[key] = 1));
     const firstOverwritten = this.firstOverwritten();
     const invokedAt = spansOf(calls).invoked;
     const initial = this.initialValues(isRead, firstOverwritten, invokedAt);
-    const other = values.anonymous('a value that nothing reads');
-    const tracked = rules.mergeUnobserved ? isRead.reduce((count, one) => count + one, 0) : keys.length;
-    const registers = new Registers(keys, values, initial, tracked);
+    const unreadValue = values.placeholder('a value that nothing reads');
+    const trackedCount = rules.mergeUnobserved ? isRead.reduce((count, flag) => count + flag, 0) : keys.length;
+    const registers = new Registers(keys, values, initial, trackedCount);
     const op = new Int32Array(calls.length).fill(UNCONSTRAINED);
-    const matters: number[] = [];
+    const lastRelevant: number[] = [];
     for (let call = 0; call < calls.length; call++) {
-      const { guards, isImpossible } = all[call]!;
-      const leaves = this.simplified(all[call]!, isRead, other);
-      if (!isImpossible && guards.length === 0 && leaves.length === 0) continue;
-      const until = this.seenUntil(all[call]!.leaves);
-      if (rules.dropUnobservable && calls.fate[call] === CRASHED && until === NEVER_OBSERVED) continue;
-      const opens: number[] = [];
-      visit(guards, (key) => {
-        if (initial[key] === OPEN && invokedAt[call]! < firstOverwritten[key]!) opens.push(key);
+      const { reads, isImpossible } = transactions[call]!;
+      const writes = this.simplified(transactions[call]!, isRead, unreadValue);
+      if (!isImpossible && reads.length === 0 && writes.length === 0) continue;
+      const observableUntil = this.lastObserved(transactions[call]!.writes);
+      if (rules.dropUnobservable && calls.fate[call] === CRASHED && observableUntil === NEVER_OBSERVED) continue;
+      const determines: number[] = [];
+      forEachPair(reads, (key) => {
+        if (initial[key] === UNDETERMINED && invokedAt[call]! < firstOverwritten[key]!) determines.push(key);
       });
-      op[call] = registers.opOf({ guards, leaves, opens, isImpossible });
-      matters[op[call]!] = until;
+      op[call] = registers.opOf({ reads, writes, determines, isImpossible });
+      lastRelevant[op[call]!] = observableUntil;
     }
-    const mattersOfOp = new Int32Array(registers.ops).fill(ALWAYS);
-    if (rules.dropUnobservable) mattersOfOp.set(matters);
-    return { automaton: registers, op, matters: mattersOfOp, events: calls.events, hasManyStates: true };
+    const observableUntilByOp = new Int32Array(registers.ops).fill(ALWAYS);
+    if (rules.dropUnobservable) observableUntilByOp.set(lastRelevant);
+    return { automaton: registers, op, matters: observableUntilByOp, events: calls.events, hasManyStates: true };
   }
 
   /**
    * Returns the transaction's writes without those that restore the value it read. With `mergeUnobserved`, also drops
-   * keys that are never read and replaces unread values with `other`.
+   * keys that are never read and replaces unread values with `unreadValue`.
    */
-  private simplified({ guards, leaves }: Transaction, isRead: Uint8Array, other: number): number[] {
-    const found = new Map<number, number>();
-    visit(guards, (key, value) => found.set(key, value));
-    const simple: number[] = [];
-    visit(leaves, (key, value) => {
-      if (found.get(key) === value) return;
-      if (!this.rules.mergeUnobserved) simple.push(key, value);
-      else if (isRead[key] === 1) simple.push(key, this.placeOf.get(key, value) === ABSENT ? other : value);
+  private simplified({ reads, writes }: Transaction, isRead: Uint8Array, unreadValue: number): number[] {
+    const readValues = new Map<number, number>();
+    forEachPair(reads, (key, value) => readValues.set(key, value));
+    const kept: number[] = [];
+    forEachPair(writes, (key, value) => {
+      if (readValues.get(key) === value) return;
+      if (!this.rules.mergeUnobserved) kept.push(key, value);
+      else if (isRead[key] === 1) kept.push(key, this.pairIds.get(key, value) === ABSENT ? unreadValue : value);
     });
-    return simple;
+    return kept;
   }
 
   /**
    * Returns the last position at which any of the written values is read. A crashed transaction that is linearized
    * later can be removed, because nothing reads its registers before they are written again.
    */
-  private seenUntil(leaves: readonly number[]): number {
-    let until = NEVER_OBSERVED;
-    visit(leaves, (key, value) => {
-      const place = this.placeOf.get(key, value);
-      if (place !== ABSENT) until = Math.max(until, this.looks.of(place));
+  private lastObserved(writes: readonly number[]): number {
+    let observableUntil = NEVER_OBSERVED;
+    forEachPair(writes, (key, value) => {
+      const pairId = this.pairIds.get(key, value);
+      if (pairId !== ABSENT) observableUntil = Math.max(observableUntil, this.lastReads.of(pairId));
     });
-    return until;
+    return observableUntil;
   }
 
   /**
@@ -284,8 +286,8 @@ class Compilation {
   private firstOverwritten(): Int32Array {
     const first = new Int32Array(this.keys.length).fill(ALWAYS);
     if (!this.rules.dropUnobservable) return first;
-    this.all.forEach(({ leaves }, call) => {
-      visit(leaves, (key) => {
+    this.transactions.forEach(({ writes }, call) => {
+      forEachPair(writes, (key) => {
         if (first[key]! > this.returns[call]!) first[key] = this.returns[call]!;
       });
     });
@@ -293,7 +295,7 @@ class Compilation {
   }
 
   /**
-   * Returns each key's initial value as its number plus 1, or OPEN. Only reads invoked before the first write returned
+   * Returns each key's initial value as its number plus 1, or UNDETERMINED. Only reads invoked before the first write returned
    * can observe an initial value.
    * - If there are no such reads, the value is irrelevant.
    * - If one of them returned a value that nothing writes, that is the initial value.
@@ -301,70 +303,70 @@ class Compilation {
    * - Otherwise the first read to be linearized determines it.
    */
   private initialValues(isRead: Uint8Array, firstOverwritten: Int32Array, invokedAt: Int32Array): Int32Array {
-    const { keys, values, all, options } = this;
-    const given = options.initial === undefined ? undefined : new InitialValues(options.initial);
-    const firstValues = keys.map((key) => (given === undefined ? unknownValue : (given.of(key) ?? null)));
+    const { keys, values, transactions, options } = this;
+    const givenValues = options.initial === undefined ? undefined : new InitialValues(options.initial);
+    const firstValues = keys.map((key) => (givenValues === undefined ? unknownValue : (givenValues.of(key) ?? null)));
     const isGiven = (key: number): boolean => !isUnknown(firstValues[key]);
     if (keys.every((_, key) => isGiven(key))) return Int32Array.from(firstValues, (value) => values.of(value) + 1);
     const isWritten = new PairTable();
-    for (const { leaves } of all) visit(leaves, (key, value) => isWritten.set(key, value, 1));
+    for (const { writes } of transactions) forEachPair(writes, (key, value) => isWritten.set(key, value, 1));
     const none = -1;
     const candidate = new Int32Array(keys.length).fill(none);
     const isCertain = new Uint8Array(keys.length);
     const hasSeveral = new Uint8Array(keys.length);
-    all.forEach(({ guards }, call) => {
-      visit(guards, (key, value) => {
+    transactions.forEach(({ reads }, call) => {
+      forEachPair(reads, (key, value) => {
         if (invokedAt[call]! >= firstOverwritten[key]! || isCertain[key] === 1) return;
         if (isWritten.get(key, value) === ABSENT) isCertain[key] = 1;
         else if (candidate[key] !== none && candidate[key] !== value) hasSeveral[key] = 1;
         candidate[key] = value;
       });
     });
-    const unknown = values.anonymous('unknown');
+    const unknown = values.placeholder('unknown');
     return candidate.map((value, key) => {
       if (isGiven(key)) return values.of(firstValues[key]!) + 1;
-      if (hasSeveral[key] === 1 && isCertain[key] === 0) return OPEN;
+      if (hasSeveral[key] === 1 && isCertain[key] === 0) return UNDETERMINED;
       if (value !== none) return value + 1;
-      return isRead[key] === 1 || !this.rules.mergeUnobserved ? unknown + 1 : OPEN;
+      return isRead[key] === 1 || !this.rules.mergeUnobserved ? unknown + 1 : UNDETERMINED;
     });
   }
 
-  private placeFor(key: number, value: number): number {
-    const known = this.placeOf.get(key, value);
+  private internPair(key: number, value: number): number {
+    const known = this.pairIds.get(key, value);
     if (known !== ABSENT) return known;
-    this.placeOf.set(key, value, this.places);
-    return this.places++;
+    this.pairIds.set(key, value, this.pairCount);
+    return this.pairCount++;
   }
 }
 
 interface RegistersOp {
-  readonly guards: readonly number[];
-  readonly leaves: readonly number[];
-  /** The keys whose initial value this op's reads determine, if they are still OPEN. */
-  readonly opens: readonly number[];
+  readonly reads: readonly number[];
+  readonly writes: readonly number[];
+  /** The keys whose initial value this op's reads determine, if they are still UNDETERMINED. */
+  readonly determines: readonly number[];
   readonly isImpossible: boolean;
 }
 
 /**
- * The multi-register automaton. A state is a vector with each register's value number plus 1, or OPEN. An op invoked
- * after a completed write can find that register OPEN only in an excerpt, and then leaves it OPEN.
+ * The multi-register automaton. A state is a vector with each register's value number plus 1, or UNDETERMINED. An op invoked
+ * after a completed write can find that register UNDETERMINED only in an excerpt, and then leaves it UNDETERMINED.
  */
 class Registers implements Automaton {
   readonly initial: number;
   private readonly keys: readonly Value[];
   private readonly values: ValueNumbers;
-  private readonly tracked: number;
+  private readonly trackedCount: number;
   private readonly vectors: Vectors;
   private readonly states = new VectorStates();
-  private readonly list: RegistersOp[] = [];
-  private readonly known = new Map<string, number>();
+  private readonly opList: RegistersOp[] = [];
+  private readonly opIds = new Map<string, number>();
   private readonly steps = new PairTable();
 
-  /** `tracked` is the number of registers that an op must write to overwrite the whole state. */
-  constructor(keys: readonly Value[], values: ValueNumbers, initial: Int32Array, tracked: number) {
+  /** `trackedCount` is the number of registers that an op must write to overwrite the whole state. */
+  constructor(keys: readonly Value[], values: ValueNumbers, initial: Int32Array, trackedCount: number) {
     this.keys = keys;
     this.values = values;
-    this.tracked = tracked;
+    this.trackedCount = trackedCount;
     this.vectors = new Vectors(keys.length);
     let vector = ZEROS;
     initial.forEach((item, key) => {
@@ -374,18 +376,18 @@ class Registers implements Automaton {
   }
 
   get ops(): number {
-    return this.list.length;
+    return this.opList.length;
   }
 
   opOf(op: RegistersOp): number {
-    const key = `${op.isImpossible} ${op.guards} ${op.opens} ${op.leaves}`;
-    return getOrInsert(this.known, key, () => this.list.push(op) - 1);
+    const key = `${op.isImpossible} ${op.reads} ${op.determines} ${op.writes}`;
+    return getOrInsert(this.opIds, key, () => this.opList.push(op) - 1);
   }
 
   step(state: number, op: number): number {
     const known = this.steps.get(state, op);
     if (known !== ABSENT) return known;
-    const vector = this.after(this.states.vector(state), this.list[op]!);
+    const vector = this.applyTo(this.states.vector(state), this.opList[op]!);
     const next = vector === ILLEGAL ? ILLEGAL : this.states.of(vector);
     this.steps.cache(state, op, next);
     return next;
@@ -396,44 +398,44 @@ class Registers implements Automaton {
   }
 
   readOnly(op: number): boolean {
-    const { leaves, opens, isImpossible } = this.list[op]!;
-    return isImpossible || (leaves.length === 0 && opens.length === 0);
+    const { writes, determines, isImpossible } = this.opList[op]!;
+    return isImpossible || (writes.length === 0 && determines.length === 0);
   }
 
   total(op: number): boolean {
-    const { guards, isImpossible } = this.list[op]!;
-    return !isImpossible && guards.length === 0;
+    const { reads, isImpossible } = this.opList[op]!;
+    return !isImpossible && reads.length === 0;
   }
 
   overwrites(op: number): boolean {
-    return this.total(op) && this.list[op]!.leaves.length === this.tracked * 2;
+    return this.total(op) && this.opList[op]!.writes.length === this.trackedCount * 2;
   }
 
   describe(state: number): string {
-    const shown: string[] = [];
+    const texts: string[] = [];
     this.vectors.visit(this.states.vector(state), (key, item) => {
-      if (shown.push(`${formatValue(this.keys[key]!)} ${this.values.describe(item - 1)}`) < shownMax) return true;
-      shown.push('…');
+      if (texts.push(`${formatValue(this.keys[key]!)} ${this.values.describe(item - 1)}`) < listedMax) return true;
+      texts.push('…');
       return false;
     });
-    return `{${shown.join(', ')}}`;
+    return `{${texts.join(', ')}}`;
   }
 
-  private after(vector: number, { guards, leaves, opens, isImpossible }: RegistersOp): number {
+  private applyTo(vector: number, { reads, writes, determines, isImpossible }: RegistersOp): number {
     if (isImpossible) return ILLEGAL;
-    for (let i = 0; i < guards.length; i += 2) {
-      const item = this.vectors.at(vector, guards[i]!);
-      if (item === OPEN) {
-        if (opens.includes(guards[i]!)) vector = this.vectors.with(vector, guards[i]!, guards[i + 1]! + 1);
-      } else if (item !== guards[i + 1]! + 1) return ILLEGAL;
+    for (let i = 0; i < reads.length; i += 2) {
+      const item = this.vectors.at(vector, reads[i]!);
+      if (item === UNDETERMINED) {
+        if (determines.includes(reads[i]!)) vector = this.vectors.with(vector, reads[i]!, reads[i + 1]! + 1);
+      } else if (item !== reads[i + 1]! + 1) return ILLEGAL;
     }
-    for (let i = 0; i < leaves.length; i += 2) vector = this.vectors.with(vector, leaves[i]!, leaves[i + 1]! + 1);
+    for (let i = 0; i < writes.length; i += 2) vector = this.vectors.with(vector, writes[i]!, writes[i + 1]! + 1);
     return vector;
   }
 }
 
 /** The maximum number of registers in a state's description. */
-const shownMax = 20;
+const listedMax = 20;
 
 const multiRegisterWords: Words = {
   noun: (calls, call) =>

@@ -18,14 +18,14 @@ export class Objects {
   readonly ops: number;
   private readonly history: History;
   /** Each call's outcome, indexed by invocation line. */
-  private readonly fateOf: Int8Array;
+  private readonly outcomes: Int8Array;
   /**
-   * The invocation and return lines, grouped by object and ascending in each group. `begins` holds the group offsets.
+   * The invocation and return lines, grouped by object and ascending in each group. `offsets` holds the group offsets.
    */
   private readonly lines: Int32Array;
-  private readonly begins: Int32Array;
+  private readonly offsets: Int32Array;
 
-  constructor(history: History, observeFailedCas: boolean, isSettled: Uint8Array | undefined) {
+  constructor(history: History, observeFailedCas: boolean, isAccepted: Uint8Array | undefined) {
     const { length, keyIds, pairs } = history;
     const invocations = history.clientInvocations();
     const outcomeOf = new Int8Array(length).fill(NO_CALL);
@@ -35,14 +35,14 @@ export class Objects {
     for (const line of invocations) {
       const key = keyIds[line]! + 1;
       if (objectOfKey[key] === -1) objectOfKey[key] = keys.push(key === 0 ? null : history.keys[key - 1]!) - 1;
-      if (isSettled?.[key] === 1) continue;
+      if (isAccepted?.[key] === 1) continue;
       const outcome = outcomeOfCall(history, line, pairs[line]!, observeFailedCas);
       outcomeOf[line] = outcome;
       if (outcome !== NO_CALL) counts[objectOfKey[key]! + 1]! += outcome === CRASHED ? 1 : 2;
     }
     for (let object = 0; object < keys.length; object++) counts[object + 1]! += counts[object]!;
-    const begins = counts.slice(0, keys.length + 1);
-    const lines = new Int32Array(begins[keys.length]!);
+    const offsets = counts.slice(0, keys.length + 1);
+    const lines = new Int32Array(offsets[keys.length]!);
     for (let line = 0; line < length; line++) {
       const isInvocation = history.types[line] === invokeCode;
       const invocation = isInvocation ? line : pairs[line]!;
@@ -54,9 +54,9 @@ export class Objects {
     this.history = history;
     this.keys = keys;
     this.ops = invocations.length;
-    this.fateOf = outcomeOf;
+    this.outcomes = outcomeOf;
     this.lines = lines;
-    this.begins = begins;
+    this.offsets = offsets;
   }
 
   /** The total number of invocations and returns. */
@@ -70,14 +70,14 @@ export class Objects {
   }
 
   /** Whether the object has no calls to check. */
-  isIdle(object: number): boolean {
-    return this.begins[object] === this.begins[object + 1];
+  hasNoCalls(object: number): boolean {
+    return this.offsets[object] === this.offsets[object + 1];
   }
 
   callsOn(object: number): Calls {
-    const { history, fateOf } = this;
+    const { history, outcomes } = this;
     const { pairs, types, processes } = history;
-    const lines = this.lines.subarray(this.begins[object]!, this.begins[object + 1]!);
+    const lines = this.lines.subarray(this.offsets[object]!, this.offsets[object + 1]!);
     let length = 0;
     for (let i = 0; i < lines.length; i++) if (types[lines[i]!] === invokeCode) length++;
     const invocation = new Int32Array(length);
@@ -89,28 +89,28 @@ export class Objects {
     const output = new Array<Value>(length);
     const events = new Int32Array(lines.length);
     // The pending calls. There are few, and the one that returns is usually near the end, so a backward scan is cheap.
-    const open: number[] = [];
+    const pending: number[] = [];
     let call = 0;
     for (let i = 0; i < lines.length; i++) {
       const line = lines[i]!;
       if (types[line] !== invokeCode) {
-        let at = open.length - 1;
-        while (completion[open[at]!] !== line) at--;
-        events[i] = open[at]! * 2 + 1;
-        open[at] = open[open.length - 1]!;
-        open.length--;
+        let index = pending.length - 1;
+        while (completion[pending[index]!] !== line) index--;
+        events[i] = pending[index]! * 2 + 1;
+        pending[index] = pending[pending.length - 1]!;
+        pending.length--;
         continue;
       }
-      const became = fateOf[line]!;
+      const outcome = outcomes[line]!;
       invocation[call] = line;
       completion[call] = pairs[line]!;
-      fate[call] = became;
+      fate[call] = outcome;
       process[call] = processes[line]!;
       f[call] = history.f(line);
       input[call] = history.value(line);
-      output[call] = became === RETURNED ? history.value(pairs[line]!) : null;
+      output[call] = outcome === RETURNED ? history.value(pairs[line]!) : null;
       events[i] = call * 2;
-      if (became !== CRASHED) open.push(call);
+      if (outcome !== CRASHED) pending.push(call);
       call++;
     }
     return { length, invocation, completion, fate, process, f, input, output, events };
@@ -122,11 +122,11 @@ export class Objects {
  * is linearizable if each object's history is. Ops without a key form one object with the key null.
  *
  * Failed calls did not take effect and are omitted. With `observeFailedCas`, a cas that failed with
- * `precondition-failed` is kept as an observation. `isSettled`, indexed by key id plus 1, flags keys whose calls can be
+ * `precondition-failed` is kept as an observation. `isAccepted`, indexed by key id plus 1, flags keys whose calls can be
  * skipped.
  */
-export const objectsOf = (history: History, observeFailedCas = false, isSettled?: Uint8Array): Objects =>
-  new Objects(history, observeFailedCas, isSettled);
+export const objectsOf = (history: History, observeFailedCas = false, isAccepted?: Uint8Array): Objects =>
+  new Objects(history, observeFailedCas, isAccepted);
 
 function outcomeOfCall(history: History, line: number, completion: number, observeFailedCas: boolean): number {
   const type = completion < 0 ? undefined : history.types[completion];

@@ -13,12 +13,12 @@ export class PairTable {
 
   /** Returns the pair's value, or ABSENT. */
   get(a: number, b: number): number {
-    const entry = this.placeOf(a, b);
+    const entry = this.offsetOf(a, b);
     return this.entries[entry + 2]! + ABSENT;
   }
 
   set(a: number, b: number, value: number): void {
-    const entry = this.placeOf(a, b);
+    const entry = this.offsetOf(a, b);
     if (this.entries[entry + 2] === 0) this.count++;
     this.entries[entry] = a;
     this.entries[entry + 1] = b;
@@ -36,7 +36,7 @@ export class PairTable {
   }
 
   /** Returns the offset of the pair's entry, or of the free entry for it. A free entry has 0 as its third integer. */
-  private placeOf(a: number, b: number): number {
+  private offsetOf(a: number, b: number): number {
     const { entries, mask } = this;
     let hash = Math.imul(a, 0x9e3779b1) ^ Math.imul(b, 0x85ebca6b);
     hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d);
@@ -54,7 +54,7 @@ export class PairTable {
     this.entries = new Int32Array((this.mask + 1) * 3);
     for (let from = 0; from < entries.length; from += 3) {
       if (entries[from + 2] === 0) continue;
-      this.entries.set(entries.subarray(from, from + 3), this.placeOf(entries[from]!, entries[from + 1]!));
+      this.entries.set(entries.subarray(from, from + 3), this.offsetOf(entries[from]!, entries[from + 1]!));
     }
   }
 }

@@ -9,7 +9,7 @@ import { isUnknown } from './initial-values.ts';
 import { type Decision, type Model, ModelMismatch, unknownOp } from './model.ts';
 import { decideRegister, linearizationOfRegister } from './polynomial/register.ts';
 import { spansOf } from './polynomial/spans.ts';
-import { unproduced } from './polynomial/unproduced.ts';
+import { findUnproduced } from './polynomial/unproduced.ts';
 import { registerWords } from './register-wording.ts';
 import { allRules, type Rules } from './search-rules.ts';
 import { ValueNumbers } from './value-numbers.ts';
@@ -32,7 +32,7 @@ export function casRegister(options: RegisterOptions = {}): Model {
   return registerModel('cas-register', summary, ['read', 'write', 'cas'], options);
 }
 
-// Op kinds. A read requires the value `expects`, a write stores `leaves`, and a cas does both. A refused cas (DIFFERS)
+// Op kinds. A read requires the value `expects`, a write stores `writes`, and a cas does both. A refused cas (DIFFERS)
 // requires any value other than `expects`.
 const READ = 0;
 const WRITE = 1;
@@ -57,7 +57,7 @@ function registerModel(name: string, summary: string, fs: readonly string[], opt
       if (!infersInitial) return decideKnown(calls, options, fs);
       if (!supportsAll(calls, fs)) return undefined;
       const { value, witnesses } = inferInitialValue(calls, nilReadIsUnknown, true);
-      const decision = decideKnown(calls, { ...options, initial: value === undefined ? neverSeen : value }, fs);
+      const decision = decideKnown(calls, { ...options, initial: value === undefined ? unobservedInitial : value }, fs);
       if (decision === undefined || decision.linearizable) return decision;
       // Include the witnesses. Without them the core could imply another initial value and be linearizable.
       const core = [...new Set([...decision.core, ...witnesses])].sort((a, b) => a - b);
@@ -73,14 +73,15 @@ function registerModel(name: string, summary: string, fs: readonly string[], opt
 }
 
 /** A placeholder for an undetermined initial value, under the assumption that no call observed it. */
-const neverSeen = new Literal('a value that nothing saw');
+const unobservedInitial = new Literal('a value that nothing saw');
 
 /** Decides a register whose initial value is known. */
 function decideKnown(calls: Calls, options: RegisterOptions, fs: readonly string[]): Decision | undefined {
   const { initial = null, nilReadIsUnknown = false } = options;
-  const isThere = (value: Value): boolean => valuesEqual(value, initial) || (nilReadIsUnknown && value === null);
+  const isInitial = (value: Value): boolean => valuesEqual(value, initial) || (nilReadIsUnknown && value === null);
   const decision = decideRegister(calls, options, fs);
-  if (decision === undefined) return supportsAll(calls, fs) ? unproduced(calls, registerWords, isThere) : undefined;
+  if (decision === undefined)
+    return supportsAll(calls, fs) ? findUnproduced(calls, registerWords, isInitial) : undefined;
   if (!decision.linearizable) return decision;
   return { linearizable: true, order: () => linearizationOfRegister(calls, options, fs)! };
 }
@@ -94,14 +95,14 @@ interface Parsed {
   readonly values: ValueNumbers;
   initial: number;
   /** Whether the initial value is undetermined. If so, `initial` is a wildcard that the first observation resolves. */
-  readonly isOpen: boolean;
+  readonly isUndetermined: boolean;
   /** Flags the calls that may observe the initial value. */
-  readonly opens: Uint8Array;
+  readonly maySeeInitial: Uint8Array;
   /** READ, WRITE, CAS, DIFFERS, or UNCONSTRAINED. */
   readonly kind: Int8Array;
   /** The value's number, or -1 if the kind has none. */
   readonly expects: Int32Array;
-  readonly leaves: Int32Array;
+  readonly writes: Int32Array;
 }
 
 function parse(
@@ -115,7 +116,7 @@ function parse(
   const values = new ValueNumbers();
   const kind = new Int8Array(length).fill(UNCONSTRAINED);
   const expects = new Int32Array(length).fill(-1);
-  const leaves = new Int32Array(length).fill(-1);
+  const writes = new Int32Array(length).fill(-1);
   for (let call = 0; call < length; call++) {
     const f = calls.f[call]!;
     const outcome = calls.fate[call]!;
@@ -128,7 +129,7 @@ function parse(
       expects[call] = values.of(output);
     } else if (f === 'write') {
       kind[call] = WRITE;
-      leaves[call] = values.of(input);
+      writes[call] = values.of(input);
     } else {
       if (!isPair(input)) {
         const index = calls.invocation[call]!;
@@ -144,23 +145,32 @@ function parse(
         continue;
       }
       kind[call] = CAS;
-      leaves[call] = values.of(replacement);
-      if (expects[call] === leaves[call]) kind[call] = outcome === CRASHED ? UNCONSTRAINED : READ;
+      writes[call] = values.of(replacement);
+      if (expects[call] === writes[call]) kind[call] = outcome === CRASHED ? UNCONSTRAINED : READ;
     }
   }
-  const opens = new Uint8Array(length);
+  const maySeeInitial = new Uint8Array(length);
   if (!isUnknown(options.initial)) {
     const initial = values.of(options.initial ?? null);
-    return { calls, values, initial, isOpen: false, opens, kind, expects, leaves };
+    return { calls, values, initial, isUndetermined: false, maySeeInitial, kind, expects, writes };
   }
   const { value, overwrittenAt } = inferInitialValue(calls, options.nilReadIsUnknown === true, dropUnobservable);
   if (value !== undefined)
-    return { calls, values, initial: values.of(value), isOpen: false, opens, kind, expects, leaves };
-  opens.fill(1);
+    return { calls, values, initial: values.of(value), isUndetermined: false, maySeeInitial, kind, expects, writes };
+  maySeeInitial.fill(1);
   calls.events.forEach((event, position) => {
-    if ((event & 1) === 0 && position >= overwrittenAt) opens[event >>> 1] = 0;
+    if ((event & 1) === 0 && position >= overwrittenAt) maySeeInitial[event >>> 1] = 0;
   });
-  return { calls, values, initial: values.anonymous('an unknown value'), isOpen: true, opens, kind, expects, leaves };
+  return {
+    calls,
+    values,
+    initial: values.placeholder('an unknown value'),
+    isUndetermined: true,
+    maySeeInitial,
+    kind,
+    expects,
+    writes,
+  };
 }
 
 /**
@@ -168,18 +178,18 @@ function parse(
  * write can follow such an op in a linearization, so it can be removed. A refused cas can observe any value, so nothing
  * is dropped if there is one.
  */
-function dropUnobservable({ calls, kind, expects, leaves, values }: Parsed): void {
+function dropUnobservable({ calls, kind, expects, writes, values }: Parsed): void {
   const observers = new Int32Array(values.count);
-  const crashedLeaving = new Map<number, number[]>();
+  const crashedWriters = new Map<number, number[]>();
   for (let call = 0; call < calls.length; call++) {
     if (kind[call] === DIFFERS) return;
     if (kind[call] === READ || kind[call] === CAS) observers[expects[call]!]!++;
     if (calls.fate[call] !== CRASHED || (kind[call] !== WRITE && kind[call] !== CAS)) continue;
-    addTo(crashedLeaving, leaves[call]!, call);
+    addTo(crashedWriters, writes[call]!, call);
   }
-  const unobserved = [...crashedLeaving.keys()].filter((value) => observers[value] === 0);
+  const unobserved = [...crashedWriters.keys()].filter((value) => observers[value] === 0);
   for (let value = unobserved.pop(); value !== undefined; value = unobserved.pop()) {
-    for (const call of crashedLeaving.get(value) ?? []) {
+    for (const call of crashedWriters.get(value) ?? []) {
       if (kind[call] === CAS && --observers[expects[call]!]! === 0) unobserved.push(expects[call]!);
       kind[call] = UNCONSTRAINED;
     }
@@ -188,36 +198,36 @@ function dropUnobservable({ calls, kind, expects, leaves, values }: Parsed): voi
 
 /** Merges the values that no call expects, not even a refused cas, because no op can distinguish them. */
 function mergeUnobserved(parsed: Parsed): void {
-  const { calls, kind, expects, leaves, values } = parsed;
+  const { calls, kind, expects, writes, values } = parsed;
   const observed = new Uint8Array(values.count + 1);
   for (let call = 0; call < calls.length; call++) {
     if (kind[call] !== UNCONSTRAINED && expects[call]! >= 0) observed[expects[call]!] = 1;
   }
-  const other = values.anonymous('a value that nothing reads');
-  const merged = (value: number): number => (value < 0 || observed[value] === 1 ? value : other);
-  for (let call = 0; call < calls.length; call++) leaves[call] = merged(leaves[call]!);
-  if (!parsed.isOpen) parsed.initial = merged(parsed.initial);
+  const unreadValue = values.placeholder('a value that nothing reads');
+  const merged = (value: number): number => (value < 0 || observed[value] === 1 ? value : unreadValue);
+  for (let call = 0; call < calls.length; call++) writes[call] = merged(writes[call]!);
+  if (!parsed.isUndetermined) parsed.initial = merged(parsed.initial);
 }
 
 function problemOf(parsed: Parsed, expire: boolean): Problem {
-  const { calls, values, initial, isOpen, opens, kind, expects, leaves } = parsed;
-  const automaton = new RegisterAutomaton(initial, values, isOpen ? initialCandidates(parsed) : undefined);
+  const { calls, values, initial, isUndetermined, maySeeInitial, kind, expects, writes } = parsed;
+  const automaton = new RegisterAutomaton(initial, values, isUndetermined ? initialCandidates(parsed) : undefined);
   const op = new Int32Array(calls.length).fill(UNCONSTRAINED);
   for (let call = 0; call < calls.length; call++) {
     if (kind[call] === UNCONSTRAINED) continue;
     const isWrite = kind[call] === WRITE;
     const onlyExpects = kind[call] === READ || kind[call] === DIFFERS;
-    const [expected, left] = [isWrite ? -1 : expects[call]!, onlyExpects ? -1 : leaves[call]!];
-    op[call] = automaton.opOf(kind[call]!, expected, left, onlyExpects && opens[call] === 1);
+    const [expected, written] = [isWrite ? -1 : expects[call]!, onlyExpects ? -1 : writes[call]!];
+    op[call] = automaton.opOf(kind[call]!, expected, written, onlyExpects && maySeeInitial[call] === 1);
   }
-  const matters = new Int32Array(automaton.ops).fill(ALWAYS);
+  const observableUntil = new Int32Array(automaton.ops).fill(ALWAYS);
   if (expire && !kind.includes(DIFFERS)) {
-    const lookedAt = lastObservations(parsed);
+    const lastObserved = lastObservations(parsed);
     for (let call = 0; call < calls.length; call++) {
-      if (kind[call] === WRITE || kind[call] === CAS) matters[op[call]!] = lookedAt[leaves[call]!]!;
+      if (kind[call] === WRITE || kind[call] === CAS) observableUntil[op[call]!] = lastObserved[writes[call]!]!;
     }
   }
-  return { automaton, op, matters, events: calls.events };
+  return { automaton, op, matters: observableUntil, events: calls.events };
 }
 
 /**
@@ -238,12 +248,12 @@ function lastObservations({ calls, values, kind, expects }: Parsed): Int32Array 
 /**
  * Returns the candidates for the initial value: each value that an early call observed, plus one that no call expects.
  */
-function initialCandidates({ calls, values, kind, expects, opens }: Parsed): number[] {
-  const seen = new Set([values.anonymous('a value that no op expects')]);
+function initialCandidates({ calls, values, kind, expects, maySeeInitial }: Parsed): number[] {
+  const candidates = new Set([values.placeholder('a value that no op expects')]);
   for (let call = 0; call < calls.length; call++) {
-    if (opens[call] === 1 && (kind[call] === READ || kind[call] === CAS)) seen.add(expects[call]!);
+    if (maySeeInitial[call] === 1 && (kind[call] === READ || kind[call] === CAS)) candidates.add(expects[call]!);
   }
-  return [...seen];
+  return [...candidates];
 }
 
 /**
@@ -255,48 +265,48 @@ class RegisterAutomaton implements Automaton {
   private readonly values: ValueNumbers;
   private readonly kind: number[] = [];
   private readonly expects: number[] = [];
-  private readonly leaves: number[] = [];
-  private readonly opens: boolean[] = [];
-  private readonly known = new Map<number, number>();
+  private readonly writes: number[] = [];
+  private readonly maySeeInitial: boolean[] = [];
+  private readonly opIds = new Map<number, number>();
   /** The candidates for the initial value, or undefined if it is known. */
-  private readonly firstValues: readonly number[] | undefined;
+  private readonly possibleInitials: readonly number[] | undefined;
 
-  constructor(initial: number, values: ValueNumbers, firstValues?: readonly number[]) {
+  constructor(initial: number, values: ValueNumbers, possibleInitials?: readonly number[]) {
     this.initial = initial;
     this.values = values;
-    this.firstValues = firstValues;
+    this.possibleInitials = possibleInitials;
     this.branching =
-      firstValues === undefined ? undefined : (op) => this.kind[op] === DIFFERS && this.opens[op] === true;
+      possibleInitials === undefined ? undefined : (op) => this.kind[op] === DIFFERS && this.maySeeInitial[op] === true;
   }
 
   get ops(): number {
     return this.kind.length;
   }
 
-  /** Interns an op. `opens` says whether it may observe, and so determine, the initial value. */
-  opOf(kind: number, expects: number, leaves: number, opens: boolean): number {
-    const key = (((expects + 1) * (this.values.count + 1) + leaves + 1) * 4 + kind) * 2 + (opens ? 1 : 0);
-    let op = this.known.get(key);
+  /** Interns an op. `maySeeInitial` says whether it may observe, and so determine, the initial value. */
+  opOf(kind: number, expects: number, writes: number, maySeeInitial: boolean): number {
+    const key = (((expects + 1) * (this.values.count + 1) + writes + 1) * 4 + kind) * 2 + (maySeeInitial ? 1 : 0);
+    let op = this.opIds.get(key);
     if (op === undefined) {
       op = this.kind.length;
-      this.known.set(key, op);
+      this.opIds.set(key, op);
       this.kind.push(kind);
       this.expects.push(expects);
-      this.leaves.push(leaves);
-      this.opens.push(opens);
+      this.writes.push(writes);
+      this.maySeeInitial.push(maySeeInitial);
     }
     return op;
   }
 
   step(state: number, op: number): number {
-    if (this.firstValues !== undefined && state === this.initial) return this.firstStep(op);
+    if (this.possibleInitials !== undefined && state === this.initial) return this.firstStep(op);
     switch (this.kind[op]) {
       case READ:
         return state === this.expects[op] ? state : ILLEGAL;
       case WRITE:
-        return this.leaves[op]!;
+        return this.writes[op]!;
       case CAS:
-        return state === this.expects[op] ? this.leaves[op]! : ILLEGAL;
+        return state === this.expects[op] ? this.writes[op]! : ILLEGAL;
       default:
         return state !== this.expects[op] ? state : ILLEGAL;
     }
@@ -307,9 +317,9 @@ class RegisterAutomaton implements Automaton {
    * may observe any value.
    */
   private firstStep(op: number): number {
-    const leaves = this.kind[op] === WRITE || this.kind[op] === CAS;
-    if (leaves) return this.leaves[op]!;
-    return this.opens[op] === true ? this.expects[op]! : this.initial;
+    const isWrite = this.kind[op] === WRITE || this.kind[op] === CAS;
+    if (isWrite) return this.writes[op]!;
+    return this.maySeeInitial[op] === true ? this.expects[op]! : this.initial;
   }
 
   /** A refused cas branches to every initial value but one. Undefined if the value is known, to speed up the search. */
@@ -317,12 +327,12 @@ class RegisterAutomaton implements Automaton {
 
   branches(state: number, op: number): readonly number[] {
     const refused = this.expects[op]!;
-    if (this.firstValues === undefined || state !== this.initial) return state === refused ? [] : [state];
-    return this.firstValues.filter((value) => value !== refused);
+    if (this.possibleInitials === undefined || state !== this.initial) return state === refused ? [] : [state];
+    return this.possibleInitials.filter((value) => value !== refused);
   }
 
   readOnly(op: number): boolean {
-    return this.opens[op] === false && (this.kind[op] === READ || this.kind[op] === DIFFERS);
+    return this.maySeeInitial[op] === false && (this.kind[op] === READ || this.kind[op] === DIFFERS);
   }
 
   total(op: number): boolean {

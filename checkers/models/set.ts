@@ -86,27 +86,27 @@ export function setCallsOf(calls: Calls): SetCalls {
     const crashed = calls.fate[call] === CRASHED;
     if (f === 'read') {
       if (crashed) continue;
-      const found = elementsIn(calls.output[call]!);
-      if (found === undefined) {
-        const what = `op ${index} read ${formatValue(calls.output[call]!)} from a set`;
-        throw new ModelMismatch(index, `${what}; expected a list or a set of all elements`);
+      const members = elementsIn(calls.output[call]!);
+      if (members === undefined) {
+        const description = `op ${index} read ${formatValue(calls.output[call]!)} from a set`;
+        throw new ModelMismatch(index, `${description}; expected a list or a set of all elements`);
       }
-      const numbers = found.map((value) => elements.of(value));
+      const numbers = members.map((value) => elements.of(value));
       const isSet = new Set(numbers).size === numbers.length;
       kind[call] = isSet ? READ : IMPOSSIBLE;
       if (isSet) read.set(call, numbers);
       continue;
     }
     if (crashed && f === 'contains') continue;
-    const answer = crashed ? undefined : booleanResultOf(calls, call);
-    if (f === 'contains' && answer === undefined) {
-      const what = `op ${index}, contains of ${formatValue(calls.input[call]!)}, returned ${formatValue(calls.output[call]!)}`;
-      throw new ModelMismatch(index, `${what}; expected true or false`);
+    const result = crashed ? undefined : booleanResultOf(calls, call);
+    if (f === 'contains' && result === undefined) {
+      const description = `op ${index}, contains of ${formatValue(calls.input[call]!)}, returned ${formatValue(calls.output[call]!)}`;
+      throw new ModelMismatch(index, `${description}; expected true or false`);
     }
     element[call] = elements.of(calls.input[call]!);
-    if (f === 'contains') kind[call] = answer === true ? PRESENT : MISSING;
-    else if (f === 'add') kind[call] = answer === undefined ? ADD : answer ? ADD_MISSING : PRESENT;
-    else kind[call] = answer === undefined ? REMOVE : answer ? REMOVE_PRESENT : MISSING;
+    if (f === 'contains') kind[call] = result === true ? PRESENT : MISSING;
+    else if (f === 'add') kind[call] = result === undefined ? ADD : result ? ADD_MISSING : PRESENT;
+    else kind[call] = result === undefined ? REMOVE : result ? REMOVE_PRESENT : MISSING;
   }
   return { kind, element, read, elements };
 }
@@ -116,10 +116,10 @@ export function setCallsOf(calls: Calls): SetCalls {
  * or remove just echoed a boolean element.
  */
 function booleanResultOf({ f, input, output }: Calls, call: number): boolean | undefined {
-  const of = input[call]!;
+  const target = input[call]!;
   const result = output[call]!;
-  if (typeof result === 'boolean') return result === of && f[call] !== 'contains' ? undefined : result;
-  if (!isArray(result) || result.length !== 2 || !valuesEqual(result[0]!, of)) return undefined;
+  if (typeof result === 'boolean') return result === target && f[call] !== 'contains' ? undefined : result;
+  if (!isArray(result) || result.length !== 2 || !valuesEqual(result[0]!, target)) return undefined;
   return typeof result[1] === 'boolean' ? result[1] : undefined;
 }
 
@@ -136,11 +136,11 @@ function compile(calls: Calls, { kind, element, read, elements }: SetCalls, rule
   const missing = new LastReturns(elements.count);
   const isObserved = new Uint8Array(elements.count).fill(read.size > 0 ? 1 : 0);
   for (let call = 0; call < calls.length; call++) {
-    const of = element[call]!;
-    const what = kind[call];
-    if (what === PRESENT || what === REMOVE_PRESENT) present.observe(of, returns[call]!);
-    if (what === MISSING || what === ADD_MISSING) missing.observe(of, returns[call]!);
-    if (of >= 0 && what !== ADD && what !== REMOVE) isObserved[of] = 1;
+    const target = element[call]!;
+    const callKind = kind[call];
+    if (callKind === PRESENT || callKind === REMOVE_PRESENT) present.observe(target, returns[call]!);
+    if (callKind === MISSING || callKind === ADD_MISSING) missing.observe(target, returns[call]!);
+    if (target >= 0 && callKind !== ADD && callKind !== REMOVE) isObserved[target] = 1;
   }
   observeReads(read, returns, present, missing, elements.count);
 
@@ -148,18 +148,18 @@ function compile(calls: Calls, { kind, element, read, elements }: SetCalls, rule
   const sets = new SetStates(elements.count);
   const op = new Int32Array(calls.length).fill(UNCONSTRAINED);
   for (let call = 0; call < calls.length; call++) {
-    const of = element[call]!;
+    const target = element[call]!;
     if (kind[call] === UNCONSTRAINED) continue;
-    if (rules.mergeUnobserved && of >= 0 && isObserved[of] === 0) continue;
-    op[call] = ops.of(kind[call]!, kind[call] === READ ? sets.with(read.get(call)!) : of);
+    if (rules.mergeUnobserved && target >= 0 && isObserved[target] === 0) continue;
+    op[call] = ops.of(kind[call]!, kind[call] === READ ? sets.with(read.get(call)!) : target);
   }
-  const matters = new Int32Array(ops.count).fill(ALWAYS);
-  for (let number = 0; rules.dropUnobservable && number < ops.count; number++) {
-    if (ops.kind(number) === ADD) matters[number] = present.of(ops.argument(number));
-    if (ops.kind(number) === REMOVE) matters[number] = missing.of(ops.argument(number));
+  const observableUntil = new Int32Array(ops.count).fill(ALWAYS);
+  for (let opId = 0; rules.dropUnobservable && opId < ops.count; opId++) {
+    if (ops.kind(opId) === ADD) observableUntil[opId] = present.of(ops.argument(opId));
+    if (ops.kind(opId) === REMOVE) observableUntil[opId] = missing.of(ops.argument(opId));
   }
   const automaton = new SetAutomaton(ops, sets, elements);
-  return { automaton, op, matters, events: calls.events };
+  return { automaton, op, matters: observableUntil, events: calls.events };
 }
 
 /** Records the last read that included each element and the last that lacked it, scanning from the latest read. */
@@ -172,11 +172,11 @@ function observeReads(
 ): void {
   const lastFirst = [...read].sort(([one], [other]) => returns[other]! - returns[one]!);
   let neverMissed: readonly number[] = Array.from({ length: elements }, (_, element) => element);
-  for (const [call, found] of lastFirst) {
-    const seen = new Set(found);
-    for (const element of found) present.observe(element, returns[call]!);
-    for (const element of neverMissed) if (!seen.has(element)) missing.observe(element, returns[call]!);
-    neverMissed = neverMissed.filter((element) => seen.has(element));
+  for (const [call, members] of lastFirst) {
+    const memberSet = new Set(members);
+    for (const element of members) present.observe(element, returns[call]!);
+    for (const element of neverMissed) if (!memberSet.has(element)) missing.observe(element, returns[call]!);
+    neverMissed = neverMissed.filter((element) => memberSet.has(element));
   }
 }
 
@@ -193,8 +193,8 @@ class SetStates {
     return this.vectors.at(this.states.vector(state), element) === 1;
   }
 
-  changed(state: number, element: number, isThere: boolean): number {
-    return this.states.of(this.vectors.with(this.states.vector(state), element, isThere ? 1 : 0));
+  withMembership(state: number, element: number, isMember: boolean): number {
+    return this.states.of(this.vectors.with(this.states.vector(state), element, isMember ? 1 : 0));
   }
 
   /** Returns the id of the vector with these elements, which is not a state number. */
@@ -208,14 +208,14 @@ class SetStates {
 
   /** Returns the first `limit` elements. */
   elements(state: number, limit: number): number[] {
-    const found: number[] = [];
-    this.vectors.visit(this.states.vector(state), (element) => found.push(element) < limit);
-    return found;
+    const members: number[] = [];
+    this.vectors.visit(this.states.vector(state), (element) => members.push(element) < limit);
+    return members;
   }
 }
 
 /** The maximum number of elements in a state's description. */
-const shownMax = 20;
+const listedMax = 20;
 
 class SetAutomaton implements Automaton {
   readonly initial = 0;
@@ -237,13 +237,13 @@ class SetAutomaton implements Automaton {
     const argument = this.opNumbers.argument(op);
     switch (this.opNumbers.kind(op)) {
       case ADD:
-        return this.states.changed(state, argument, true);
+        return this.states.withMembership(state, argument, true);
       case REMOVE:
-        return this.states.changed(state, argument, false);
+        return this.states.withMembership(state, argument, false);
       case ADD_MISSING:
-        return this.states.has(state, argument) ? ILLEGAL : this.states.changed(state, argument, true);
+        return this.states.has(state, argument) ? ILLEGAL : this.states.withMembership(state, argument, true);
       case REMOVE_PRESENT:
-        return this.states.has(state, argument) ? this.states.changed(state, argument, false) : ILLEGAL;
+        return this.states.has(state, argument) ? this.states.withMembership(state, argument, false) : ILLEGAL;
       case PRESENT:
         return this.states.has(state, argument) ? state : ILLEGAL;
       case MISSING:
@@ -269,9 +269,9 @@ class SetAutomaton implements Automaton {
   }
 
   describe(state: number): string {
-    const some = this.states.elements(state, shownMax + 1);
-    const shown = some.slice(0, shownMax).map((element) => this.names.describe(element));
-    return `#{${shown.join(' ')}${some.length > shownMax ? ' …' : ''}}`;
+    const listed = this.states.elements(state, listedMax + 1);
+    const texts = listed.slice(0, listedMax).map((element) => this.names.describe(element));
+    return `#{${texts.join(' ')}${listed.length > listedMax ? ' …' : ''}}`;
   }
 }
 
@@ -281,13 +281,14 @@ const setWords: Words = {
     return calls.fate[call] === RETURNED ? `read of ${formatValue(calls.output[call]!)}` : 'read';
   },
   past(calls, call) {
-    const of = formatValue(calls.input[call]!);
+    const target = formatValue(calls.input[call]!);
     if (calls.f[call] === 'read') return `read ${formatValue(calls.output[call]!)}`;
-    const answer = booleanResultOf(calls, call);
-    if (calls.f[call] === 'contains') return `found ${of} ${answer === true ? 'present' : 'missing'}`;
-    if (answer === false) return calls.f[call] === 'add' ? `found ${of} already present` : `found no ${of} to remove`;
-    const changed = calls.f[call] === 'add' ? 'added' : 'removed';
-    return answer === true ? `${changed} ${of}, which changed the set` : `${changed} ${of}`;
+    const result = booleanResultOf(calls, call);
+    if (calls.f[call] === 'contains') return `found ${target} ${result === true ? 'present' : 'missing'}`;
+    if (result === false)
+      return calls.f[call] === 'add' ? `found ${target} already present` : `found no ${target} to remove`;
+    const verb = calls.f[call] === 'add' ? 'added' : 'removed';
+    return result === true ? `${verb} ${target}, which changed the set` : `${verb} ${target}`;
   },
   expects(calls, call) {
     if (calls.f[call] === 'read' || calls.fate[call] !== RETURNED) return undefined;

@@ -10,9 +10,9 @@ export const stackNames: CollectionNames = {
   model: 'stack',
   collection: 'stack',
   put: 'push',
-  hasPut: 'pushed',
+  putPastTense: 'pushed',
   take: 'pop',
-  hasTaken: 'popped',
+  takePastTense: 'popped',
 };
 
 /** Creates a stack model with `push` and `pop`. A pop from an empty stack returns nil or `empty`. */
@@ -54,11 +54,12 @@ class StackStates implements CollectionStates {
     return this.below.at(state);
   }
 
-  elements(state: number, limit: number): { some: number[]; count: number } {
+  elements(state: number, limit: number): { listed: number[]; count: number } {
     const count = this.heights.at(state);
-    const some: number[] = [];
-    for (let at = state; some.length < Math.min(limit, count); at = this.below.at(at)) some.push(this.top.at(at));
-    return { some, count };
+    const listed: number[] = [];
+    for (let node = state; listed.length < Math.min(limit, count); node = this.below.at(node))
+      listed.push(this.top.at(node));
+    return { listed, count };
   }
 
   private add(below: number, top: number, height: number): number {

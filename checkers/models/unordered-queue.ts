@@ -17,9 +17,9 @@ export const unorderedQueueNames: CollectionNames = {
   model: 'unordered-queue',
   collection: 'queue',
   put: 'enqueue',
-  hasPut: 'enqueued',
+  putPastTense: 'enqueued',
   take: 'dequeue',
-  hasTaken: 'dequeued',
+  takePastTense: 'dequeued',
 };
 
 /**
@@ -47,9 +47,9 @@ export function unorderedQueue(): Model {
       for (let call = 0; call < calls.length; call++) if (kind[call] === TAKE) isTaken[element[call]!] = 1;
       const parts = new Map<number, number[]>();
       for (let call = 0; call < calls.length; call++) {
-        const of = element[call]!;
-        if (of < 0 || isTaken[of] === 0) continue;
-        addTo(parts, of, call);
+        const elementId = element[call]!;
+        if (elementId < 0 || isTaken[elementId] === 0) continue;
+        addTo(parts, elementId, call);
       }
       return [...parts.values()];
     },
@@ -77,22 +77,22 @@ class BagStates implements CollectionStates {
   }
 
   takeAny(state: number): number {
-    let left = ILLEGAL;
+    let next = ILLEGAL;
     this.counts.visit(this.states.vector(state), (element) => {
-      left = this.take(state, element);
+      next = this.take(state, element);
       return false;
     });
-    return left;
+    return next;
   }
 
-  elements(state: number, limit: number): { some: number[]; count: number } {
-    const some: number[] = [];
-    let all = 0;
+  elements(state: number, limit: number): { listed: number[]; count: number } {
+    const listed: number[] = [];
+    let total = 0;
     this.counts.visit(this.states.vector(state), (element, count) => {
-      for (let i = 0; i < count && some.length < limit; i++) some.push(element);
-      all += count;
+      for (let i = 0; i < count && listed.length < limit; i++) listed.push(element);
+      total += count;
       return true;
     });
-    return { some, count: all };
+    return { listed, count: total };
   }
 }

@@ -17,7 +17,7 @@ export class ValueNumbers extends Numbering {
   }
 
   /** Returns a new number that stands for no concrete value. */
-  anonymous(description: string): number {
+  placeholder(description: string): number {
     this.descriptions ??= {};
     this.descriptions[this.count] = description;
     return this.values.push(null) - 1;

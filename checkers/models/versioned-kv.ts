@@ -14,7 +14,7 @@
 import { fieldOf, formatValue, nameOf, type Value, valueKey } from '../../history/value.ts';
 import { ALWAYS, type Problem, UNCONSTRAINED } from './automaton.ts';
 import { type Calls, CRASHED } from './calls.ts';
-import { KeyedStates, MachineAutomaton } from './memoized-automaton.ts';
+import { KeyedStates, MemoizedAutomaton } from './memoized-automaton.ts';
 import { type Model, ModelMismatch, unknownOp, type Words } from './model.ts';
 
 const fs = ['get-versioned', 'put-versioned'];
@@ -45,7 +45,7 @@ export function versionedKv(): Model {
   };
 }
 
-function after(state: Entry, { result, value, version }: Op): readonly Entry[] {
+function successors(state: Entry, { result, value, version }: Op): readonly Entry[] {
   const matches = state.version === version;
   switch (result) {
     case 'found':
@@ -64,15 +64,15 @@ function after(state: Entry, { result, value, version }: Op): readonly Entry[] {
 function compile(calls: Calls): Problem {
   const ops: Op[] = [];
   const op = Int32Array.from(calls.f, (_, call) => {
-    const one = opOf(calls, call);
-    return one === undefined ? UNCONSTRAINED : ops.push(one) - 1;
+    const parsed = opOf(calls, call);
+    return parsed === undefined ? UNCONSTRAINED : ops.push(parsed) - 1;
   });
-  const automaton = new MachineAutomaton<Entry>(
+  const automaton = new MemoizedAutomaton<Entry>(
     {
       initial: missing,
       ops: ops.length,
-      after: (state, number) => after(state, ops[number]!),
-      readOnly: (number) => ops[number]!.result !== 'OK' && ops[number]!.result !== 'ErrMaybe',
+      successors: (state, opId) => successors(state, ops[opId]!),
+      readOnly: (opId) => ops[opId]!.result !== 'OK' && ops[opId]!.result !== 'ErrMaybe',
       describe: (state) => (state.version === 0 ? 'nothing (version 0)' : describe(state)),
     },
     new KeyedStates<Entry>(describe),
@@ -113,15 +113,15 @@ function entryOf(fields: Value): Pick<Op, 'value' | 'version'> | undefined {
   return { value: valueKey(value), version: version === undefined ? undefined : Number(version) };
 }
 
-function putOf({ input }: Calls, call: number): string {
+function describePut({ input }: Calls, call: number): string {
   return `${formatValue(fieldOf(input[call]!, 'value') ?? null, 40)} expecting version ${fieldOf(input[call]!, 'version')}`;
 }
 
 const words: Words = {
-  noun: (calls, call) => (calls.f[call] === 'get-versioned' ? 'get' : `put of ${putOf(calls, call)}`),
+  noun: (calls, call) => (calls.f[call] === 'get-versioned' ? 'get' : `put of ${describePut(calls, call)}`),
   past(calls, call) {
     const output = calls.output[call]!;
-    if (calls.f[call] === 'put-versioned') return `put ${putOf(calls, call)} and got ${nameOf(output)}`;
+    if (calls.f[call] === 'put-versioned') return `put ${describePut(calls, call)} and got ${nameOf(output)}`;
     const value = formatValue(fieldOf(output, 'value') ?? null, 40);
     return `got ${nameOf(output) ?? describe({ ...entryOf(output)!, value })}`;
   },

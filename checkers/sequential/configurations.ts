@@ -21,14 +21,14 @@ export class Configurations {
   private pairs = 0;
 
   constructor(vector: Int32Array) {
-    let places = 2;
-    while (places < vector.length) places *= 2;
-    this.leafCount = places;
-    this.tree = new Int32Array(2 * places).fill(-1);
-    this.tree.set(vector, places);
-    this.isStale = new Uint8Array(places);
-    for (let size = places / 2; size >= 1; size /= 2) this.stale.push([]);
-    for (let node = places / 2; node < places; node++) this.touch(node, 0);
+    let leafCount = 2;
+    while (leafCount < vector.length) leafCount *= 2;
+    this.leafCount = leafCount;
+    this.tree = new Int32Array(2 * leafCount).fill(-1);
+    this.tree.set(vector, leafCount);
+    this.isStale = new Uint8Array(leafCount);
+    for (let size = leafCount / 2; size >= 1; size /= 2) this.stale.push([]);
+    for (let node = leafCount / 2; node < leafCount; node++) this.invalidate(node, 0);
   }
 
   /** The number of interned pairs, which is greater than every id returned so far. */
@@ -37,11 +37,11 @@ export class Configurations {
   }
 
   /** Sets one element of the current vector. */
-  set(place: number, value: number): void {
-    const node = this.leafCount + place;
+  set(index: number, value: number): void {
+    const node = this.leafCount + index;
     if (this.tree[node] === value) return;
     this.tree[node] = value;
-    this.touch(node >>> 1, 0);
+    this.invalidate(node >>> 1, 0);
   }
 
   /** Returns the id of the current vector. */
@@ -53,14 +53,14 @@ export class Configurations {
         const pair = this.pair(tree[2 * node]!, tree[2 * node + 1]!);
         if (tree[node] === pair) continue;
         tree[node] = pair;
-        if (node > 1) this.touch(node >>> 1, level + 1);
+        if (node > 1) this.invalidate(node >>> 1, level + 1);
       }
       stale[level]!.length = 0;
     }
     return tree[1]!;
   }
 
-  private touch(node: number, level: number): void {
+  private invalidate(node: number, level: number): void {
     if (this.isStale[node] === 1) return;
     this.isStale[node] = 1;
     this.stale[level]!.push(node);

@@ -1,10 +1,10 @@
 import type { Schedule } from './schedule.ts';
 
-interface DeadEnd<Why> {
+interface DeadEnd<Cause> {
   /** The number of optional ops used from each class. */
   readonly used: Int32Array;
-  readonly why: Why;
-  readonly next: DeadEnd<Why> | undefined;
+  readonly cause: Cause;
+  readonly next: DeadEnd<Cause> | undefined;
 }
 
 /** Dead ends are no longer recorded once this many pairs are interned, which takes about 200 MB. */
@@ -18,29 +18,29 @@ const comparedMax = 32;
  * has the same chain positions and object states as a known one and has used at least as many optional ops of each
  * class.
  */
-export class DeadEnds<Why> {
+export class DeadEnds<Cause> {
   private readonly schedule: Schedule;
-  private readonly lists = new Map<number, DeadEnd<Why>>();
+  private readonly lists = new Map<number, DeadEnd<Cause>>();
 
   constructor(schedule: Schedule) {
     this.schedule = schedule;
   }
 
   /** Records the current configuration as a dead end. */
-  add(why: Why): void {
+  add(cause: Cause): void {
     const { configuration, used } = this.schedule;
     if (configuration.size > pairsMax) return;
-    const at = configuration.currentId();
-    this.lists.set(at, { used: used.length === 0 ? used : used.slice(), why, next: this.lists.get(at) });
+    const id = configuration.currentId();
+    this.lists.set(id, { used: used.length === 0 ? used : used.slice(), cause, next: this.lists.get(id) });
   }
 
   /** Returns a known dead end that subsumes the current configuration, or undefined if none is found. */
-  find(): { readonly why: Why } | undefined {
+  find(): { readonly cause: Cause } | undefined {
     if (this.lists.size === 0) return undefined;
-    let known = this.lists.get(this.schedule.configuration.currentId());
-    for (let compared = 0; known !== undefined && compared < comparedMax; compared++) {
-      if (known.used.every((count, index) => count <= this.schedule.used[index]!)) return known;
-      known = known.next;
+    let deadEnd = this.lists.get(this.schedule.configuration.currentId());
+    for (let compared = 0; deadEnd !== undefined && compared < comparedMax; compared++) {
+      if (deadEnd.used.every((count, index) => count <= this.schedule.used[index]!)) return deadEnd;
+      deadEnd = deadEnd.next;
     }
     return undefined;
   }

@@ -11,7 +11,7 @@ import { failedWriteClause } from '../models/failed-writes.ts';
 import { conflictOf, helpfulOps, minimalSubset } from './minimal-core.ts';
 import { NO_VALUE, type Part, type Program, partOf } from './program.ts';
 import { prove } from './refute.ts';
-import { GIVEN, IN_PROCESS, OVERWRITES_AFTER, OVERWRITTEN_BEFORE, READS_FROM, type Step } from './saturation.ts';
+import { FROM_INPUT, IN_PROCESS, OVERWRITES_AFTER, OVERWRITTEN_BEFORE, READS_FROM, type Step } from './saturation.ts';
 
 /**
  * The evidence for a violation of sequential consistency. Plain JSON, like the linearizability verdict's `KeyFailure`.
@@ -35,13 +35,13 @@ const explanationBudget = 20_000;
 /** Shrinks `candidates`, a set of ops that has no legal order, and explains the contradiction. */
 export function explain(history: History, program: Program, candidates: readonly number[]): SequentialFailure {
   const conflict = conflictOf(program, candidates);
-  const told = withSoleWriters(program, conflict);
+  const reported = withSoleWriters(program, conflict);
   const explainer = new Explanation(history, program);
-  const sentences = explainer.explain(told);
+  const sentences = explainer.explain(reported);
   const linesOf = (ops: readonly number[]): number[] => ops.map((op) => program.line[op]!);
   return {
     minimal: linesOf(minimalSubset(program, conflict)),
-    conflict: linesOf(told),
+    conflict: linesOf(reported),
     ...explainedBy(sentences),
     ...(explainer.unwrittenValue === undefined ? {} : { firstValue: explainer.unwrittenValue }),
   };
@@ -49,15 +49,15 @@ export function explain(history: History, program: Program, candidates: readonly
 
 /** Returns `ops` plus the sole writer of each value that they observe, in ascending order. */
 function withSoleWriters(program: Program, ops: readonly number[]): number[] {
-  const { expects, leaves } = program;
-  const producers = groupBy(leaves.keys(), (op) => leaves[op]!);
+  const { expects, writes } = program;
+  const producers = groupBy(writes.keys(), (op) => writes[op]!);
   producers.delete(NO_VALUE);
-  const told = new Set(ops);
+  const reported = new Set(ops);
   for (const op of ops) {
-    const [origin, ...others] = producers.get(expects[op]!) ?? [];
-    if (origin !== undefined && others.length === 0) told.add(origin);
+    const [origin, ...otherWriters] = producers.get(expects[op]!) ?? [];
+    if (origin !== undefined && otherWriters.length === 0) reported.add(origin);
   }
-  return [...told].sort((a, b) => a - b);
+  return [...reported].sort((a, b) => a - b);
 }
 
 class Explanation {
@@ -74,13 +74,13 @@ class Explanation {
   }
 
   explain(ops: readonly number[]): string[] {
-    const isTold = new Set(ops);
-    const letOff = helpfulOps(this.program, ops).filter((op) => !isTold.has(op));
-    const part = partOf(this.program, ops, letOff);
+    const reportedSet = new Set(ops);
+    const optionalOps = helpfulOps(this.program, ops).filter((op) => !reportedSet.has(op));
+    const part = partOf(this.program, ops, optionalOps);
     const proof = prove(part.program, explanationBudget);
-    switch (proof?.by) {
+    switch (proof?.kind) {
       case 'unwritten':
-        return this.unwritten(part.whole[proof.op]!, ops);
+        return this.unwritten(part.originalIds[proof.op]!, ops);
       case 'cycle':
         return this.cycle(proof.contradiction.cycle(), part);
       default:
@@ -93,67 +93,67 @@ class Explanation {
     const { calls, words } = this.object(op);
     const value = words.expects!(calls, this.program.call[op]!)!;
     this.unwrittenValue = value;
-    const failed = failedWriteClause(this.history, this.object(op).key, value);
-    const sentence = `${this.did(op)}, but nothing ever wrote ${formatValue(value)}${failed}.`;
-    const because: string[] = [];
-    const left = new Set(ops);
-    let one: number | undefined = op;
-    while (one !== undefined && this.isCrashed(one)) {
-      left.delete(one);
-      const looker = this.observerOf(this.program.leaves[one]!, left);
-      if (looker !== undefined) because.unshift(this.readsFrom(one, looker));
-      one = looker;
+    const failedClause = failedWriteClause(this.history, this.object(op).key, value);
+    const sentence = `${this.describeOp(op)}, but nothing ever wrote ${formatValue(value)}${failedClause}.`;
+    const reasons: string[] = [];
+    const remaining = new Set(ops);
+    let current: number | undefined = op;
+    while (current !== undefined && this.isCrashed(current)) {
+      remaining.delete(current);
+      const observer = this.observerOf(this.program.writes[current]!, remaining);
+      if (observer !== undefined) reasons.unshift(this.readsFrom(current, observer));
+      current = observer;
     }
-    return [...because, sentence];
+    return [...reasons, sentence];
   }
 
   /** Returns one of `ops` that observes `value`, preferring an op that returned. */
   private observerOf(value: number, ops: Iterable<number>): number | undefined {
-    const lookers = [...ops].filter((op) => this.program.expects[op] === value);
-    return lookers.find((op) => !this.isCrashed(op)) ?? lookers[0];
+    const observers = [...ops].filter((op) => this.program.expects[op] === value);
+    return observers.find((op) => !this.isCrashed(op)) ?? observers[0];
   }
 
-  private cycle(steps: readonly Step[], { whole }: Part): string[] {
-    const sentences = new Set(steps.map((step) => this.step(step, whole)));
+  private cycle(steps: readonly Step[], { originalIds }: Part): string[] {
+    const sentences = new Set(steps.map((step) => this.step(step, originalIds)));
     const last = steps.at(-1)!;
-    const [first, second] = [whole[last.from]!, whole[last.to]!];
+    const [first, second] = [originalIds[last.from]!, originalIds[last.to]!];
     return [...sentences, `So ${this.possessive(first)} came both before and after ${this.possessive(second)}.`];
   }
 
-  private step({ from, to, why, via }: Step, whole: readonly number[]): string {
-    const [first, second] = [whole[from]!, whole[to]!];
-    const between = via < 0 ? undefined : whole[via]!;
-    switch (why) {
+  private step({ from, to, reason, via }: Step, originalIds: readonly number[]): string {
+    const [first, second] = [originalIds[from]!, originalIds[to]!];
+    const viaOp = via < 0 ? undefined : originalIds[via]!;
+    switch (reason) {
       case IN_PROCESS:
-      case GIVEN:
+      case FROM_INPUT:
         return this.inProcess(first, second);
       case READS_FROM:
         return this.readsFrom(first, second);
       case OVERWRITTEN_BEFORE: {
-        const before = `${capitalize(this.possessive(first))} came before ${this.possessive(between!)}`;
-        return `${before}, and therefore before ${this.possessive(second)}, which that ${this.f(between!)} observed.`;
+        const before = `${capitalize(this.possessive(first))} came before ${this.possessive(viaOp!)}`;
+        return `${before}, and therefore before ${this.possessive(second)}, which that ${this.f(viaOp!)} observed.`;
       }
       case OVERWRITES_AFTER: {
-        if (between === undefined) {
-          const found = `${capitalize(this.possessive(first))} observed the initial value`;
-          return `${found}, so it came before ${this.possessive(second)}.`;
+        if (viaOp === undefined) {
+          const observation = `${capitalize(this.possessive(first))} observed the initial value`;
+          return `${observation}, so it came before ${this.possessive(second)}.`;
         }
-        const after = `${capitalize(this.possessive(second))} came after ${this.possessive(between)}`;
-        return `${after}, and therefore after ${this.possessive(first)}, which observed the value from that ${this.f(between)}.`;
+        const after = `${capitalize(this.possessive(second))} came after ${this.possessive(viaOp)}`;
+        return `${after}, and therefore after ${this.possessive(first)}, which observed the value from that ${this.f(viaOp)}.`;
       }
       default:
-        throw new Error(`step of unknown kind ${why}`);
+        throw new Error(`step of unknown kind ${reason}`);
     }
   }
 
-  private readsFrom(writer: number, looker: number): string {
-    return `${this.did(looker)}, a value written only by ${this.possessive(writer)}.`;
+  private readsFrom(writer: number, observer: number): string {
+    return `${this.describeOp(observer)}, a value written only by ${this.possessive(writer)}.`;
   }
 
   private inProcess(first: number, second: number): string {
     return this.isCrashed(second)
-      ? `${this.did(first)}, then ${this.began(second)}.`
-      : `${this.did(first)}, then ${this.past(second)} ${this.when(second)}.`;
+      ? `${this.describeOp(first)}, then ${this.describeStart(second)}.`
+      : `${this.describeOp(first)}, then ${this.pastTense(second)} ${this.timeText(second)}.`;
   }
 
   /** Lists each process's ops in one sentence, followed by the contradiction. */
@@ -162,10 +162,10 @@ class Explanation {
     for (const op of ops) {
       const { calls } = this.object(op);
       const process = calls.process[this.program.call[op]!]!;
-      const what = this.isCrashed(op) ? this.began(op) : `${this.past(op)} ${this.when(op)}`;
-      addTo(byProcess, process, what);
+      const action = this.isCrashed(op) ? this.describeStart(op) : `${this.pastTense(op)} ${this.timeText(op)}`;
+      addTo(byProcess, process, action);
     }
-    const sentences = [...byProcess].map(([process, whats]) => `Process ${process} ${whats.join(', then ')}.`);
+    const sentences = [...byProcess].map(([process, actions]) => `Process ${process} ${actions.join(', then ')}.`);
     return [...sentences, 'No interleaving of these processes explains the results.'];
   }
 
@@ -178,13 +178,15 @@ class Explanation {
   }
 
   /** For example, `Process 3 read 4 (key 1) at 12.4 s`. */
-  private did(op: number): string {
+  private describeOp(op: number): string {
     const process = `Process ${this.process(op)}`;
-    return this.isCrashed(op) ? `${process} ${this.began(op)}` : `${process} ${this.past(op)} ${this.when(op)}`;
+    return this.isCrashed(op)
+      ? `${process} ${this.describeStart(op)}`
+      : `${process} ${this.pastTense(op)} ${this.timeText(op)}`;
   }
 
   /** For example, `began a write of 4 (key 1) at 12.4 s (outcome unknown)`. */
-  private began(op: number): string {
+  private describeStart(op: number): string {
     return `began a ${this.noun(op)} ${formatWhen(this.history, this.program.line[op]!)} (outcome unknown)`;
   }
 
@@ -192,21 +194,21 @@ class Explanation {
     return `process ${this.process(op)}'s ${this.noun(op)}`;
   }
 
-  private past(op: number): string {
+  private pastTense(op: number): string {
     const { calls, words } = this.object(op);
-    return `${words.past(calls, this.program.call[op]!)}${this.ofKey(op)}`;
+    return `${words.past(calls, this.program.call[op]!)}${this.keyText(op)}`;
   }
 
   private noun(op: number): string {
     const { calls, words } = this.object(op);
-    return `${words.noun(calls, this.program.call[op]!)}${this.ofKey(op)}`;
+    return `${words.noun(calls, this.program.call[op]!)}${this.keyText(op)}`;
   }
 
   private f(op: number): string {
     return this.object(op).calls.f[this.program.call[op]!]!;
   }
 
-  private ofKey(op: number): string {
+  private keyText(op: number): string {
     return this.hasKeys ? ` (key ${formatValue(this.object(op).key)})` : '';
   }
 
@@ -214,7 +216,7 @@ class Explanation {
     return String(this.history.process(this.program.line[op]!));
   }
 
-  private when(op: number): string {
+  private timeText(op: number): string {
     const { calls } = this.object(op);
     const call = this.program.call[op]!;
     return formatWhen(this.history, calls.fate[call] === RETURNED ? calls.completion[call]! : this.program.line[op]!);

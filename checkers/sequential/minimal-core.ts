@@ -16,17 +16,17 @@ const subsetsMax = 400;
  * result is minimal unless the budget runs out.
  */
 export function conflictOf(program: Program, candidates: readonly number[]): number[] {
-  const infers = program.objects.some(({ compileAgain }) => compileAgain !== undefined);
+  const infersInitial = program.objects.some(({ recompile }) => recompile !== undefined);
   // An object's initial value may have been inferred from ops that are not candidates.
-  if (infers) return minimalSubset(program, opsOnSameObjects(program, candidates));
-  const all = withObservers(program, candidates);
-  const letOff = helpfulOps(program, all);
-  const contradicts = (held: readonly number[]): boolean => {
-    const isHeld = new Set(held);
-    const free = letOff.filter((op) => !isHeld.has(op));
-    return isImpossible(partOf(program, held, free));
+  if (infersInitial) return minimalSubset(program, opsOnSameObjects(program, candidates));
+  const closure = withObservers(program, candidates);
+  const optionalOps = helpfulOps(program, closure);
+  const contradicts = (required: readonly number[]): boolean => {
+    const requiredSet = new Set(required);
+    const unconstrained = optionalOps.filter((op) => !requiredSet.has(op));
+    return isImpossible(partOf(program, required, unconstrained));
   };
-  return shrink(all, contradicts);
+  return shrink(closure, contradicts);
 }
 
 /** Returns every op on the objects that `ops` touch, in ascending order. */
@@ -39,20 +39,20 @@ function opsOnSameObjects({ object }: Program, ops: readonly number[]): number[]
  * Returns `ops` plus an observer of each optional op's value, transitively until the observer is a required op. The
  * result is in ascending order.
  */
-function withObservers({ optional, expects, leaves, length }: Program, ops: readonly number[]): number[] {
+function withObservers({ optional, expects, writes, length }: Program, ops: readonly number[]): number[] {
   const isOptional = new Uint8Array(length);
   for (const { op } of optional) isOptional[op] = 1;
-  const lookerAt = new Map<number, number>();
+  const observerOf = new Map<number, number>();
   for (let op = 0; op < length; op++) {
-    const known = lookerAt.get(expects[op]!);
-    if (expects[op] !== NO_VALUE && (known === undefined || isOptional[known] === 1)) lookerAt.set(expects[op]!, op);
+    const known = observerOf.get(expects[op]!);
+    if (expects[op] !== NO_VALUE && (known === undefined || isOptional[known] === 1)) observerOf.set(expects[op]!, op);
   }
-  const all = new Set(ops);
-  for (const op of all) {
-    const looker = isOptional[op] === 1 ? lookerAt.get(leaves[op]!) : undefined;
-    if (looker !== undefined) all.add(looker);
+  const closure = new Set(ops);
+  for (const op of closure) {
+    const observer = isOptional[op] === 1 ? observerOf.get(writes[op]!) : undefined;
+    if (observer !== undefined) closure.add(observer);
   }
-  return [...all].sort((a, b) => a - b);
+  return [...closure].sort((a, b) => a - b);
 }
 
 /**
@@ -60,7 +60,7 @@ function withObservers({ optional, expects, leaves, length }: Program, ops: read
  * any single op is removed.
  */
 export function minimalSubset(program: Program, candidates: readonly number[]): number[] {
-  return shrink(candidates, (held) => isImpossible(standalonePartOf(program, held)));
+  return shrink(candidates, (required) => isImpossible(standalonePartOf(program, required)));
 }
 
 const isImpossible = ({ program }: Part): boolean => prove(program, subsetBudget) !== undefined;
@@ -71,29 +71,29 @@ const isImpossible = ({ program }: Part): boolean => prove(program, subsetBudget
  * For an object that is not a register or has refused ops, returns every op that modifies it.
  */
 export function helpfulOps(program: Program, candidates: readonly number[]): number[] {
-  const { objects, object, op, expects, leaves, length } = program;
-  const leaving = groupBy(leaves.keys(), (one) => leaves[one]!);
-  const touched = new Set(candidates.map((one) => object[one]!));
+  const { objects, object, op, expects, writes, length } = program;
+  const writersOf = groupBy(writes.keys(), (id) => writes[id]!);
+  const touched = new Set(candidates.map((id) => object[id]!));
   const useful = new Set<number>();
   const counts = new Map<string, number>();
-  const use = (one: number): void => {
-    const name = `${object[one]} ${op[one]}`;
-    const count = counts.get(name) ?? 0;
-    if (count > candidates.length && !objects[object[one]!]!.isWatched) return;
-    counts.set(name, count + 1);
-    useful.add(one);
-    open.push(expects[one]!);
+  const include = (id: number): void => {
+    const classKey = `${object[id]} ${op[id]}`;
+    const count = counts.get(classKey) ?? 0;
+    if (count > candidates.length && !objects[object[id]!]!.hasHiddenReads) return;
+    counts.set(classKey, count + 1);
+    useful.add(id);
+    worklist.push(expects[id]!);
   };
-  const open = candidates.map((one) => expects[one]!);
-  for (let one = 0; one < length; one++) {
-    const { isWatched, automaton } = objects[object[one]!]!;
-    if (isWatched && touched.has(object[one]!) && !automaton.readOnly(op[one]!)) use(one);
+  const worklist = candidates.map((id) => expects[id]!);
+  for (let id = 0; id < length; id++) {
+    const { hasHiddenReads, automaton } = objects[object[id]!]!;
+    if (hasHiddenReads && touched.has(object[id]!) && !automaton.readOnly(op[id]!)) include(id);
   }
   const seen = new Set<number>([NO_VALUE]);
-  for (let value = open.pop(); value !== undefined; value = open.pop()) {
+  for (let value = worklist.pop(); value !== undefined; value = worklist.pop()) {
     if (seen.has(value)) continue;
     seen.add(value);
-    for (const one of leaving.get(value) ?? []) if (!useful.has(one)) use(one);
+    for (const id of writersOf.get(value) ?? []) if (!useful.has(id)) include(id);
   }
   return [...useful].sort((a, b) => a - b);
 }

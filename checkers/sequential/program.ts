@@ -22,12 +22,12 @@ export interface SharedObject {
   readonly words: Words;
   readonly automaton: Automaton;
   /** Recompiles the model for a subset of the calls. Present if the initial value was inferred from the calls. */
-  readonly compileAgain?: (calls: Calls) => Problem;
+  readonly recompile?: (calls: Calls) => Problem;
   /**
    * Whether an op can observe the state in a way that `expects` does not capture. True for a register with refused ops,
    * and for every object that is not a register.
    */
-  readonly isWatched: boolean;
+  readonly hasHiddenReads: boolean;
   /** The id of the initial value, or NO_VALUE if no op expects it or the object is not a register. */
   readonly initial: number;
 }
@@ -45,7 +45,7 @@ interface Ops {
   readonly line: Int32Array;
   /** Value ids, which are never shared between objects. NO_VALUE if the object is not a register. */
   readonly expects: Int32Array;
-  readonly leaves: Int32Array;
+  readonly writes: Int32Array;
   /** An exclusive upper bound on value ids. */
   readonly values: number;
 }
@@ -76,32 +76,32 @@ const rules: Rules = { ...allRules, dropUnobservable: false };
  *
  * @throws ModelMismatch if the model does not support a call
  */
-export function programOf({ keys, calls: callsOfKeys }: Objects, kind: Model): Program {
+export function programOf({ keys, calls: callsOfKeys }: Objects, baseModel: Model): Program {
   const objects: SharedObject[] = [];
   const opsOf: Int32Array[] = [];
   const valuesOf: RegisterValues[] = [];
   let values = 0;
-  const modelOf = modelByKey(kind, keys);
-  callsOfKeys.forEach((whole, index) => {
+  const modelOf = modelByKey(baseModel, keys);
+  callsOfKeys.forEach((keyCalls, index) => {
     const model = modelOf(keys[index]!);
-    for (const calls of model.parts?.(whole)?.map((part) => selectCalls(whole, part)) ?? [whole]) {
+    for (const calls of model.parts?.(keyCalls)?.map((part) => selectCalls(keyCalls, part)) ?? [keyCalls]) {
       const { automaton, op } = model.compile(calls, rules);
       // If a register's initial value is unknown, an observed value cannot be attributed to a writer.
       const isRegister = model.isRegister === true && model.infersInitial !== true;
-      const own = isRegister ? registerValues(calls, model.words, automaton, op, values) : noValues(calls, values);
-      values = own.values;
+      const valueIds = isRegister ? registerValues(calls, model.words, automaton, op, values) : noValues(calls, values);
+      values = valueIds.values;
       opsOf.push(op);
-      valuesOf.push(own);
-      const isWatched = !isRegister || calls.fate.includes(REFUSED);
+      valuesOf.push(valueIds);
+      const hasHiddenReads = !isRegister || calls.fate.includes(REFUSED);
       objects.push({
         key: keys[index]!,
         model,
         calls,
         words: model.words,
         automaton,
-        ...(model.infersInitial === true ? { compileAgain: (fewer: Calls) => model.compile(fewer, rules) } : {}),
-        isWatched,
-        initial: own.initial,
+        ...(model.infersInitial === true ? { recompile: (subset: Calls) => model.compile(subset, rules) } : {}),
+        hasHiddenReads,
+        initial: valueIds.initial,
       });
     }
   });
@@ -117,18 +117,18 @@ export function programOf({ keys, calls: callsOfKeys }: Objects, kind: Model): P
       callAt[calls.invocation[call]!] = call;
     }
   });
-  const line = objectAt.map((object, at) => (object < 0 ? -1 : at)).filter((at) => at >= 0);
+  const line = objectAt.map((object, index) => (object < 0 ? -1 : index)).filter((index) => index >= 0);
   const columnOf = (columns: readonly Int32Array[]): Int32Array =>
-    line.map((at) => columns[objectAt[at]!]![callAt[at]!]!);
+    line.map((index) => columns[objectAt[index]!]![callAt[index]!]!);
   const ops: Ops = {
     objects,
     length: line.length,
-    object: line.map((at) => objectAt[at]!),
-    call: line.map((at) => callAt[at]!),
+    object: line.map((index) => objectAt[index]!),
+    call: line.map((index) => callAt[index]!),
     op: columnOf(opsOf),
     line,
     expects: columnOf(valuesOf.map(({ expects }) => expects)),
-    leaves: columnOf(valuesOf.map(({ leaves }) => leaves)),
+    writes: columnOf(valuesOf.map(({ writes }) => writes)),
     values,
   };
   return withChains(ops, new Uint8Array(ops.length));
@@ -138,60 +138,63 @@ export function programOf({ keys, calls: callsOfKeys }: Objects, kind: Model): P
 export interface Part {
   readonly program: Program;
   /** Each op's id in the original program. */
-  readonly whole: readonly number[];
+  readonly originalIds: readonly number[];
 }
 
 /**
- * Restricts a program to `held`, which keep their constraints, and `unconstrained`, which may take effect at any time or
+ * Restricts a program to `required`, which keep their constraints, and `unconstrained`, which may take effect at any time or
  * never. Both must be in ascending order. Linear in these ops and the number of objects.
  */
-export function partOf(program: Program, held: readonly number[], unconstrained: readonly number[] = []): Part {
-  const whole = [...held, ...unconstrained].sort((a, b) => a - b);
+export function partOf(program: Program, required: readonly number[], unconstrained: readonly number[] = []): Part {
+  const originalIds = [...required, ...unconstrained].sort((a, b) => a - b);
   const numbers = new Map<number, number>();
   const numberOf = (value: number): number =>
     value === NO_VALUE ? NO_VALUE : getOrInsert(numbers, value, () => numbers.size);
-  const pick = (column: Int32Array): Int32Array => Int32Array.from(whole, (op) => column[op]!);
+  const pick = (column: Int32Array): Int32Array => Int32Array.from(originalIds, (op) => column[op]!);
   const expects = pick(program.expects).map(numberOf);
-  const leaves = pick(program.leaves).map(numberOf);
+  const writes = pick(program.writes).map(numberOf);
   const objects = program.objects.map((object) => ({ ...object, initial: numbers.get(object.initial) ?? NO_VALUE }));
   const { object, call, op, line } = program;
-  const columns = { object: pick(object), call: pick(call), op: pick(op), line: pick(line), expects, leaves };
-  const free = new Set(unconstrained);
-  const isFree = Uint8Array.from(whole, (one) => (free.has(one) ? 1 : 0));
-  return { program: withChains({ ...columns, objects, length: whole.length, values: numbers.size }, isFree), whole };
+  const columns = { object: pick(object), call: pick(call), op: pick(op), line: pick(line), expects, writes };
+  const unconstrainedSet = new Set(unconstrained);
+  const isUnconstrained = Uint8Array.from(originalIds, (each) => (unconstrainedSet.has(each) ? 1 : 0));
+  return {
+    program: withChains({ ...columns, objects, length: originalIds.length, values: numbers.size }, isUnconstrained),
+    originalIds,
+  };
 }
 
 /**
- * Restricts a program to `held` as a standalone history, so that initial values are inferred from these ops only.
- * `held` must be in ascending order. Linear in these ops and the number of objects.
+ * Restricts a program to `required` as a standalone history, so that initial values are inferred from these ops only.
+ * `required` must be in ascending order. Linear in these ops and the number of objects.
  */
-export function standalonePartOf(program: Program, held: readonly number[]): Part {
+export function standalonePartOf(program: Program, required: readonly number[]): Part {
   const numbers = new Map<number, number>();
-  const automata = program.objects.map(({ compileAgain, calls, automaton }, index) => {
-    if (compileAgain === undefined) return automaton;
-    const own = held.filter((op) => program.object[op] === index);
-    const again = compileAgain(
+  const automata = program.objects.map(({ recompile, calls, automaton }, index) => {
+    if (recompile === undefined) return automaton;
+    const objectOps = required.filter((op) => program.object[op] === index);
+    const recompiled = recompile(
       selectCalls(
         calls,
-        own.map((op) => program.call[op]!),
+        objectOps.map((op) => program.call[op]!),
       ),
     );
-    own.forEach((whole, number) => {
-      numbers.set(whole, again.op[number]!);
+    objectOps.forEach((originalId, number) => {
+      numbers.set(originalId, recompiled.op[number]!);
     });
-    return again.automaton;
+    return recompiled.automaton;
   });
-  const { program: part, whole } = partOf(
+  const { program: part, originalIds } = partOf(
     program,
-    held.filter((op) => numbers.get(op) !== UNCONSTRAINED),
+    required.filter((op) => numbers.get(op) !== UNCONSTRAINED),
   );
-  const op = part.op.map((number, place) => numbers.get(whole[place]!) ?? number);
-  const objects = part.objects.map((one, index) => ({ ...one, automaton: automata[index]! }));
-  return { program: { ...part, objects, op }, whole };
+  const op = part.op.map((number, index) => numbers.get(originalIds[index]!) ?? number);
+  const objects = part.objects.map((each, index) => ({ ...each, automaton: automata[index]! }));
+  return { program: { ...part, objects, op }, originalIds };
 }
 
-/** Groups ops into chains by process. `isFree` is 1 for each op that may take effect at any time or never. */
-function withChains(ops: Ops, isFree: Uint8Array): Program {
+/** Groups ops into chains by process. `isUnconstrained` is 1 for each op that may take effect at any time or never. */
+function withChains(ops: Ops, isUnconstrained: Uint8Array): Program {
   const { objects, object, call, length } = ops;
   const chains = new Map<number, number[]>();
   const optional: OptionalOp[] = [];
@@ -199,7 +202,7 @@ function withChains(ops: Ops, isFree: Uint8Array): Program {
     const { calls } = objects[object[op]!]!;
     const process = calls.process[call[op]!]!;
     const chain = chains.get(process);
-    if (isFree[op] === 1) optional.push({ op, after: -1 });
+    if (isUnconstrained[op] === 1) optional.push({ op, after: -1 });
     else if (calls.fate[call[op]!] === CRASHED) optional.push({ op, after: chain?.at(-1) ?? -1 });
     else if (chain === undefined) chains.set(process, [op]);
     else chain.push(op);
@@ -208,9 +211,9 @@ function withChains(ops: Ops, isFree: Uint8Array): Program {
 }
 
 interface RegisterValues {
-  /** The value that each call observes. `leaves` holds the value that it writes. */
+  /** The value that each call observes. `writes` holds the value that it writes. */
   readonly expects: Int32Array;
-  readonly leaves: Int32Array;
+  readonly writes: Int32Array;
   readonly initial: number;
   /** An exclusive upper bound on the value ids assigned so far. */
   readonly values: number;
@@ -226,7 +229,7 @@ function registerValues(
 ): RegisterValues {
   const numbers = new ValueNumbers();
   const expects = new Int32Array(calls.length).fill(NO_VALUE);
-  const leaves = new Int32Array(calls.length).fill(NO_VALUE);
+  const writes = new Int32Array(calls.length).fill(NO_VALUE);
   let initial = NO_VALUE;
   for (let call = 0; call < calls.length; call++) {
     if (op[call] === UNCONSTRAINED) continue;
@@ -235,13 +238,13 @@ function registerValues(
       expects[call] = first + numbers.of(expected);
       if (automaton.step(automaton.initial, op[call]!) >= 0) initial = expects[call]!;
     }
-    const left = automaton.readOnly(op[call]!) ? undefined : words.leaves!(calls, call);
-    if (left !== undefined) leaves[call] = first + numbers.of(left);
+    const written = automaton.readOnly(op[call]!) ? undefined : words.leaves!(calls, call);
+    if (written !== undefined) writes[call] = first + numbers.of(written);
   }
-  return { expects, leaves, initial, values: first + numbers.count };
+  return { expects, writes, initial, values: first + numbers.count };
 }
 
 function noValues({ length }: Calls, values: number): RegisterValues {
   const none = new Int32Array(length).fill(NO_VALUE);
-  return { expects: none, leaves: none, initial: NO_VALUE, values };
+  return { expects: none, writes: none, initial: NO_VALUE, values };
 }

@@ -12,7 +12,7 @@ import { producersOf } from './settle.ts';
 /** Reasons why one op precedes another. This one is process order. */
 export const IN_PROCESS = 0;
 /** The edge is part of the input. */
-export const GIVEN = 1;
+export const FROM_INPUT = 1;
 /** The second op observes a value that only the first writes. */
 export const READS_FROM = 2;
 /** The first op writes a different value before `via` observes the value that only the second writes. */
@@ -23,7 +23,7 @@ export const OVERWRITES_AFTER = 4;
 export interface Step {
   readonly from: number;
   readonly to: number;
-  readonly why: number;
+  readonly reason: number;
   /** The op that justifies the step, or -1 if there is none or it is the object's initial state. */
   readonly via: number;
 }
@@ -60,16 +60,16 @@ const roundsMax = 200;
  * because the problem is NP-complete (Gibbons and Korach 1997), although such programs usually have a legal order. The
  * rules come from TSOtool (Hangal et al. 2004) and gradual consistency checking (Zennou et al. 2019).
  *
- * `inTime` adds the assumption that a write takes effect after every op that returned before its invocation. A
+ * `inRealTime` adds the assumption that a write takes effect after every op that returned before its invocation. A
  * contradiction then proves nothing, but the edges help to find an order.
  *
  * Each op's predecessors are stored as a vector clock, so a round costs O(ops × chains). A few rounds usually suffice.
  * Returns undefined if the table would be too large.
  */
-export function saturate(program: Program, inTime = false): Saturation | undefined {
+export function saturate(program: Program, inRealTime = false): Saturation | undefined {
   const ops = program.chains.reduce((sum, chain) => sum + chain.length, 0);
   if (ops * program.chains.length > tableMax) return undefined;
-  return new ConstraintGraph(program, inTime ? barriersOf(program) : []).saturate();
+  return new ConstraintGraph(program, inRealTime ? barriersOf(program) : []).saturate();
 }
 
 /**
@@ -77,18 +77,20 @@ export function saturate(program: Program, inTime = false): Saturation | undefin
  * between returned ops and later writes.
  */
 function barriersOf(program: Program): number[] {
-  const { chains, leaves, line } = program;
-  const ends: number[] = [];
+  const { chains, writes, line } = program;
+  const endpoints: number[] = [];
   for (const chain of chains) {
     for (const op of chain) {
-      if (leaves[op] !== NO_VALUE) ends.push(2 * line[op]!);
+      if (writes[op] !== NO_VALUE) endpoints.push(2 * line[op]!);
       const returned = returnLine(program, op);
-      if (returned >= 0) ends.push(2 * returned + 1);
+      if (returned >= 0) endpoints.push(2 * returned + 1);
     }
   }
-  ends.sort((a, b) => a - b);
-  const isReturn = (end: number | undefined): boolean => end !== undefined && end % 2 === 1;
-  return ends.filter((end, at) => !isReturn(end) && isReturn(ends[at - 1])).map((end) => end / 2);
+  endpoints.sort((a, b) => a - b);
+  const isReturn = (endpoint: number | undefined): boolean => endpoint !== undefined && endpoint % 2 === 1;
+  return endpoints
+    .filter((endpoint, index) => !isReturn(endpoint) && isReturn(endpoints[index - 1]))
+    .map((endpoint) => endpoint / 2);
 }
 
 /** The ops in one chain that modify one object, in ascending order. */
@@ -101,7 +103,7 @@ interface ChainWriters {
 class ConstraintGraph {
   private readonly program: Program;
   private readonly nodes: number;
-  private readonly width: number;
+  private readonly chainCount: number;
   private readonly opOf: Int32Array;
   private readonly chainOf: Int32Array;
   private readonly firstOf: Int32Array;
@@ -109,7 +111,7 @@ class ConstraintGraph {
   // Edges between chains. Each node has a linked list of incoming edges and one of outgoing edges.
   private from: number[] = [];
   private to: number[] = [];
-  private why: number[] = [];
+  private reason: number[] = [];
   private via: number[] = [];
   private readonly firstIn: Int32Array;
   private readonly firstOut: Int32Array;
@@ -117,13 +119,13 @@ class ConstraintGraph {
   private nextOut: number[] = [];
 
   /** The vector clocks, one row per node: the number of nodes in each chain that precede it. */
-  private readonly before: Int32Array;
+  private readonly clocks: Int32Array;
   private readonly order: Int32Array;
   private readonly isChanged: Uint8Array;
-  private readonly isTouched: Uint8Array;
+  private readonly hasNewEdge: Uint8Array;
 
   /**
-   * The sole writer of the value that each node observes. BEGINNING for the initial value, and NOWHERE if there is no
+   * The sole writer of the value that each node observes. INITIAL_STATE for the initial value, and NO_SOURCE if there is no
    * writer or more than one.
    */
   private readonly source: Int32Array;
@@ -135,22 +137,22 @@ class ConstraintGraph {
   private readonly initialObservers = new Map<number, number[]>();
   private readonly writers: ChainWriters[][];
 
-  constructor(program: Program, moments: readonly number[]) {
-    const { objects, object, leaves } = program;
-    const chains = [...program.chains, ...(moments.length === 0 ? [] : [moments.map(() => BARRIER)])];
+  constructor(program: Program, barriers: readonly number[]) {
+    const { objects, object, writes } = program;
+    const chains = [...program.chains, ...(barriers.length === 0 ? [] : [barriers.map(() => BARRIER)])];
     const nodes = chains.reduce((sum, chain) => sum + chain.length, 0);
     this.program = program;
     this.nodes = nodes;
-    this.width = chains.length;
+    this.chainCount = chains.length;
     this.opOf = new Int32Array(nodes);
     this.chainOf = new Int32Array(nodes);
     this.firstOf = new Int32Array(chains.length + 1);
     this.firstIn = new Int32Array(nodes).fill(-1);
     this.firstOut = new Int32Array(nodes).fill(-1);
-    this.before = new Int32Array(nodes * chains.length);
+    this.clocks = new Int32Array(nodes * chains.length);
     this.order = new Int32Array(nodes);
     this.isChanged = new Uint8Array(nodes);
-    this.isTouched = new Uint8Array(nodes).fill(1);
+    this.hasNewEdge = new Uint8Array(nodes).fill(1);
     this.source = new Int32Array(nodes).fill(NO_SOURCE);
     this.writers = objects.map(() => []);
     const nodeOf = new Int32Array(program.length).fill(-1);
@@ -161,7 +163,7 @@ class ConstraintGraph {
         this.opOf[node] = op;
         this.chainOf[node] = index;
         if (op !== BARRIER) nodeOf[op] = node;
-        if (op !== BARRIER && leaves[op] !== NO_VALUE) {
+        if (op !== BARRIER && writes[op] !== NO_VALUE) {
           const lists = this.writers[object[op]!]!;
           if (lists.at(-1)?.chain !== index) lists.push({ chain: index, nodes: [] });
           lists.at(-1)!.nodes.push(node);
@@ -170,36 +172,36 @@ class ConstraintGraph {
       }
     });
     this.firstOf[chains.length] = node;
-    for (const [first, second] of program.edges) this.add(nodeOf[first]!, nodeOf[second]!, GIVEN, -1);
-    this.addBarriers(moments);
+    for (const [first, second] of program.edges) this.add(nodeOf[first]!, nodeOf[second]!, FROM_INPUT, -1);
+    this.addBarriers(barriers);
     this.addSources();
   }
 
   /** Orders each barrier after the ops that returned before it, and before the writes invoked after it. */
-  private addBarriers(moments: readonly number[]): void {
-    const { leaves, line, objects, object, call } = this.program;
-    const ops = this.nodes - moments.length;
-    for (let node = 0; node < ops && moments.length > 0; node++) {
+  private addBarriers(barriers: readonly number[]): void {
+    const { writes, line, objects, object, call } = this.program;
+    const ops = this.nodes - barriers.length;
+    for (let node = 0; node < ops && barriers.length > 0; node++) {
       const op = this.opOf[node]!;
       const { calls } = objects[object[op]!]!;
-      if (leaves[op] !== NO_VALUE) {
-        const moment = lastUpTo(moments, line[op]!);
-        if (moment >= 0) this.add(ops + moment, node, GIVEN, -1);
+      if (writes[op] !== NO_VALUE) {
+        const barrierIndex = lastUpTo(barriers, line[op]!);
+        if (barrierIndex >= 0) this.add(ops + barrierIndex, node, FROM_INPUT, -1);
       }
       if (calls.fate[call[op]!] === CRASHED) continue;
-      const moment = lastUpTo(moments, calls.completion[call[op]!]!) + 1;
-      if (moment < moments.length) this.add(node, ops + moment, GIVEN, -1);
+      const barrier = lastUpTo(barriers, calls.completion[call[op]!]!) + 1;
+      if (barrier < barriers.length) this.add(node, ops + barrier, FROM_INPUT, -1);
     }
   }
 
   private addSources(): void {
-    const { objects, object, expects, leaves, values } = this.program;
+    const { objects, object, expects, writes, values } = this.program;
     const producers = producersOf(this.program);
     const producer = new Int32Array(values).fill(NO_SOURCE);
     for (const { initial } of objects) if (initial !== NO_VALUE) producer[initial] = INITIAL_STATE;
     for (let node = 0; node < this.nodes; node++) {
       const op = this.opOf[node]!;
-      if (op !== BARRIER && leaves[op] !== NO_VALUE) producer[leaves[op]!] = node;
+      if (op !== BARRIER && writes[op] !== NO_VALUE) producer[writes[op]!] = node;
     }
     for (let node = 0; node < this.nodes; node++) {
       const op = this.opOf[node]!;
@@ -207,11 +209,11 @@ class ConstraintGraph {
       const source = producer[expects[op]!]!;
       this.source[node] = source;
       if (source === NO_SOURCE) continue;
-      const lookers =
+      const observers =
         source === INITIAL_STATE ? listOf(this.initialObservers, object[op]!) : listOf(this.observers, source);
-      const last = lookers.at(-1);
-      if (last !== undefined && this.chainOf[last] === this.chainOf[node]) lookers.pop();
-      lookers.push(node);
+      const last = observers.at(-1);
+      if (last !== undefined && this.chainOf[last] === this.chainOf[node]) observers.pop();
+      observers.push(node);
       if (source >= 0) this.add(source, node, READS_FROM, -1);
     }
   }
@@ -222,8 +224,8 @@ class ConstraintGraph {
       if (sorted < this.nodes) return { contradiction: this.contradiction(sorted), edges: [] };
       this.propagateClocks();
       const edges = this.from.length;
-      for (let at = 0; at < this.nodes; at++) {
-        const node = this.order[at]!;
+      for (let index = 0; index < this.nodes; index++) {
+        const node = this.order[index]!;
         if (this.isChanged[node] === 0) continue;
         this.applyReadRule(node);
         this.applyWriteRule(node);
@@ -246,9 +248,9 @@ class ConstraintGraph {
     if (source < 0) return;
     const object = this.program.object[this.opOf[node]!]!;
     for (const { chain, nodes } of this.writers[object]!) {
-      const changer = lastBelow(nodes, this.firstOf[chain]! + this.countBefore(node, chain));
-      if (changer >= 0 && changer !== source && !this.isBefore(changer, source)) {
-        this.add(changer, source, OVERWRITTEN_BEFORE, node);
+      const writer = lastBelow(nodes, this.firstOf[chain]! + this.countBefore(node, chain));
+      if (writer >= 0 && writer !== source && !this.isBefore(writer, source)) {
+        this.add(writer, source, OVERWRITTEN_BEFORE, node);
       }
     }
   }
@@ -259,25 +261,25 @@ class ConstraintGraph {
    */
   private applyWriteRule(node: number): void {
     const op = this.opOf[node]!;
-    if (op === BARRIER || this.program.leaves[op] === NO_VALUE) return;
+    if (op === BARRIER || this.program.writes[op] === NO_VALUE) return;
     const object = this.program.object[op]!;
-    const hold = (lookers: readonly number[] | undefined, via: number): void => {
-      for (const looker of lookers ?? []) {
-        if (looker !== node && !this.isBefore(looker, node)) this.add(looker, node, OVERWRITES_AFTER, via);
+    const orderBefore = (observers: readonly number[] | undefined, via: number): void => {
+      for (const observer of observers ?? []) {
+        if (observer !== node && !this.isBefore(observer, node)) this.add(observer, node, OVERWRITES_AFTER, via);
       }
     };
     let isFirst = true;
     for (const { chain, nodes } of this.writers[object]!) {
-      const changer = lastBelow(nodes, this.firstOf[chain]! + this.countBefore(node, chain));
-      if (changer < 0) continue;
+      const writer = lastBelow(nodes, this.firstOf[chain]! + this.countBefore(node, chain));
+      if (writer < 0) continue;
       isFirst = false;
-      hold(this.observers.get(changer), changer);
+      orderBefore(this.observers.get(writer), writer);
     }
-    if (isFirst) hold(this.initialObservers.get(object), -1);
+    if (isFirst) orderBefore(this.initialObservers.get(object), -1);
   }
 
   private countBefore(node: number, chain: number): number {
-    return this.before[node * this.width + chain]!;
+    return this.clocks[node * this.chainCount + chain]!;
   }
 
   private isBefore(first: number, second: number): boolean {
@@ -285,17 +287,17 @@ class ConstraintGraph {
     return this.countBefore(second, chain) > first - this.firstOf[chain]!;
   }
 
-  private add(from: number, to: number, why: number, via: number): void {
+  private add(from: number, to: number, reason: number, via: number): void {
     const edge = this.from.length;
     this.from.push(from);
     this.to.push(to);
-    this.why.push(why);
+    this.reason.push(reason);
     this.via.push(via);
     this.nextIn.push(this.firstIn[to]!);
     this.nextOut.push(this.firstOut[from]!);
     this.firstIn[to] = edge;
     this.firstOut[from] = edge;
-    this.isTouched[to] = 1;
+    this.hasNewEdge[to] = 1;
   }
 
   /** Returns the previous node in the chain, or -1. */
@@ -310,21 +312,21 @@ class ConstraintGraph {
 
   /** Sorts topologically into `order` (Kahn 1962) and returns the count. Unsorted nodes are on or after a cycle. */
   private sort(): number {
-    const waiting = new Int32Array(this.nodes);
-    for (const to of this.to) waiting[to]!++;
+    const inDegree = new Int32Array(this.nodes);
+    for (const to of this.to) inDegree[to]!++;
     let sorted = 0;
     for (let node = 0; node < this.nodes; node++) {
-      if (this.previous(node) >= 0) waiting[node]!++;
-      if (waiting[node] === 0) this.order[sorted++] = node;
+      if (this.previous(node) >= 0) inDegree[node]!++;
+      if (inDegree[node] === 0) this.order[sorted++] = node;
     }
-    const free = (node: number): void => {
-      if (--waiting[node]! === 0) this.order[sorted++] = node;
+    const release = (node: number): void => {
+      if (--inDegree[node]! === 0) this.order[sorted++] = node;
     };
-    for (let at = 0; at < sorted; at++) {
-      const node = this.order[at]!;
+    for (let index = 0; index < sorted; index++) {
+      const node = this.order[index]!;
       const next = this.next(node);
-      if (next >= 0) free(next);
-      for (let edge = this.firstOut[node]!; edge >= 0; edge = this.nextOut[edge]!) free(this.to[edge]!);
+      if (next >= 0) release(next);
+      for (let edge = this.firstOut[node]!; edge >= 0; edge = this.nextOut[edge]!) release(this.to[edge]!);
     }
     return sorted;
   }
@@ -332,16 +334,16 @@ class ConstraintGraph {
   /** Propagates the vector clocks and flags the nodes whose clock changed. */
   private propagateClocks(): void {
     this.isChanged.fill(0);
-    for (let at = 0; at < this.nodes; at++) {
-      const node = this.order[at]!;
-      const isTouched = this.isTouched[node] === 1;
-      this.isTouched[node] = 0;
-      let isChanged = isTouched && this.previous(node) < 0 ? 1 : 0;
+    for (let index = 0; index < this.nodes; index++) {
+      const node = this.order[index]!;
+      const hasNewEdge = this.hasNewEdge[node] === 1;
+      this.hasNewEdge[node] = 0;
+      let isChanged = hasNewEdge && this.previous(node) < 0 ? 1 : 0;
       const previous = this.previous(node);
-      if (previous >= 0 && (isTouched || this.isChanged[previous] === 1)) isChanged |= this.mergeClock(node, previous);
+      if (previous >= 0 && (hasNewEdge || this.isChanged[previous] === 1)) isChanged |= this.mergeClock(node, previous);
       for (let edge = this.firstIn[node]!; edge >= 0; edge = this.nextIn[edge]!) {
         const from = this.from[edge]!;
-        if (isTouched || this.isChanged[from] === 1) isChanged |= this.mergeClock(node, from);
+        if (hasNewEdge || this.isChanged[from] === 1) isChanged |= this.mergeClock(node, from);
       }
       this.isChanged[node] = isChanged;
     }
@@ -349,23 +351,23 @@ class ConstraintGraph {
 
   /** Merges `from` and its predecessors into the clock of `node`. Returns 1 if the clock changed. */
   private mergeClock(node: number, from: number): number {
-    const { before, width } = this;
-    const target = node * width;
-    const origin = from * width;
-    let isNews = 0;
-    for (let chain = 0; chain < width; chain++) {
-      const count = before[origin + chain]!;
-      if (count <= before[target + chain]!) continue;
-      before[target + chain] = count;
-      isNews = 1;
+    const { clocks, chainCount } = this;
+    const target = node * chainCount;
+    const origin = from * chainCount;
+    let changed = 0;
+    for (let chain = 0; chain < chainCount; chain++) {
+      const count = clocks[origin + chain]!;
+      if (count <= clocks[target + chain]!) continue;
+      clocks[target + chain] = count;
+      changed = 1;
     }
     const chain = this.chainOf[from]!;
-    const own = from - this.firstOf[chain]! + 1;
-    if (own > before[target + chain]!) {
-      before[target + chain] = own;
-      isNews = 1;
+    const ownCount = from - this.firstOf[chain]! + 1;
+    if (ownCount > clocks[target + chain]!) {
+      clocks[target + chain] = ownCount;
+      changed = 1;
     }
-    return isNews;
+    return changed;
   }
 
   /** Returns the inferred edges that no other edges imply. */
@@ -373,7 +375,7 @@ class ConstraintGraph {
     const edges: (readonly [number, number])[] = [];
     for (let edge = 0; edge < this.from.length; edge++) {
       const [from, to] = [this.from[edge]!, this.to[edge]!];
-      if (this.why[edge] !== GIVEN && !this.isImplied(from, to)) edges.push([this.opOf[from]!, this.opOf[to]!]);
+      if (this.reason[edge] !== FROM_INPUT && !this.isImplied(from, to)) edges.push([this.opOf[from]!, this.opOf[to]!]);
     }
     return edges;
   }
@@ -391,14 +393,14 @@ class ConstraintGraph {
   private core(cycle: readonly number[]): number[] {
     const nodes = new Set<number>();
     const justified = new Set<number>();
-    const open: (readonly number[])[] = [cycle];
-    for (let path = open.pop(); path !== undefined; path = open.pop()) {
+    const worklist: (readonly number[])[] = [cycle];
+    for (let path = worklist.pop(); path !== undefined; path = worklist.pop()) {
       for (const { from, to, edge } of this.merged(path)) {
         nodes.add(from).add(to);
         if (edge < 0 || justified.has(edge)) continue;
         justified.add(edge);
         if (this.via[edge]! >= 0) nodes.add(this.via[edge]!);
-        open.push(this.reasons(edge));
+        worklist.push(this.reasons(edge));
       }
     }
     return Array.from(nodes, (node) => this.opOf[node]!);
@@ -406,17 +408,17 @@ class ConstraintGraph {
 
   /** Samples cycles among the unsorted nodes and returns the one whose proof involves the fewest ops. */
   private cycle(sorted: number): number[] {
-    const isLeft = new Uint8Array(this.nodes).fill(1);
-    for (let at = 0; at < sorted; at++) isLeft[this.order[at]!] = 0;
-    const starts = new Set([this.onCycle(isLeft)]);
+    const isUnsorted = new Uint8Array(this.nodes).fill(1);
+    for (let index = 0; index < sorted; index++) isUnsorted[this.order[index]!] = 0;
+    const starts = new Set([this.onCycle(isUnsorted)]);
     const count = Math.max(startsMin, Math.min(startsMax, Math.floor(startsCost / (this.nodes - sorted))));
     for (let edge = this.from.length - 1; edge >= 0 && starts.size < count; edge--) {
-      if (this.why[edge]! >= OVERWRITTEN_BEFORE && isLeft[this.to[edge]!] === 1) starts.add(this.to[edge]!);
+      if (this.reason[edge]! >= OVERWRITTEN_BEFORE && isUnsorted[this.to[edge]!] === 1) starts.add(this.to[edge]!);
     }
     let best: number[] = [];
     let bestSize = Number.POSITIVE_INFINITY;
     for (const start of starts) {
-      const cycle = this.path(start, start, this.from.length, (node) => isLeft[node] === 1);
+      const cycle = this.path(start, start, this.from.length, (node) => isUnsorted[node] === 1);
       if (cycle === undefined) continue;
       const size = this.core(cycle).length;
       if (size < bestSize) [best, bestSize] = [cycle, size];
@@ -425,21 +427,21 @@ class ConstraintGraph {
   }
 
   /** Returns a node on a cycle. Every unsorted node has an unsorted predecessor, so walking backward must loop. */
-  private onCycle(isLeft: Uint8Array): number {
+  private onCycle(isUnsorted: Uint8Array): number {
     const seen = new Set<number>();
-    let node = isLeft.indexOf(1);
+    let node = isUnsorted.indexOf(1);
     while (!seen.has(node)) {
       seen.add(node);
-      node = this.leftBefore(node, isLeft);
+      node = this.unsortedPredecessor(node, isUnsorted);
     }
     return node;
   }
 
-  private leftBefore(node: number, isLeft: Uint8Array): number {
+  private unsortedPredecessor(node: number, isUnsorted: Uint8Array): number {
     const previous = this.previous(node);
-    if (previous >= 0 && isLeft[previous] === 1) return previous;
+    if (previous >= 0 && isUnsorted[previous] === 1) return previous;
     let edge = this.firstIn[node]!;
-    while (isLeft[this.from[edge]!] === 0) edge = this.nextIn[edge]!;
+    while (isUnsorted[this.from[edge]!] === 0) edge = this.nextIn[edge]!;
     return this.from[edge]!;
   }
 
@@ -449,22 +451,22 @@ class ConstraintGraph {
    */
   private path(from: number, to: number, limit: number, isAllowed: (node: number) => boolean): number[] | undefined {
     // Search backward with a bucket queue (Dial 1969).
-    const cameBy = new Map<number, number>();
+    const stepTo = new Map<number, number>();
     const costOf = new Map<number, number>();
     const byCost: number[][] = [[]];
-    const reach = (node: number, by: number, cost: number): void => {
+    const relax = (node: number, step: number, cost: number): void => {
       if (!isAllowed(node) || (costOf.get(node) ?? Number.POSITIVE_INFINITY) <= cost) return;
       costOf.set(node, cost);
-      cameBy.set(node, by);
+      stepTo.set(node, step);
       while (byCost.length <= cost) byCost.push([]);
       byCost[cost]!.push(node);
     };
     const expand = (node: number, cost: number): void => {
       for (let edge = this.firstIn[node]!; edge >= 0; edge = this.nextIn[edge]!) {
-        if (edge < limit) reach(this.from[edge]!, edge, cost + costs[this.why[edge]!]!);
+        if (edge < limit) relax(this.from[edge]!, edge, cost + costs[this.reason[edge]!]!);
       }
       const previous = this.previous(node);
-      if (previous >= 0) reach(previous, -1 - node, cost);
+      if (previous >= 0) relax(previous, -1 - node, cost);
     };
     expand(to, 0);
     for (let cost = 0; cost < byCost.length && costOf.get(from) !== cost; cost++) {
@@ -473,12 +475,12 @@ class ConstraintGraph {
         if (costOf.get(node) === cost && node !== from) expand(node, cost);
       }
     }
-    if (!cameBy.has(from)) return undefined;
+    if (!stepTo.has(from)) return undefined;
     const path: number[] = [];
     for (let node = from; path.length === 0 || node !== to; ) {
-      const by = cameBy.get(node)!;
-      path.push(by);
-      node = by < 0 ? -1 - by : this.to[by]!;
+      const step = stepTo.get(node)!;
+      path.push(step);
+      node = step < 0 ? -1 - step : this.to[step]!;
     }
     return path;
   }
@@ -486,20 +488,20 @@ class ConstraintGraph {
   /** Expands a path into steps. Consecutive steps along one chain are merged into a single step with edge -1. */
   private merged(path: readonly number[]): { from: number; to: number; edge: number }[] {
     const steps: { from: number; to: number; edge: number }[] = [];
-    for (const by of path) {
+    for (const step of path) {
       const last = steps.at(-1);
-      if (by >= 0) steps.push({ from: this.from[by]!, to: this.to[by]!, edge: by });
-      else if (last?.edge === -1) last.to = -1 - by;
-      else steps.push({ from: -2 - by, to: -1 - by, edge: -1 });
+      if (step >= 0) steps.push({ from: this.from[step]!, to: this.to[step]!, edge: step });
+      else if (last?.edge === -1) last.to = -1 - step;
+      else steps.push({ from: -2 - step, to: -1 - step, edge: -1 });
     }
     return steps;
   }
 
   /** Returns the path from which `edge` was inferred, or an empty path if it needs no justification. */
   private reasons(edge: number): number[] {
-    const [from, to, why, via] = [this.from[edge]!, this.to[edge]!, this.why[edge]!, this.via[edge]!];
+    const [from, to, reason, via] = [this.from[edge]!, this.to[edge]!, this.reason[edge]!, this.via[edge]!];
     if (via < 0) return [];
-    const [first, last] = why === OVERWRITTEN_BEFORE ? [from, via] : [via, to];
+    const [first, last] = reason === OVERWRITTEN_BEFORE ? [from, via] : [via, to];
     return this.path(first, last, edge, (node) => node === first || this.isBefore(first, node))!;
   }
 
@@ -517,7 +519,12 @@ class ConstraintGraph {
       }
       pending.pop();
       const via = edge < 0 || this.via[edge]! < 0 ? -1 : this.opOf[this.via[edge]!]!;
-      steps.push({ from: this.opOf[from]!, to: this.opOf[to]!, why: edge < 0 ? IN_PROCESS : this.why[edge]!, via });
+      steps.push({
+        from: this.opOf[from]!,
+        to: this.opOf[to]!,
+        reason: edge < 0 ? IN_PROCESS : this.reason[edge]!,
+        via,
+      });
     }
     return steps;
   }

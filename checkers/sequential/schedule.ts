@@ -44,36 +44,36 @@ export class Schedule {
   /** The number of optional ops applied from each class. */
   readonly used: Int32Array;
   /** 1 for each op that has been applied. */
-  readonly happened: Uint8Array;
+  readonly isApplied: Uint8Array;
   /** Each op's chain, or -1 for optional ops. */
   readonly chainOf: Int32Array;
   private readonly automata: readonly Automaton[];
 
-  // All chains concatenated. `firstOf` holds the offset of each chain, and `at` the offset of its next op.
-  private readonly chained: Int32Array;
+  // All chains concatenated. `firstOf` holds the offset of each chain, and `cursors` the offset of its next op.
+  private readonly requiredOps: Int32Array;
   private readonly firstOf: Int32Array;
-  private readonly at: Int32Array;
+  private readonly cursors: Int32Array;
   private placedCount = 0;
 
   private readonly state: Int32Array;
   /** Each register's current value, or NO_VALUE if no op expects it. */
-  private readonly held: Int32Array;
-  private readonly isWatched: Uint8Array;
+  private readonly currentValues: Int32Array;
+  private readonly hasHiddenReads: Uint8Array;
 
-  // Each op's number of unsatisfied incoming edges, and the targets of its outgoing edges, starting at `firstHead`.
-  private readonly open: Int32Array;
-  private readonly heads: Int32Array;
-  private readonly firstHead: Int32Array;
+  // Each op's number of unsatisfied incoming edges, and the targets of its outgoing edges, starting at `firstEdge`.
+  private readonly unmetEdges: Int32Array;
+  private readonly edgeTargets: Int32Array;
+  private readonly firstEdge: Int32Array;
 
   // For each value: the number of remaining required ops that expect it, the number of remaining ops that write it, and
   // whether any optional op expects it.
-  private readonly expected: Int32Array;
-  private readonly leaving: Int32Array;
+  private readonly expectingCount: Int32Array;
+  private readonly writerCount: Int32Array;
   private readonly isOptionallyExpected: Uint8Array;
 
   private readonly classes: OptionalClass[] = [];
   private readonly classOf: Int32Array;
-  private readonly after: Int32Array;
+  private readonly predecessor: Int32Array;
 
   // For each object, a doubly linked list of the chains whose next op is on that object.
   private readonly firstWaiting: Int32Array;
@@ -83,49 +83,49 @@ export class Schedule {
   private readonly agenda: number[] = [];
 
   // The undo log: each applied op, with its object's previous state and value.
-  private readonly doneOp: number[] = [];
-  private readonly doneState: number[] = [];
-  private readonly doneHeld: number[] = [];
+  private readonly undoOps: number[] = [];
+  private readonly undoStates: number[] = [];
+  private readonly undoValues: number[] = [];
 
   /** `edges` are additional `[before, after]` constraints between required ops. */
   constructor(program: Program, edges: readonly (readonly [number, number])[]) {
-    const { chains, objects, object, optional, length, expects, leaves, op, values } = program;
+    const { chains, objects, object, optional, length, expects, writes, op, values } = program;
     this.program = program;
     this.automata = objects.map(({ automaton }) => automaton);
-    this.chained = Int32Array.from(chains.flat());
+    this.requiredOps = Int32Array.from(chains.flat());
     this.firstOf = new Int32Array(chains.length + 1);
     this.chainOf = new Int32Array(length).fill(-1);
     chains.forEach((chain, index) => {
       this.firstOf[index + 1] = this.firstOf[index]! + chain.length;
       for (const member of chain) this.chainOf[member] = index;
     });
-    this.at = this.firstOf.slice(0, chains.length);
-    this.happened = new Uint8Array(length);
+    this.cursors = this.firstOf.slice(0, chains.length);
+    this.isApplied = new Uint8Array(length);
     this.state = Int32Array.from(this.automata, ({ initial }) => initial);
-    this.held = Int32Array.from(objects, ({ initial }) => initial);
-    this.isWatched = Uint8Array.from(objects, ({ isWatched }) => (isWatched ? 1 : 0));
+    this.currentValues = Int32Array.from(objects, ({ initial }) => initial);
+    this.hasHiddenReads = Uint8Array.from(objects, ({ hasHiddenReads }) => (hasHiddenReads ? 1 : 0));
 
-    const all = [...program.edges, ...edges];
-    this.open = new Int32Array(length);
-    for (const [, to] of all) this.open[to]!++;
-    const outgoing = new Groups(length, all.length, (edge) => all[edge]![0]);
-    this.firstHead = outgoing.start;
-    this.heads = outgoing.members.map((edge) => all[edge]![1]);
+    const allEdges = [...program.edges, ...edges];
+    this.unmetEdges = new Int32Array(length);
+    for (const [, to] of allEdges) this.unmetEdges[to]!++;
+    const outgoing = new Groups(length, allEdges.length, (edge) => allEdges[edge]![0]);
+    this.firstEdge = outgoing.start;
+    this.edgeTargets = outgoing.members.map((edge) => allEdges[edge]![1]);
 
-    this.expected = new Int32Array(values);
-    this.leaving = new Int32Array(values);
+    this.expectingCount = new Int32Array(values);
+    this.writerCount = new Int32Array(values);
     this.isOptionallyExpected = new Uint8Array(values);
-    for (const member of this.chained) {
-      if (expects[member] !== NO_VALUE) this.expected[expects[member]!]!++;
-      if (leaves[member] !== NO_VALUE) this.leaving[leaves[member]!]!++;
+    for (const member of this.requiredOps) {
+      if (expects[member] !== NO_VALUE) this.expectingCount[expects[member]!]!++;
+      if (writes[member] !== NO_VALUE) this.writerCount[writes[member]!]!++;
     }
     this.classOf = new Int32Array(length).fill(-1);
-    this.after = new Int32Array(length).fill(-1);
+    this.predecessor = new Int32Array(length).fill(-1);
     const classes = new Map<string, number>();
     for (const { op: member, after } of optional) {
-      this.after[member] = after;
+      this.predecessor[member] = after;
       if (expects[member] !== NO_VALUE) this.isOptionallyExpected[expects[member]!] = 1;
-      if (leaves[member] !== NO_VALUE) this.leaving[leaves[member]!]!++;
+      if (writes[member] !== NO_VALUE) this.writerCount[writes[member]!]!++;
       const create = (): number => this.classes.push({ object: object[member]!, members: [] }) - 1;
       const index = getOrInsert(classes, `${object[member]} ${op[member]}`, create);
       this.classes[index]!.members.push(member);
@@ -137,108 +137,110 @@ export class Schedule {
     this.nextWaiting = new Int32Array(chains.length);
     this.previousWaiting = new Int32Array(chains.length);
     for (let chain = 0; chain < chains.length; chain++) {
-      this.wait(chain);
+      this.enterWaiting(chain);
       this.agenda.push(chain);
     }
-    this.configuration = new Configurations(Int32Array.from([...this.at, ...this.state]));
-    this.settle();
+    this.configuration = new Configurations(Int32Array.from([...this.cursors, ...this.state]));
+    this.applyEagerly();
   }
 
   /** The number of required ops applied so far. */
-  get placed(): number {
+  get orderedCount(): number {
     return this.placedCount;
   }
 
   get isComplete(): boolean {
-    return this.placedCount === this.chained.length;
+    return this.placedCount === this.requiredOps.length;
   }
 
   /** The applied ops, in order. */
   get order(): readonly number[] {
-    return this.doneOp;
+    return this.undoOps;
   }
 
   /** Returns the chain's next op, or -1. */
   next(chain: number): number {
-    const at = this.at[chain]!;
-    return at === this.firstOf[chain + 1] ? -1 : this.chained[at]!;
+    const offset = this.cursors[chain]!;
+    return offset === this.firstOf[chain + 1] ? -1 : this.requiredOps[offset]!;
   }
 
   /** Returns up to `count` of the chain's applied ops, most recent first. */
-  last(chain: number, count: number): Int32Array {
-    const at = this.at[chain]!;
-    return this.chained.slice(Math.max(this.firstOf[chain]!, at - count), at).reverse();
+  lastApplied(chain: number, count: number): Int32Array {
+    const offset = this.cursors[chain]!;
+    return this.requiredOps.slice(Math.max(this.firstOf[chain]!, offset - count), offset).reverse();
   }
 
   /** Whether the op has an unsatisfied incoming edge. */
   isBlocked(op: number): boolean {
-    return this.open[op]! > 0;
+    return this.unmetEdges[op]! > 0;
   }
 
   /** Whether a remaining op expects the object's current value and no remaining op writes it. */
   mustKeepValue(object: number): boolean {
-    const held = this.held[object]!;
-    return held !== NO_VALUE && this.leaving[held] === 0 && this.expected[held]! > 0;
+    const current = this.currentValues[object]!;
+    return current !== NO_VALUE && this.writerCount[current] === 0 && this.expectingCount[current]! > 0;
   }
 
   /** Returns the register's current value, or NO_VALUE if no op expects it or the object is not a register. */
   currentValue(object: number): number {
-    return this.held[object]!;
+    return this.currentValues[object]!;
   }
 
   /** Returns the required ops that can go next and are not pruned. */
   candidates(): Candidate[] {
-    const found: Candidate[] = [];
-    for (let chain = 0; chain < this.at.length; chain++) {
+    const candidates: Candidate[] = [];
+    for (let chain = 0; chain < this.cursors.length; chain++) {
       const op = this.next(chain);
-      if (op >= 0 && this.open[op] === 0) this.consider(op, found);
+      if (op >= 0 && this.unmetEdges[op] === 0) this.consider(op, candidates);
     }
-    return found;
+    return candidates;
   }
 
   /** Like `candidates`, restricted to one object. */
   candidatesOn(object: number): Candidate[] {
-    const found: Candidate[] = [];
+    const candidates: Candidate[] = [];
     for (let chain = this.firstWaiting[object]!; chain >= 0; chain = this.nextWaiting[chain]!) {
       const op = this.next(chain);
-      if (this.open[op] === 0) this.consider(op, found);
+      if (this.unmetEdges[op] === 0) this.consider(op, candidates);
     }
-    return found;
+    return candidates;
   }
 
   /** Returns the useful optional ops that can go next, one per class. */
   optionalCandidates(): Candidate[] {
-    const found: Candidate[] = [];
+    const candidates: Candidate[] = [];
     this.classes.forEach(({ object, members }, index) => {
       if (this.used[index] === members.length) return;
       const member = members.find(
-        (one) => this.happened[one] === 0 && (this.after[one] === -1 || this.happened[this.after[one]!] === 1),
+        (each) =>
+          this.isApplied[each] === 0 &&
+          (this.predecessor[each] === -1 || this.isApplied[this.predecessor[each]!] === 1),
       );
       if (member === undefined) return;
-      if (this.isWatched[object] === 1 || this.isAwaited(object, member)) this.consider(member, found);
+      if (this.hasHiddenReads[object] === 1 || this.isAwaited(object, member)) this.consider(member, candidates);
     });
-    return found;
+    return candidates;
   }
 
-  private consider(op: number, found: Candidate[]): void {
+  private consider(op: number, candidates: Candidate[]): void {
     const object = this.program.object[op]!;
     const automaton = this.automata[object]!;
-    const number = this.program.op[op]!;
-    if (automaton.readOnly(number) || this.destroysNeededValue(op, object)) return;
-    for (const state of statesAfter(automaton, this.state[object]!, number)) found.push({ op, state });
+    const opId = this.program.op[op]!;
+    if (automaton.readOnly(opId) || this.destroysNeededValue(op, object)) return;
+    for (const state of statesAfter(automaton, this.state[object]!, opId)) candidates.push({ op, state });
   }
 
   /** Whether the op would overwrite a value that another remaining op expects and no remaining op writes. */
   private destroysNeededValue(op: number, object: number): boolean {
     if (!this.mustKeepValue(object)) return false;
-    const held = this.held[object]!;
-    const own = this.chainOf[op]! >= 0 && this.program.expects[op] === held ? 1 : 0;
-    return this.expected[held]! > own;
+    const current = this.currentValues[object]!;
+    const selfCount = this.chainOf[op]! >= 0 && this.program.expects[op] === current ? 1 : 0;
+    return this.expectingCount[current]! > selfCount;
   }
 
   /** Whether the next op of a chain, or another optional op, expects the value that this optional op writes. */
   private isAwaited(object: number, op: number): boolean {
-    const value = this.program.leaves[op]!;
+    const value = this.program.writes[op]!;
     if (this.isOptionallyExpected[value] === 1) return true;
     for (let chain = this.firstWaiting[object]!; chain >= 0; chain = this.nextWaiting[chain]!) {
       if (this.program.expects[this.next(chain)] === value) return true;
@@ -249,18 +251,19 @@ export class Schedule {
   /** Applies the candidate, and then every op that can be applied eagerly. */
   take({ op, state }: Candidate): void {
     const object = this.program.object[op]!;
-    if (this.isWatched[object] === 0 && this.overwrites(op) && !this.isUnseen(op)) this.settleUnseenBefore(op, object);
-    this.perform(op, state);
-    this.settle();
+    if (this.hasHiddenReads[object] === 0 && this.overwrites(op) && !this.isUnobserved(op))
+      this.applyUnobservedBefore(op, object);
+    this.apply(op, state);
+    this.applyEagerly();
   }
 
   /** Applies one unobserved write to the object. The others then become eligible for eager application. */
-  private settleUnseenBefore(op: number, object: number): void {
+  private applyUnobservedBefore(op: number, object: number): void {
     for (let chain = this.firstWaiting[object]!; chain >= 0; chain = this.nextWaiting[chain]!) {
       const other = this.next(chain);
-      if (other === op || this.open[other]! > 0 || !this.overwrites(other) || !this.isUnseen(other)) continue;
-      this.perform(other, this.automata[object]!.step(this.state[object]!, this.program.op[other]!));
-      this.settle();
+      if (other === op || this.unmetEdges[other]! > 0 || !this.overwrites(other) || !this.isUnobserved(other)) continue;
+      this.apply(other, this.automata[object]!.step(this.state[object]!, this.program.op[other]!));
+      this.applyEagerly();
       return;
     }
   }
@@ -270,102 +273,103 @@ export class Schedule {
   }
 
   /** Whether no remaining op expects the value that the op writes. */
-  private isUnseen(op: number): boolean {
-    return this.isUnexpected(this.program.leaves[op]!);
+  private isUnobserved(op: number): boolean {
+    return this.isUnexpected(this.program.writes[op]!);
   }
 
   private isUnexpected(value: number): boolean {
-    return value === NO_VALUE || (this.expected[value] === 0 && this.isOptionallyExpected[value] === 0);
+    return value === NO_VALUE || (this.expectingCount[value] === 0 && this.isOptionallyExpected[value] === 0);
   }
 
   /** Applies every op that can be applied eagerly. */
-  private settle(): void {
+  private applyEagerly(): void {
     const { agenda, program } = this;
     for (let chain = agenda.pop(); chain !== undefined; chain = agenda.pop()) {
       const op = this.next(chain);
-      if (op < 0 || this.open[op]! > 0) continue;
+      if (op < 0 || this.unmetEdges[op]! > 0) continue;
       const object = program.object[op]!;
       const automaton = this.automata[object]!;
-      const number = program.op[op]!;
-      const isUnseenNow = (): boolean =>
-        this.isWatched[object] === 0 &&
-        this.isUnexpected(this.held[object]!) &&
-        automaton.overwrites(number) &&
-        this.isUnseen(op);
-      if (!automaton.readOnly(number) && !isUnseenNow()) continue;
-      const [state] = statesAfter(automaton, this.state[object]!, number);
-      if (state !== undefined) this.perform(op, state);
+      const opId = program.op[op]!;
+      const isUnobservedNow = (): boolean =>
+        this.hasHiddenReads[object] === 0 &&
+        this.isUnexpected(this.currentValues[object]!) &&
+        automaton.overwrites(opId) &&
+        this.isUnobserved(op);
+      if (!automaton.readOnly(opId) && !isUnobservedNow()) continue;
+      const [state] = statesAfter(automaton, this.state[object]!, opId);
+      if (state !== undefined) this.apply(op, state);
     }
   }
 
-  private perform(op: number, state: number): void {
+  private apply(op: number, state: number): void {
     const { program } = this;
     const object = program.object[op]!;
     const expects = program.expects[op]!;
-    const leaves = program.leaves[op]!;
+    const writes = program.writes[op]!;
     const chain = this.chainOf[op]!;
-    this.doneOp.push(op);
-    this.doneState.push(this.state[object]!);
-    this.doneHeld.push(this.held[object]!);
-    this.happened[op] = 1;
-    let isNews = false;
+    this.undoOps.push(op);
+    this.undoStates.push(this.state[object]!);
+    this.undoValues.push(this.currentValues[object]!);
+    this.isApplied[op] = 1;
+    let hasChanged = false;
     if (chain >= 0) {
       this.placedCount++;
-      if (expects !== NO_VALUE) isNews = --this.expected[expects]! === 0;
+      if (expects !== NO_VALUE) hasChanged = --this.expectingCount[expects]! === 0;
       this.advance(chain, 1);
       this.agenda.push(chain);
-      for (let at = this.firstHead[op]!; at < this.firstHead[op + 1]!; at++) {
-        const head = this.heads[at]!;
-        if (--this.open[head]! === 0) this.agenda.push(this.chainOf[head]!);
+      for (let offset = this.firstEdge[op]!; offset < this.firstEdge[op + 1]!; offset++) {
+        const target = this.edgeTargets[offset]!;
+        if (--this.unmetEdges[target]! === 0) this.agenda.push(this.chainOf[target]!);
       }
     } else {
       this.used[this.classOf[op]!]!++;
     }
-    if (leaves !== NO_VALUE) this.leaving[leaves]!--;
+    if (writes !== NO_VALUE) this.writerCount[writes]!--;
     if (!this.automata[object]!.readOnly(program.op[op]!)) {
-      this.held[object] = leaves;
+      this.currentValues[object] = writes;
       this.state[object] = state;
-      this.configuration.set(this.at.length + object, state);
-      isNews = true;
+      this.configuration.set(this.cursors.length + object, state);
+      hasChanged = true;
     }
-    if (!isNews) return;
+    if (!hasChanged) return;
     for (let other = this.firstWaiting[object]!; other >= 0; other = this.nextWaiting[other]!) this.agenda.push(other);
   }
 
-  /** Rolls back to the first `done` ops. */
-  undoTo(done: number): void {
+  /** Rolls back to the first `length` ops. */
+  undoTo(length: number): void {
     const { program } = this;
-    while (this.doneOp.length > done) {
-      const op = this.doneOp.pop()!;
+    while (this.undoOps.length > length) {
+      const op = this.undoOps.pop()!;
       const object = program.object[op]!;
       const expects = program.expects[op]!;
-      const leaves = program.leaves[op]!;
+      const writes = program.writes[op]!;
       const chain = this.chainOf[op]!;
-      this.state[object] = this.doneState.pop()!;
-      this.held[object] = this.doneHeld.pop()!;
-      this.configuration.set(this.at.length + object, this.state[object]!);
-      this.happened[op] = 0;
-      if (leaves !== NO_VALUE) this.leaving[leaves]!++;
+      this.state[object] = this.undoStates.pop()!;
+      this.currentValues[object] = this.undoValues.pop()!;
+      this.configuration.set(this.cursors.length + object, this.state[object]!);
+      this.isApplied[op] = 0;
+      if (writes !== NO_VALUE) this.writerCount[writes]!++;
       if (chain < 0) {
         this.used[this.classOf[op]!]!--;
         continue;
       }
       this.placedCount--;
-      if (expects !== NO_VALUE) this.expected[expects]!++;
+      if (expects !== NO_VALUE) this.expectingCount[expects]!++;
       this.advance(chain, -1);
-      for (let at = this.firstHead[op]!; at < this.firstHead[op + 1]!; at++) this.open[this.heads[at]!]!++;
+      for (let offset = this.firstEdge[op]!; offset < this.firstEdge[op + 1]!; offset++)
+        this.unmetEdges[this.edgeTargets[offset]!]!++;
     }
   }
 
-  private advance(chain: number, by: number): void {
+  private advance(chain: number, delta: number): void {
     this.leaveWaiting(chain);
-    this.at[chain]! += by;
-    this.configuration.set(chain, this.at[chain]!);
-    this.wait(chain);
+    this.cursors[chain]! += delta;
+    this.configuration.set(chain, this.cursors[chain]!);
+    this.enterWaiting(chain);
   }
 
   /** Adds the chain to the waiting list of its next op's object. */
-  private wait(chain: number): void {
+  private enterWaiting(chain: number): void {
     const op = this.next(chain);
     if (op < 0) return;
     const object = this.program.object[op]!;

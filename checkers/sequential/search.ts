@@ -9,18 +9,18 @@ export interface SearchOutcome {
   /** A legal order of all required ops and the optional ops that it uses. Empty if none was found. */
   readonly order: readonly number[];
   /** The largest number of required ops that any attempt ordered. */
-  readonly placed: number;
+  readonly orderedCount: number;
 }
 
 /** Called periodically with the number of ops ordered. Returning false stops the search as if out of budget. */
-export type ShouldContinue = (placed: number) => boolean;
+export type ShouldContinue = (orderedCount: number) => boolean;
 
 /** The number of configurations between calls to `ShouldContinue`. */
 export const pollInterval = 1024;
 
 interface Decision {
   /** The length of the schedule before this decision. */
-  readonly done: number;
+  readonly scheduleLength: number;
   /** The candidates, untried from index `next` on. They are sorted lazily by `nextOf`. */
   readonly candidates: Candidate[];
   next: number;
@@ -38,33 +38,34 @@ export function search(
   program: Program,
   edges: readonly (readonly [number, number])[],
   budget: number,
-  proceed: ShouldContinue = () => true,
+  shouldContinue: ShouldContinue = () => true,
 ): SearchOutcome {
   const schedule = new Schedule(program, edges);
   const times = likelyTimes(program);
   const deadEnds = new DeadEnds<true>(schedule);
   const decisions: Decision[] = [];
-  let placed = 0;
+  let orderedCount = 0;
   let explored = 0;
   const result = (outcome: SearchOutcome['outcome']): SearchOutcome => {
-    return { outcome, explored, order: outcome === 'sequential' ? [...schedule.order] : [], placed };
+    return { outcome, explored, order: outcome === 'sequential' ? [...schedule.order] : [], orderedCount };
   };
   // Try optional ops last. Times are history indexes, so they are below 2^31.
   const time = ({ op }: Candidate): number => times[op]! + (schedule.chainOf[op]! < 0 ? 2 ** 31 : 0);
   const byTime = (a: Candidate, b: Candidate): number => time(a) - time(b);
 
   for (;;) {
-    placed = Math.max(placed, schedule.placed);
+    orderedCount = Math.max(orderedCount, schedule.orderedCount);
     if (schedule.isComplete) return result('sequential');
-    if (explored === budget || (explored % pollInterval === 0 && !proceed(placed))) return result('exhausted');
+    if (explored === budget || (explored % pollInterval === 0 && !shouldContinue(orderedCount)))
+      return result('exhausted');
     explored++;
     const candidates = [...schedule.candidates(), ...schedule.optionalCandidates()];
-    const isDead = candidates.length > 1 && deadEnds.find() !== undefined;
-    decisions.push({ done: schedule.order.length, candidates: isDead ? [] : candidates, next: 0 });
+    const isDeadEnd = candidates.length > 1 && deadEnds.find() !== undefined;
+    decisions.push({ scheduleLength: schedule.order.length, candidates: isDeadEnd ? [] : candidates, next: 0 });
     for (;;) {
       const decision = decisions.at(-1);
       if (decision === undefined) return result('impossible');
-      schedule.undoTo(decision.done);
+      schedule.undoTo(decision.scheduleLength);
       const candidate = nextOf(decision, byTime);
       if (candidate !== undefined) {
         schedule.take(candidate);
@@ -80,10 +81,11 @@ export function search(
 function nextOf(decision: Decision, compare: (a: Candidate, b: Candidate) => number): Candidate | undefined {
   const { candidates, next } = decision;
   if (next === 0) {
-    let least = 0;
-    for (let at = 1; at < candidates.length; at++) if (compare(candidates[at]!, candidates[least]!) < 0) least = at;
-    const [first, other] = [candidates[0], candidates[least]];
-    if (first !== undefined && other !== undefined) [candidates[0], candidates[least]] = [other, first];
+    let best = 0;
+    for (let index = 1; index < candidates.length; index++)
+      if (compare(candidates[index]!, candidates[best]!) < 0) best = index;
+    const [first, other] = [candidates[0], candidates[best]];
+    if (first !== undefined && other !== undefined) [candidates[0], candidates[best]] = [other, first];
   } else if (next === 1) for (const candidate of candidates.splice(1).sort(compare)) candidates.push(candidate);
   decision.next++;
   return candidates[next];

@@ -17,7 +17,7 @@ import { programOf } from './program.ts';
 import { saturate } from './saturation.ts';
 import { search } from './search.ts';
 import { checkSequential } from './sequential.ts';
-import { settle } from './settle.ts';
+import { resolveOptionalOps } from './settle.ts';
 import {
   isSequential,
   type PlainOp,
@@ -184,7 +184,7 @@ describe.each(cases)('$name', ({ kind, model, observeFailedCas = false }) => {
         const program = programOf(objectsOf(one.history, observeFailedCas), model);
         const outcome = truth ? 'sequential' : 'impossible';
         expect(search(program, [], 100_000).outcome).toBe(outcome);
-        const settled = settle(program);
+        const settled = resolveOptionalOps(program);
         expect(search(settled, [], 100_000).outcome).toBe(outcome);
         const saturation = saturate(settled)!;
         if (saturation.contradiction !== undefined) {

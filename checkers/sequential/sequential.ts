@@ -10,14 +10,19 @@ import { type Program, partOf, programOf } from './program.ts';
 import { findUnwrittenRead, prove } from './refute.ts';
 import { saturate } from './saturation.ts';
 import { type ShouldContinue, search } from './search.ts';
-import { settle } from './settle.ts';
+import { resolveOptionalOps } from './settle.ts';
 import { findWitness } from './witness.ts';
 
 /**
- * Checks the calls on one object for linearizability. Stops after `budget` configurations or when `proceed` returns false.
+ * Checks the calls on one object for linearizability. Stops after `budget` configurations or when `shouldContinue` returns false.
  * Returns undefined unless the calls are proven linearizable.
  */
-export type Linearizer = (model: Model, calls: Calls, budget: number, proceed: () => boolean) => Linearized | undefined;
+export type Linearizer = (
+  model: Model,
+  calls: Calls,
+  budget: number,
+  shouldContinue: () => boolean,
+) => Linearized | undefined;
 
 export interface Linearized {
   /** Returns the calls in linearization order, or undefined if the order is not available. */
@@ -86,19 +91,19 @@ export function checkSequential(history: History, options: SequentialOptions): S
   const objects = objectsOf(history, observeFailedCas);
   const program = programOf(objects, model);
   const counts = { keys: objects.keys.length, ops: objects.ops };
-  const answer = decide(program, options);
-  switch (answer.valid) {
+  const result = decide(program, options);
+  switch (result.valid) {
     case true:
       return {
         valid: true,
         ...counts,
-        ...(options.order === true && answer.order !== undefined
-          ? { order: answer.order.map((op) => program.line[op]!) }
+        ...(options.order === true && result.order !== undefined
+          ? { order: result.order.map((op) => program.line[op]!) }
           : {}),
       };
     case false: {
       if (options.evidence === false) return { valid: false, reason: 'not sequentially consistent', ...counts };
-      const failure = explain(history, program, answer.core);
+      const failure = explain(history, program, result.core);
       return {
         valid: false,
         reason: `not sequentially consistent: ${explanationOf(failure).at(-1)!}`,
@@ -107,62 +112,62 @@ export function checkSequential(history: History, options: SequentialOptions): S
       };
     }
     default:
-      return { valid: 'unknown', reason: answer.reason, ...counts };
+      return { valid: 'unknown', reason: result.reason, ...counts };
   }
 }
 
-type Answer =
+type Resolution =
   | { readonly valid: true; readonly order?: readonly number[] }
   /** The ops in `core` have no legal order, even if every other op may take effect at any time or never. */
   | { readonly valid: false; readonly core: readonly number[] }
   | { readonly valid: 'unknown'; readonly reason: string };
 
-function decide(program: Program, options: SequentialOptions): Answer {
+function decide(program: Program, options: SequentialOptions): Resolution {
   const { budget = defaultBudget, order: wantsOrder = false, onProgress, isOverdue } = options;
-  const settled = settle(program);
+  const settled = resolveOptionalOps(program);
   const ops = settled.chains.reduce((sum, chain) => sum + chain.length, 0);
-  let isLate = false;
-  const proceed = (done: number): boolean => {
+  let timedOut = false;
+  const shouldContinue = (done: number): boolean => {
     onProgress?.(done, ops);
-    isLate ||= isOverdue?.() === true;
-    return !isLate;
+    timedOut ||= isOverdue?.() === true;
+    return !timedOut;
   };
   const unwritten = findUnwrittenRead(settled);
   if (unwritten !== undefined) return { valid: false, core: [unwritten] };
-  const linearized = linearizations(program, options.linearizer, () => proceed(0));
+  const linearized = linearizations(program, options.linearizer, () => shouldContinue(0));
   if (linearized !== undefined) {
     const order = wantsOrder ? mergeLinearizations(program, linearized) : undefined;
     return { valid: true, ...(order === undefined ? {} : { order }) };
   }
 
-  let left = budget;
-  let placed = 0;
-  const inTime = saturate(settled, true);
-  if (inTime?.contradiction === undefined) {
-    const witness = findWitness(settled, inTime?.edges ?? [], Math.ceil(budget / 2), proceed);
-    if (witness.order !== undefined) return verifiedAnswer(settled, witness.order);
-    left -= witness.explored;
-    placed = witness.placed;
+  let remaining = budget;
+  let orderedCount = 0;
+  const realTime = saturate(settled, true);
+  if (realTime?.contradiction === undefined) {
+    const witness = findWitness(settled, realTime?.edges ?? [], Math.ceil(budget / 2), shouldContinue);
+    if (witness.order !== undefined) return verified(settled, witness.order);
+    remaining -= witness.explored;
+    orderedCount = witness.orderedCount;
   }
   const saturation = saturate(settled);
   if (saturation?.contradiction !== undefined) {
     return { valid: false, core: smallestCore(program, saturation.contradiction.core()) };
   }
-  const core = impossibleObject(program, Math.ceil(left / 2), () => proceed(placed));
+  const core = impossibleObject(program, Math.ceil(remaining / 2), () => shouldContinue(orderedCount));
   if (core !== undefined) return { valid: false, core };
-  const found = search(settled, saturation?.edges ?? [], left, proceed);
-  if (found.outcome === 'sequential') return verifiedAnswer(settled, found.order);
-  if (found.outcome === 'impossible') {
+  const searched = search(settled, saturation?.edges ?? [], remaining, shouldContinue);
+  if (searched.outcome === 'sequential') return verified(settled, searched.order);
+  if (searched.outcome === 'impossible') {
     return { valid: false, core: Array.from({ length: program.length }, (_, op) => op) };
   }
-  const far = `the search ordered at most ${Math.max(placed, found.placed)} of ${ops} ops from ${settled.chains.length} processes`;
-  const limit = isLate ? 'the time limit was reached' : `the budget of ${budget} configurations was exhausted`;
-  return { valid: 'unknown', reason: `undecided: ${far}; ${limit}` };
+  const progress = `the search ordered at most ${Math.max(orderedCount, searched.orderedCount)} of ${ops} ops from ${settled.chains.length} processes`;
+  const limit = timedOut ? 'the time limit was reached' : `the budget of ${budget} configurations was exhausted`;
+  return { valid: 'unknown', reason: `undecided: ${progress}; ${limit}` };
 }
 
 /** Verifies an order from a search before accepting it. */
-function verifiedAnswer(program: Program, order: readonly number[]): Answer {
-  if (!explains(program, order)) throw new Error('the search returned an order that is not legal for the history');
+function verified(program: Program, order: readonly number[]): Resolution {
+  if (!isLegalOrder(program, order)) throw new Error('the search returned an order that is not legal for the history');
   return { valid: true, order };
 }
 
@@ -170,13 +175,13 @@ function verifiedAnswer(program: Program, order: readonly number[]): Answer {
 function linearizations(
   { objects }: Program,
   linearizer: Linearizer,
-  proceed: () => boolean,
+  shouldContinue: () => boolean,
 ): Linearized[] | undefined {
   const linearized: Linearized[] = [];
   for (const { model, calls } of objects) {
-    const one = linearizer(model, calls, linearizableBudget + calls.length, proceed);
-    if (one === undefined) return undefined;
-    linearized.push(one);
+    const each = linearizer(model, calls, linearizableBudget + calls.length, shouldContinue);
+    if (each === undefined) return undefined;
+    linearized.push(each);
   }
   return linearized;
 }
@@ -190,74 +195,75 @@ function mergeLinearizations(program: Program, linearized: readonly Linearized[]
   const opOfCall = program.objects.map(() => new Map<number, number>());
   for (let op = 0; op < program.length; op++) opOfCall[program.object[op]!]!.set(program.call[op]!, op);
   const lists: (readonly number[])[] = [...program.chains];
-  for (const [object, one] of linearized.entries()) {
-    const calls = one.order();
+  for (const [object, each] of linearized.entries()) {
+    const calls = each.order();
     if (calls === undefined) return undefined;
     const ops = Array.from(calls, (call) => opOfCall[object]!.get(call));
     lists.push(ops.filter((op) => op !== undefined));
   }
-  const happened = new Set(lists.flat());
-  for (const { op, after } of program.optional) if (after >= 0 && happened.has(op)) lists.push([after, op]);
+  const applied = new Set(lists.flat());
+  for (const { op, after } of program.optional) if (after >= 0 && applied.has(op)) lists.push([after, op]);
   const order = mergeOrders(lists, program.length);
-  return explains(program, order) ? order : undefined;
+  return isLegalOrder(program, order) ? order : undefined;
 }
 
 /** Merges the lists into one order that respects the order of each. */
 function mergeOrders(lists: readonly (readonly number[])[], length: number): number[] {
-  const waiting = new Int32Array(length);
+  const inDegree = new Int32Array(length);
   const followers: number[][] = Array.from({ length }, () => []);
   for (const list of lists) {
-    list.forEach((one, at) => {
-      if (at === 0) return;
-      waiting[one]!++;
-      followers[list[at - 1]!]!.push(one);
+    list.forEach((each, index) => {
+      if (index === 0) return;
+      inDegree[each]!++;
+      followers[list[index - 1]!]!.push(each);
     });
   }
-  const order = [...new Set(lists.flat())].filter((one) => waiting[one] === 0);
-  for (const one of order) for (const next of followers[one]!) if (--waiting[next]! === 0) order.push(next);
+  const order = [...new Set(lists.flat())].filter((each) => inDegree[each] === 0);
+  for (const each of order) for (const next of followers[each]!) if (--inDegree[next]! === 0) order.push(next);
   return order;
 }
 
 /** Whether `order` contains every required op, respects process order, and is legal for every object. */
-function explains({ objects, object, op, chains, optional, length }: Program, order: readonly number[]): boolean {
+function isLegalOrder({ objects, object, op, chains, optional, length }: Program, order: readonly number[]): boolean {
   const states: (readonly number[])[] = objects.map(({ automaton }) => [automaton.initial]);
-  const placeOf = new Int32Array(length).fill(-1);
-  for (const [place, one] of order.entries()) {
-    const { automaton } = objects[object[one]!]!;
-    const before = states[object[one]!]!;
-    states[object[one]!] = [...new Set(before.flatMap((state) => statesAfter(automaton, state, op[one]!)))];
-    placeOf[one] = place;
+  const positionOf = new Int32Array(length).fill(-1);
+  for (const [position, each] of order.entries()) {
+    const { automaton } = objects[object[each]!]!;
+    const before = states[object[each]!]!;
+    states[object[each]!] = [...new Set(before.flatMap((state) => statesAfter(automaton, state, op[each]!)))];
+    positionOf[each] = position;
   }
   const isInOrder = (chain: readonly number[]): boolean =>
-    chain.every((one, at) => placeOf[one]! > (at === 0 ? -1 : placeOf[chain[at - 1]!]!));
+    chain.every((each, index) => positionOf[each]! > (index === 0 ? -1 : positionOf[chain[index - 1]!]!));
   const isAfter = (first: number, second: number): boolean =>
-    first < 0 || placeOf[second] === -1 || placeOf[second]! > placeOf[first]!;
+    first < 0 || positionOf[second] === -1 || positionOf[second]! > positionOf[first]!;
   return (
-    states.every((some) => some.length > 0) &&
+    states.every((possible) => possible.length > 0) &&
     chains.every(isInOrder) &&
-    optional.every((one) => isAfter(one.after, one.op))
+    optional.every((each) => isAfter(each.after, each.op))
   );
 }
 
 /** Returns `core`, or a smaller core confined to one of its objects. */
 function smallestCore(program: Program, core: readonly number[]): readonly number[] {
-  const concerned = new Set(core.map((op) => program.object[op]!));
-  if (concerned.size === 1) return core;
+  const involved = new Set(core.map((op) => program.object[op]!));
+  if (involved.size === 1) return core;
   const ops = Array.from(program.object.keys());
   let smallest = core;
-  for (const object of concerned) {
+  for (const object of involved) {
     const part = partOf(
       program,
       ops.filter((op) => program.object[op] === object),
     );
-    const own = saturate(settle(part.program))?.contradiction?.core();
-    if (own !== undefined && own.length < smallest.length) smallest = own.map((op) => part.whole[op]!);
+    const objectCore = saturate(resolveOptionalOps(part.program))?.contradiction?.core();
+    if (objectCore !== undefined && objectCore.length < smallest.length)
+      smallest = objectCore.map((op) => part.originalIds[op]!);
   }
   return smallest;
 }
 
 /** Returns the ops of an object that has no legal order on its own, or undefined if none is found. */
-function impossibleObject(program: Program, budget: number, proceed: ShouldContinue): number[] | undefined {
+function impossibleObject(program: Program, budget: number, shouldContinue: ShouldContinue): number[] | undefined {
   const count = program.objects.length;
   if (count === 1) return undefined;
   const opsOf: number[][] = program.objects.map(() => []);
@@ -265,7 +271,7 @@ function impossibleObject(program: Program, budget: number, proceed: ShouldConti
   // Each part is built from a program of one object. Otherwise it would cost time linear in the number of objects.
   const object = new Int32Array(program.length);
   return opsOf.find((ops, index) => {
-    const alone = partOf({ ...program, object, objects: [program.objects[index]!] }, ops);
-    return prove(alone.program, Math.ceil(budget / count), proceed) !== undefined;
+    const part = partOf({ ...program, object, objects: [program.objects[index]!] }, ops);
+    return prove(part.program, Math.ceil(budget / count), shouldContinue) !== undefined;
   });
 }

@@ -7,25 +7,25 @@ import { NO_VALUE, type OptionalOp, type Program } from './program.ts';
  * through other optional ops, because nothing would observe the register between it and the next write. An op becomes
  * required if it is the sole writer of a value that a required op observes.
  */
-export function settle(program: Program): Program {
+export function resolveOptionalOps(program: Program): Program {
   const kept = program.optional.filter(relevance(program));
   const producers = producersOf(program, kept);
-  const isWanted = new Uint8Array(program.values);
-  const wanted: number[] = [];
-  const want = (value: number): void => {
-    if (value === NO_VALUE || isWanted[value] === 1) return;
-    isWanted[value] = 1;
-    wanted.push(value);
+  const isObserved = new Uint8Array(program.values);
+  const worklist: number[] = [];
+  const observe = (value: number): void => {
+    if (value === NO_VALUE || isObserved[value] === 1) return;
+    isObserved[value] = 1;
+    worklist.push(value);
   };
-  for (const chain of program.chains) for (const op of chain) want(program.expects[op]!);
+  for (const chain of program.chains) for (const op of chain) observe(program.expects[op]!);
   const optionalProducer = new Map<number, OptionalOp>();
-  for (const one of kept) optionalProducer.set(program.leaves[one.op]!, one);
+  for (const each of kept) optionalProducer.set(program.writes[each.op]!, each);
   const needed = new Set<OptionalOp>();
-  for (let value = wanted.pop(); value !== undefined; value = wanted.pop()) {
+  for (let value = worklist.pop(); value !== undefined; value = worklist.pop()) {
     const producer = optionalProducer.get(value);
     if (producers[value] !== 1 || producer === undefined) continue;
     needed.add(producer);
-    want(program.expects[producer.op]!);
+    observe(program.expects[producer.op]!);
   }
   if (needed.size === 0) return { ...program, optional: kept };
 
@@ -42,41 +42,41 @@ export function settle(program: Program): Program {
     chains.push([op]);
     if (after >= 0) edges.push([after, op]);
   }
-  return { ...program, chains, edges, optional: kept.filter((one) => !needed.has(one)) };
+  return { ...program, chains, edges, optional: kept.filter((each) => !needed.has(each)) };
 }
 
 /** Returns a predicate: whether a required op may observe the op's value, directly or through other ops. */
-function relevance(program: Program): (one: OptionalOp) => boolean {
-  const { objects, object, expects, leaves, chains, optional } = program;
-  const leaving = new Map<number, number[]>();
-  for (const { op } of optional) addTo(leaving, leaves[op]!, op);
+function relevance(program: Program): (each: OptionalOp) => boolean {
+  const { objects, object, expects, writes, chains, optional } = program;
+  const writersOf = new Map<number, number[]>();
+  for (const { op } of optional) addTo(writersOf, writes[op]!, op);
   const relevant = new Set<number>();
-  const looked = new Set<number>();
-  const open: number[] = [];
-  const look = (value: number): void => {
-    if (value === NO_VALUE || looked.has(value)) return;
-    looked.add(value);
-    open.push(value);
+  const visited = new Set<number>();
+  const worklist: number[] = [];
+  const visit = (value: number): void => {
+    if (value === NO_VALUE || visited.has(value)) return;
+    visited.add(value);
+    worklist.push(value);
   };
-  for (const chain of chains) for (const op of chain) look(expects[op]!);
-  for (let value = open.pop(); value !== undefined; value = open.pop()) {
-    for (const op of leaving.get(value) ?? []) {
+  for (const chain of chains) for (const op of chain) visit(expects[op]!);
+  for (let value = worklist.pop(); value !== undefined; value = worklist.pop()) {
+    for (const op of writersOf.get(value) ?? []) {
       relevant.add(op);
-      look(expects[op]!);
+      visit(expects[op]!);
     }
   }
-  return ({ op }) => objects[object[op]!]!.isWatched || relevant.has(op);
+  return ({ op }) => objects[object[op]!]!.hasHiddenReads || relevant.has(op);
 }
 
 /** Counts the writers of each value. A register's initial value counts as one write. */
 export function producersOf(program: Program, optional: readonly OptionalOp[] = program.optional): Int32Array {
-  const { objects, leaves, chains, values } = program;
+  const { objects, writes, chains, values } = program;
   const producers = new Int32Array(values);
   const count = (value: number): void => {
     if (value !== NO_VALUE) producers[value]!++;
   };
   for (const { initial } of objects) count(initial);
-  for (const chain of chains) for (const op of chain) count(leaves[op]!);
-  for (const { op } of optional) count(leaves[op]!);
+  for (const chain of chains) for (const op of chain) count(writes[op]!);
+  for (const { op } of optional) count(writes[op]!);
   return producers;
 }

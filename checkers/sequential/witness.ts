@@ -10,19 +10,19 @@ export interface WitnessOutcome {
   /** A legal order of all required ops and the optional ops that it uses. Absent if none was found. */
   readonly order?: readonly number[];
   /** The largest number of required ops that any attempt ordered. */
-  readonly placed: number;
+  readonly orderedCount: number;
 }
 
 /** The objects whose decisions caused an attempt to fail. */
 type Conflict = Set<number>;
 
 interface Decision {
-  readonly done: number;
+  readonly scheduleLength: number;
   /** The index in `byReturn` of the op that was due at this decision. */
   readonly due: number;
   /** Initially only the candidates that can help the due op. The rest are added after these fail. */
   readonly candidates: Candidate[];
-  isWhole: boolean;
+  hasAllCandidates: boolean;
   next: number;
   /** The union of the conflicts of all failed attempts from this decision. */
   readonly conflict: Conflict;
@@ -48,19 +48,23 @@ export function findWitness(
   program: Program,
   edges: readonly (readonly [number, number])[],
   budget: number,
-  proceed: ShouldContinue = () => true,
+  shouldContinue: ShouldContinue = () => true,
 ): WitnessOutcome {
   const share = program.optional.length === 0 ? 1 : narrowShare;
-  const narrow = new Witness(program, edges, false).find(Math.ceil(budget * share), proceed);
+  const narrow = new Witness(program, edges, false).find(Math.ceil(budget * share), shouldContinue);
   if (narrow.order !== undefined || share === 1) return narrow;
-  const wide = new Witness(program, edges, true).find(budget - narrow.explored, proceed);
-  return { ...wide, explored: narrow.explored + wide.explored, placed: Math.max(narrow.placed, wide.placed) };
+  const wide = new Witness(program, edges, true).find(budget - narrow.explored, shouldContinue);
+  return {
+    ...wide,
+    explored: narrow.explored + wide.explored,
+    orderedCount: Math.max(narrow.orderedCount, wide.orderedCount),
+  };
 }
 
 class Witness {
   private readonly program: Program;
   /** Whether optional ops may be applied even if the due op does not need them. */
-  private readonly isWide: boolean;
+  private readonly allowsAnyOptional: boolean;
   private readonly schedule: Schedule;
   private readonly times: Float64Array;
   private readonly deadEnds: DeadEnds<Conflict>;
@@ -74,12 +78,12 @@ class Witness {
   // Ops indexed by the value that they expect and the value that they write, and the sources of each op's incoming
   // edges.
   private readonly expecting = new Map<number, number[]>();
-  private readonly leaving = new Map<number, number[]>();
-  private readonly tails = new Map<number, number[]>();
+  private readonly writersOf = new Map<number, number[]>();
+  private readonly edgeSources = new Map<number, number[]>();
 
-  constructor(program: Program, edges: readonly (readonly [number, number])[], isWide: boolean) {
+  constructor(program: Program, edges: readonly (readonly [number, number])[], allowsAnyOptional: boolean) {
     this.program = program;
-    this.isWide = isWide;
+    this.allowsAnyOptional = allowsAnyOptional;
     this.schedule = new Schedule(program, edges);
     this.times = likelyTimes(program);
     this.deadEnds = new DeadEnds(this.schedule);
@@ -88,48 +92,48 @@ class Witness {
     this.byReturn = ops.filter((op) => this.returns[op]! >= 0).sort((a, b) => this.returns[a]! - this.returns[b]!);
     for (const op of ops) {
       addTo(this.expecting, program.expects[op]!, op);
-      addTo(this.leaving, program.leaves[op]!, op);
+      addTo(this.writersOf, program.writes[op]!, op);
     }
-    for (const [from, to] of [...program.edges, ...edges]) addTo(this.tails, to, from);
+    for (const [from, to] of [...program.edges, ...edges]) addTo(this.edgeSources, to, from);
   }
 
-  find(budget: number, proceed: ShouldContinue): WitnessOutcome {
+  find(budget: number, shouldContinue: ShouldContinue): WitnessOutcome {
     const { schedule, decisions } = this;
-    let placed = 0;
+    let orderedCount = 0;
     for (let explored = 0; explored < budget; explored++) {
-      placed = Math.max(placed, schedule.placed);
-      if (schedule.isComplete) return { explored, order: [...schedule.order], placed };
-      if (explored % pollInterval === 0 && !proceed(placed)) return { explored, placed };
+      orderedCount = Math.max(orderedCount, schedule.orderedCount);
+      if (schedule.isComplete) return { explored, order: [...schedule.order], orderedCount };
+      if (explored % pollInterval === 0 && !shouldContinue(orderedCount)) return { explored, orderedCount };
       this.findDue();
-      const known = this.deadEnds.find()?.why;
-      const decision = known === undefined ? this.decision() : undefined;
+      const knownConflict = this.deadEnds.find()?.cause;
+      const decision = knownConflict === undefined ? this.decision() : undefined;
       if (decision?.candidates[0] !== undefined) {
         decisions.push(decision);
         schedule.take(decision.candidates[0]);
-      } else if (!this.backjump(known ?? this.blame())) {
-        return { explored, placed };
+      } else if (!this.backjump(knownConflict ?? this.blame())) {
+        return { explored, orderedCount };
       }
     }
-    return { explored: budget, placed };
+    return { explored: budget, orderedCount };
   }
 
   private findDue(): void {
-    const { happened } = this.schedule;
-    while (this.due < this.byReturn.length && happened[this.byReturn[this.due]!] === 1) this.due++;
+    const { isApplied } = this.schedule;
+    while (this.due < this.byReturn.length && isApplied[this.byReturn[this.due]!] === 1) this.due++;
   }
 
   private decision(): Decision {
     const { schedule, due } = this;
     const candidates = this.likelyCandidates();
     const decision = {
-      done: schedule.order.length,
+      scheduleLength: schedule.order.length,
       due,
       candidates,
-      isWhole: false,
+      hasAllCandidates: false,
       next: 1,
       conflict: new Set<number>(),
     };
-    if (candidates.length === 0) this.addOthers(decision);
+    if (candidates.length === 0) this.addRemaining(decision);
     return decision;
   }
 
@@ -144,29 +148,30 @@ class Witness {
     const object = program.object[due]!;
     const optional = schedule
       .optionalCandidates()
-      .filter(({ op }) => program.object[op] === object && this.isInTime(op));
+      .filter(({ op }) => program.object[op] === object && this.isInvokedBeforeDue(op));
     const wanted = new Set([program.expects[due]!]);
     for (const value of wanted) {
-      for (const { op } of optional) if (program.leaves[op] === value) wanted.add(program.expects[op]!);
+      for (const { op } of optional) if (program.writes[op] === value) wanted.add(program.expects[op]!);
     }
-    const useful = optional.filter(({ op }) => wanted.has(program.leaves[op]!));
-    const found = schedule.candidatesOn(object).filter(({ op }) => this.isInTime(op));
-    return [...this.byTime(found), ...this.byTime(useful)];
+    const useful = optional.filter(({ op }) => wanted.has(program.writes[op]!));
+    const required = schedule.candidatesOn(object).filter(({ op }) => this.isInvokedBeforeDue(op));
+    return [...this.byTime(required), ...this.byTime(useful)];
   }
 
-  private addOthers(decision: Decision): void {
+  private addRemaining(decision: Decision): void {
     const { schedule } = this;
     const due = this.byReturn[this.due];
-    const known = new Set(decision.candidates.map(({ op }) => op));
-    const isOther = ({ op }: Candidate): boolean => (due === undefined || this.isInTime(op)) && !known.has(op);
-    const others = this.byTime(schedule.candidates().filter(isOther));
-    const optional = this.isWide || due === undefined ? schedule.optionalCandidates().filter(isOther) : [];
-    for (const candidate of [...others, ...this.byTime(optional)]) decision.candidates.push(candidate);
-    decision.isWhole = true;
+    const listed = new Set(decision.candidates.map(({ op }) => op));
+    const isOther = ({ op }: Candidate): boolean =>
+      (due === undefined || this.isInvokedBeforeDue(op)) && !listed.has(op);
+    const required = this.byTime(schedule.candidates().filter(isOther));
+    const optional = this.allowsAnyOptional || due === undefined ? schedule.optionalCandidates().filter(isOther) : [];
+    for (const candidate of [...required, ...this.byTime(optional)]) decision.candidates.push(candidate);
+    decision.hasAllCandidates = true;
   }
 
   /** Whether the op was invoked before the due op returned. */
-  private isInTime(op: number): boolean {
+  private isInvokedBeforeDue(op: number): boolean {
     return this.program.line[op]! < this.returns[this.byReturn[this.due]!]!;
   }
 
@@ -190,18 +195,18 @@ class Witness {
     const pending = [due];
     for (let op = pending.pop(); op !== undefined; op = pending.pop()) {
       const chain = schedule.chainOf[op]!;
-      if (schedule.happened[op] === 1 || seen.has(chain)) continue;
+      if (schedule.isApplied[op] === 1 || seen.has(chain)) continue;
       seen.add(chain);
       const head = schedule.next(chain);
       const object = program.object[head]!;
       conflict.add(object);
-      for (const earlier of schedule.last(chain, tooLateMax)) conflict.add(program.object[earlier]!);
-      if (schedule.isBlocked(head)) for (const tail of this.tails.get(head) ?? []) pending.push(tail);
-      const held = schedule.currentValue(object);
-      if (schedule.mustKeepValue(object)) for (const other of this.expecting.get(held)!) pending.push(other);
+      for (const earlier of schedule.lastApplied(chain, tooLateMax)) conflict.add(program.object[earlier]!);
+      if (schedule.isBlocked(head)) for (const source of this.edgeSources.get(head) ?? []) pending.push(source);
+      const current = schedule.currentValue(object);
+      if (schedule.mustKeepValue(object)) for (const other of this.expecting.get(current)!) pending.push(other);
       const expects = program.expects[head]!;
-      if (expects === NO_VALUE || expects === held) continue;
-      for (const other of this.leaving.get(expects) ?? []) if (program.line[other]! < limit) pending.push(other);
+      if (expects === NO_VALUE || expects === current) continue;
+      for (const other of this.writersOf.get(expects) ?? []) if (program.line[other]! < limit) pending.push(other);
     }
   }
 
@@ -209,7 +214,7 @@ class Witness {
   private backjump(conflict: Conflict): boolean {
     const { program, schedule, decisions } = this;
     for (let decision = decisions.at(-1); decision !== undefined; decision = decisions.at(-1)) {
-      schedule.undoTo(decision.done);
+      schedule.undoTo(decision.scheduleLength);
       const { candidates } = decision;
       if (conflict.has(program.object[candidates[decision.next - 1]!.op]!)) {
         for (const object of conflict) decision.conflict.add(object);
@@ -235,8 +240,8 @@ class Witness {
         const candidate = candidates[decision.next++]!;
         if (conflict.has(this.program.object[candidate.op]!)) return candidate;
       }
-      if (decision.isWhole) return undefined;
-      this.addOthers(decision);
+      if (decision.hasAllCandidates) return undefined;
+      this.addRemaining(decision);
     }
   }
 }

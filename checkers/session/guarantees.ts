@@ -43,7 +43,7 @@ export type Finding =
 export interface GuaranteeResult {
   readonly violation?: Finding;
   /** Evidence that either this guarantee or another one is violated. */
-  readonly doubt?: Inconclusive;
+  readonly inconclusive?: Inconclusive;
 }
 
 export interface Inconclusive {
@@ -81,30 +81,30 @@ export function monotonicReads({ calls, read, count }: Versions): GuaranteeResul
  */
 export function readYourWrites({ calls, read, written, writer, count }: Versions): GuaranteeResult {
   const graph = new VersionGraph(count);
-  const own = new Map<number, SessionWrites>();
-  let doubt: Inconclusive | undefined;
+  const writesByProcess = new Map<number, SessionWrites>();
+  let inconclusive: Inconclusive | undefined;
   for (let call = 0; call < calls.length; call++) {
     const process = calls.process[call]!;
-    const writes = own.get(process);
+    const writes = writesByProcess.get(process);
     const version = read[call]!;
     if (writes !== undefined && version >= 0) {
       if (version === INITIAL) return { violation: { kind: 'first', earlier: writes.last, later: call } };
-      const at = writes.placeOf(version);
-      writes.before(at < 0 ? writes.count : at, (node) => graph.add(node, version, NONE, call));
-      if (at >= 0) writes.after(at, (node) => graph.add(node, version, NONE, call));
-      if (at >= 0 && at < writes.count - 1) {
-        doubt ??= { earlier: writes.last, later: call, because: 'own-writes-out-of-order' };
+      const index = writes.indexOf(version);
+      writes.before(index < 0 ? writes.count : index, (node) => graph.add(node, version, NONE, call));
+      if (index >= 0) writes.after(index, (node) => graph.add(node, version, NONE, call));
+      if (index >= 0 && index < writes.count - 1) {
+        inconclusive ??= { earlier: writes.last, later: call, because: 'own-writes-out-of-order' };
       }
     }
     if (calls.fate[call] !== RETURNED || written[call] === NONE) continue;
-    getOrInsert(own, process, () => new SessionWrites(graph)).add(written[call]!, call);
+    getOrInsert(writesByProcess, process, () => new SessionWrites(graph)).add(written[call]!, call);
   }
   const cycle = graph.cycle();
   if (cycle !== undefined) {
     const steps = cycle.map(({ version, later }) => ({ version, earlier: writer[version]!, later }));
     return { violation: { kind: 'cycle', steps } };
   }
-  return doubt === undefined ? {} : { doubt };
+  return inconclusive === undefined ? {} : { inconclusive };
 }
 
 /** One process's writes in order, grouped into blocks so that any range of them takes O(log w) graph nodes. */
@@ -112,7 +112,7 @@ class SessionWrites {
   private readonly graph: VersionGraph;
   /** `blocks[k]` holds the nodes for aligned blocks of 2^k writes. */
   private readonly blocks: number[][] = [[]];
-  private readonly places = new Map<number, number>();
+  private readonly indexes = new Map<number, number>();
   /** The process's latest write call. */
   last = NONE;
 
@@ -128,10 +128,10 @@ class SessionWrites {
   add(version: number, call: number): void {
     this.last = call;
     if (version < 0) return;
-    this.places.set(version, this.count);
+    this.indexes.set(version, this.count);
     let node = version;
-    for (let size = 0; ; size++) {
-      const blocks = this.blocks[size];
+    for (let level = 0; ; level++) {
+      const blocks = this.blocks[level];
       if (blocks === undefined) {
         this.blocks.push([node]);
         return;
@@ -143,26 +143,26 @@ class SessionWrites {
   }
 
   /** Returns the version's index among these writes, or -1. */
-  placeOf(version: number): number {
-    return this.places.get(version) ?? -1;
+  indexOf(version: number): number {
+    return this.indexes.get(version) ?? -1;
   }
 
   /** Visits nodes that cover all writes before the index. */
-  before(place: number, visit: (node: number) => void): void {
-    this.stretch(0, place, visit);
+  before(index: number, visit: (node: number) => void): void {
+    this.visitRange(0, index, visit);
   }
 
   /** Visits nodes that cover all writes after the index. */
-  after(place: number, visit: (node: number) => void): void {
-    this.stretch(place + 1, this.count, visit);
+  after(index: number, visit: (node: number) => void): void {
+    this.visitRange(index + 1, this.count, visit);
   }
 
-  private stretch(from: number, to: number, visit: (node: number) => void): void {
+  private visitRange(from: number, to: number, visit: (node: number) => void): void {
     while (from < to) {
-      let size = 0;
-      while (from % 2 ** (size + 1) === 0 && from + 2 ** (size + 1) <= to) size++;
-      visit(this.blocks[size]![from / 2 ** size]!);
-      from += 2 ** size;
+      let level = 0;
+      while (from % 2 ** (level + 1) === 0 && from + 2 ** (level + 1) <= to) level++;
+      visit(this.blocks[level]![from / 2 ** level]!);
+      from += 2 ** level;
     }
   }
 }
@@ -177,7 +177,7 @@ export function monotonicWrites(versions: Versions): GuaranteeResult {
     const before = writer[version]!;
     const after = seen.get(calls.process[before]!);
     if (after === undefined || after.writer <= before || calls.fate[before] !== RETURNED) return;
-    report(before, after.writer, after.saw);
+    report(before, after.writer, after.readCall);
   });
 }
 
@@ -203,66 +203,66 @@ export function writesFollowReads(versions: Versions): GuaranteeResult {
       const before = first.get(process);
       const after = seen.get(process);
       if (before === undefined || after === undefined || after.writer < before) continue;
-      report(before, after.writer, after.saw);
+      report(before, after.writer, after.readCall);
       return;
     }
   });
 }
 
 /** The latest write of one process that a reader has seen, and the read that saw it. */
-interface Seen {
+interface SeenWrite {
   readonly writer: number;
-  readonly saw: number;
+  readonly readCall: number;
 }
 
 /**
- * Scans the reads, tracking the latest write that each reader has seen from each process. For each version read, `look`
+ * Scans the reads, tracking the latest write that each reader has seen from each process. For each version read, `inspect`
  * reports a pair of calls by one process if that version belongs to `before` and the write of `after` was already seen.
  */
 function outOfOrder(
   { calls, read, writer }: Versions,
-  look: (
+  inspect: (
     version: number,
-    seen: ReadonlyMap<number, Seen>,
+    seen: ReadonlyMap<number, SeenWrite>,
     report: (before: number, after: number, sawAfter: number) => void,
   ) => void,
 ): GuaranteeResult {
-  const goesBack = nonMonotonicReaders(calls.process, read);
-  const seenBy = new Map<number, Map<number, Seen>>();
+  const nonMonotonic = nonMonotonicReaders(calls.process, read);
+  const seenBy = new Map<number, Map<number, SeenWrite>>();
   const last = new Map<number, number>();
   let violation: Finding | undefined;
-  let doubt: Inconclusive | undefined;
+  let inconclusive: Inconclusive | undefined;
   for (let call = 0; call < calls.length && violation === undefined; call++) {
     const version = read[call]!;
     const reader = calls.process[call]!;
     if (version <= INITIAL || last.get(reader) === version) continue;
     last.set(reader, version);
     const seen = getOrInsert(seenBy, reader, () => new Map());
-    look(version, seen, (before, after, sawAfter) => {
-      if (goesBack.has(reader)) doubt ??= { earlier: sawAfter, later: call, because: 'reads-go-back' };
+    inspect(version, seen, (before, after, sawAfter) => {
+      if (nonMonotonic.has(reader)) inconclusive ??= { earlier: sawAfter, later: call, because: 'reads-go-back' };
       else violation = { kind: 'order', before, after, sawAfter, sawBefore: call };
     });
-    const wrote = writer[version]!;
-    const process = calls.process[wrote]!;
-    if ((seen.get(process)?.writer ?? NONE) < wrote) seen.set(process, { writer: wrote, saw: call });
+    const writeCall = writer[version]!;
+    const process = calls.process[writeCall]!;
+    if ((seen.get(process)?.writer ?? NONE) < writeCall) seen.set(process, { writer: writeCall, readCall: call });
   }
   if (violation !== undefined) return { violation };
-  return doubt === undefined ? {} : { doubt };
+  return inconclusive === undefined ? {} : { inconclusive };
 }
 
 /** Returns the processes that read one version and then the initial version or one that they had read before it. */
 function nonMonotonicReaders(process: Int32Array, read: Int32Array): Set<number> {
-  const found = new Set<number>();
-  const known = new Map<number, Set<number>>();
+  const readers = new Set<number>();
+  const versionsRead = new Map<number, Set<number>>();
   const last = new Map<number, number>();
   for (let call = 0; call < read.length; call++) {
     const version = read[call]!;
     const reader = process[call]!;
     if (version < 0 || last.get(reader) === version) continue;
-    const versions = getOrInsert(known, reader, () => new Set());
-    if (versions.has(version) || (version === INITIAL && versions.size > 0)) found.add(reader);
+    const versions = getOrInsert(versionsRead, reader, () => new Set());
+    if (versions.has(version) || (version === INITIAL && versions.size > 0)) readers.add(reader);
     versions.add(version);
     last.set(reader, version);
   }
-  return found;
+  return readers;
 }

@@ -50,7 +50,7 @@ export interface SessionFailure extends Explained {
   readonly firstValue?: Value;
 }
 
-const shownMax = 10;
+const listedMax = 10;
 
 const guaranteeChecks: Readonly<Record<SessionGuarantee, (versions: Versions) => GuaranteeResult>> = {
   'read-your-writes': readYourWrites,
@@ -93,25 +93,29 @@ export function checkSession(
   const failures: SessionFailure[] = [];
   const undecided: { key: Value; reason: string }[] = [];
   const initialOf = initialValueByKey(options.initial, keys);
-  calls.forEach((of, object) => {
-    const versions = versionsOf(of, { ...options, initial: firstValue(of, initialOf(keys[object]!), options) });
+  calls.forEach((keyCalls, object) => {
+    const versions = versionsOf(keyCalls, {
+      ...options,
+      initial: resolveInitial(keyCalls, initialOf(keys[object]!), options),
+    });
     const explainer = new Explainer(history, keys[object]!, versions);
     const unwritten = versions.read.indexOf(UNWRITTEN);
     if (unwritten >= 0) {
       failures.push(explainer.unwritten(unwritten));
       return;
     }
-    const { violation, doubt } = guaranteeChecks[guarantee](versions);
+    const { violation, inconclusive } = guaranteeChecks[guarantee](versions);
     if (violation !== undefined) failures.push(explainer.violation(violation));
     else if (versions.ambiguous.length > 0) undecided.push({ key: keys[object]!, reason: explainer.ambiguous() });
-    else if (doubt !== undefined) undecided.push({ key: keys[object]!, reason: explainer.doubt(doubt) });
+    else if (inconclusive !== undefined)
+      undecided.push({ key: keys[object]!, reason: explainer.inconclusive(inconclusive) });
   });
 
   failures.sort((a, b) => a.conflict.at(-1)! - b.conflict.at(-1)!);
   const valid: Validity = failures.length > 0 ? false : undecided.length > 0 ? 'unknown' : true;
   const note = `${guarantee} is checked on each key separately; use the causal model to check dependencies across keys`;
   const counts = { guarantee, note, keys: keys.length, ops };
-  const evidence = { failures: failures.slice(0, shownMax), undecided: undecided.slice(0, shownMax) };
+  const evidence = { failures: failures.slice(0, listedMax), undecided: undecided.slice(0, listedMax) };
   if (valid === true) return { valid, ...counts, ...evidence };
   return { valid, reason: reasonOf(guarantee, failures, undecided), ...counts, ...evidence };
 }
@@ -119,8 +123,12 @@ export function checkSession(
 /**
  * Resolves the initial value. An unknown one becomes a value that was read but never written, or else a placeholder.
  */
-function firstValue(calls: Calls, given: Value | undefined, { nilReadIsUnknown = false }: SessionOptions): Value {
-  if (!isUnknown(given)) return given ?? null;
+function resolveInitial(
+  calls: Calls,
+  givenInitial: Value | undefined,
+  { nilReadIsUnknown = false }: SessionOptions,
+): Value {
+  if (!isUnknown(givenInitial)) return givenInitial ?? null;
   const { value, isCertain } = inferInitialValue(calls, nilReadIsUnknown, false);
   return isCertain ? value! : unknownValue;
 }
@@ -132,14 +140,14 @@ function reasonOf(
 ): string {
   const [failure] = failures;
   if (failure === undefined) {
-    const more = undecided.length > 1 ? `, and ${undecided.length - 1} more` : '';
-    return `${undecided[0]!.reason}${more}`;
+    const remainder = undecided.length > 1 ? `, and ${undecided.length - 1} more` : '';
+    return `${undecided[0]!.reason}${remainder}`;
   }
-  const others = failures.length > 1 ? ` (and ${failures.length - 1} more)` : '';
-  return `${nameOf(failure.key)}${others} violates ${guarantee}: ${explanationOf(failure).at(-1)!}`;
+  const otherFailures = failures.length > 1 ? ` (and ${failures.length - 1} more)` : '';
+  return `${describeKey(failure.key)}${otherFailures} violates ${guarantee}: ${explanationOf(failure).at(-1)!}`;
 }
 
-const nameOf = (key: Value): string => (key === null ? 'the register' : `key ${formatValue(key)}`);
+const describeKey = (key: Value): string => (key === null ? 'the register' : `key ${formatValue(key)}`);
 
 /** Turns the findings on one register into sentences. */
 class Explainer {
@@ -156,8 +164,8 @@ class Explainer {
   unwritten(call: number): SessionFailure {
     const { calls } = this.versions;
     const value = registerWords.expects!(calls, call)!;
-    const failed = failedWriteClause(this.history, this.key, value);
-    const sentence = `${this.did(call)}, but nothing ever wrote ${formatValue(value)}${failed}.`;
+    const failedClause = failedWriteClause(this.history, this.key, value);
+    const sentence = `${this.describeCall(call)}, but nothing ever wrote ${formatValue(value)}${failedClause}.`;
     return { ...this.failure([call], [sentence]), firstValue: value };
   }
 
@@ -165,16 +173,16 @@ class Explainer {
     switch (finding.kind) {
       case 'first': {
         const { earlier, later } = finding;
-        const what = `${this.did(earlier)} and then ${this.past(later)}`;
-        return this.failure([earlier, later], [`${what}, which is the initial value.`]);
+        const sequence = `${this.describeCall(earlier)} and then ${this.pastTense(later)}`;
+        return this.failure([earlier, later], [`${sequence}, which is the initial value.`]);
       }
       case 'cycle': {
         const steps = finding.steps.map(({ version, earlier, later }) => {
           const order = `${this.value(version)} comes before ${this.value(this.versions.read[later]!)}`;
-          return `${this.did(earlier)} and then ${this.past(later)}, so ${order}.`;
+          return `${this.describeCall(earlier)} and then ${this.pastTense(later)}, so ${order}.`;
         });
         const values = finding.steps.map(({ version }) => this.value(version));
-        const last = `No order of the versions ${list(values)} satisfies all of these constraints.`;
+        const last = `No order of the versions ${formatList(values)} satisfies all of these constraints.`;
         return this.failure(
           finding.steps.flatMap(({ earlier, later }) => [earlier, later]),
           [...steps, last],
@@ -182,8 +190,11 @@ class Explainer {
       }
       case 'order': {
         const { before, after, sawAfter, sawBefore } = finding;
-        const first = before === after ? `${this.did(after)}.` : `${this.did(before)} and then ${this.past(after)}.`;
-        const second = `${this.did(sawAfter)} and then ${this.past(sawBefore)}, which is the opposite order.`;
+        const first =
+          before === after
+            ? `${this.describeCall(after)}.`
+            : `${this.describeCall(before)} and then ${this.pastTense(after)}.`;
+        const second = `${this.describeCall(sawAfter)} and then ${this.pastTense(sawBefore)}, which is the opposite order.`;
         return this.failure([before, after, sawAfter, sawBefore], [first, second]);
       }
     }
@@ -195,26 +206,26 @@ class Explainer {
     const value = formatValue(registerWords.leaves!(calls, first!)!);
     const writers =
       second === undefined
-        ? `is the initial value and was also written ${this.when(first!)}`
-        : `was written ${this.when(first!)} and ${this.when(second)}`;
-    return `${nameOf(this.key)} undecided: ${value} ${writers}, so a read of it is ambiguous`;
+        ? `is the initial value and was also written ${this.timeText(first!)}`
+        : `was written ${this.timeText(first!)} and ${this.timeText(second)}`;
+    return `${describeKey(this.key)} undecided: ${value} ${writers}, so a read of it is ambiguous`;
   }
 
-  doubt({ earlier, later, because }: Inconclusive): string {
-    const what = `${this.did(earlier)} and then ${this.past(later)}`;
+  inconclusive({ earlier, later, because }: Inconclusive): string {
+    const sequence = `${this.describeCall(earlier)} and then ${this.pastTense(later)}`;
     return because === 'reads-go-back'
-      ? `${nameOf(this.key)} undecided: ${what}, but its reads are not monotonic, so they do not reveal the order of the writes`
-      : `${nameOf(this.key)} undecided: ${what}, which is its own earlier write; this violates either read-your-writes or monotonic-writes`;
+      ? `${describeKey(this.key)} undecided: ${sequence}, but its reads are not monotonic, so they do not reveal the order of the writes`
+      : `${describeKey(this.key)} undecided: ${sequence}, which is its own earlier write; this violates either read-your-writes or monotonic-writes`;
   }
 
   private failure(calls: readonly number[], explanation: readonly string[]): SessionFailure {
     const { read, writer } = this.versions;
-    const told = new Set(calls);
+    const reported = new Set(calls);
     for (const call of calls) {
       const version = read[call]!;
-      if (version >= 0 && writer[version] !== NONE) told.add(writer[version]!);
+      if (version >= 0 && writer[version] !== NONE) reported.add(writer[version]!);
     }
-    const lines = [...told].sort((a, b) => a - b).map((call) => this.versions.calls.invocation[call]!);
+    const lines = [...reported].sort((a, b) => a - b).map((call) => this.versions.calls.invocation[call]!);
     return { key: this.key, conflict: lines, ...explainedBy(explanation) };
   }
 
@@ -222,23 +233,23 @@ class Explainer {
     return formatValue(this.versions.value[version]!);
   }
 
-  private did(call: number): string {
-    return `Process ${this.history.process(this.versions.calls.invocation[call]!)} ${this.past(call)}`;
+  private describeCall(call: number): string {
+    return `Process ${this.history.process(this.versions.calls.invocation[call]!)} ${this.pastTense(call)}`;
   }
 
   /** Describes a call with its time: `read 4 at 12.4 s`. */
-  private past(call: number): string {
-    return `${registerWords.past(this.versions.calls, call)} ${this.when(call)}`;
+  private pastTense(call: number): string {
+    return `${registerWords.past(this.versions.calls, call)} ${this.timeText(call)}`;
   }
 
-  private when(call: number): string {
+  private timeText(call: number): string {
     const { completion, invocation, fate } = this.versions.calls;
     return formatWhen(this.history, fate[call] === RETURNED ? completion[call]! : invocation[call]!);
   }
 }
 
 /** Formats the distinct items as `1, 2 and 3`. */
-function list(items: readonly string[]): string {
+function formatList(items: readonly string[]): string {
   const distinct = [...new Set(items)];
   const last = distinct.pop()!;
   return distinct.length === 0 ? last : `${distinct.join(', ')} and ${last}`;

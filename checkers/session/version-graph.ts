@@ -56,11 +56,11 @@ export class VersionGraph {
 
   private reasons(cycle: readonly number[]): Reason[] {
     // Rotate the cycle to start at a version, so that no step is split across its ends.
-    const first = cycle.findIndex((_, at) => this.later[cycle.at(at - 1)!] !== NO_CALL);
-    const turned = [...cycle.slice(first), ...cycle.slice(0, first)];
+    const first = cycle.findIndex((_, index) => this.later[cycle.at(index - 1)!] !== NO_CALL);
+    const rotated = [...cycle.slice(first), ...cycle.slice(0, first)];
     const reasons: Reason[] = [];
     let version = NO_VERSION;
-    for (const edge of turned) {
+    for (const edge of rotated) {
       if (version === NO_VERSION) version = this.from[edge]!;
       if (this.later[edge] === NO_CALL) continue;
       reasons.push({ version, earlier: this.earlier[edge]!, later: this.later[edge]! });

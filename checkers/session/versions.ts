@@ -50,46 +50,47 @@ export function versionsOf(calls: Calls, { initial = null, nilReadIsUnknown = fa
   const { length, f, fate, input, output } = calls;
   const numbers = new ValueNumbers();
   numbers.of(initial);
-  const found = new Int32Array(length).fill(NONE);
-  const left = new Int32Array(length).fill(NONE);
+  const readIds = new Int32Array(length).fill(NONE);
+  const writtenIds = new Int32Array(length).fill(NONE);
   const values: Value[] = [initial];
   const numberOf = (value: Value): number => {
-    const number = numbers.of(value);
-    values[number] = value;
-    return number;
+    const id = numbers.of(value);
+    values[id] = value;
+    return id;
   };
   for (let call = 0; call < length; call++) {
     const [expected, replacement] = f[call] === 'cas' ? pairOf(calls, call) : [];
     if (f[call] === 'read') {
-      const saysNothing = fate[call] === CRASHED || (nilReadIsUnknown && output[call] === null);
-      if (!saysNothing) found[call] = numberOf(output[call]!);
+      const isIgnored = fate[call] === CRASHED || (nilReadIsUnknown && output[call] === null);
+      if (!isIgnored) readIds[call] = numberOf(output[call]!);
     } else if (f[call] === 'write') {
-      left[call] = numberOf(input[call]!);
+      writtenIds[call] = numberOf(input[call]!);
     } else if (f[call] === 'cas') {
       const [from, to] = [numberOf(expected!), numberOf(replacement!)];
-      if (fate[call] === RETURNED) found[call] = from;
-      if (from !== to) left[call] = to;
+      if (fate[call] === RETURNED) readIds[call] = from;
+      if (from !== to) writtenIds[call] = to;
     } else
       throw mismatch(calls, call, `${withArticle(f[call]!)}, but session guarantees support only read, write, and cas`);
   }
 
-  const writers = new Int32Array(numbers.count);
+  const writerCounts = new Int32Array(numbers.count);
   const writer = new Int32Array(numbers.count).fill(NONE);
-  writers[INITIAL] = 1;
-  left.forEach((number, call) => {
-    if (number < 0) return;
-    writers[number]!++;
-    writer[number] = call;
+  writerCounts[INITIAL] = 1;
+  writtenIds.forEach((id, call) => {
+    if (id < 0) return;
+    writerCounts[id]!++;
+    writer[id] = call;
   });
-  const first = found.find((number) => number >= 0 && writers[number]! > 1);
-  const ambiguous = first === undefined ? [] : Array.from(left.keys()).filter((call) => left[call] === first);
-  const versionOf = (number: number): number =>
-    number < 0 ? NONE : writers[number] === 1 ? number : writers[number] === 0 ? UNWRITTEN : AMBIGUOUS;
+  const first = readIds.find((id) => id >= 0 && writerCounts[id]! > 1);
+  const ambiguous =
+    first === undefined ? [] : Array.from(writtenIds.keys()).filter((call) => writtenIds[call] === first);
+  const versionOf = (id: number): number =>
+    id < 0 ? NONE : writerCounts[id] === 1 ? id : writerCounts[id] === 0 ? UNWRITTEN : AMBIGUOUS;
   return {
     calls,
     count: numbers.count,
-    read: found.map(versionOf),
-    written: left.map(versionOf),
+    read: readIds.map(versionOf),
+    written: writtenIds.map(versionOf),
     writer,
     value: values,
     ambiguous,
@@ -102,6 +103,6 @@ function pairOf(calls: Calls, call: number): readonly Value[] {
   throw mismatch(calls, call, `a cas of ${formatValue(input)}; expected a pair [expected, new]`);
 }
 
-function mismatch({ invocation }: Calls, call: number, what: string): ModelMismatch {
-  return new ModelMismatch(invocation[call]!, `op ${invocation[call]!} is ${what}`);
+function mismatch({ invocation }: Calls, call: number, description: string): ModelMismatch {
+  return new ModelMismatch(invocation[call]!, `op ${invocation[call]!} is ${description}`);
 }

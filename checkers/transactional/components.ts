@@ -1,7 +1,7 @@
 /** The parts of a dependency graph that contain cycles, and their extraction as subgraphs. */
 import { firstWhere } from '../binary-search.ts';
 import { int32Column, uint8Column } from '../columns.ts';
-import { type Allowed, numberComponents } from '../strong-components.ts';
+import { type KindFilter, numberComponents } from '../strong-components.ts';
 import { type Graph, kindsEnd, NO_REASON, type Order, RW, WR, WW } from './graph.ts';
 
 /**
@@ -63,7 +63,7 @@ function kahnSort({ transactions, nodes, start, target, order }: Graph): { left:
 }
 
 /** Returns a filter that allows the kinds that satisfy `predicate`. */
-export function kindFilter(predicate: (kind: number) => boolean): Allowed {
+export function kindFilter(predicate: (kind: number) => boolean): KindFilter {
   const allowed = new Uint8Array(kindsEnd);
   for (let kind = 0; kind < kindsEnd; kind++) allowed[kind] = predicate(kind) ? 1 : 0;
   return allowed;
@@ -73,7 +73,7 @@ export function kindFilter(predicate: (kind: number) => boolean): Allowed {
  * Returns the components that contain at least two transactions, and therefore a cycle, smallest first. Each lists its
  * nodes in ascending order.
  */
-export function cyclicComponents(graph: Graph, allowed: Allowed): Int32Array[] {
+export function cyclicComponents(graph: Graph, allowed: KindFilter): Int32Array[] {
   const { of: componentOf, count } = numberComponents(graph, allowed);
   const transactions = int32Column(count);
   const sizes = int32Column(count);
@@ -122,7 +122,7 @@ export class SubgraphExtractor {
    * Drops parallel edges that could only give a less severe cycle: ww supersedes wr and rw, and wr supersedes rw. An
    * edge that depends on an assumption never supersedes one that does not.
    */
-  extract(nodes: Int32Array, allowed: Allowed): Subgraph {
+  extract(nodes: Int32Array, allowed: KindFilter): Subgraph {
     const { graph, localIds, bestKind } = this;
     let transactions = 0;
     nodes.forEach((node, number) => {

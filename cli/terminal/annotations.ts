@@ -1,5 +1,5 @@
 /** GitHub Actions annotations, which are written as workflow commands in the job's output. */
-import { cut } from '../../history/display.ts';
+import { truncate } from '../../history/display.ts';
 
 /** Why a command failed. */
 export interface Problem {
@@ -27,7 +27,7 @@ export const renderAnnotations = (problems: readonly Problem[]): string =>
     .slice(0, shownMax)
     .map(({ title, message }) => {
       const named = title === undefined ? '' : ` title=${escapeProperty(title)}`;
-      return `::error${named}::${escapeData(cut(message, messageMax))}\n`;
+      return `::error${named}::${escapeData(truncate(message, messageMax))}\n`;
     })
     .join('');
 

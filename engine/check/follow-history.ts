@@ -6,7 +6,7 @@ import type { Validity } from '../../checkers/checker.ts';
 import {
   type IncrementalFailure,
   IncrementalRegisterChecker,
-  type Obstacle,
+  type UndecidedReason,
 } from '../../checkers/linearizable/incremental-registers.ts';
 import { isUnknown } from '../../checkers/models/initial-values.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
@@ -73,7 +73,7 @@ export async function followHistory(path: string, options: FollowOptions): Promi
   return { file: path, valid, ...(reason === undefined ? {} : { reason }), lines, ops, keys, undecided, failure };
 }
 
-const obstacleTexts: Readonly<Record<Obstacle, string>> = {
+const obstacleTexts: Readonly<Record<UndecidedReason, string>> = {
   overlap: 'ops overlap continuously',
   'repeated-values': 'values repeat',
   'possible-values': 'too many values remain possible',

@@ -19,7 +19,7 @@ import { defaultNemesisIntervalMs, type TestSpec } from '../../harness/spec.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import type { Workload } from '../../harness/test-parts.ts';
-import { cut, displayText } from '../../history/display.ts';
+import { displayText, truncate } from '../../history/display.ts';
 import { builtInTargets } from '../registry.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { Searchers } from './search.ts';
@@ -109,7 +109,7 @@ async function failureOfTrial(
     if (!isDefinitionFailure(error)) throw error;
     problem = error.message;
   }
-  const reason = `it failed a trial without faults: ${displayText(cut(problem ?? '', reasonLengthMax))}`;
+  const reason = `it failed a trial without faults: ${displayText(truncate(problem ?? '', reasonLengthMax))}`;
   return { reason, reproduce: reproduceCommand(trial) };
 }
 

@@ -12,7 +12,7 @@ import { Sessions } from './sessions.ts';
 export class AwditTestReader extends LineReader {
   readonly #sessions = new Sessions();
   #session = 0;
-  #open: number | undefined;
+  #transaction: number | undefined;
 
   protected override readPlainLine(text: PlainText): boolean {
     const isWrite = text.skip(0x77);
@@ -28,21 +28,21 @@ export class AwditTestReader extends LineReader {
     const line = text.trim();
     if (line === '') return;
     if (/^(?:=+|-+)$/.test(line)) {
-      this.#open = undefined;
+      this.#transaction = undefined;
       if (line.startsWith('=')) this.#session++;
       return;
     }
-    const [f, key, value, more] = line.split(/\s+/);
-    const [ofKey, found] = [parseIntegerOrNull(key ?? ''), parseIntegerOrNull(value ?? '')];
-    if ((f !== 'r' && f !== 'w') || ofKey === undefined || found === undefined || more !== undefined) {
+    const [f, key, value, extra] = line.split(/\s+/);
+    const [parsedKey, parsedValue] = [parseIntegerOrNull(key ?? ''), parseIntegerOrNull(value ?? '')];
+    if ((f !== 'r' && f !== 'w') || parsedKey === undefined || parsedValue === undefined || extra !== undefined) {
       this.malformed(1, 'r key value, w key value, or a line of - or =', line.slice(0, 40));
     }
-    this.#add(f === 'w', ofKey, found);
+    this.#add(f === 'w', parsedKey, parsedValue);
   }
 
   #add(isWrite: boolean, key: Value, value: Value): void {
-    this.#open ??= this.#sessions.begin(this.#session, this.line, true);
-    this.#sessions.add(this.#open, isWrite, key, value);
+    this.#transaction ??= this.#sessions.begin(this.#session, this.line, true);
+    this.#sessions.add(this.#transaction, isWrite, key, value);
   }
 
   protected override build(): History {

@@ -10,9 +10,9 @@ export function numberInName(text: string): Value | undefined {
 }
 
 /** `1,000,000`, `1.000`, `1'000`, `1 000`, or `1,234.50`. */
-const grouped = /^-?[1-9]\d{0,2}(?:([.,'’ \u00a0\u202f])\d{3})(?:\1\d{3}){0,12}(?:(?!\1)[.,](\d+))?$/;
+const groupedNumber = /^-?[1-9]\d{0,2}(?:([.,'’ \u00a0\u202f])\d{3})(?:\1\d{3}){0,12}(?:(?!\1)[.,](\d+))?$/;
 
-interface Place {
+interface NumberCell {
   readonly text: string;
   readonly line: number;
 }
@@ -23,9 +23,9 @@ interface Place {
  */
 export class CsvNumbers {
   /** The first number with a point and three digits after it. */
-  #point: Place | undefined;
+  #pointNumber: NumberCell | undefined;
   /** The first number such as `1,000` in a table that is not separated by commas. */
-  #comma: Place | undefined;
+  #commaNumber: NumberCell | undefined;
   #hasDecimalPoints = false;
   #mayGroupByPoints = false;
 
@@ -37,22 +37,22 @@ export class CsvNumbers {
       this.noteInteger();
       return exactInteger(BigInt(text));
     }
-    const match = grouped.exec(text);
+    const match = groupedNumber.exec(text);
     if (match === null) {
       const isDecimal = /^-?\d+\.\d+$/.test(text);
       this.#hasDecimalPoints ||= isDecimal;
       return isDecimal || /^-?\d(?:[.,]\d+)?E\+?\d+$/.test(text) ? Number(text.replace(',', '.')) : undefined;
     }
-    const [, mark, decimals] = match;
-    const hasOneMark = /^-?\d+[.,]\d{3}$/.test(text);
-    if (hasOneMark && mark === '.') {
-      this.#point ??= { text, line };
+    const [, groupSeparator, decimals] = match;
+    const hasOneSeparator = /^-?\d+[.,]\d{3}$/.test(text);
+    if (hasOneSeparator && groupSeparator === '.') {
+      this.#pointNumber ??= { text, line };
       return Number(text);
     }
-    if (hasOneMark && separator !== ',') this.#comma ??= { text, line };
-    this.#mayGroupByPoints ||= mark === '.';
-    const whole = (decimals === undefined ? text : text.slice(0, -decimals.length - 1)).replace(/[^\d-]/g, '');
-    return decimals === undefined ? exactInteger(BigInt(whole)) : Number(`${whole}.${decimals}`);
+    if (hasOneSeparator && separator !== ',') this.#commaNumber ??= { text, line };
+    this.#mayGroupByPoints ||= groupSeparator === '.';
+    const integerPart = (decimals === undefined ? text : text.slice(0, -decimals.length - 1)).replace(/[^\d-]/g, '');
+    return decimals === undefined ? exactInteger(BigInt(integerPart)) : Number(`${integerPart}.${decimals}`);
   }
 
   /** Records that the table has a quantity without a point. */
@@ -61,8 +61,10 @@ export class CsvNumbers {
   }
 
   /** A number that remains ambiguous given everything read so far. */
-  get ambiguous(): Place | undefined {
-    return this.#hasDecimalPoints ? undefined : (this.#comma ?? (this.#mayGroupByPoints ? this.#point : undefined));
+  get ambiguous(): NumberCell | undefined {
+    return this.#hasDecimalPoints
+      ? undefined
+      : (this.#commaNumber ?? (this.#mayGroupByPoints ? this.#pointNumber : undefined));
   }
 }
 
@@ -73,7 +75,7 @@ export class Spellings {
 
   /** Records an invocation's value and its original text. */
   add(f: string, value: Value, text: string): void {
-    if (typeof value !== 'number' || !writes.has(f.toLowerCase()) || `${value}` === text) return;
+    if (typeof value !== 'number' || !writeFs.has(f.toLowerCase()) || `${value}` === text) return;
     const spelling = this.#unusual.get(value) ?? { text, count: 0 };
     if (spelling.text === text) spelling.count++;
     this.#unusual.set(value, spelling);
@@ -85,7 +87,7 @@ export class Spellings {
     for (let i = 0; i < history.length && this.#unusual.size > 0; i++) {
       const value = history.value(i);
       const spelling = this.#unusual.get(value);
-      if (spelling === undefined || history.type(i) !== 'invoke' || !writes.has(history.f(i).toLowerCase())) continue;
+      if (spelling === undefined || history.type(i) !== 'invoke' || !writeFs.has(history.f(i).toLowerCase())) continue;
       counts.set(value, (counts.get(value) ?? 0) + 1);
       if (counts.get(value)! <= spelling.count) continue;
       const reason = `the number ${value} is written as ${spelling.text} and in another spelling: use one spelling, or JSON strings if the values differ`;
@@ -95,4 +97,4 @@ export class Spellings {
   }
 }
 
-const writes: ReadonlySet<string> = new Set(['write', 'put', 'set', 'enqueue', 'push']);
+const writeFs: ReadonlySet<string> = new Set(['write', 'put', 'set', 'enqueue', 'push']);

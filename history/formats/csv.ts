@@ -24,11 +24,11 @@ interface Columns {
 const separators = [',', ';', '\t', '|'];
 
 /** The maximum number of lines before the header, such as a title, Excel's separator line, or comments. */
-const aboveMax = 20;
+const preambleLinesMax = 20;
 
 /** Finds a header of op fields in the first lines and returns its columns, or undefined. */
 export function columnsOf(text: string): Columns | undefined {
-  for (const line of text.split(/\r\n?|\n/, aboveMax + 1)) {
+  for (const line of text.split(/\r\n?|\n/, preambleLinesMax + 1)) {
     const columns = columnsIn(line);
     if (columns !== undefined) return columns;
   }
@@ -66,29 +66,29 @@ interface Cell {
 /** Splits a line into trimmed cells. Quoted cells may contain separators. Returns undefined for an unclosed quote. */
 function cellsOf(line: string, separator: string): readonly Cell[] | undefined {
   const cells: Cell[] = [];
-  for (let at = 0; at <= line.length; ) {
-    while (line[at] === ' ') at++;
-    if (line[at] !== '"') {
-      const next = line.indexOf(separator, at);
+  for (let offset = 0; offset <= line.length; ) {
+    while (line[offset] === ' ') offset++;
+    if (line[offset] !== '"') {
+      const next = line.indexOf(separator, offset);
       const end = next < 0 ? line.length : next;
-      cells.push({ text: line.slice(at, end).trimEnd(), isQuoted: false });
-      at = end + 1;
+      cells.push({ text: line.slice(offset, end).trimEnd(), isQuoted: false });
+      offset = end + 1;
       continue;
     }
     let text = '';
-    for (at++; ; ) {
-      const quote = line.indexOf('"', at);
+    for (offset++; ; ) {
+      const quote = line.indexOf('"', offset);
       if (quote < 0) return undefined;
-      text += line.slice(at, quote);
-      at = quote + 1;
-      if (line[at] !== '"') break;
+      text += line.slice(offset, quote);
+      offset = quote + 1;
+      if (line[offset] !== '"') break;
       text += '"';
-      at++;
+      offset++;
     }
-    const next = line.indexOf(separator, at);
+    const next = line.indexOf(separator, offset);
     const end = next < 0 ? line.length : next;
-    cells.push({ text: text + line.slice(at, end).trimEnd(), isQuoted: true });
-    at = end + 1;
+    cells.push({ text: text + line.slice(offset, end).trimEnd(), isQuoted: true });
+    offset = end + 1;
   }
   return cells;
 }
@@ -96,13 +96,13 @@ function cellsOf(line: string, separator: string): readonly Cell[] | undefined {
 const quote = 0x22;
 
 /** Words that a cell does not hold as text. */
-const constant = /^(?:nil|null|true|false)$/i;
+const constantWord = /^(?:nil|null|true|false)$/i;
 
 /** Reads a cell that is a word or a plain value. A list may contain commas only if `mayHaveCommas` is set. */
 function plainCell(text: PlainText, mayHaveCommas: boolean): Value | undefined {
   const start = text.pos;
   const word = text.word()?.name;
-  if (word !== undefined) return word === 'nil' ? null : constant.test(word) ? undefined : word;
+  if (word !== undefined) return word === 'nil' ? null : constantWord.test(word) ? undefined : word;
   const value = text.value();
   return isArray(value) && !mayHaveCommas && text.bytes.subarray(start, text.pos).includes(0x2c) ? undefined : value;
 }
@@ -112,7 +112,7 @@ const lineLengthMax = 1 << 20;
 const isOpType = ({ text }: Cell): boolean => /^:?(?:invoke|ok|fail|info)$/i.test(text);
 
 /** The columns in which a number means the same however it is spelled. */
-const quantities: ReadonlySet<string> = new Set(['value', ...resultNames]);
+const quantityColumns: ReadonlySet<string> = new Set(['value', ...resultNames]);
 
 export class CsvReader extends LineReader {
   readonly #builder = new HistoryBuilder();
@@ -120,15 +120,15 @@ export class CsvReader extends LineReader {
   readonly #numbers = new CsvNumbers();
   readonly #times = new CsvNumbers();
   /** The ops whose times look like `13.000`, in a table with semicolons. */
-  readonly #pointedTimes: number[] = [];
+  readonly #timesWithPoint: number[] = [];
   readonly #spellings = new Spellings();
   #columns: Columns | undefined;
   /** The partial row, if a quoted cell spans several lines. */
-  #open = '';
+  #partialRow = '';
   readonly #plainCells: (Value | undefined)[] = [];
 
   protected override readPlainLine(text: PlainText): boolean {
-    if (this.#columns === undefined || this.#open !== '') return false;
+    if (this.#columns === undefined || this.#partialRow !== '') return false;
     const { separator, names } = this.#columns;
     const cells = this.#plainCells;
     for (let i = 0; i < names.length; i++) {
@@ -148,7 +148,7 @@ export class CsvReader extends LineReader {
       const [name, cell] = [names[i]!, cells[i]];
       if (cell === undefined) continue;
       this.#assign(name, cell);
-      if (typeof cell === 'number' && quantities.has(name)) this.#numbers.noteInteger();
+      if (typeof cell === 'number' && quantityColumns.has(name)) this.#numbers.noteInteger();
     }
     if (draft.resolve() !== undefined) return false;
     this.#pushDraft();
@@ -161,13 +161,13 @@ export class CsvReader extends LineReader {
       return;
     }
     const { separator, names } = this.#columns;
-    const cells = cellsOf(this.#open + text, separator);
+    const cells = cellsOf(this.#partialRow + text, separator);
     if (cells === undefined) {
-      this.#open += `${text}\n`;
-      if (this.#open.length > lineLengthMax) this.malformed(1, 'the end of a quoted cell', 'none within 1 MiB');
+      this.#partialRow += `${text}\n`;
+      if (this.#partialRow.length > lineLengthMax) this.malformed(1, 'the end of a quoted cell', 'none within 1 MiB');
       return;
     }
-    this.#open = '';
+    this.#partialRow = '';
     if (cells.every((cell) => cell.text.trim() === '') || text.startsWith('```')) return;
     if (cells.length > names.length && cells.slice(names.length).some((cell) => cell.text.trim() !== '')) {
       this.malformed(
@@ -183,11 +183,14 @@ export class CsvReader extends LineReader {
   #readHead(text: string): void {
     this.#columns = columnsIn(text);
     if (this.#columns !== undefined) {
-      const twice = this.#columns.names.find((name, i, names) => fieldOfName(name) !== 0 && names.indexOf(name) < i);
-      if (twice !== undefined) this.malformed(1, 'each column once', `a second ${twice}`);
+      const duplicate = this.#columns.names.find(
+        (name, i, names) => fieldOfName(name) !== 0 && names.indexOf(name) < i,
+      );
+      if (duplicate !== undefined) this.malformed(1, 'each column once', `a second ${duplicate}`);
       return;
     }
-    if (this.line > aboveMax) this.malformed(1, 'a header that names process, type, f, and value', text.slice(0, 40));
+    if (this.line > preambleLinesMax)
+      this.malformed(1, 'a header that names process, type, f, and value', text.slice(0, 40));
     const isOp = separators.some((separator) => {
       const cells = cellsOf(text, separator) ?? [];
       return cells.length > 2 && cells.some(isOpType);
@@ -210,7 +213,7 @@ export class CsvReader extends LineReader {
     if (draft.type === 'invoke') this.#spellings.add(draft.f, draft.value, textOf('value'));
     if (this.#columns!.separator === ';') {
       this.#times.read(textOf('time'), ';', this.line);
-      if (/^[1-9]\d{0,2}\.\d{3}$/.test(textOf('time'))) this.#pointedTimes.push(this.#builder.length);
+      if (/^[1-9]\d{0,2}\.\d{3}$/.test(textOf('time'))) this.#timesWithPoint.push(this.#builder.length);
     }
     this.#pushDraft();
   }
@@ -260,26 +263,26 @@ export class CsvReader extends LineReader {
   }
 
   #valueOf(text: string, name: string): Value {
-    const plain = text.trim();
-    if (plain === '') return text;
-    const short = /^-?\d(?:[.,](\d+))?E[+]?(\d+)$/.exec(plain);
-    if (short !== null && Number(short[2]) > (short[1] ?? '').length) {
+    const trimmed = text.trim();
+    if (trimmed === '') return text;
+    const scientific = /^-?\d(?:[.,](\d+))?E[+]?(\d+)$/.exec(trimmed);
+    if (scientific !== null && Number(scientific[2]) > (scientific[1] ?? '').length) {
       this.malformed(
         1,
         `all digits of ${name}`,
-        `${plain}, as spreadsheets shorten numbers: format the column as text`,
+        `${trimmed}, as spreadsheets shorten numbers: format the column as text`,
       );
     }
-    const number = quantities.has(name)
-      ? this.#numbers.read(plain, this.#columns!.separator, this.line)
-      : numberInName(plain);
+    const number = quantityColumns.has(name)
+      ? this.#numbers.read(trimmed, this.#columns!.separator, this.line)
+      : numberInName(trimmed);
     if (number !== undefined) return number;
-    if (/^(?:nil|null)$/i.test(plain)) return null;
-    if (/^(?:true|false)$/i.test(plain)) return plain.toLowerCase() === 'true';
-    if (!/^[[{:"(#]/.test(plain)) return text;
+    if (/^(?:nil|null)$/i.test(trimmed)) return null;
+    if (/^(?:true|false)$/i.test(trimmed)) return trimmed.toLowerCase() === 'true';
+    if (!/^[[{:"(#]/.test(trimmed)) return text;
     for (const parse of [parseJson, parseEdn]) {
       try {
-        return parse(plain);
+        return parse(trimmed);
       } catch (error) {
         if (!(error instanceof MalformedHistory)) throw error;
         // A value beyond a limit is well formed, so it must not be taken for text.
@@ -290,7 +293,7 @@ export class CsvReader extends LineReader {
   }
 
   protected override build(cutAtLine?: number): History {
-    if (this.#open !== '') this.malformed(1, 'the end of a quoted cell', 'the end of the file');
+    if (this.#partialRow !== '') this.malformed(1, 'the end of a quoted cell', 'the end of the file');
     const { ambiguous } = this.#numbers;
     if (ambiguous !== undefined) {
       this.line = ambiguous.line;
@@ -301,7 +304,7 @@ export class CsvReader extends LineReader {
     const history = this.#builder.build(cutAtLine);
     // Nanoseconds are whole numbers, so the point groups digits unless other times have decimals.
     if (this.#times.ambiguous !== undefined) {
-      for (const i of this.#pointedTimes) history.times[i] = Math.round(history.times[i]! * 1000);
+      for (const i of this.#timesWithPoint) history.times[i] = Math.round(history.times[i]! * 1000);
     }
     return history.withGaps(this.#spellings.gapsIn(history));
   }

@@ -23,15 +23,15 @@ export class DbcopTextReader extends LineReader {
     }
     const pattern = /\s*\[([^[\]]*)\](!?)/y;
     while (pattern.lastIndex < line.length) {
-      const at = pattern.lastIndex;
+      const offset = pattern.lastIndex;
       const [, events, aborted] =
         pattern.exec(line) ??
-        this.malformed(at + 1, 'a dbcop transaction, such as [x:=1 y==2]', line.slice(at, at + 40));
+        this.malformed(offset + 1, 'a dbcop transaction, such as [x:=1 y==2]', line.slice(offset, offset + 40));
       const transaction = this.#sessions.begin(this.#session, this.line, aborted === '');
       for (const event of events!.match(/\S+/g) ?? []) {
         const [, key, written, read] =
           /^([\p{L}\p{N}_]+)(?::=(\d+)|==(\d+|\?))$/u.exec(event) ??
-          this.malformed(at + 1, 'a dbcop event: x:=1, x==1, or x==?', event.slice(0, 40));
+          this.malformed(offset + 1, 'a dbcop event: x:=1, x==1, or x==?', event.slice(0, 40));
         this.#sessions.add(transaction, written !== undefined, key!, parseIntegerOrNull(written ?? read!) ?? null);
       }
     }

@@ -34,13 +34,14 @@ export class DbcopReader implements FormatReader {
     if (this.#length > lengthMax) this.refuse(`sessions of at most ${lengthMax / 2 ** 20} MiB`, 'more');
   }
 
-  finish(cut: boolean): History {
-    if (cut) this.refuse('the rest of the compressed file', 'a truncated stream');
-    const whole = new JsonReader(this.#options).single(Buffer.concat(this.#chunks).toString('utf8'));
-    this.#expectFields(whole, ['params', 'info', 'start', 'end', 'data']);
-    const sessions = fieldOf(whole, 'data') ?? whole;
+  finish(isTruncated: boolean): History {
+    if (isTruncated) this.refuse('the rest of the compressed file', 'a truncated stream');
+    const document = new JsonReader(this.#options).parseValue(Buffer.concat(this.#chunks).toString('utf8'));
+    this.#expectFields(document, ['params', 'info', 'start', 'end', 'data']);
+    const sessions = fieldOf(document, 'data') ?? document;
     for (const [number, session] of this.#items(sessions, 'sessions').entries()) {
-      for (const one of this.#items(session, 'a session: an array of transactions')) this.#transaction(one, number);
+      for (const transaction of this.#items(session, 'a session: an array of transactions'))
+        this.#transaction(transaction, number);
     }
     return this.#sessions.build().withGaps(this.#gaps.list);
   }
@@ -70,9 +71,9 @@ export class DbcopReader implements FormatReader {
     this.#expectFields(value, ['events', 'committed', 'success']);
     const events = this.#items(fieldOf(value, 'events') ?? value, 'a transaction with events');
     const committed = this.#flag(value, 'committed') ?? this.#flag(value, 'success') ?? true;
-    const done = events.filter((event) => this.#flag(event, 'success') !== false);
+    const succeeded = events.filter((event) => this.#flag(event, 'success') !== false);
     const transaction = this.#sessions.begin(session, 1, committed);
-    for (const event of done) this.#sessions.add(transaction, ...this.#event(event));
+    for (const event of succeeded) this.#sessions.add(transaction, ...this.#event(event));
   }
 
   #event(event: Value): [isWrite: boolean, key: Value, value: Value] {

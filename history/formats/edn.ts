@@ -11,40 +11,40 @@ const quote = 0x22;
 const hash = 0x23;
 const semicolon = 0x3b;
 const backslash = 0x5c;
-const code = (character: string): number => character.charCodeAt(0);
+const charCode = (character: string): number => character.charCodeAt(0);
 
 /** 1 for bytes that end a number, keyword, or symbol: whitespace, controls, brackets, `"`, `;`, `,`. */
 const endsToken = new Uint8Array(256);
 for (let byte = 0; byte <= 0x20; byte++) endsToken[byte] = 1;
-for (const character of '",;()[]{}\x7f') endsToken[code(character)] = 1;
+for (const character of '",;()[]{}\x7f') endsToken[charCode(character)] = 1;
 
 /** Classifies the filler between forms by its first byte. 0 for any other byte. */
 const blank = 1;
 const lineFeed = 2;
 const comment = 3;
 const dispatch = 4;
-const gap = new Uint8Array(256);
-for (const character of ' ,\t\v\f\r') gap[code(character)] = blank;
-gap[newline] = lineFeed;
-gap[semicolon] = comment;
-gap[hash] = dispatch;
+const fillerKind = new Uint8Array(256);
+for (const character of ' ,\t\v\f\r') fillerKind[charCode(character)] = blank;
+fillerKind[newline] = lineFeed;
+fillerKind[semicolon] = comment;
+fillerKind[hash] = dispatch;
 
 /** Characters that cannot start an EDN symbol. */
-const notFirst = new Set([..."@`^~%'"].map(code));
+const invalidSymbolStarts = new Set([..."@`^~%'"].map(charCode));
 
 export const isDigit = (byte: number | undefined): boolean => byte !== undefined && byte >= 0x30 && byte <= 0x39;
 
 export class EdnReader extends OpReader {
   /** The closing bracket of the collection of ops. 0 if there is none, and -1 after it has closed. */
-  #closing = 0;
-  #begun = false;
+  #closingBracket = 0;
+  #hasStarted = false;
   /**
    * Whether the buffer ended inside a comment between ops. Such comments are not buffered, so they may be any length.
    */
   #inComment = false;
   readonly #fieldAtoms = new FieldAtoms();
 
-  protected override spell(name: string): string {
+  protected override formatName(name: string): string {
     return `:${name}`;
   }
 
@@ -57,26 +57,26 @@ export class EdnReader extends OpReader {
     if (this.pos === this.end) return false;
     this.mark();
     const byte = this.bytes[this.pos]!;
-    if (this.#closing < 0) this.unexpected('the end of the file');
-    if (this.#closing > 0 && byte === this.#closing) {
+    if (this.#closingBracket < 0) this.unexpected('the end of the file');
+    if (this.#closingBracket > 0 && byte === this.#closingBracket) {
       this.pos++;
-      this.#closing = -1;
-    } else if (!this.#begun && (byte === code('[') || byte === code('('))) {
+      this.#closingBracket = -1;
+    } else if (!this.#hasStarted && (byte === charCode('[') || byte === charCode('('))) {
       this.pos++;
-      this.#closing = byte === code('[') ? code(']') : code(')');
+      this.#closingBracket = byte === charCode('[') ? charCode(']') : charCode(')');
     } else {
       this.#op();
     }
-    this.#begun = true;
+    this.#hasStarted = true;
     return true;
   }
 
   protected override finishTop(): void {
-    if (this.#closing > 0) this.needMore(`an op or ${String.fromCharCode(this.#closing)}`);
+    if (this.#closingBracket > 0) this.needMore(`an op or ${String.fromCharCode(this.#closingBracket)}`);
   }
 
   /** Parses a text that contains exactly one value. */
-  single(text: string): Value {
+  parseValue(text: string): Value {
     this.load(text);
     this.#skip(0);
     const value = this.#value(1);
@@ -86,7 +86,7 @@ export class EdnReader extends OpReader {
   }
 
   /** Returns the first value, or nil if there is none, and the remaining text. */
-  first(text: string): { readonly value: Value; readonly rest: string } {
+  parseFirst(text: string): { readonly value: Value; readonly rest: string } {
     this.load(text);
     this.#skip(0);
     const value = this.pos < this.end ? this.#value(1) : null;
@@ -99,7 +99,7 @@ export class EdnReader extends OpReader {
       this.#tag();
       this.#skip(1);
     }
-    if (this.bytes[this.pos] !== code('{')) this.unexpected('an op: a map { … }');
+    if (this.bytes[this.pos] !== charCode('{')) this.unexpected('an op: a map { … }');
     this.beginOp();
     this.pos++;
     for (let ordinal = 0; ; ordinal++) {
@@ -110,19 +110,19 @@ export class EdnReader extends OpReader {
       if (byte === 0x7d) break;
       const name = byte === 0x3a ? this.#fieldAtom(ordinal) : this.#fieldName();
       this.#skip(1);
-      const at = this.pos;
-      if (this.bytes[at] === code('}')) this.unexpected(`a value for :${name.name}`);
-      this.assign(name, this.#value(2), nameAt, at);
+      const offset = this.pos;
+      if (this.bytes[offset] === charCode('}')) this.unexpected(`a value for :${name.name}`);
+      this.assign(name, this.#value(2), nameAt, offset);
     }
     this.pos++;
     this.endOp();
   }
 
   #fieldAtom(ordinal: number): Atom {
-    const likely = this.#fieldAtoms.likely(ordinal, this.bytes, this.pos + 1, endsToken);
-    if (likely !== undefined) {
-      this.pos += 1 + likely.length;
-      return likely;
+    const predicted = this.#fieldAtoms.predict(ordinal, this.bytes, this.pos + 1, endsToken);
+    if (predicted !== undefined) {
+      this.pos += 1 + predicted.length;
+      return predicted;
     }
     const atom = this.#keywordAtom();
     this.#fieldAtoms.remember(ordinal, atom);
@@ -141,10 +141,10 @@ export class EdnReader extends OpReader {
     const { bytes, end } = this;
     for (;;) {
       let { pos } = this;
-      while (pos < end && gap[bytes[pos]!] === blank) pos++;
+      while (pos < end && fillerKind[bytes[pos]!] === blank) pos++;
       this.pos = pos;
       if (pos === end) return;
-      switch (gap[bytes[pos]!]) {
+      switch (fillerKind[bytes[pos]!]) {
         case lineFeed:
           this.pos++;
           this.beginLine();
@@ -154,7 +154,7 @@ export class EdnReader extends OpReader {
           break;
         case dispatch:
           if (pos + 1 >= end) this.needMore('a form after #');
-          if (bytes[pos + 1] !== code('_')) return;
+          if (bytes[pos + 1] !== charCode('_')) return;
           this.#discard(depth + 1);
           break;
         default:
@@ -199,7 +199,7 @@ export class EdnReader extends OpReader {
         return this.#character();
       case 0x2b: // +
       case 0x2d: // -
-        if (this.pos + 1 >= this.end && !this.final) this.needMore('a number or a symbol');
+        if (this.pos + 1 >= this.end && !this.isFinal) this.needMore('a number or a symbol');
         return isDigit(this.bytes[this.pos + 1]) ? this.#number() : this.#symbol();
       default:
         return this.#symbol();
@@ -240,12 +240,12 @@ export class EdnReader extends OpReader {
     for (;;) {
       this.#skip(depth);
       if (this.pos >= this.end) this.needMore('a key or }');
-      if (this.bytes[this.pos] === code('}')) break;
+      if (this.bytes[this.pos] === charCode('}')) break;
       const key = this.#value(depth + 1);
       this.#skip(depth);
-      if (this.bytes[this.pos] === code('}')) this.unexpected('a value for the preceding key');
-      const bare = namespace !== undefined && key instanceof Keyword && !key.name.includes('/');
-      entries.push([bare ? Keyword.of(`${namespace}/${key.name}`) : key, this.#value(depth + 1)]);
+      if (this.bytes[this.pos] === charCode('}')) this.unexpected('a value for the preceding key');
+      const isUnqualified = namespace !== undefined && key instanceof Keyword && !key.name.includes('/');
+      entries.push([isUnqualified ? Keyword.of(`${namespace}/${key.name}`) : key, this.#value(depth + 1)]);
     }
     this.pos++;
     return this.map(entries, mapAt);
@@ -253,22 +253,22 @@ export class EdnReader extends OpReader {
 
   #dispatch(depth: number): Value {
     this.checkDepth(depth);
-    const at = this.pos++;
+    const offset = this.pos++;
     if (this.pos >= this.end) this.needMore('a form after #');
     switch (this.bytes[this.pos]) {
       case 0x7b: // {
-        return this.#set(depth, at);
+        return this.#set(depth, offset);
       case hash:
-        return this.#symbolicNumber(at);
+        return this.#symbolicNumber(offset);
       case quote:
-        return this.#pattern(at);
+        return this.#pattern(offset);
       case 0x27: // '
         this.pos++;
         return new Literal(`#'${this.#token(this.pos)}`);
       case 0x3a: {
         const { name } = this.#keywordAtom();
         if (this.pos >= this.end) this.needMore('a map');
-        if (this.bytes[this.pos] !== code('{')) this.unexpected('a map');
+        if (this.bytes[this.pos] !== charCode('{')) this.unexpected('a map');
         return this.#map(depth, name);
       }
       default:
@@ -276,30 +276,30 @@ export class EdnReader extends OpReader {
     }
   }
 
-  #set(depth: number, at: number): Value {
-    const elements = this.#items(code('}'), depth);
-    this.compares(at);
+  #set(depth: number, offset: number): Value {
+    const elements = this.#items(charCode('}'), depth);
+    this.chargeComparison(offset);
     const set = new ValueSet(elements);
     if (set.elements.length !== elements.length)
-      this.malformed(at, 'a set with unique elements', 'a duplicate element');
+      this.malformed(offset, 'a set with unique elements', 'a duplicate element');
     return set;
   }
 
   /** Reads a regex such as `#"a\\d+"`, which nemesis ops may contain. Its escapes are kept verbatim. */
-  #pattern(at: number): Literal {
+  #pattern(offset: number): Literal {
     const { bytes, end } = this;
     for (this.pos++; this.pos < end; this.pos++) {
       const byte = bytes[this.pos];
       if (byte === backslash) this.pos++;
       else if (byte === quote) {
         this.pos++;
-        return new Literal(this.text(at, this.pos));
+        return new Literal(this.text(offset, this.pos));
       }
     }
     return this.needMore('the end of the pattern');
   }
 
-  #symbolicNumber(at: number): number {
+  #symbolicNumber(offset: number): number {
     this.pos++;
     switch (this.#token(this.pos)) {
       case 'Inf':
@@ -309,17 +309,17 @@ export class EdnReader extends OpReader {
       case 'NaN':
         return Number.NaN;
       default:
-        return this.unexpected('##Inf, ##-Inf, or ##NaN', at);
+        return this.unexpected('##Inf, ##-Inf, or ##NaN', offset);
     }
   }
 
   #tagged(depth: number): Value {
     const tag = this.#tag();
     this.#skip(depth);
-    const at = this.pos;
+    const offset = this.pos;
     const value = this.#value(depth + 1);
     if (tag !== 'ftest/keyword') return new Tagged(tag, value);
-    return typeof value === 'string' ? Keyword.of(value) : this.unexpected('the name of a keyword in quotes', at);
+    return typeof value === 'string' ? Keyword.of(value) : this.unexpected('the name of a keyword in quotes', offset);
   }
 
   #tag(): string {
@@ -333,7 +333,7 @@ export class EdnReader extends OpReader {
   #token(start: number): string {
     let stop = start;
     while (stop < this.end && endsToken[this.bytes[stop]!] === 0) stop++;
-    if (stop === this.end && !this.final) this.needMore('the end of the form');
+    if (stop === this.end && !this.isFinal) this.needMore('the end of the form');
     this.pos = stop;
     return this.text(start, stop);
   }
@@ -348,35 +348,35 @@ export class EdnReader extends OpReader {
   #atom(start: number, missing: string): Atom {
     const { bytes, end } = this;
     let stop = start;
-    let hashed = emptyHash;
-    let high = 0;
+    let tokenHash = emptyHash;
+    let allBits = 0;
     while (stop < end) {
       const byte = bytes[stop]!;
       if (endsToken[byte] === 1) break;
-      hashed = nextHash(hashed, byte);
-      high |= byte;
+      tokenHash = nextHash(tokenHash, byte);
+      allBits |= byte;
       stop++;
     }
-    if (stop === start || (stop === end && !this.final)) this.needMore(missing);
+    if (stop === start || (stop === end && !this.isFinal)) this.needMore(missing);
     this.pos = stop;
-    if (high < 0x80) return this.atoms.find(bytes, start, stop, hashed);
-    return new Atom(this.text(start, stop), hashed);
+    if (allBits < 0x80) return this.atoms.find(bytes, start, stop, tokenHash);
+    return new Atom(this.text(start, stop), tokenHash);
   }
 
   #string(): string {
     const { bytes, end } = this;
     const start = this.pos + 1;
-    let hashed = emptyHash;
+    let tokenHash = emptyHash;
     for (let stop = start; stop < end; stop++) {
       const byte = bytes[stop]!;
       if (byte === quote) {
         this.pos = stop + 1;
         return stop - start > 32
           ? bytes.toString('latin1', start, stop)
-          : this.atoms.find(bytes, start, stop, hashed).name;
+          : this.atoms.find(bytes, start, stop, tokenHash).name;
       }
       if (byte < 0x20 || byte >= 0x80 || byte === backslash) break;
-      hashed = nextHash(hashed, byte);
+      tokenHash = nextHash(tokenHash, byte);
     }
     return this.#longString();
   }
@@ -404,13 +404,13 @@ export class EdnReader extends OpReader {
   }
 
   #escape(): string {
-    const at = this.pos;
+    const offset = this.pos;
     // The longest escape has six characters, and at least the closing quote follows it.
-    if (at + 6 >= this.end && !this.final) this.needMore('the end of the string');
+    if (offset + 6 >= this.end && !this.isFinal) this.needMore('the end of the string');
     const match = /^\\(?:([tnrbf"\\])|u([0-9a-fA-F]{4})|o?([0-3]?[0-7]{1,2}))/.exec(
-      this.bytes.toString('latin1', at, at + 6),
+      this.bytes.toString('latin1', offset, offset + 6),
     );
-    if (match === null) return this.unexpected('a valid EDN escape', at);
+    if (match === null) return this.unexpected('a valid EDN escape', offset);
     this.pos += match[0].length;
     if (match[1] !== undefined) return escapes[match[1]]!;
     return String.fromCharCode(match[2] === undefined ? Number.parseInt(match[3]!, 8) : Number.parseInt(match[2], 16));
@@ -429,7 +429,7 @@ export class EdnReader extends OpReader {
       number = number * 10 + digit;
       stop++;
     }
-    if (stop === end && !this.final) this.needMore('the end of the number');
+    if (stop === end && !this.isFinal) this.needMore('the end of the number');
     const count = stop - first;
     if ((stop < end && endsToken[bytes[stop]!] === 0) || count > 15 || (count > 1 && bytes[first] === 0x30)) {
       return this.#unusualNumber();
@@ -439,28 +439,28 @@ export class EdnReader extends OpReader {
   }
 
   #unusualNumber(): Value {
-    const at = this.pos;
-    const text = this.#token(at);
-    if (text.length > digitsMax) this.malformed(at, `a number of at most ${digitsMax} characters`, 'a longer one');
-    return numberOf(text) ?? this.unexpected('a number', at);
+    const offset = this.pos;
+    const text = this.#token(offset);
+    if (text.length > digitsMax) this.malformed(offset, `a number of at most ${digitsMax} characters`, 'a longer one');
+    return numberOf(text) ?? this.unexpected('a number', offset);
   }
 
   #character(): Literal {
-    const at = this.pos++;
+    const offset = this.pos++;
     // Any character may follow the backslash, even one that normally ends a token.
     const width = characterWidth(this.bytes[this.pos] ?? 0);
-    if (this.pos + width >= this.end && !this.final) this.needMore('a character');
+    if (this.pos + width >= this.end && !this.isFinal) this.needMore('a character');
     const text = this.#token(Math.min(this.pos + width, this.end));
-    const whole = this.text(at + 1, this.pos);
-    const character = text === '' ? whole : namedCharacter(whole);
+    const token = this.text(offset + 1, this.pos);
+    const character = text === '' ? token : namedCharacter(token);
     return character === undefined || character === ''
-      ? this.unexpected('a character', at)
+      ? this.unexpected('a character', offset)
       : characterLiteral(character);
   }
 
   #symbol(): Value {
     const byte = this.bytes[this.pos]!;
-    if (endsToken[byte] === 1 || notFirst.has(byte)) this.unexpected('a value');
+    if (endsToken[byte] === 1 || invalidSymbolStarts.has(byte)) this.unexpected('a value');
     const { name } = this.#atom(this.pos, 'the end of the symbol');
     if (name === 'nil') return null;
     if (name === 'true') return true;
@@ -481,10 +481,10 @@ const escapes: Readonly<Record<string, string>> = {
 /** Parses an integer in any notation, a float, a decimal, or a ratio. Returns undefined for other text. */
 function numberOf(text: string): Value | undefined {
   if (/^[+-]?(?:0|[1-9]\d*)N?$/.test(text)) return exactInteger(BigInt(text.replace(/^\+|N$/g, '')));
-  const based = /^([+-]?)0(?:[xX]([0-9a-fA-F]+)|([0-7]+))N?$/.exec(text);
-  if (based !== null) {
-    const magnitude = BigInt(based[2] === undefined ? `0o${based[3]}` : `0x${based[2]}`);
-    return exactInteger(based[1] === '-' ? -magnitude : magnitude);
+  const radixMatch = /^([+-]?)0(?:[xX]([0-9a-fA-F]+)|([0-7]+))N?$/.exec(text);
+  if (radixMatch !== null) {
+    const magnitude = BigInt(radixMatch[2] === undefined ? `0o${radixMatch[3]}` : `0x${radixMatch[2]}`);
+    return exactInteger(radixMatch[1] === '-' ? -magnitude : magnitude);
   }
   const ratio = /^([+-]?\d{1,200})\/(\d{1,200})$/.exec(text);
   if (ratio !== null) return ratioOf(BigInt(ratio[1]!.replace('+', '')), BigInt(ratio[2]!));
@@ -540,11 +540,11 @@ function characterLiteral(character: string): Literal {
 }
 
 /** Creating a reader costs far more than reading a short value, and some formats have a value on every line. */
-let shared: EdnReader | undefined;
-const sharedReader = (): EdnReader => (shared ??= new EdnReader({}));
+let cachedReader: EdnReader | undefined;
+const sharedReader = (): EdnReader => (cachedReader ??= new EdnReader({}));
 
 /** Parses a single EDN value. Throws MalformedHistory. */
-export const parseEdn = (text: string): Value => sharedReader().single(text);
+export const parseEdn = (text: string): Value => sharedReader().parseValue(text);
 
 /** Reads the first value of an EDN text, and returns it with the remaining text. Throws MalformedHistory. */
-export const parseFirstEdn = (text: string): ReturnType<EdnReader['first']> => sharedReader().first(text);
+export const parseFirstEdn = (text: string): ReturnType<EdnReader['parseFirst']> => sharedReader().parseFirst(text);

@@ -22,7 +22,7 @@ export const jepsenLine =
 /** Matches the type column of an op whose other columns are damaged or unusual. */
 const typeColumn = /(?:\t|^\d+ +):(?:invoke|ok|fail|info)(?:\s|$)/;
 
-const stamp = /^\d{4}-\d\d-\d\d[ T]+\d\d:\d\d:\d\d[.,]\d+(?:\{GMT\}|Z)?/;
+const timestampPattern = /^\d{4}-\d\d-\d\d[ T]+\d\d:\d\d:\d\d[.,]\d+(?:\{GMT\}|Z)?/;
 
 /** Clojure prints `...` in place of the elements beyond `*print-length*`. */
 const elision = /\s\.\.\.[\])}]/;
@@ -58,7 +58,7 @@ export class JepsenTextReader extends LineReader {
   }
 
   #readTime(text: string): void {
-    const time = stamp.exec(text)?.[0];
+    const time = timestampPattern.exec(text)?.[0];
     if (time !== undefined) this.#draft.setTime(time);
   }
 
@@ -136,13 +136,13 @@ export class JepsenTextReader extends LineReader {
  */
 function findProcess(text: PlainText): boolean {
   const { bytes, pos: start } = text;
-  let at = start;
-  for (; bytes[at + 1] !== colon || (bytes[at] !== tab && bytes[at] !== space); at++) {
-    if ((bytes[at]! < space && bytes[at] !== tab) || bytes[at]! > 0x7e) return false;
+  let offset = start;
+  for (; bytes[offset + 1] !== colon || (bytes[offset] !== tab && bytes[offset] !== space); offset++) {
+    if ((bytes[offset]! < space && bytes[offset] !== tab) || bytes[offset]! > 0x7e) return false;
   }
-  while (at > start && isDigit(bytes[at - 1]!)) at--;
-  text.pos = at;
-  return at === start || bytes[at - 1] === space || bytes[at - 1] === tab;
+  while (offset > start && isDigit(bytes[offset - 1]!)) offset--;
+  text.pos = offset;
+  return offset === start || bytes[offset - 1] === space || bytes[offset - 1] === tab;
 }
 
 const keywordColumn = (text: PlainText): string | undefined =>

@@ -51,24 +51,24 @@ export class JsonReader extends OpReader {
   /** The parser's position relative to the enclosing array of ops, if any. */
   #array: 'none' | 'begun' | 'after an op' | 'after a comma' | 'closed' = 'none';
   /** Whether the array is a field of an object that is still open. */
-  #wrapped = false;
+  #isWrapped = false;
   /** Whether an op was just read, with no comma after it yet. */
   #isAfterOp = false;
   /**
    * Whether ops may span lines, as determined by the first op. Otherwise a newline inside an op is an error, which
    * pinpoints a truncated line.
    */
-  #isLaidOut = false;
-  #begun = false;
+  #isMultiline = false;
+  #hasStarted = false;
   readonly #fieldAtoms = new FieldAtoms();
   readonly #plainLines = new PlainLines(this.builder, this.atoms);
 
-  protected override spell(name: string): string {
+  protected override formatName(name: string): string {
     return `"${name}"`;
   }
 
   protected override readTop(): boolean {
-    if (this.canReadLines && this.#begun && this.#array === 'none') this.#readPlainLines();
+    if (this.canReadLines && this.#hasStarted && this.#array === 'none') this.#readPlainLines();
     this.#skipLines();
     if (this.pos === this.end) return false;
     this.mark();
@@ -79,7 +79,7 @@ export class JsonReader extends OpReader {
 
   protected override finishTop(): void {
     if (this.#array !== 'none' && this.#array !== 'closed') this.needMore('an op or ]');
-    if (this.#wrapped) this.needMore('}');
+    if (this.#isWrapped) this.needMore('}');
   }
 
   /** Whether the fast path of plain-lines.ts may be used. */
@@ -109,23 +109,24 @@ export class JsonReader extends OpReader {
     if (this.#isAfterOp && byte === comma) {
       this.pos++;
       this.#isAfterOp = false;
-    } else if (!this.#begun && byte === openBracket) {
+    } else if (!this.#hasStarted && byte === openBracket) {
       this.pos++;
       this.#array = 'begun';
-      this.#begun = true;
+      this.#hasStarted = true;
     } else {
-      const at = this.pos;
+      const offset = this.pos;
       this.#op();
       this.#isAfterOp = true;
-      this.#begun = true;
-      if (this.canReadLines && !this.#isLaidOut) this.#plainLines.learn(this.bytes.subarray(at, this.pos), this.epoch);
+      this.#hasStarted = true;
+      if (this.canReadLines && !this.#isMultiline)
+        this.#plainLines.learn(this.bytes.subarray(offset, this.pos), this.epoch);
     }
   }
 
   #readElement(state: 'begun' | 'after an op' | 'after a comma' | 'closed', byte: number): void {
     if (state === 'closed') {
-      if (!this.#wrapped) this.unexpected('the end of the file');
-      this.#readRest(byte);
+      if (!this.#isWrapped) this.unexpected('the end of the file');
+      this.#readWrapperField(byte);
     } else if (byte === closeBracket) {
       this.pos++;
       this.#array = 'closed';
@@ -140,10 +141,10 @@ export class JsonReader extends OpReader {
   }
 
   /** Reads the next field or the end of the object that wraps the array. */
-  #readRest(byte: number): void {
+  #readWrapperField(byte: number): void {
     this.pos++;
     if (byte === closeBrace) {
-      this.#wrapped = false;
+      this.#isWrapped = false;
       return;
     }
     if (byte !== comma) this.unexpected(', or }', this.pos - 1);
@@ -190,7 +191,7 @@ export class JsonReader extends OpReader {
   /** Waits until the whole comment is buffered. */
   #awaitLineEnd(): void {
     this.mark();
-    if (!this.final) this.needMore('the end of the comment');
+    if (!this.isFinal) this.needMore('the end of the comment');
   }
 
   /** Skips whitespace inside an op and returns the next byte. */
@@ -198,13 +199,13 @@ export class JsonReader extends OpReader {
     for (; this.pos < this.end; ) {
       const byte = this.bytes[this.pos]!;
       if (byte > 0x20) return byte;
-      if (byte === newline && !this.#begun) this.#isLaidOut = true;
-      const passable =
+      if (byte === newline && !this.#hasStarted) this.#isMultiline = true;
+      const isSkippable =
         byte === 0x20 ||
         byte === 0x09 ||
         byte === 0x0d ||
-        (byte === newline && (this.#isLaidOut || this.#array !== 'none'));
-      if (!passable) return byte;
+        (byte === newline && (this.#isMultiline || this.#array !== 'none'));
+      if (!isSkippable) return byte;
       this.pos++;
       if (byte === newline) this.beginLine();
     }
@@ -212,7 +213,7 @@ export class JsonReader extends OpReader {
   }
 
   /** Parses a text that contains exactly one value. */
-  single(text: string): Value {
+  parseValue(text: string): Value {
     this.load(`${text}\n`);
     this.#next('a value');
     const value = this.#value(1);
@@ -232,17 +233,17 @@ export class JsonReader extends OpReader {
       if (this.#next(':') !== colon) this.unexpected(':');
       this.pos++;
       byte = this.#next('a value');
-      if (!this.#begun && byte === openBracket && this.isStrange && this.#holdsOps()) {
+      if (!this.#hasStarted && byte === openBracket && this.isUnrecognized && this.#holdsOps()) {
         this.pos++;
         this.#array = 'begun';
-        this.#wrapped = true;
+        this.#isWrapped = true;
         for (const [name, value] of Object.entries(this.extra ?? {})) this.#skipField(name, value);
         return;
       }
-      const at = this.pos;
-      this.assign(atom, this.#value(2), nameAt, at);
-      if (!this.#begun && ordinal > unknownFieldsMax && this.isStrange) {
-        this.noHistory(nameAt, `an op with the field ${this.spell('process')}`, 'an op without it');
+      const offset = this.pos;
+      this.assign(atom, this.#value(2), nameAt, offset);
+      if (!this.#hasStarted && ordinal > unknownFieldsMax && this.isUnrecognized) {
+        this.notAHistory(nameAt, `an op with the field ${this.formatName('process')}`, 'an op without it');
       }
       byte = this.#next(', or }');
       if (byte === closeBrace) break;
@@ -268,10 +269,10 @@ export class JsonReader extends OpReader {
   }
 
   #fieldName(ordinal: number): Pick<Atom, 'name' | 'field'> {
-    const likely = this.#fieldAtoms.likely(ordinal, this.bytes, this.pos + 1, endsName);
-    if (likely !== undefined) {
-      this.pos += 2 + likely.length;
-      return likely;
+    const predicted = this.#fieldAtoms.predict(ordinal, this.bytes, this.pos + 1, endsName);
+    if (predicted !== undefined) {
+      this.pos += 2 + predicted.length;
+      return predicted;
     }
     const atom = this.#string();
     if (atom.name.charCodeAt(0) !== colon) {
@@ -343,14 +344,14 @@ export class JsonReader extends OpReader {
     return this.#unescaped(entries, mapAt);
   }
 
-  #unescaped(entries: readonly [Value, Value][], at: number): Value {
-    const only = entries.length === 1 ? entries[0] : undefined;
-    if (only?.[0] !== ednField || typeof only[1] !== 'string') return this.map(entries, at);
+  #unescaped(entries: readonly [Value, Value][], offset: number): Value {
+    const onlyEntry = entries.length === 1 ? entries[0] : undefined;
+    if (onlyEntry?.[0] !== ednField || typeof onlyEntry[1] !== 'string') return this.map(entries, offset);
     try {
-      return parseEdn(only[1]);
+      return parseEdn(onlyEntry[1]);
     } catch (error) {
       if (!(error instanceof MalformedHistory)) throw error;
-      return this.malformed(at, `EDN text for "${ednField}"`, `${error.found} where EDN has ${error.expected}`);
+      return this.malformed(offset, `EDN text for "${ednField}"`, `${error.found} where EDN has ${error.expected}`);
     }
   }
 
@@ -358,16 +359,16 @@ export class JsonReader extends OpReader {
   #string(): Pick<Atom, 'name' | 'field'> {
     const { bytes, end } = this;
     const start = this.pos + 1;
-    let hashed = emptyHash;
+    let stringHash = emptyHash;
     for (let stop = start; stop < end; stop++) {
       const byte = bytes[stop]!;
       if (byte === quote) {
         this.pos = stop + 1;
-        if (stop - start <= 32) return this.atoms.find(bytes, start, stop, hashed);
+        if (stop - start <= 32) return this.atoms.find(bytes, start, stop, stringHash);
         return { name: bytes.toString('latin1', start, stop), field: 0 };
       }
       if (byte < 0x20 || byte >= 0x80 || byte === backslash) break;
-      hashed = nextHash(hashed, byte);
+      stringHash = nextHash(stringHash, byte);
     }
     const name = this.#unusualString();
     return { name, field: fieldOfName(name) };
@@ -376,18 +377,18 @@ export class JsonReader extends OpReader {
   /** Reads a string that contains escapes or non-ASCII characters. */
   #unusualString(): string {
     const { bytes, end } = this;
-    const at = this.pos;
-    for (let stop = at + 1; stop < end; stop++) {
+    const offset = this.pos;
+    for (let stop = offset + 1; stop < end; stop++) {
       const byte = bytes[stop]!;
       if (byte === backslash) stop++;
       else if (byte < 0x20) this.unexpected('the end of the string', stop);
       else if (byte === quote) {
-        const text = this.text(at, stop + 1);
+        const text = this.text(offset, stop + 1);
         this.pos = stop + 1;
         try {
           return JSON.parse(text) as string;
         } catch {
-          this.malformed(at, 'a string with valid JSON escapes', 'an invalid escape');
+          this.malformed(offset, 'a string with valid JSON escapes', 'an invalid escape');
         }
       }
     }
@@ -417,23 +418,23 @@ export class JsonReader extends OpReader {
   }
 
   #unusualNumber(): Value {
-    const at = this.pos;
+    const offset = this.pos;
     const text = this.#token('a number');
-    if (text.length > digitsMax) this.malformed(at, `a number of at most ${digitsMax} characters`, 'a longer one');
+    if (text.length > digitsMax) this.malformed(offset, `a number of at most ${digitsMax} characters`, 'a longer one');
     const match = /^(-?(?:0|[1-9]\d*))(?:\.\d+)?(?:[eE][+-]?\d+)?$/.exec(text);
-    if (match === null) return this.unexpected('a number', at);
+    if (match === null) return this.unexpected('a number', offset);
     if (match[1] === text) return exactInteger(BigInt(text));
     const number = Number(text);
-    if (!Number.isFinite(number)) this.malformed(at, 'a number within ±1.8e308', text);
+    if (!Number.isFinite(number)) this.malformed(offset, 'a number within ±1.8e308', text);
     return exactInteger(number === 0 ? 0 : number);
   }
 
   #word(): Value {
-    const at = this.pos;
+    const offset = this.pos;
     const word = this.#token('a value');
     if (word === 'null') return null;
     if (word === 'true') return true;
-    return word === 'false' ? false : this.unexpected('a value', at);
+    return word === 'false' ? false : this.unexpected('a value', offset);
   }
 
   #token(expected: string): string {
@@ -448,10 +449,10 @@ export class JsonReader extends OpReader {
 }
 
 /** Creating a reader costs far more than reading a short value, and a table may have a value in every row. */
-let shared: JsonReader | undefined;
+let cachedReader: JsonReader | undefined;
 
 /** Parses a single JSON value, decoding `":a"` as a keyword. Throws MalformedHistory. */
 export function parseJson(text: string): Value {
-  shared ??= new JsonReader({});
-  return shared.single(text);
+  cachedReader ??= new JsonReader({});
+  return cachedReader.parseValue(text);
 }

@@ -7,7 +7,7 @@ import { PlainText } from './plain-text.ts';
 
 const newline = 0x0a;
 
-const portionStep = 16;
+const batchStepBytes = 16;
 
 const escapeCode = '\u001b';
 const colour = new RegExp(`${escapeCode}\\[[\\d;]*m`, 'g');
@@ -22,8 +22,8 @@ export abstract class LineReader implements FormatReader {
   readonly #file: string;
   readonly #lineLengthMax: number;
   readonly #tolerateTruncatedTail: boolean;
-  #waiting: Uint8Array[] = [];
-  #waitingBytes = 0;
+  #pendingChunks: Uint8Array[] = [];
+  #pendingBytes = 0;
   readonly #plain = new PlainText();
   readonly #decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: false });
 
@@ -48,25 +48,26 @@ export abstract class LineReader implements FormatReader {
   feed(chunk: Uint8Array): void {
     const end = chunk.lastIndexOf(newline) + 1;
     if (end > 0) {
-      const start = this.#waiting.length === 0 ? 0 : chunk.indexOf(newline) + 1;
-      if (start > 0) this.#readWholeLines(Buffer.concat([...this.#waiting, chunk.subarray(0, start)]));
+      const start = this.#pendingChunks.length === 0 ? 0 : chunk.indexOf(newline) + 1;
+      if (start > 0) this.#readWholeLines(Buffer.concat([...this.#pendingChunks, chunk.subarray(0, start)]));
       this.#readWholeLines(Buffer.from(chunk.buffer, chunk.byteOffset + start, end - start));
-      this.#waiting = [];
-      this.#waitingBytes = 0;
+      this.#pendingChunks = [];
+      this.#pendingBytes = 0;
     }
     const rest = chunk.subarray(end);
     if (rest.length === 0) return;
-    this.#waiting.push(rest);
-    this.#waitingBytes += rest.length;
-    if (this.#waitingBytes <= this.#lineLengthMax) return;
+    this.#pendingChunks.push(rest);
+    this.#pendingBytes += rest.length;
+    if (this.#pendingBytes <= this.#lineLengthMax) return;
     this.line++;
     this.malformed(1, `a line of at most ${this.#lineLengthMax} bytes`, 'a longer one');
   }
 
-  finish(cut: boolean): History {
-    if (cut && !this.#tolerateTruncatedTail) this.refuse('the rest of the compressed file', 'a truncated stream');
-    if (!cut) this.#readLines(Buffer.concat(this.#waiting), true);
-    return this.build(cut ? this.line + 1 : undefined);
+  finish(isTruncated: boolean): History {
+    if (isTruncated && !this.#tolerateTruncatedTail)
+      this.refuse('the rest of the compressed file', 'a truncated stream');
+    if (!isTruncated) this.#readLines(Buffer.concat(this.#pendingChunks), true);
+    return this.build(isTruncated ? this.line + 1 : undefined);
   }
 
   refuse(expected: string, found: string): never {
@@ -92,7 +93,7 @@ export abstract class LineReader implements FormatReader {
       }
       this.line--;
       // Decoding many lines at once is cheaper, so the portions grow while no line is plain.
-      plain.pos = bytes.indexOf(newline, Math.min(start + portionStep * misses++, bytes.length - 1)) + 1;
+      plain.pos = bytes.indexOf(newline, Math.min(start + batchStepBytes * misses++, bytes.length - 1)) + 1;
       this.#readLines(bytes.subarray(start, plain.pos), false);
     }
   }
@@ -111,14 +112,14 @@ export abstract class LineReader implements FormatReader {
     try {
       return this.#decoder.decode(bytes);
     } catch {
-      this.line += linesBeforeDamage(bytes);
+      this.line += firstInvalidLine(bytes);
       return this.malformed(1, 'text in UTF-8', 'invalid bytes: save it as UTF-8');
     }
   }
 }
 
 /** Returns the one-based line that contains the first invalid UTF-8. */
-function linesBeforeDamage(bytes: Buffer): number {
+function firstInvalidLine(bytes: Buffer): number {
   let line = 1;
   for (let start = 0; start < bytes.length; line++) {
     const end = bytes.indexOf(newline, start);

@@ -38,18 +38,18 @@ class Pattern {
     this.#mask = length < 4 ? (1 << (8 * length)) - 1 : -1;
   }
 
-  /** Whether the text occurs at `at`. The caller must ensure that enough bytes are buffered. */
-  matchesAt(view: DataView, at: number): boolean {
-    if ((view.getInt32(at + this.#lastAt, true) & this.#mask) !== this.#last) return false;
+  /** Whether the text occurs at `offset`. The caller must ensure that enough bytes are buffered. */
+  matchesAt(view: DataView, offset: number): boolean {
+    if ((view.getInt32(offset + this.#lastAt, true) & this.#mask) !== this.#last) return false;
     const words = this.#words;
-    for (let i = 0; i < words.length; i++) if (view.getInt32(at + 4 * i, true) !== words[i]) return false;
+    for (let i = 0; i < words.length; i++) if (view.getInt32(offset + 4 * i, true) !== words[i]) return false;
     return true;
   }
 }
 
 /** A line's layout: the literal text before each value, and the field that each value belongs to. */
 interface Shape {
-  readonly before: readonly Pattern[];
+  readonly prefixes: readonly Pattern[];
   /** Bits of `fields`. */
   readonly kinds: Uint16Array;
   /** The literal texts, joined. */
@@ -73,11 +73,11 @@ const openBracket = 0x5b;
 const hasList = -2;
 
 /** A line is tried only if this many bytes are buffered, so that patterns can be compared without bounds checks. */
-const margin = 4096;
+const lookaheadBytes = 4096;
 
 /** Indexed by type code. */
 const types = opTypes.map((type) => new Pattern(`"${type}"`));
-const nothing = new Pattern('null');
+const nullPattern = new Pattern('null');
 
 export class PlainLines {
   readonly #builder: HistoryBuilder;
@@ -85,7 +85,7 @@ export class PlainLines {
   readonly #shapes: Shape[] = [];
   /** The quoted operation names, indexed by id. */
   readonly #fs: Pattern[] = [];
-  #viewed: { readonly bytes: Uint8Array; readonly view: DataView } | undefined;
+  #cachedView: { readonly bytes: Uint8Array; readonly view: DataView } | undefined;
   #failedAttempts = 0;
   /** The epoch of large timestamps, split into seconds and nanoseconds to stay exact. */
   #epoch: readonly [seconds: number, ns: number] | undefined;
@@ -102,58 +102,58 @@ export class PlainLines {
     if (this.#shapes.length >= shapesMax || this.#failedAttempts > failedAttemptsMax) return;
     this.#failedAttempts++;
     if (epoch > 0n) this.#epoch = [Number(epoch / 1_000_000_000n), Number(epoch % 1_000_000_000n)];
-    const before: string[] = [];
+    const prefixes: string[] = [];
     const kinds: number[] = [];
     const text = line.toString('latin1');
-    let at = 0;
+    let offset = 0;
     for (const match of text.matchAll(/([{,] ?"(\w+)" ?: ?)(?:"[^"\\]*"|-?\d+|null|true|false)(?=[,}])/g)) {
       const kind = fieldOfName(match[2]!);
-      if (kind === 0 || match.index !== at) return;
-      before.push(match[1]!);
+      if (kind === 0 || match.index !== offset) return;
+      prefixes.push(match[1]!);
       kinds.push(kind);
-      at += match[0].length;
+      offset += match[0].length;
     }
-    if (text.slice(at) !== '}' || ![PROCESS, TYPE, F].every((kind) => kinds.includes(kind))) return;
-    const joined = before.join('');
-    if (line.length > margin / 2 || this.#shapes.some((shape) => shape.text === joined)) return;
+    if (text.slice(offset) !== '}' || ![PROCESS, TYPE, F].every((kind) => kinds.includes(kind))) return;
+    const joined = prefixes.join('');
+    if (line.length > lookaheadBytes / 2 || this.#shapes.some((shape) => shape.text === joined)) return;
     this.#shapes.push({
-      before: before.map((each) => new Pattern(each)),
+      prefixes: prefixes.map((each) => new Pattern(each)),
       kinds: Uint16Array.from(kinds),
       text: joined,
     });
     this.#failedAttempts = 0;
   }
 
-  /** Reads up to `most` lines from `pos` and sets `count`. Returns the offset of the first line that was not read. */
-  read(bytes: Uint8Array, pos: number, end: number, most: number): number {
-    if (this.#viewed?.bytes !== bytes)
-      this.#viewed = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
-    const { view } = this.#viewed;
-    const lastBegin = end - margin;
-    let at = pos;
+  /** Reads up to `linesMax` lines from `pos` and sets `count`. Returns the offset of the first line that was not read. */
+  read(bytes: Uint8Array, pos: number, end: number, linesMax: number): number {
+    if (this.#cachedView?.bytes !== bytes)
+      this.#cachedView = { bytes, view: new DataView(bytes.buffer, bytes.byteOffset, bytes.length) };
+    const { view } = this.#cachedView;
+    const lastStart = end - lookaheadBytes;
+    let offset = pos;
     let shape = 0;
     const shapes = this.#shapes;
     this.count = 0;
-    for (let tried = 0; tried < shapes.length && this.count < most && at <= lastBegin; ) {
-      const next = this.#readLine(shapes[shape]!, bytes, view, at);
+    for (let tried = 0; tried < shapes.length && this.count < linesMax && offset <= lastStart; ) {
+      const next = this.#readLine(shapes[shape]!, bytes, view, offset);
       if (next === hasList) break;
       if (next < 0) {
         shape = shape + 1 === shapes.length ? 0 : shape + 1;
         tried++;
         continue;
       }
-      at = next;
+      offset = next;
       this.count++;
       tried = 0;
     }
-    return at;
+    return offset;
   }
 
   /** Returns the offset after the newline, or a negative number if the line does not match the shape. */
-  #readLine({ before, kinds }: Shape, bytes: Uint8Array, view: DataView, begin: number): number {
-    const end = begin + margin;
+  #readLine({ prefixes, kinds }: Shape, bytes: Uint8Array, view: DataView, begin: number): number {
+    const end = begin + lookaheadBytes;
     const builder = this.#builder;
-    let at = begin;
+    let offset = begin;
     let time = Number.NaN;
     let process = -1;
     let type = -1;
@@ -163,75 +163,76 @@ export class PlainLines {
     let error: string | undefined;
     let node: string | undefined;
     for (let i = 0; i < kinds.length; i++) {
-      const expected = before[i]!;
-      if (!expected.matchesAt(view, at)) return -1;
-      at += expected.length;
+      const expected = prefixes[i]!;
+      if (!expected.matchesAt(view, offset)) return -1;
+      offset += expected.length;
       const kind = kinds[i]!;
-      const first = bytes[at]!;
+      const first = bytes[offset]!;
       if (first >= 0x30 && first <= 0x39) {
-        const digits = at;
+        const digitsStart = offset;
         let number = first - 0x30;
-        for (let digit = bytes[++at]! - 0x30; digit >= 0 && digit <= 9; digit = bytes[++at]! - 0x30) {
+        for (let digit = bytes[++offset]! - 0x30; digit >= 0 && digit <= 9; digit = bytes[++offset]! - 0x30) {
           number = number * 10 + digit;
         }
-        if (first === 0x30 && at > digits + 1) return -1;
-        if (at - digits > digitsMax) {
-          if (kind !== TIME || this.#epoch === undefined || at >= end) return -1;
-          number = this.#longTime(bytes, digits, at);
+        if (first === 0x30 && offset > digitsStart + 1) return -1;
+        if (offset - digitsStart > digitsMax) {
+          if (kind !== TIME || this.#epoch === undefined || offset >= end) return -1;
+          number = this.#longTime(bytes, digitsStart, offset);
         }
         if (kind === KEY) key = builder.keyIdOf(number);
         else if (kind === VALUE) value = builder.valueCodeOf(number);
-        else if (kind === TIME) time = this.#epoch === undefined || at - digits > digitsMax ? number : Number.NaN;
+        else if (kind === TIME)
+          time = this.#epoch === undefined || offset - digitsStart > digitsMax ? number : Number.NaN;
         else if (kind === PROCESS) process = number;
         else if (kind !== INDEX) return -1;
         if (kind === TIME && Number.isNaN(time)) return -1;
       } else if (kind === TYPE) {
         type = 0;
-        while (type < types.length && !types[type]!.matchesAt(view, at)) type++;
+        while (type < types.length && !types[type]!.matchesAt(view, offset)) type++;
         if (type === types.length) return -1;
-        at += types[type]!.length;
+        offset += types[type]!.length;
       } else if (kind === F) {
-        f = this.#fAt(view, at);
+        f = this.#fAt(view, offset);
         if (f < 0) return -1;
-        at += this.#fs[f]!.length;
+        offset += this.#fs[f]!.length;
       } else if (first === quote) {
-        let hashed = emptyHash;
-        const start = ++at;
+        let hash = emptyHash;
+        const start = ++offset;
         // A colon may begin a keyword.
-        if (bytes[at] === 0x3a) return -1;
-        for (let byte = bytes[at]!; byte !== quote; byte = bytes[++at]!) {
-          if (byte < 0x20 || byte >= 0x80 || byte === 0x5c || at - start >= textMax || at >= end) return -1;
-          hashed = nextHash(hashed, byte);
+        if (bytes[offset] === 0x3a) return -1;
+        for (let byte = bytes[offset]!; byte !== quote; byte = bytes[++offset]!) {
+          if (byte < 0x20 || byte >= 0x80 || byte === 0x5c || offset - start >= textMax || offset >= end) return -1;
+          hash = nextHash(hash, byte);
         }
-        const { name } = this.#atoms.find(bytes, start, at, hashed);
-        at++;
+        const { name } = this.#atoms.find(bytes, start, offset, hash);
+        offset++;
         if (kind === KEY) key = builder.keyIdOf(name);
         else if (kind === VALUE) value = builder.valueCodeOf(name);
         else if (kind === NODE) node = name;
         else if (kind === ERROR) error = name;
         else return -1;
-      } else if (kind === VALUE && nothing.matchesAt(view, at)) {
+      } else if (kind === VALUE && nullPattern.matchesAt(view, offset)) {
         value = nullValueCode;
-        at += nothing.length;
+        offset += nullPattern.length;
       } else return first === openBracket ? hasList : -1;
     }
-    if (bytes[at] !== 0x7d) return -1;
-    if (bytes[++at] === 0x0d) at++;
+    if (bytes[offset] !== 0x7d) return -1;
+    if (bytes[++offset] === 0x0d) offset++;
     // The last line may lack a newline. The JSON reader decides whether it is complete.
-    if (at >= end || bytes[at] !== newline || process > 0x7fffffff) return -1;
+    if (offset >= end || bytes[offset] !== newline || process > 0x7fffffff) return -1;
     builder.pushCodes(time, process, type, f, key, value);
     if (error !== undefined) builder.setError(error);
     if (node !== undefined) builder.setNode(node);
-    return at + 1;
+    return offset + 1;
   }
 
-  /** Returns the id of the `f` at `at`, if the JSON reader has already seen that name. */
-  #fAt(view: DataView, at: number): number {
+  /** Returns the id of the `f` at `offset`, if the JSON reader has already seen that name. */
+  #fAt(view: DataView, offset: number): number {
     const fs = this.#fs;
     if (fs.length < this.#builder.fNames.length) {
       for (const name of this.#builder.fNames.slice(fs.length)) fs.push(new Pattern(JSON.stringify(name)));
     }
-    for (let id = 0; id < fs.length; id++) if (fs[id]!.matchesAt(view, at)) return id;
+    for (let id = 0; id < fs.length; id++) if (fs[id]!.matchesAt(view, offset)) return id;
     return -1;
   }
 
@@ -241,8 +242,8 @@ export class PlainLines {
    */
   #longTime(bytes: Uint8Array, begin: number, end: number): number {
     let [seconds, ns] = [0, 0];
-    for (let at = begin; at < end - 9; at++) seconds = seconds * 10 + bytes[at]! - 0x30;
-    for (let at = end - 9; at < end; at++) ns = ns * 10 + bytes[at]! - 0x30;
+    for (let offset = begin; offset < end - 9; offset++) seconds = seconds * 10 + bytes[offset]! - 0x30;
+    for (let offset = end - 9; offset < end; offset++) ns = ns * 10 + bytes[offset]! - 0x30;
     const [epochSeconds, epochNs] = this.#epoch!;
     return (seconds - epochSeconds) * 1e9 + (ns - epochNs);
   }

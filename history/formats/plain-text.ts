@@ -38,13 +38,15 @@ export class PlainText {
   /** Reads a decimal integer without a sign or leading zeros. */
   integer(): number {
     const { bytes, pos: start } = this;
-    let at = start;
+    let offset = start;
     let number = 0;
-    for (let digit = bytes[at]! - 0x30; digit >= 0 && digit <= 9; digit = bytes[++at]! - 0x30) {
+    for (let digit = bytes[offset]! - 0x30; digit >= 0 && digit <= 9; digit = bytes[++offset]! - 0x30) {
       number = number * 10 + digit;
     }
-    this.pos = at;
-    return at === start || at - start > digitsMax || (bytes[start] === 0x30 && at > start + 1) ? -1 : number;
+    this.pos = offset;
+    return offset === start || offset - start > digitsMax || (bytes[start] === 0x30 && offset > start + 1)
+      ? -1
+      : number;
   }
 
   /** Reads an integer and the byte that must follow it. */
@@ -57,12 +59,12 @@ export class PlainText {
   word(): Atom | undefined {
     const { bytes, pos: start } = this;
     if (inWord[bytes[start]!] === 0 || bytes[start]! < 0x41 || bytes[start] === 0x5f) return undefined;
-    let at = start;
+    let offset = start;
     let hash = emptyHash;
-    while (inWord[bytes[at]!] === 1) hash = nextHash(hash, bytes[at++]!);
-    this.pos = at;
+    while (inWord[bytes[offset]!] === 1) hash = nextHash(hash, bytes[offset++]!);
+    this.pos = offset;
     atoms ??= new Atoms();
-    return atoms.find(bytes, start, at, hash);
+    return atoms.find(bytes, start, offset, hash);
   }
 
   /** Reads an EDN integer, keyword, or nil, or a vector of such values. The caller must check what follows. */

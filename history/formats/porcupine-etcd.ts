@@ -16,7 +16,7 @@ import {
   responseShape,
   unknownOperationIn,
 } from './etcd/messages.ts';
-import type { Dialect, Span, Translated } from './porcupine.ts';
+import type { Dialect, Span, TranslatedOp } from './porcupine.ts';
 
 export const isEtcdRequest = (input: Value): boolean =>
   typeof (fieldOf(input, 'Type') ?? fieldOf(input, 'type')) === 'string' &&
@@ -24,7 +24,7 @@ export const isEtcdRequest = (input: Value): boolean =>
 
 export class EtcdDialect implements Dialect {
   readonly #builder: HistoryBuilder;
-  readonly #ops: Translated[] = [];
+  readonly #ops: TranslatedOp[] = [];
   readonly #exchanges: Exchange[] = [];
 
   /** The builder receives the gaps and notes. */
@@ -40,34 +40,34 @@ export class EtcdDialect implements Dialect {
     // Defragmentation changes no key, and etcd does not check it either.
     if (request.Type === 'defragment') return true;
     const f = etcdFs.get(request.Type ?? '');
-    const unknown = f === undefined ? request : unknownOperationIn(request);
-    if (f === undefined || unknown !== undefined) {
-      gaps.add('both', `the request type "${unknown?.Type ?? ''}" is not supported`, span.line);
+    const unsupported = f === undefined ? request : unknownOperationIn(request);
+    if (f === undefined || unsupported !== undefined) {
+      gaps.add('both', `the request type "${unsupported?.Type ?? ''}" is not supported`, span.line);
       return true;
     }
     const response = readShape(output, responseShape, 'Output', onUnknown);
     const isUnchecked =
       response.Persisted === true || (response.ClientError !== undefined && refusalOf(request, response) === undefined);
     if (isUnchecked) {
-      const what = response.Persisted ? 'Output.Persisted' : `the ClientError "${response.ClientError}"`;
-      gaps.add('valid', `${what} is not supported`, span.line);
+      const feature = response.Persisted ? 'Output.Persisted' : `the ClientError "${response.ClientError}"`;
+      gaps.add('valid', `${feature} is not supported`, span.line);
     }
     const hasFailed = output === null || isUnchecked || response.Error !== undefined;
-    const known = hasFailed ? undefined : response;
-    this.#ops.push({ span, f, input: request, output: known });
-    const since = (time: bigint): number => Number(time - this.#ops[0]!.span.call);
-    const end = span.return === undefined ? Number.POSITIVE_INFINITY : since(span.return);
-    this.#exchanges.push({ request, response: known, start: since(span.call), end });
+    const knownResponse = hasFailed ? undefined : response;
+    this.#ops.push({ span, f, input: request, output: knownResponse });
+    const relativeTime = (time: bigint): number => Number(time - this.#ops[0]!.span.call);
+    const end = span.return === undefined ? Number.POSITIVE_INFINITY : relativeTime(span.return);
+    this.#exchanges.push({ request, response: knownResponse, start: relativeTime(span.call), end });
     return true;
   }
 
-  finish(): readonly Translated[] {
-    const first = firstRevisionOf(this.#exchanges);
-    if (first === 1) return this.#ops;
-    const start = `the requests start at revision ${first} instead of 1`;
-    this.#builder.notes.push(`${start}; the store was assumed to be empty at that revision`);
-    if (mayDependOnEarlierData(this.#exchanges, first)) {
-      this.#builder.gaps.add('invalid', `${start}, so they may depend on data that is not in the report`);
+  finish(): readonly TranslatedOp[] {
+    const firstRevision = firstRevisionOf(this.#exchanges);
+    if (firstRevision === 1) return this.#ops;
+    const description = `the requests start at revision ${firstRevision} instead of 1`;
+    this.#builder.notes.push(`${description}; the store was assumed to be empty at that revision`);
+    if (mayDependOnEarlierData(this.#exchanges, firstRevision)) {
+      this.#builder.gaps.add('invalid', `${description}, so they may depend on data that is not in the report`);
     }
     return this.#ops;
   }
@@ -77,7 +77,7 @@ export class EtcdDialect implements Dialect {
  * The model starts with an empty store. Returns whether keys, leases, or compactions from before the report could
  * explain a response that the model rejects. Errs on the side of true.
  */
-function mayDependOnEarlierData(exchanges: readonly Exchange[], first: number): boolean {
+function mayDependOnEarlierData(exchanges: readonly Exchange[], firstRevision: number): boolean {
   const firstResponse = firstResponseOf(exchanges);
   const overwrittenAt = new Map<string, number>();
   for (const { request, response, end } of exchanges) {
@@ -99,7 +99,9 @@ function mayDependOnEarlierData(exchanges: readonly Exchange[], first: number): 
       results.some(
         ({ KVs = [], Count = KVs.length }) =>
           Count !== KVs.length ||
-          KVs.some(({ Key, ModRevision = 0, Version = 1 }) => Version > 1 || (ModRevision <= first && isOld(Key))),
+          KVs.some(
+            ({ Key, ModRevision = 0, Version = 1 }) => Version > 1 || (ModRevision <= firstRevision && isOld(Key)),
+          ),
       )
     );
   });

@@ -6,7 +6,7 @@
 import type { Gaps } from '../gaps.ts';
 import { fieldName } from '../shape.ts';
 import { entriesOf, formatValue, nameOf, type Value, valuesEqual } from '../value.ts';
-import type { Dialect, Span, Translated } from './porcupine.ts';
+import type { Dialect, Span, TranslatedOp } from './porcupine.ts';
 
 type Fields = ReadonlyMap<string, Value>;
 
@@ -30,15 +30,15 @@ export class KeyValueDialect implements Dialect {
     this.#gaps = gaps;
   }
 
-  add(span: Span, given: Value, returned: Value): boolean {
-    const input = this.#fieldsOf(given, 'Input', inputFields, span);
+  add(span: Span, rawInput: Value, rawOutput: Value): boolean {
+    const input = this.#fieldsOf(rawInput, 'Input', inputFields, span);
     const op = input?.get('op');
     const f = typeof op === 'number' ? fs[op] : nameOf(op)?.toLowerCase();
     if (input === undefined || f === undefined || !fs.includes(f)) return false;
     const output =
-      returned === null
+      rawOutput === null
         ? undefined
-        : (this.#fieldsOf(returned, 'Output', outputFields, span) ?? bareOutput(f, returned));
+        : (this.#fieldsOf(rawOutput, 'Output', outputFields, span) ?? bareOutput(f, rawOutput));
     this.#operations.push({ span, f, input, output });
     return true;
   }
@@ -56,13 +56,13 @@ export class KeyValueDialect implements Dialect {
     return fields;
   }
 
-  finish(): readonly Translated[] {
+  finish(): readonly TranslatedOp[] {
     const operations = this.#operations;
-    const isVersioned = operations.some((one) => one.input.has('version') || errorOf(one) === 'ErrVersion');
+    const isVersioned = operations.some((each) => each.input.has('version') || errorOf(each) === 'ErrVersion');
     return operations.map((operation) => (isVersioned ? this.#versioned(operation) : this.#plain(operation)));
   }
 
-  #plain(operation: Operation): Translated {
+  #plain(operation: Operation): TranslatedOp {
     const { span, f, input, output } = operation;
     if (output?.has('version'))
       this.#gaps.add('both', 'Output.Version is not supported without Input.Version', span.line);
@@ -76,7 +76,7 @@ export class KeyValueDialect implements Dialect {
     return { ...op, input: value, output: this.#outcomeOf(operation, ['OK']) === undefined ? undefined : value };
   }
 
-  #versioned(operation: Operation): Translated {
+  #versioned(operation: Operation): TranslatedOp {
     const { span, f, input, output } = operation;
     const key = input.get('key') ?? null;
     const entryOf = (fields: Fields): Value => ({
@@ -86,8 +86,8 @@ export class KeyValueDialect implements Dialect {
     if (f === 'get') {
       const error = this.#outcomeOf(operation, ['OK', 'ErrNoKey']);
       // A recorder may leave out the version of a read. If it only omits zeros, the value is empty too.
-      const found = output?.has('version') ? entryOf(output) : { value: output?.get('value') ?? '' };
-      return { span, f: 'get-versioned', key, input: null, output: error === 'OK' ? found : error };
+      const entry = output?.has('version') ? entryOf(output) : { value: output?.get('value') ?? '' };
+      return { span, f: 'get-versioned', key, input: null, output: error === 'OK' ? entry : error };
     }
     if (f === 'append') this.#gaps.add('both', 'append is not supported together with versions', span.line);
     if (output === undefined && span.return !== undefined) {

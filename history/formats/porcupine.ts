@@ -21,7 +21,7 @@ export interface Span {
 }
 
 /** An operation as an op of a history. */
-export interface Translated {
+export interface TranslatedOp {
   readonly span: Span;
   readonly f: string;
   readonly key?: Value;
@@ -35,32 +35,32 @@ export interface Dialect {
   /** Adds the next operation. Returns false if its input does not belong to this model. */
   add(span: Span, input: Value, output: Value): boolean;
   /** Returns the ops, after the last operation was added. */
-  finish(): readonly Translated[];
+  finish(): readonly TranslatedOp[];
 }
 
 /** Porcupine's checker does not read `Metadata`. */
 const knownFields = new Set(['clientid', 'input', 'call', 'output', 'return', 'metadata']);
 
 /** Recorders use the largest int64, or a number close to it, for an operation that never returned. */
-const never = 2n ** 62n;
+const neverReturnedMin = 2n ** 62n;
 
 export class PorcupineReader extends JsonReader {
   #dialect: Dialect | undefined;
   #fields = new Map<string, Value>();
-  #at = 0;
+  #opOffset = 0;
   #line = 1;
 
   protected override get canReadLines(): boolean {
     return false;
   }
 
-  protected override get isStrange(): boolean {
+  protected override get isUnrecognized(): boolean {
     return false;
   }
 
   protected override beginOp(): void {
     this.#fields = new Map();
-    this.#at = this.pos;
+    this.#opOffset = this.pos;
     this.#line = this.line;
   }
 
@@ -77,25 +77,30 @@ export class PorcupineReader extends JsonReader {
     this.#dialect ??= isEtcdRequest(input) ? new EtcdDialect(this.builder) : new KeyValueDialect(this.builder.gaps);
     if (this.#dialect.add(this.#span(output), input, output)) return;
     const expected = 'an "Input" with "Op" (0 get, 1 put, 2 append), "Key", and "Value", or only requests of etcd';
-    this.malformed(this.#at, expected, formatValue(input, 60));
+    this.malformed(this.#opOffset, expected, formatValue(input, 60));
   }
 
   #span(output: Value): Span {
     const [call, end] = [this.#timeOf('call'), this.#timeOf('return')];
     // A recorder that fills in the response later leaves both fields unset if none arrives.
-    const isOpen = end >= never || (end < call && end <= 0n && output === null);
-    if (end < call && !isOpen) this.malformed(this.#at, `a "Return" of at least ${call}, the "Call"`, `${end}`);
-    return { client: this.#fields.get('clientid') ?? 0, call, return: isOpen ? undefined : end, line: this.#line };
+    const isPending = end >= neverReturnedMin || (end < call && end <= 0n && output === null);
+    if (end < call && !isPending)
+      this.malformed(this.#opOffset, `a "Return" of at least ${call}, the "Call"`, `${end}`);
+    return { client: this.#fields.get('clientid') ?? 0, call, return: isPending ? undefined : end, line: this.#line };
   }
 
   #timeOf(name: string): bigint {
     const value = this.#fields.get(name);
     if (typeof value === 'bigint' || Number.isInteger(value)) return BigInt(value as number | bigint);
-    return this.malformed(this.#at, `an integer for "${name}"`, value === undefined ? 'none' : formatValue(value, 40));
+    return this.malformed(
+      this.#opOffset,
+      `an integer for "${name}"`,
+      value === undefined ? 'none' : formatValue(value, 40),
+    );
   }
 
-  override finish(cut: boolean): History {
-    const { cutAtLine } = super.finish(cut);
+  override finish(isTruncated: boolean): History {
+    const { cutAtLine } = super.finish(isTruncated);
     pushEvents(this.builder, this.#dialect?.finish() ?? []);
     return this.builder.build(cutAtLine);
   }
@@ -105,10 +110,10 @@ interface Event {
   readonly time: bigint;
   readonly type: OpType;
   readonly process: number;
-  readonly op: Translated;
+  readonly op: TranslatedOp;
 }
 
-function pushEvents(builder: HistoryBuilder, ops: readonly Translated[]): void {
+function pushEvents(builder: HistoryBuilder, ops: readonly TranslatedOp[]): void {
   const events = eventsOf(ops);
   builder.epoch = events[0]?.time ?? 0n;
   for (const { time, type, process, op } of events) {
@@ -119,10 +124,10 @@ function pushEvents(builder: HistoryBuilder, ops: readonly Translated[]): void {
 }
 
 /** Sorts invocations and completions by time. At equal times invocations come first, so ops that touch are concurrent. */
-function eventsOf(ops: readonly Translated[]): readonly Event[] {
+function eventsOf(ops: readonly TranslatedOp[]): readonly Event[] {
   const processes = new Processes();
   const events: Event[] = [];
-  let last = -never;
+  let last = -neverReturnedMin;
   for (const { span } of ops) {
     const time = span.return ?? span.call;
     if (time > last) last = time;
@@ -141,22 +146,22 @@ function eventsOf(ops: readonly Translated[]): readonly Event[] {
 /** Assigns process numbers. A process is single-threaded, but a Porcupine client may have overlapping ops. */
 class Processes {
   readonly #endedAt: (bigint | undefined)[] = [];
-  readonly #ofClient = new Map<string, number[]>();
+  readonly #processesByClient = new Map<string, number[]>();
 
   /** Returns one of the client's processes that is idle at `begin`, and reserves it until `end`, or forever. */
   of(client: Value, begin: bigint, end: bigint | undefined): number {
     const name = formatValue(client);
-    let own = this.#ofClient.get(name);
-    if (own === undefined) {
-      own = [];
-      this.#ofClient.set(name, own);
+    let processes = this.#processesByClient.get(name);
+    if (processes === undefined) {
+      processes = [];
+      this.#processesByClient.set(name, processes);
     }
-    const idle = own.findIndex((process) => this.#endedAt[process]! < begin);
-    const process = idle < 0 ? this.#endedAt.length : own[idle]!;
-    if (idle < 0) own.push(process);
+    const idle = processes.findIndex((process) => this.#endedAt[process]! < begin);
+    const process = idle < 0 ? this.#endedAt.length : processes[idle]!;
+    if (idle < 0) processes.push(process);
     this.#endedAt[process] = end;
     // A process whose op never returns cannot be reused.
-    if (end === undefined) own.splice(own.indexOf(process), 1);
+    if (end === undefined) processes.splice(processes.indexOf(process), 1);
     return process;
   }
 }

@@ -23,7 +23,7 @@ export class Sessions {
   readonly #keys = new Numbering();
   readonly #values = new Numbering();
   /** The ids of the keys to which a transaction committed 0. */
-  readonly #zeros = new Set<number>();
+  readonly #keysWithZero = new Set<number>();
 
   constructor() {
     this.#values.of(null);
@@ -31,16 +31,16 @@ export class Sessions {
 
   /** Adds a transaction that starts on the one-based file line `line`. Returns its id. */
   begin(session: number, line: number, isCommitted: boolean): number {
-    const t = this.#transactions++;
-    if (t === this.#line.length) {
-      this.#process = moved(this.#process, new Int32Array(2 * t));
-      this.#line = moved(this.#line, new Int32Array(2 * t));
-      this.#type = moved(this.#type, new Uint8Array(2 * t));
+    const transaction = this.#transactions++;
+    if (transaction === this.#line.length) {
+      this.#process = moved(this.#process, new Int32Array(2 * transaction));
+      this.#line = moved(this.#line, new Int32Array(2 * transaction));
+      this.#type = moved(this.#type, new Uint8Array(2 * transaction));
     }
-    this.#process[t] = this.#sessions.of(session);
-    this.#line[t] = line;
-    this.#type[t] = isCommitted ? okCode : failCode;
-    return t;
+    this.#process[transaction] = this.#sessions.of(session);
+    this.#line[transaction] = line;
+    this.#type[transaction] = isCommitted ? okCode : failCode;
+    return transaction;
   }
 
   sessionOf(transaction: number): number {
@@ -49,15 +49,15 @@ export class Sessions {
 
   /** Appends an event to a transaction. `value` is null if a read found nothing. */
   add(transaction: number, isWrite: boolean, key: Value, value: Value): void {
-    const m = this.#events++;
-    if (m === this.#key.length) this.#grow();
-    if (m > 0 && transaction < this.#transaction[m - 1]!) this.#isInterleaved = true;
+    const event = this.#events++;
+    if (event === this.#key.length) this.#grow();
+    if (event > 0 && transaction < this.#transaction[event - 1]!) this.#isInterleaved = true;
     const isCommitted = this.#type[transaction] === okCode;
-    this.#transaction[m] = transaction;
-    this.#isWrite[m] = isWrite ? 1 : 0;
-    this.#key[m] = this.#keys.of(key);
-    this.#value[m] = isWrite || isCommitted ? this.#values.of(value) : unreadId;
-    if (value === 0 && isWrite && isCommitted) this.#zeros.add(this.#key[m]!);
+    this.#transaction[event] = transaction;
+    this.#isWrite[event] = isWrite ? 1 : 0;
+    this.#key[event] = this.#keys.of(key);
+    this.#value[event] = isWrite || isCommitted ? this.#values.of(value) : unreadId;
+    if (value === 0 && isWrite && isCommitted) this.#keysWithZero.add(this.#key[event]!);
   }
 
   /**
@@ -70,8 +70,8 @@ export class Sessions {
     const [transaction, key] = [this.#transaction.subarray(0, events), this.#key.subarray(0, events)];
     const [isWrite, value] = [this.#isWrite.subarray(0, events), this.#value.subarray(0, events)];
     const zero = values.find(0);
-    for (let m = zero < 0 ? -1 : value.indexOf(zero); m >= 0; m = value.indexOf(zero, m + 1)) {
-      if (isWrite[m] === 0 && !this.#zeros.has(key[m]!)) value[m] = values.find(null);
+    for (let event = zero < 0 ? -1 : value.indexOf(zero); event >= 0; event = value.indexOf(zero, event + 1)) {
+      if (isWrite[event] === 0 && !this.#keysWithZero.has(key[event]!)) value[event] = values.find(null);
     }
     const packed = { start: this.#starts(), transaction, isWrite, key, value, keys, values };
     const sessions = this.#sessions.values as readonly number[];
@@ -88,22 +88,22 @@ export class Sessions {
   /** Returns the number of events of all earlier transactions, for each transaction and for the end. */
   #starts(): Int32Array {
     const start = new Int32Array(this.#transactions + 1);
-    for (let m = 0; m < this.#events; m++) start[this.#transaction[m]! + 1]!++;
-    for (let t = 1; t < start.length; t++) start[t]! += start[t - 1]!;
+    for (let event = 0; event < this.#events; event++) start[this.#transaction[event]! + 1]!++;
+    for (let transaction = 1; transaction < start.length; transaction++) start[transaction]! += start[transaction - 1]!;
     return start;
   }
 
   /** Returns a copy in which the events of each transaction are consecutive. */
   #grouped(): Sessions {
-    const free = this.#starts();
+    const nextFree = this.#starts();
     const order = new Int32Array(this.#events);
-    for (let m = 0; m < order.length; m++) order[free[this.#transaction[m]!]!++] = m;
+    for (let event = 0; event < order.length; event++) order[nextFree[this.#transaction[event]!]!++] = event;
     const copy = new Sessions();
-    for (let t = 0; t < this.#transactions; t++)
-      copy.begin(this.sessionOf(t), this.#line[t]!, this.#type[t] === okCode);
-    for (const m of order) {
-      const [key, value = null] = [this.#keys.values[this.#key[m]!]!, this.#values.values[this.#value[m]!]];
-      copy.add(this.#transaction[m]!, this.#isWrite[m] === 1, key, value);
+    for (let transaction = 0; transaction < this.#transactions; transaction++)
+      copy.begin(this.sessionOf(transaction), this.#line[transaction]!, this.#type[transaction] === okCode);
+    for (const event of order) {
+      const [key, value = null] = [this.#keys.values[this.#key[event]!]!, this.#values.values[this.#value[event]!]];
+      copy.add(this.#transaction[event]!, this.#isWrite[event] === 1, key, value);
     }
     return copy;
   }

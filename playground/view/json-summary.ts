@@ -1,5 +1,5 @@
 /** Short labels for messages and stored values. */
-import { cut, displayText } from '../../history/display.ts';
+import { displayText, truncate } from '../../history/display.ts';
 import type { Body, Json } from '../../node-contract/message.ts';
 
 const lengthMax = 90;
@@ -18,7 +18,7 @@ export function formatMessage(body: Body): string {
 export function summarizeJson(json: Json): string {
   const request = requestIn(json);
   const shown = request ?? json;
-  if (!isObject(shown)) return cut(displayText(JSON.stringify(json)), lengthMax);
+  if (!isObject(shown)) return truncate(displayText(JSON.stringify(json)), lengthMax);
   const { type, msg_id: _, in_reply_to: __, ...fields } = shown;
   const { term } = json as JsonObject;
   const words = [
@@ -26,7 +26,7 @@ export function summarizeJson(json: Json): string {
     ...(type === undefined ? [] : [String(type)]),
     ...Object.entries(fields).map(([name, value]) => `${name} ${JSON.stringify(value)}`),
   ];
-  return cut(displayText(words.join(' ')), lengthMax);
+  return truncate(displayText(words.join(' ')), lengthMax);
 }
 
 type JsonObject = { readonly [key: string]: Json };

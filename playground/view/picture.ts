@@ -1,7 +1,7 @@
 /** Draws the cluster: nodes on a circle, one lane per direction between each pair, and the in-flight messages. */
 
 import type { Link } from '../../harness/fault.ts';
-import { displayText, cut as shortened } from '../../history/display.ts';
+import { displayText, truncate as shortened } from '../../history/display.ts';
 import type { Message } from '../../node-contract/message.ts';
 import { type Box, LabelSpace } from '../../reports/client/label-space.ts';
 import { describeRequest, describeResponse } from '../../reports/explain/op-text.ts';

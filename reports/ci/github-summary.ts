@@ -3,7 +3,7 @@
  * interpret Markdown, mentions, links, or emoji.
  */
 import type { Validity } from '../../checkers/checker.ts';
-import { cut, displayText } from '../../history/display.ts';
+import { displayText, truncate } from '../../history/display.ts';
 import { verdictSign, verdictWord } from '../explain/verdict.ts';
 
 /** GitHub drops a summary larger than 1 MiB. This leaves some room for other tools in the same step. */
@@ -23,7 +23,7 @@ export interface JobSummary {
  * Renders at most `bytesMax` bytes and notes how many results were omitted. Returns '' if even the note does not fit.
  */
 export function renderJobSummary({ valid, command, results }: JobSummary, bytesMax: number): string {
-  const head = `\n### ${verdictWord(valid)} ${verdictSign(valid)} ${codeSpan(cut(displayText(command), commandMax))}\n`;
+  const head = `\n### ${verdictWord(valid)} ${verdictSign(valid)} ${codeSpan(truncate(displayText(command), commandMax))}\n`;
   const omittedNote = (count: number): string =>
     `\n${count} of ${results.length} results are omitted because GitHub limits a summary to 1 MiB.\n`;
   let bytesLeft = bytesMax - Buffer.byteLength(head + omittedNote(results.length));

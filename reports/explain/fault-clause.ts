@@ -2,7 +2,7 @@
  * Lists the faults within the time window of a violation. One run cannot show that a fault caused it, so the sentence claims
  * no cause and never singles out one of several faults.
  */
-import { cut, displayList, displayText, displayTime, plural } from '../../history/display.ts';
+import { displayList, displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import type { FaultWindow } from './fault-windows.ts';
 
 const detailMax = 80;
@@ -28,5 +28,5 @@ export function describeFault({ f, label, detail, startNs }: FaultWindow): strin
   const hasDetail = detail !== '' && (f !== 'partition' || detail.includes('|') || detail.length <= 40);
   const name = displayText(f === 'partition' && hasDetail && !label.includes(' at ') ? f : label);
   const since = Number.isFinite(startNs) ? ` from ${displayTime(startNs)}` : '';
-  return `${name}${hasDetail ? ` (${cut(displayText(detail), detailMax)})` : ''}${since}`;
+  return `${name}${hasDetail ? ` (${truncate(displayText(detail), detailMax)})` : ''}${since}`;
 }

@@ -2,7 +2,7 @@
  * Formats verdict fields by naming convention: `…Count` is a count, `…Ns` and `…Ms` are durations, and fields such as
  * `read` and `lines` hold history indexes.
  */
-import { cut, displayCount, displayMs, displayText } from '../../history/display.ts';
+import { displayCount, displayMs, displayText, truncate } from '../../history/display.ts';
 import type { Lines } from './spans.ts';
 
 const longestText = 300;
@@ -34,7 +34,7 @@ export function scalarText(name: string, scalar: Scalar, lines: Lines = noLines)
   }
   if (typeof scalar === 'boolean') return scalar ? 'yes' : 'no';
   if (scalar === null) return '–';
-  return typeof scalar === 'bigint' ? displayCount(Number(scalar)) : cut(displayText(scalar), longestText);
+  return typeof scalar === 'bigint' ? displayCount(Number(scalar)) : truncate(displayText(scalar), longestText);
 }
 
 /** Converts a history index to its line number in the file. An out-of-range index is returned as is. */

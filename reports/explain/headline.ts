@@ -17,7 +17,7 @@ import { inverses } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import type { Headline, Results } from '../../harness/results.ts';
 import { haproxyId } from '../../harness/systems/haproxy.ts';
-import { cut, displayList, displayMs, displayText, displayTime, displayValue } from '../../history/display.ts';
+import { displayList, displayMs, displayText, displayTime, displayValue, truncate } from '../../history/display.ts';
 import { isArray, type Value, valuesEqual } from '../../history/value.ts';
 import { describeAnomaly, partsOf } from './anomaly-definitions.ts';
 import { describeContext, faultsWithin } from './fault-clause.ts';
@@ -95,7 +95,7 @@ export function headlineOf(results: CheckedResults, lines: Lines): Headline | un
   const before = stretch && describeRecentEvents(nodes, stretch, results.nodeChanges ?? [], windows, certainNs);
   return {
     line: `${violation.name}${named}${on}`,
-    evidence: cut(displayText(evidence), evidenceMax),
+    evidence: truncate(displayText(evidence), evidenceMax),
     ...(context && { context }),
     ...(before === undefined ? {} : { before }),
     advice: found.advice ?? '',
@@ -516,7 +516,7 @@ const failures: Readonly<Record<string, string>> = {
 function fromAssertions({ checkers }: CheckedResults): Candidate | undefined {
   const [violation] = (checkers.assertions as Partial<AssertionsVerdict> | undefined)?.violated ?? [];
   if (violation === undefined) return undefined;
-  const name = `Assertion "${cut(displayText(violation.message), 100)}" violated`;
+  const name = `Assertion "${truncate(displayText(violation.message), 100)}" violated`;
   return {
     violationKind: { name, at: 'none' },
     advice: `The output of ${displayText(violation.node)} is in the run's folder.`,
@@ -577,7 +577,7 @@ const customNameMax = 120;
 
 /** Uses the reason of a custom checker as the headline, and its `ops`, which are calls or indexes, as the evidence. */
 function fromCustomVerdict(checker: string, { reason, ops }: Verdict, sentence: string, lines: Lines): Candidate {
-  const name = reason ? cut(displayText(sentence.slice(0, -1)), customNameMax) : `The ${checker} check failed`;
+  const name = reason ? truncate(displayText(sentence.slice(0, -1)), customNameMax) : `The ${checker} check failed`;
   const indexes = new Set((Array.isArray(ops) ? ops : []).map((op) => op?.index ?? op));
   const spans =
     indexes.size === 0

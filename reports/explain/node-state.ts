@@ -1,5 +1,5 @@
 /** A node's description as a flat map from paths to short texts, so that any two states can be compared. */
-import { cut } from '../../history/display.ts';
+import { truncate } from '../../history/display.ts';
 import type { Description } from '../../node-contract/node.ts';
 
 /** Values by path, such as `commitIndex` or `groups[1].role`. */
@@ -46,7 +46,7 @@ function textToDepth(value: unknown, depthMax: number, most: number, items = mos
   let text = '';
   const add = (item: unknown, depth: number, isInList: boolean): void => {
     if (typeof item !== 'object' || item === null) {
-      text += typeof item === 'string' ? JSON.stringify(cut(item, Math.min(most, 16 * items))) : String(item);
+      text += typeof item === 'string' ? JSON.stringify(truncate(item, Math.min(most, 16 * items))) : String(item);
       return;
     }
     const isList = Symbol.iterator in item;
@@ -142,7 +142,7 @@ function unlessThrown<Result>(read: () => Result): Result | undefined {
 
 /** Returns the text of a value, or undefined if its parts should get paths of their own. */
 function summaryOf(value: unknown, isDeepest: boolean): string | undefined {
-  if (isScalar(value)) return typeof value === 'string' ? cut(value, valueMax) : String(value);
+  if (isScalar(value)) return typeof value === 'string' ? truncate(value, valueMax) : String(value);
   const { size, length = size } = value as { size?: unknown; length?: unknown };
   const isCollection = Symbol.iterator in (value as object);
   if (isCollection && !(typeof length === 'number' && length <= itemsMax)) return `${length ?? 'many'} items`;

@@ -1,5 +1,5 @@
 /** Describes an op's request and response in a trace. A `scale` multiplies the limits on length. */
-import { cut, displayTime, displayValue } from '../../history/display.ts';
+import { displayTime, displayValue, truncate } from '../../history/display.ts';
 import { isArray, nameOf, type Value, valuesEqual } from '../../history/value.ts';
 import type { Span } from './spans.ts';
 import { isRead } from './transaction-text.ts';
@@ -24,7 +24,7 @@ export function describeRequest(span: Span, scale = 1): string {
   });
   return texts === undefined
     ? opText(span.f, span.key, span.input, scale)
-    : `txn (${cut(texts.join(', '), 2 * scale * valueMax)})`;
+    : `txn (${truncate(texts.join(', '), 2 * scale * valueMax)})`;
 }
 
 /** Describes an op's outcome as a verb phrase whose subject is the request. */
@@ -33,14 +33,14 @@ export function describeResponse(span: Span, scale = 1): string {
   const why =
     error === undefined
       ? ''
-      : ` (${typeof error === 'string' ? cut(error, scale * 60) : displayValue(error, scale * 60)})`;
+      : ` (${typeof error === 'string' ? truncate(error, scale * 60) : displayValue(error, scale * 60)})`;
   if (type === 'info') return `has an unknown outcome${why}`;
   if (type !== 'ok') return `${type === 'refused' ? 'is refused' : 'fails'}${why}`;
   const reads = microOpsIn(span, output)
     ?.filter(isRead)
     .map(([, key = null, value = null]) => `${displayValue(value, scale * valueMax)} for key ${displayValue(key, 40)}`);
   if (reads !== undefined)
-    return `returns ${reads.length === 0 ? 'ok' : cut([...new Set(reads)].join(', '), 2 * scale * valueMax)}`;
+    return `returns ${reads.length === 0 ? 'ok' : truncate([...new Set(reads)].join(', '), 2 * scale * valueMax)}`;
   return `returns ${input !== null && valuesEqual(input, output) ? 'ok' : displayValue(output, scale * valueMax)}`;
 }
 

@@ -1,5 +1,5 @@
 /** Shows how the nodes' states differ at a violation. */
-import { cut, displayText, displayTime, plural } from '../../history/display.ts';
+import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { type CausalPast, isStep, lastSteps, positionOf } from './causal-past.ts';
 import { appliedName, changesBetween, type NodeState } from './node-state.ts';
 import { type LogEntry, type NodeStep, stateAfter } from './step-log.ts';
@@ -79,7 +79,7 @@ function table(
     ['', ...columns],
     ...paths
       .slice(0, scale * rowsMax)
-      .map((path) => [path, ...states.map((state) => cut(state.get(path) ?? '–', scale * cellMax))]),
+      .map((path) => [path, ...states.map((state) => truncate(state.get(path) ?? '–', scale * cellMax))]),
   ].map((row) => row.map(displayText));
   const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   return [

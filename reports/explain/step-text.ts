@@ -6,7 +6,7 @@
 import { beginsFault, type FaultOp } from '../../harness/fault.ts';
 import { writeFault } from '../../harness/schedule/fault-syntax.ts';
 import type { Fate, Write } from '../../harness/trace.ts';
-import { cut, displayList, displayTime } from '../../history/display.ts';
+import { displayList, displayTime, truncate } from '../../history/display.ts';
 import { isClientId, type Message } from '../../node-contract/message.ts';
 import type { Durable, Effect } from '../../node-contract/node.ts';
 import { describeDelivery, type Receipt } from './deliveries.ts';
@@ -53,7 +53,7 @@ function describeDisk({ values, logs }: Durable, scale: number): string {
       return `${name} (${range} ${first + Math.max(0, entries.length - 1)}) ${compactText(entries, scale * bodyMax)}`;
     }),
   ];
-  return parts.length === 0 ? 'an empty disk' : `${cut(parts.join('; '), 3 * scale * bodyMax)} on disk`;
+  return parts.length === 0 ? 'an empty disk' : `${truncate(parts.join('; '), 3 * scale * bodyMax)} on disk`;
 }
 
 export function describeWrite(write: Write, scale: number): string {
@@ -76,7 +76,7 @@ export function describeChanges(all: readonly FieldChange[], scale: number): str
     !isHiddenField(path) || (path === 'primary' && !all.some((other) => other.path === 'role'));
   const changes = all.filter((change) => isShown(change) && !repeats(change) && !isListItself(change));
   const texts = changes.slice(0, scale * changesMax).map(({ path, ...values }) => {
-    const [from, to] = [values.from, values.to].map((value) => value && cut(value, scale * valueMax));
+    const [from, to] = [values.from, values.to].map((value) => value && truncate(value, scale * valueMax));
     if (from === undefined) return `${path} = ${to}`;
     return to === undefined ? `${path} (${from}) removed` : `${path} ${from} → ${to}`;
   });
@@ -126,7 +126,7 @@ export function describeEffects(
 function describeEffect(effect: Exclude<Effect, Send>, scale: number): string {
   if (isWrite(effect)) return describeWrite(effect, scale);
   if (effect.type === 'sync') return 'sync';
-  if (effect.type === 'log') return `log "${cut(effect.text, scale * recordMax)}"`;
+  if (effect.type === 'log') return `log "${truncate(effect.text, scale * recordMax)}"`;
   if (effect.type === 'mark') return `reach ${effect.name}`;
   return `${effect.type === 'set-timer' ? 'set' : 'clear'} timer ${effect.name}`;
 }

@@ -2,7 +2,7 @@
 import { isFaultOp } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import type { TimedStep } from '../../harness/schedule/step-syntax.ts';
-import { cut } from '../../history/display.ts';
+import { truncate } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { valuesEqual } from '../../history/value.ts';
 import { type CausalPast, clientOf, isDuring, positionOf } from './causal-past.ts';
@@ -145,7 +145,7 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
     last.set(node, entry.change);
     if (role === 'down') {
       const lost = (scale: number): string =>
-        cut(entry.unsynced.map((write) => describeWrite(write, scale)).join('; '), scale * 400);
+        truncate(entry.unsynced.map((write) => describeWrite(write, scale)).join('; '), scale * 400);
       const previous = log[entry.place - 1];
       const isInStep = previous?.is === 'step' && previous.node === node && previous.atNs === entry.atNs;
       const crashes = `${node} crashes${isInStep ? ', possibly before the last effects of that step' : ''}`;

@@ -1,6 +1,6 @@
 /** Formats transactions and their micro-ops. */
 
-import { cut, displayText, displayValue } from '../../history/display.ts';
+import { displayText, displayValue, truncate } from '../../history/display.ts';
 import { formatValue, isArray, type Json, nameOf, toJson, type Value } from '../../history/value.ts';
 import type { Span } from './spans.ts';
 
@@ -24,7 +24,7 @@ export function microOpsOf({ input, output, type }: Pick<Span, 'input' | 'output
 
 /** Formats a transaction as in `append 3 5, r 3 → [1 2]`, truncated if it is long. */
 export const describeTransaction = (span: Span): string =>
-  cut(
+  truncate(
     microOpsOf(span)
       .map(({ text }) => text)
       .join(', '),

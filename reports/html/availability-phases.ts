@@ -1,7 +1,7 @@
 /** Renders the table of availability by phase, with a bar for the outcomes of each phase. */
 import type { AvailabilityPhase } from '../../checkers/properties/availability.ts';
 import type { Outage } from '../../checkers/properties/outages.ts';
-import { cut, displayCount, displayMs, displayText } from '../../history/display.ts';
+import { displayCount, displayMs, displayText, truncate } from '../../history/display.ts';
 import { lineText } from '../explain/field-text.ts';
 import type { Lines } from '../explain/spans.ts';
 import { type Markup, markup, type Part } from './markup.ts';
@@ -17,7 +17,7 @@ export function renderPhases(phases: readonly unknown[], outage: unknown, lines:
   if (all.length === 0) return null;
   const shown = all.slice(0, phasesMax);
   const rows = shown.map((phase) => [
-    phase.after === null ? 'start of run' : cut(displayText(phase.after), 60),
+    phase.after === null ? 'start of run' : truncate(displayText(phase.after), 60),
     bar(phase),
     phase.share === null ? '–' : `${(phase.share * 100).toFixed(1)} %`,
     ...[phase.ok, phase.fail, phase.info].map(displayCount),

@@ -1,6 +1,6 @@
 /** Renders a transaction dependency cycle as an inline, static SVG. */
 import type { Evidence, StepEvidence, StepKind } from '../../checkers/transactional/evidence.ts';
-import { cut } from '../../history/display.ts';
+import { truncate } from '../../history/display.ts';
 import type { Lines, Span } from '../explain/spans.ts';
 import { displayJson, keyText, microOpsOf } from '../explain/transaction-text.ts';
 import { type Markup, markup, type Part } from './markup.ts';
@@ -81,7 +81,7 @@ function nodeOf(
   const left = all.length - shown.length;
   return sized([
     `${title}  process ${span.process}, line ${lines.line?.(span.index) ?? span.index + 1}`,
-    ...shown.map(({ text }) => cut(text, longestLine)),
+    ...shown.map(({ text }) => truncate(text, longestLine)),
     ...(left > 0 ? [`… and ${left} more`] : []),
   ]);
 }
@@ -93,7 +93,7 @@ const sized = (lines: readonly string[]): Node => ({
 });
 
 function labelOf({ kind, key, restsOn }: StepEvidence): string {
-  const about = key === undefined ? '' : ` ${cut(displayJson(key), longestLabel)}`;
+  const about = key === undefined ? '' : ` ${truncate(displayJson(key), longestLabel)}`;
   const by = restsOn === undefined ? '' : ` (${orderNames[restsOn]})`;
   return `${kinds[kind].name}${about}${by}`;
 }

@@ -6,7 +6,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
-import { capitalize, cut, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
+import { capitalize, displayCount, displayMs, displayText, plural, truncate } from '../../history/display.ts';
 import { fromJson, type Json } from '../../history/value.ts';
 import { isScalar, labelOf, lineFields, type Scalar, scalarText } from '../explain/field-text.ts';
 import { hasTrace, traceOfFinding } from '../explain/finding-trace.ts';
@@ -113,7 +113,7 @@ function renderFacts(facts: readonly [string, Part][]): Part {
   if (facts.length === 0) return null;
   const shown = facts.slice(0, factsMax);
   return markup`<dl class="facts">${shown.map(
-    ([name, text]) => markup`<div><dt>${cut(displayText(name), 2 * longestElement)}</dt><dd>${text}</dd></div>`,
+    ([name, text]) => markup`<div><dt>${truncate(displayText(name), 2 * longestElement)}</dt><dd>${text}</dd></div>`,
   )}</dl>${facts.length > shown.length ? hint(facts.length - shown.length, 'more field') : null}`;
 }
 
@@ -159,7 +159,7 @@ function renderField(name: string, field: unknown, lines: Lines): Part {
     ? field.map((row) => [null, row])
     : Object.entries(field).map(([key, row]) => [key, row]);
   if (rows.length === 0) return null;
-  const title = cut(displayText(capitalize(labelOf(name))), longestElement);
+  const title = truncate(displayText(capitalize(labelOf(name))), longestElement);
   const shown = rows.slice(0, rowsMax);
   const isNamed = !Array.isArray(field);
   const fields = new Set(shown.flatMap(([, row]) => (isRecord(row) ? Object.keys(row) : [''])));
@@ -172,13 +172,13 @@ function renderField(name: string, field: unknown, lines: Lines): Part {
   const head = [
     isNamed ? 'Name' : '#',
     ...columns.map((column) =>
-      column === '' ? 'Value' : cut(displayText(capitalize(labelOf(column))), longestElement),
+      column === '' ? 'Value' : truncate(displayText(capitalize(labelOf(column))), longestElement),
     ),
   ];
   return markup`<h3>${title}</h3>${table(
     title,
     head,
-    shown.map(([key, row], i) => [key === null ? i + 1 : cut(displayText(key), longestElement), ...cells(row)]),
+    shown.map(([key, row], i) => [key === null ? i + 1 : truncate(displayText(key), longestElement), ...cells(row)]),
   )}${rows.length > shown.length ? markup`<p class="hint">Showing the first ${shown.length} of ${displayCount(rows.length)}.</p>` : null}${
     fields.size > columns.length ? hint(fields.size - columns.length, 'more column') : null
   }`;
@@ -194,7 +194,7 @@ function cellText(name: string, field: unknown, lines: Lines): Part {
   const told = Object.entries(field)
     .slice(0, columnsMax)
     .map(([part, value]) => `${labelOf(part)} ${isScalar(value) ? scalarText(part, value, lines) : plainText(value)}`);
-  return cut(displayText(told.join(', ')), longestText);
+  return truncate(displayText(told.join(', ')), longestText);
 }
 
 /** Renders a pane for each kind of finding. The kinds that the verdict's reason counts as violations come first. */
@@ -210,7 +210,7 @@ function renderFindings(id: string, verdict: Verdict, backdrop: Backdrop): Part 
   const kinds = [...new Set([...wrong.keys(), ...groups.keys()])].filter((kind) => groups.has(kind));
   const shown = kinds.slice(0, kindsMax).map((kind, i) => {
     const findings = groups.get(kind)!;
-    const name = displayText(cut(kind, longestElement));
+    const name = displayText(truncate(kind, longestElement));
     const isWrong = wrong.has(kind) || (wrong.size === 0 && verdict.valid === false);
     const total = wrong.get(kind) ?? findings.length;
     return {
@@ -230,7 +230,7 @@ function renderFindings(id: string, verdict: Verdict, backdrop: Backdrop): Part 
   ];
 }
 
-const sentenceOf = ({ sentence }: Fields): string => cut(displayText(String(sentence)), 2 * longestText);
+const sentenceOf = ({ sentence }: Fields): string => truncate(displayText(String(sentence)), 2 * longestText);
 
 function renderFirst(finding: Fields, verdict: Verdict, backdrop: Backdrop): Markup {
   const { kind, lines, focus } = finding as Partial<Finding>;
@@ -255,9 +255,9 @@ function findingList(findings: readonly Fields[], total: number, lines: Lines): 
 function renderTrace(finding: Fields | undefined, lines: Lines): Part {
   if (finding === undefined) return null;
   const sentences = traceOfFinding(finding as unknown as Finding, lines);
-  return markup`<h3>Trace: ${displayText(cut(String(finding.kind), longestElement))}</h3><ol class="story">${sentences.map(
+  return markup`<h3>Trace: ${displayText(truncate(String(finding.kind), longestElement))}</h3><ol class="story">${sentences.map(
     (sentence, i) =>
-      markup`<li${i === sentences.length - 1 ? markup` class="contradiction"` : null}>${cut(displayText(sentence), 2 * longestText)}</li>`,
+      markup`<li${i === sentences.length - 1 ? markup` class="contradiction"` : null}>${truncate(displayText(sentence), 2 * longestText)}</li>`,
   )}</ol>`;
 }
 
@@ -270,7 +270,7 @@ function renderKeys(id: string, results: readonly unknown[], backdrop: Backdrop)
     const known = typeof verdict.valid === 'boolean' ? (`${verdict.valid}` as const) : 'unknown';
     const reason = typeof verdict.reason === 'string' ? verdict.reason : '';
     return markup`<details${i === 0 ? markup` open` : null}><summary>Key ${displayJson(key)}: <span class="verdict ${classOf[known]}">${wordOf[known].toLowerCase()}</span></summary>${
-      reason === '' ? null : markup`<p>${cut(displayText(reason), longestText)}</p>`
+      reason === '' ? null : markup`<p>${truncate(displayText(reason), longestText)}</p>`
     }${renderDetails(`${id}-${i + 1}`, { ...verdict, results: undefined }, backdrop)}</details>`;
   });
   return markup`${shown}${keyed.length > shown.length ? hint(keyed.length - shown.length, 'more key') : null}`;

@@ -5,7 +5,7 @@
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { fixedPointOf, formatFixedPoint } from '../../checkers/properties/numbers.ts';
-import { cut, displayText, displayValue, plural } from '../../history/display.ts';
+import { displayText, displayValue, plural, truncate } from '../../history/display.ts';
 import { entriesOf, fromJson, isArray, nameOf, type Value, ValueSet, valuesEqual } from '../../history/value.ts';
 import type { Span } from '../explain/spans.ts';
 import { isRead } from '../explain/transaction-text.ts';
@@ -82,7 +82,8 @@ function marksOf(spans: readonly Span[], { code = '', focus }: Reported, loss: L
 function noteOn(span: Span, spans: readonly Span[], reported: Reported, loss: Loss | undefined): string | undefined {
   const { code, verdict, focus, impossible } = reported;
   if (impossible !== undefined) return span.completion === impossible ? 'no valid order explains this' : undefined;
-  if (typeof focus?.note === 'string') return span.index === focus.op ? cut(displayText(focus.note), 200) : undefined;
+  if (typeof focus?.note === 'string')
+    return span.index === focus.op ? truncate(displayText(focus.note), 200) : undefined;
   if (loss?.readers.includes(span)) return `${displayValue(loss.value, valueMax)} is missing`;
   if (code === 'wrong-total' && span.input === null) return sumOf(span.output, verdict?.total);
   if (code === 'two-holders' && span === spans.findLast(({ type }) => type === 'ok')) return 'two holders';
@@ -149,7 +150,7 @@ function opText({ f, input, output, type }: Span, marks: Marks): Part {
     const lines = excerpt(microOps, microOps.map(isAbout), (microOp) => microOpText(microOp, isOk, marks));
     return lines.map((line) => markup`<span class="line">${line}</span>`);
   }
-  const name = displayText(cut(f, valueMax));
+  const name = displayText(truncate(f, valueMax));
   const hasResult =
     input === null ? output !== null || !/^(acquire|release|lock|unlock)$/.test(f) : !valuesEqual(input, output);
   if (!isOk || !hasResult) return input === null ? name : markup`${name} ${valueText(input, marks)}`;
@@ -162,10 +163,10 @@ function opText({ f, input, output, type }: Span, marks: Marks): Part {
 
 function microOpText(microOp: readonly Value[], isOk: boolean, all: Marks): Part {
   const [f = null, key = null, value = null] = microOp;
-  const name = displayText(cut(nameOf(f) ?? '', valueMax));
+  const name = displayText(truncate(nameOf(f) ?? '', valueMax));
   if (name === 'poll') return isOk ? pollText(key, all) : name;
   const marks = all.key === undefined || all.key === keyOf(key) ? all : { values: [] };
-  const shownKey = displayText(cut(keyOf(key), valueMax));
+  const shownKey = displayText(truncate(keyOf(key), valueMax));
   if (name === 'send') {
     const sent = isOk && isArray(value) ? messageText(value, marks) : valueText(value, marks);
     return markup`send to key ${shownKey}: ${sent}`;
@@ -183,7 +184,7 @@ function pollText(logs: Value, marks: Marks): Part {
     const messages = (elementsOf(log) ?? []).filter(isArray);
     const flags = messages.map(([, message = null]) => isMarked(message, marks));
     const cells = excerpt(messages, flags, (message) => messageText(message, marks), 1);
-    return markup` key ${displayText(cut(keyOf(key), valueMax))} → ${cells.length === 0 ? 'nothing' : spaced(cells)}`;
+    return markup` key ${displayText(truncate(keyOf(key), valueMax))} → ${cells.length === 0 ? 'nothing' : spaced(cells)}`;
   });
   return markup`poll${parts}${marks.key === undefined && all.length > shown.length ? ' …' : null}`;
 }
@@ -213,7 +214,7 @@ function valueText(value: Value, marks: Marks): Part {
   const flags = entries.map(([field, one]) => decisiveFields.has(keyOf(field)) || isMarked(one, marks));
   return spaced(
     excerpt(entries, flags, ([field, one], i) =>
-      cell(displayText(cut(keyOf(field), valueMax)), displayValue(one, valueMax), flags[i] === true),
+      cell(displayText(truncate(keyOf(field), valueMax)), displayValue(one, valueMax), flags[i] === true),
     ),
   );
 }

@@ -6,7 +6,7 @@
 import { type Verdict, worst } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict, Linearization } from '../../checkers/linearizable/evidence.ts';
 import type { Headline } from '../../harness/results.ts';
-import { cut, displayCount, displayMs, displayText, displayValue, plural } from '../../history/display.ts';
+import { displayCount, displayMs, displayText, displayValue, plural, truncate } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { readFaults } from '../explain/fault-windows.ts';
@@ -257,7 +257,7 @@ function totals(files: readonly CheckedFile[]): Markup {
   ]);
 }
 
-const nameOf = ({ name }: Pick<CheckedFile, 'name'>): string => cut(displayText(name), nameMax);
+const nameOf = ({ name }: Pick<CheckedFile, 'name'>): string => truncate(displayText(name), nameMax);
 
 /** @param undrawn The number of invalid histories whose counterexamples did not fit. */
 function fileList(files: readonly CheckedFile[], details: ReadonlyMap<CheckedFile, Pane>, undrawn: number): Markup {
@@ -269,7 +269,7 @@ function fileList(files: readonly CheckedFile[], details: ReadonlyMap<CheckedFil
       verdictLabel(verdict.valid),
       workload,
       model,
-      asSentence(cut(displayText(headline?.line ?? summarizeVerdict(verdict)), reasonMax)),
+      asSentence(truncate(displayText(headline?.line ?? summarizeVerdict(verdict)), reasonMax)),
       displayMs(checkMs),
     ];
   });
@@ -379,7 +379,7 @@ function renderUndecided(undecided: Undecided): Markup {
     .slice(0, undecidedMax)
     .map(({ key, reason }) => [
       key === null ? 'the object' : displayValue(key, 60),
-      cut(displayText(reason), reasonMax),
+      truncate(displayText(reason), reasonMax),
     ]);
   return markup`<h3>Undecided</h3>${table('Undecided', ['Key', 'Reason'], rows)}${
     undecided.length > undecidedMax

@@ -1,6 +1,6 @@
 /** Renders the perf checker's latency and rate windows as static SVG line charts. */
 import type { PerfWindow } from '../../checkers/properties/perf.ts';
-import { cut, displayMs, displayText, plural } from '../../history/display.ts';
+import { displayMs, displayText, plural, truncate } from '../../history/display.ts';
 import { markup, type Part } from './markup.ts';
 
 /** The maximum number of op kinds to chart, and of points per line. */
@@ -53,7 +53,7 @@ export function renderWindows(id: string, given: readonly unknown[], windowNs: n
         latencyNs === undefined ? [] : [[at, latencyNs[of]] as const],
       ),
     });
-    const named = cut(displayText(f), 40);
+    const named = truncate(displayText(f), 40);
     const span = { startNs, endNs };
     return [
       {

@@ -1,7 +1,7 @@
 /** Reads the nodes' logs, merges them by time, and renders the lines nearest to a given time. */
 import { closeSync, fstatSync, openSync, readdirSync, readSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { cut, displayText, displayTime, plural } from '../../history/display.ts';
+import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';
 import { timelineLink } from './timeline-view.ts';
@@ -132,7 +132,7 @@ export const shownLines = ({ lines, isAll }: Near): Near => ({
   lines: lines.map(({ timeNs, node, text }) => ({
     timeNs,
     node: displayText(node),
-    text: cut(displayText(text), textMax),
+    text: truncate(displayText(text), textMax),
   })),
   isAll,
 });

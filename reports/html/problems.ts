@@ -2,7 +2,7 @@
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { ProgramFailure } from '../../harness/ports.ts';
 import type { Headline } from '../../harness/results.ts';
-import { cut, displayText } from '../../history/display.ts';
+import { displayText, truncate } from '../../history/display.ts';
 import { worstFirst } from '../explain/anomaly-definitions.ts';
 import type { CheckedResults } from '../explain/headline.ts';
 import { type Lines, type Span, spansOf } from '../explain/spans.ts';
@@ -53,7 +53,7 @@ function ofOps(label: string, spans: readonly Span[], failure?: KeyFailure): Pag
 }
 
 const ofMoment = (label: string, timeNs: number, fromNs = timeNs): PageProblem => ({
-  label: cut(displayText(label), 60),
+  label: truncate(displayText(label), 60),
   startMs: Math.max(0, fromNs / 1e6 - aroundNodeMs),
   endMs: timeNs / 1e6 + aroundNodeMs,
   atMs: timeNs / 1e6,
@@ -64,7 +64,7 @@ const ofMoment = (label: string, timeNs: number, fromNs = timeNs): PageProblem =
 
 function ofHeadline(results: Explained, lines: Lines): PageProblem[] {
   const { line = 'Counterexample', window } = results.headline ?? {};
-  const [found] = ofOps(cut(line, 60), evidenceOps(results, lines), headlineFailure(results));
+  const [found] = ofOps(truncate(line, 60), evidenceOps(results, lines), headlineFailure(results));
   if (window === undefined) return found === undefined ? [] : [found];
   if (found === undefined) return [ofMoment(line, window.toNs, window.fromNs)];
   // The window of a lost write ends at the first read that lacks it, which may be long before the last op.

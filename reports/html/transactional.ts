@@ -4,7 +4,7 @@
  */
 import { explanationOf } from '../../checkers/explained.ts';
 import type { Evidence, TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
-import { cut, displayCount, displayText, plural } from '../../history/display.ts';
+import { displayCount, displayText, plural, truncate } from '../../history/display.ts';
 import { describeAnomaly, worstFirst } from '../explain/anomaly-definitions.ts';
 import { describeOutcome, describeWhen, type Lines, readSpans, type Span } from '../explain/spans.ts';
 import { microOpsOf } from '../explain/transaction-text.ts';
@@ -114,7 +114,7 @@ function renderModels({ models, not, alsoNot, undecided, transactions }: Transac
 }
 
 function nameList(names: readonly string[]): string {
-  const shown = names.slice(0, namesMax).map((name) => cut(displayText(name), 60));
+  const shown = names.slice(0, namesMax).map((name) => truncate(displayText(name), 60));
   const left = names.length - shown.length;
   return `${shown.join(', ')}${left > 0 ? `, and ${displayCount(left)} more` : ''}`;
 }
@@ -150,7 +150,7 @@ function renderCase({ id, anomaly, evidence }: Case, spans: ReadonlyMap<number, 
 function renderExplanation(evidence: Evidence): Markup {
   const explanation = explanationOf(evidence);
   const sentence = (text: string, last: boolean): Markup =>
-    markup`<li${last ? markup` class="contradiction"` : null}>${cut(displayText(text), sentenceMax)}</li>`;
+    markup`<li${last ? markup` class="contradiction"` : null}>${truncate(displayText(text), sentenceMax)}</li>`;
   const left = explanation.length - sentencesMax;
   if (left <= 0) {
     return markup`<ol class="story">${explanation.map((text, i) => sentence(text, i === explanation.length - 1))}</ol>`;

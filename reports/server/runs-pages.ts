@@ -1,7 +1,7 @@
 /** The server's pages: a searchable list of runs, a test's trend, a comparison of two runs, and a run's progress. */
 import type { Results } from '../../harness/results.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
-import { cut, displayCount, displayMs, displayText, plural } from '../../history/display.ts';
+import { displayCount, displayMs, displayText, plural, truncate } from '../../history/display.ts';
 import { checkerSummary, describeCounts, describeFaults, describeVerdict, verdictSign } from '../explain/verdict.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';
 import { classOf, section, table } from '../html/page.ts';
@@ -95,7 +95,7 @@ function runTable(runs: readonly StoredRunSummary[]): Markup {
     stateMark(run.state),
     markup`<a href="/tests/${pathTo(run.series)}">${displayText(`${run.target}, ${run.workload}`)}</a>`,
     displayText(run.bug === null ? run.nemesis : `${run.nemesis}, bug ${run.bug}`),
-    cut(displayText(run.why), whyMax),
+    truncate(displayText(run.why), whyMax),
     markup`<input type="checkbox" name="run" value="${run.name}" aria-label="compare the run started at ${whenOf(run)}">`,
     markup`<a href="/runs/${pathTo(run.name)}/" aria-label="files of the run with seed ${run.seed}">${run.seed}</a>`,
     displayCount(run.ok),
@@ -178,7 +178,7 @@ export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
   const facts = [
     row('Verdict', ({ summary }) => stateMark(summary.state)),
     row('Reason', ({ results }) =>
-      results.valid === true ? '' : cut(displayText(describeVerdict(results)), 2 * whyMax),
+      results.valid === true ? '' : truncate(displayText(describeVerdict(results)), 2 * whyMax),
     ),
     row('Seed', ({ results }) => results.seed),
     row('Nemesis', ({ summary }) => displayText(summary.nemesis)),
@@ -198,7 +198,7 @@ export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
     row(displayText(name), ({ results }) => {
       const verdict = results.checkers[name];
       if (verdict === undefined) return 'not checked';
-      return `${verdictSign(verdict.valid)} ${cut(displayText(checkerSummary(name, verdict, results)), 2 * whyMax)}`;
+      return `${verdictSign(verdict.valid)} ${truncate(displayText(checkerSummary(name, verdict, results)), 2 * whyMax)}`;
     }),
   );
   const head = [

@@ -7,7 +7,7 @@ import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeLoad } from '../../harness/load.ts';
 import type { Results } from '../../harness/results.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
-import { cut, displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
+import { displayMs, displayText, displayTime, displayValue, plural, truncate } from '../../history/display.ts';
 import { describeAnomaly } from '../explain/anomaly-definitions.ts';
 import { eventsBetween } from '../explain/events-between.ts';
 import { readFaults } from '../explain/fault-windows.ts';
@@ -48,7 +48,7 @@ function writeOps(writer: SummaryWriter, spans: readonly Span[], contradiction: 
     displayText(span.node ?? ''),
     displayTime(span.startNs),
     span.endNs === undefined ? '…' : displayTime(span.endNs),
-    cut(displayText(describeSpan(span)), 48),
+    truncate(displayText(describeSpan(span)), 48),
     describeOutcome(span),
   ]);
   const header = ['process', 'node', 'from', 'to', 'op', 'outcome'];
@@ -154,14 +154,14 @@ function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): voi
     const on = span.node === undefined ? '' : ` on ${span.node}`;
     const who = `process ${span.process}${on}, ${describeWhen(span, history)}: `;
     writer.paragraph(
-      `${displayText(who)}${cut(displayText(describeSpan(span)), opMax)}`,
+      `${displayText(who)}${truncate(displayText(describeSpan(span)), opMax)}`,
       `   T${i + 1}: `,
       ' '.repeat(7),
     );
   });
   explanation.slice(0, sentencesMax).forEach((sentence, i) => {
     const number = `  ${String(i + 1).padStart(2)}. `;
-    writer.paragraph(cut(sentence, sentenceMax), number, ' '.repeat(number.length));
+    writer.paragraph(truncate(sentence, sentenceMax), number, ' '.repeat(number.length));
   });
   if (explanation.length > sentencesMax)
     writer.line(`      ${plural(explanation.length - sentencesMax, 'more sentence')} in the report.`);
@@ -189,7 +189,7 @@ function writeTrace(writer: SummaryWriter, { results, history }: Summary): void 
   writer.line(`  ${writer.styled('bold', `Trace: ${displayText(finding.kind)}`)}`);
   trace.forEach((sentence, i) => {
     const number = `  ${String(i + 1).padStart(2)}. `;
-    writer.paragraph(cut(displayText(sentence), sentenceMax), number, ' '.repeat(number.length));
+    writer.paragraph(truncate(displayText(sentence), sentenceMax), number, ' '.repeat(number.length));
   });
 }
 

@@ -16,11 +16,11 @@ import {
 import { addTo } from '../../group-by.ts';
 import { type Problem, UNCONSTRAINED } from '../automaton.ts';
 import type { Calls } from '../calls.ts';
-import { HashedStates, MachineAutomaton } from '../memoized-automaton.ts';
+import { HashedStates, MemoizedAutomaton } from '../memoized-automaton.ts';
 import type { Model } from '../model.ts';
 import { exchangesOf } from './exchanges.ts';
 import { relevanceOf } from './relevance.ts';
-import { type Entry, emptyStore, execute, returns, type Store } from './store.ts';
+import { type Entry, emptyStore, execute, rangeReturns, type Store } from './store.ts';
 import { describeStore, etcdWords } from './words.ts';
 
 interface State {
@@ -53,10 +53,10 @@ function compile(calls: Calls): Problem {
   const readsAt = readsByRevision(exchanges);
   const refutedBy = ({ entries }: Store, revision: number): readonly number[] =>
     (readsAt.get(revision) ?? []).filter(
-      (call) => !returns(entries, exchanges[call]!.request.Range, exchanges[call]!.response!.Range),
+      (call) => !rangeReturns(entries, exchanges[call]!.request.Range, exchanges[call]!.response!.Range),
     );
 
-  const after = (state: State, call: number): readonly State[] => {
+  const successors = (state: State, call: number): readonly State[] => {
     const { request, response } = exchanges[call]!;
     const { refuted } = state;
     const store = refuted.includes(call) ? undefined : execute(state.store, request, response);
@@ -64,8 +64,8 @@ function compile(calls: Calls): Problem {
     // Keeping a lease that has no keys allows everything that revoking it does.
     if (response === undefined && request.Type === 'leaseRevoke' && store.revision === state.store.revision) return [];
     if (store.revision === state.store.revision) return [store === state.store ? state : { store, refuted }];
-    const more = refutedBy(store, store.revision);
-    return [{ store, refuted: more.length === 0 ? refuted : [...refuted, ...more] }];
+    const newlyRefuted = refutedBy(store, store.revision);
+    return [{ store, refuted: newlyRefuted.length === 0 ? refuted : [...refuted, ...newlyRefuted] }];
   };
 
   const isUncertainWrite = exchanges.map(
@@ -73,12 +73,12 @@ function compile(calls: Calls): Problem {
   );
   const store = emptyStore(firstRevisionOf(exchanges));
   const refuted = [...readsAt.keys()].flatMap((read) => (read <= store.revision ? refutedBy(store, read) : []));
-  const automaton = new MachineAutomaton<State>(
+  const automaton = new MemoizedAutomaton<State>(
     {
       initial: { store, refuted },
       ops: calls.length,
-      after,
-      refuses: ({ store }, call) => isUncertainWrite[call] === true && isTaken(store.revision + 1),
+      successors,
+      prunes: ({ store }, call) => isUncertainWrite[call] === true && isTaken(store.revision + 1),
       bytesOf: ({ store }) => stateBytes + 8 * (store.entries.length + store.leases.length),
       readOnly: (call) => isRead(exchanges[call]!.request),
       describe: (state) => describeStore(state.store),
@@ -101,19 +101,19 @@ function compile(calls: Calls): Problem {
  */
 function takenRevisions({ events }: Calls, exchanges: readonly Exchange[]): (revision: number) => boolean {
   const taken = new Set<number>();
-  let [seen, last] = [0, 0];
+  let [highestSeen, highestMentioned] = [0, 0];
   for (const event of events) {
     const exchange = exchanges[event >>> 1]!;
     const { request, response } = exchange;
-    last = Math.max(last, request.Compact?.Revision ?? 0, request.Range?.Revision ?? 0);
+    highestMentioned = Math.max(highestMentioned, request.Compact?.Revision ?? 0, request.Range?.Revision ?? 0);
     if (response === undefined || request.Type === 'compact' || response.ClientError !== undefined) continue;
     const revision = response.Revision;
-    last = Math.max(last, revision ?? Number.POSITIVE_INFINITY);
+    highestMentioned = Math.max(highestMentioned, revision ?? Number.POSITIVE_INFINITY);
     if (revision === undefined) continue;
-    if ((event & 1) === 1) seen = Math.max(seen, revision);
-    else if (revision > seen && createsRevision(exchange)) taken.add(revision);
+    if ((event & 1) === 1) highestSeen = Math.max(highestSeen, revision);
+    else if (revision > highestSeen && createsRevision(exchange)) taken.add(revision);
   }
-  return (revision) => revision > last || taken.has(revision);
+  return (revision) => revision > highestMentioned || taken.has(revision);
 }
 
 /** The successful ranges that name a revision, by that revision. */

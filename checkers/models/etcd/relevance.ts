@@ -10,26 +10,26 @@ import type { Calls } from '../calls.ts';
 export function relevanceOf({ events }: Calls, exchanges: readonly Exchange[]): Int32Array {
   const lastUse = new Map<string | undefined, number>();
   /** The unexplained refusals in order of return, each with the lowest compaction that explains it. */
-  const refusals: { readonly at: number; readonly revision: number }[] = [];
+  const refusals: { readonly position: number; readonly revision: number }[] = [];
   const compactedBefore = new Float64Array(exchanges.length);
   let compacted = -1;
-  events.forEach((event, at) => {
+  events.forEach((event, position) => {
     const { request, response } = exchanges[event >>> 1]!;
     for (const { Put } of operationsOf(request)) {
       const lease = Put?.LeaseID;
-      if (lease !== undefined) lastUse.set(lease, Math.max(lastUse.get(lease) ?? 0, response ? at : ALWAYS));
+      if (lease !== undefined) lastUse.set(lease, Math.max(lastUse.get(lease) ?? 0, response ? position : ALWAYS));
     }
     if ((event & 1) === 0) compactedBefore[event >>> 1] = compacted;
     if ((event & 1) === 0 || response === undefined) return;
     const refusal = refusalOf(request, response);
     const revision = request.Type === 'compact' ? (request.Compact?.Revision ?? 0) : (request.Range?.Revision ?? 0) + 1;
     if (request.Type === 'compact' && refusal === undefined) compacted = Math.max(compacted, revision);
-    if (refusal === 'compacted' && revision > compactedBefore[event >>> 1]!) refusals.push({ at, revision });
+    if (refusal === 'compacted' && revision > compactedBefore[event >>> 1]!) refusals.push({ position, revision });
   });
   return Int32Array.from(exchanges, ({ request: { Type, Compact, LeaseGrant }, response }) => {
     if (response !== undefined) return ALWAYS;
     if (Type === 'leaseGrant') return lastUse.get(LeaseGrant?.LeaseID) ?? -1;
     if (Type !== 'compact') return ALWAYS;
-    return refusals.findLast(({ revision }) => revision <= (Compact?.Revision ?? 0))?.at ?? -1;
+    return refusals.findLast(({ revision }) => revision <= (Compact?.Revision ?? 0))?.position ?? -1;
   });
 }

@@ -53,18 +53,18 @@ function refusalAt(
   { Type, Range, Compact }: EtcdRequest,
 ): ReturnType<typeof refusalOf> {
   if (Type !== 'compact' && Type !== 'range') return undefined;
-  const wanted = Type === 'compact' ? (Compact?.Revision ?? 0) : Range?.Revision;
+  const requested = Type === 'compact' ? (Compact?.Revision ?? 0) : Range?.Revision;
   // A range with a revision of 0 or less reads the latest one.
-  if (wanted === undefined || (Type === 'range' && wanted <= 0)) return undefined;
-  if (wanted < compacted || (wanted === compacted && Type === 'compact')) return 'compacted';
-  return wanted > revision ? 'future' : undefined;
+  if (requested === undefined || (Type === 'range' && requested <= 0)) return undefined;
+  if (requested < compacted || (requested === compacted && Type === 'compact')) return 'compacted';
+  return requested > revision ? 'future' : undefined;
 }
 
 function effectOf(store: Store, request: EtcdRequest, response: EtcdResponse | undefined): Store | undefined {
   switch (request.Type) {
     case 'range': {
       const isChecked = response !== undefined && (request.Range?.Revision ?? 0) <= 0;
-      return !isChecked || returns(store.entries, request.Range, response.Range) ? store : undefined;
+      return !isChecked || rangeReturns(store.entries, request.Range, response.Range) ? store : undefined;
     }
     case 'leaseGrant': {
       const id = request.LeaseGrant?.LeaseID;
@@ -96,32 +96,36 @@ function transact(store: Store, request: EtcdRequest, response: EtcdResponse | u
   let { entries } = store;
   for (const [i, operation] of operations.entries()) {
     const before = entries;
-    entries = written(store, entries, operation);
+    entries = applyOperation(store, entries, operation);
     if (response === undefined) continue;
     const result = results[i] ?? {};
     if ((result.Deleted ?? 0) !== Math.max(0, before.length - entries.length)) return undefined;
     const isRange = operation.Type === 'range-operation';
-    if (!returns(isRange ? entries : [], operation.Range, result)) return undefined;
+    if (!rangeReturns(isRange ? entries : [], operation.Range, result)) return undefined;
   }
   return entries === store.entries ? store : { ...store, revision: store.revision + 1, entries };
 }
 
 /** Applies one operation of a transaction. Returns the same array if it changes nothing. */
-function written(store: Store, entries: readonly Entry[], { Type, Put, Delete }: EtcdOperation): readonly Entry[] {
+function applyOperation(
+  store: Store,
+  entries: readonly Entry[],
+  { Type, Put, Delete }: EtcdOperation,
+): readonly Entry[] {
   if (Type === 'range-operation') return entries;
   const key = (Type === 'put-operation' ? Put?.Key : Delete?.Key) ?? '';
-  const at = positionOf(entries, key);
-  const old = entries[at]?.key === key ? entries[at] : undefined;
-  if (Type === 'delete-operation') return old === undefined ? entries : entries.toSpliced(at, 1);
+  const index = positionOf(entries, key);
+  const existing = entries[index]?.key === key ? entries[index] : undefined;
+  if (Type === 'delete-operation') return existing === undefined ? entries : entries.toSpliced(index, 1);
   const lease = Put?.LeaseID;
-  const version = (old?.version ?? 0) + 1;
+  const version = (existing?.version ?? 0) + 1;
   const [value, modRevision] = [valueText(Put?.Value), store.revision + 1];
   const entry = { key, value, modRevision, version, lease, hash: hashOf(`${key} ${value} ${modRevision} ${version}`) };
-  return entries.toSpliced(at, old === undefined ? 0 : 1, entry);
+  return entries.toSpliced(index, existing === undefined ? 0 : 1, entry);
 }
 
 /** Whether a range over these entries has this result. */
-export function returns(
+export function rangeReturns(
   entries: readonly Entry[],
   range: EtcdRange = {},
   { KVs = [], Count }: EtcdResult = {},

@@ -15,7 +15,7 @@ import type { Store } from './store.ts';
 
 const listedMax = 4;
 
-const listed = (items: readonly string[]): string =>
+const formatList = (items: readonly string[]): string =>
   `${items.slice(0, listedMax).join(', ')}${items.length > listedMax ? `, and ${items.length - listedMax} more` : ''}`;
 
 const quoted = (key = ''): string => JSON.stringify(key);
@@ -24,7 +24,7 @@ const quoted = (key = ''): string => JSON.stringify(key);
 export function describeStore({ revision, compacted, entries }: Store): string {
   const latest = entries.toSorted((a, b) => b.modRevision - a.modRevision);
   const keys = latest.map(({ key, value, modRevision }) => `${quoted(key)} = ${value} @${modRevision}`);
-  return `revision ${revision}${compacted < 0 ? '' : `, compacted at ${compacted},`} {${listed(keys)}}`;
+  return `revision ${revision}${compacted < 0 ? '' : `, compacted at ${compacted},`} {${formatList(keys)}}`;
 }
 
 const rangeText = ({ Start, End, Limit }: EtcdRange = {}): string =>
@@ -40,7 +40,7 @@ function resultText({ KeysOnly }: EtcdRange = {}, { KVs = [], Count = KVs.length
     ];
     return parts.filter(Boolean).join(' ');
   });
-  return `{${listed(keys)}}${Count === KVs.length ? '' : ` of ${Count} keys`}`;
+  return `{${formatList(keys)}}${Count === KVs.length ? '' : ` of ${Count} keys`}`;
 }
 
 function operationText({ Type, Range, Put, Delete }: EtcdOperation, result?: EtcdResult): string {
@@ -59,16 +59,19 @@ function transactionText(request: EtcdRequest, response: EtcdResponse | undefine
     operationText(operation, response && (response.Txn?.Results?.[i] ?? {})),
   );
   const guard =
-    conditions.length === 0 && !hasFailed ? '' : `if ${listed(conditions)}${hasFailed ? ' (false), else' : ', then'} `;
-  return `transaction (${guard}${listed(operations) || 'nothing'})`;
+    conditions.length === 0 && !hasFailed
+      ? ''
+      : `if ${formatList(conditions)}${hasFailed ? ' (false), else' : ', then'} `;
+  return `transaction (${guard}${formatList(operations) || 'nothing'})`;
 }
 
 function requestText(request: EtcdRequest, response?: EtcdResponse): string {
   const { Type, Range, LeaseGrant, LeaseRevoke, Compact } = request;
   switch (Type) {
     case 'range': {
-      const found = response === undefined || response.ClientError ? '' : ` → ${resultText(Range, response.Range)}`;
-      return `get of ${rangeText(Range)}${Range?.Revision === undefined ? '' : ` as of revision ${Range.Revision}`}${found}`;
+      const resultPart =
+        response === undefined || response.ClientError ? '' : ` → ${resultText(Range, response.Range)}`;
+      return `get of ${rangeText(Range)}${Range?.Revision === undefined ? '' : ` as of revision ${Range.Revision}`}${resultPart}`;
     }
     case 'leaseGrant':
       return `grant of lease ${LeaseGrant?.LeaseID ?? 0}`;
@@ -84,7 +87,7 @@ function requestText(request: EtcdRequest, response?: EtcdResponse): string {
 /**
  * Describes an op that returned a higher revision than the last op to return, and did so before that op was invoked.
  */
-function revisionGoesBack(calls: Calls): string | undefined {
+function describeRevisionDecrease(calls: Calls): string | undefined {
   const last = calls.events.at(-1)! >>> 1;
   const revision = exchangeOf(calls, last).response?.Revision ?? 0;
   for (let call = last - 1; call >= 0 && revision > 0; call--) {
@@ -108,5 +111,5 @@ export const etcdWords: Words = {
         : '';
     return `completed a ${requestText(request, response)}${outcome}`;
   },
-  tally: revisionGoesBack,
+  tally: describeRevisionDecrease,
 };

@@ -26,7 +26,7 @@ test('takeLast returns the last visible counter that is at most zero, and hides 
             heeded.add(heeds);
           }
           const last = plain.findLastIndex((count, at) => count <= 0 && heeded.has(at));
-          expect(counts.takeLast()).toBe(last);
+          expect(counts.takeLastZero()).toBe(last);
           heeded.delete(last);
         }
       },

@@ -1,6 +1,6 @@
 /** An array of counters with range updates and a query for counters that have reached zero. */
 
-/** An offset larger than any count. Adding it hides a counter from `takeLast`. */
+/** An offset larger than any count. Adding it hides a counter from `takeLastZero`. */
 const HIDDEN = 1 << 29;
 
 /**
@@ -9,19 +9,19 @@ const HIDDEN = 1 << 29;
 export class Counts {
   private readonly leaves: number;
   /** The minimum count in each node's subtree, excluding additions at its ancestors. */
-  private readonly least: Int32Array;
+  private readonly minimum: Int32Array;
   /** The amount added to each node's whole subtree. */
   private readonly added: Int32Array;
 
-  /** `visible` says whether the counters start out visible to `takeLast`. */
+  /** `visible` says whether the counters start out visible to `takeLastZero`. */
   constructor(counts: Int32Array, visible: boolean) {
     let leaves = 1;
     while (leaves < counts.length) leaves *= 2;
     this.leaves = leaves;
-    this.least = new Int32Array(2 * leaves).fill(HIDDEN);
+    this.minimum = new Int32Array(2 * leaves).fill(HIDDEN);
     this.added = new Int32Array(leaves);
-    this.least.set(visible ? counts : counts.map((count) => count + HIDDEN), leaves);
-    for (let node = leaves - 1; node > 0; node--) this.least[node] = this.leastOfChildren(node);
+    this.minimum.set(visible ? counts : counts.map((count) => count + HIDDEN), leaves);
+    for (let node = leaves - 1; node > 0; node--) this.minimum[node] = this.minimumOfChildren(node);
   }
 
   /** Adds `amount` to the counters in [from, to). */
@@ -30,41 +30,42 @@ export class Counts {
     let left = from + this.leaves;
     let right = to + this.leaves;
     for (; left < right; left >>= 1, right >>= 1) {
-      if ((left & 1) === 1) this.addBelow(left++, amount);
-      if ((right & 1) === 1) this.addBelow(--right, amount);
+      if ((left & 1) === 1) this.addToSubtree(left++, amount);
+      if ((right & 1) === 1) this.addToSubtree(--right, amount);
     }
     this.update(from + this.leaves);
     this.update(to - 1 + this.leaves);
   }
 
   /** Hides the last visible counter that is at most zero, and returns its index. Returns -1 if there is none. */
-  takeLast(): number {
-    if (this.least[1]! > 0) return -1;
+  takeLastZero(): number {
+    if (this.minimum[1]! > 0) return -1;
     let node = 1;
-    for (let above = 0; node < this.leaves; ) {
-      above += this.added[node]!;
-      node = 2 * node + (this.least[2 * node + 1]! + above <= 0 ? 1 : 0);
+    for (let addedAbove = 0; node < this.leaves; ) {
+      addedAbove += this.added[node]!;
+      node = 2 * node + (this.minimum[2 * node + 1]! + addedAbove <= 0 ? 1 : 0);
     }
-    const at = node - this.leaves;
-    this.add(at, at + 1, HIDDEN);
-    return at;
+    const index = node - this.leaves;
+    this.add(index, index + 1, HIDDEN);
+    return index;
   }
 
   /** Makes a hidden counter visible. */
-  reveal(at: number): void {
-    this.add(at, at + 1, -HIDDEN);
+  reveal(index: number): void {
+    this.add(index, index + 1, -HIDDEN);
   }
 
-  private addBelow(node: number, amount: number): void {
-    this.least[node]! += amount;
+  private addToSubtree(node: number, amount: number): void {
+    this.minimum[node]! += amount;
     if (node < this.leaves) this.added[node]! += amount;
   }
 
   private update(leaf: number): void {
-    for (let node = leaf >> 1; node > 0; node >>= 1) this.least[node] = this.leastOfChildren(node) + this.added[node]!;
+    for (let node = leaf >> 1; node > 0; node >>= 1)
+      this.minimum[node] = this.minimumOfChildren(node) + this.added[node]!;
   }
 
-  private leastOfChildren(node: number): number {
-    return Math.min(this.least[2 * node]!, this.least[2 * node + 1]!);
+  private minimumOfChildren(node: number): number {
+    return Math.min(this.minimum[2 * node]!, this.minimum[2 * node + 1]!);
   }
 }

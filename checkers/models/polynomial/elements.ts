@@ -5,7 +5,7 @@ import { ValueNumbers } from '../value-numbers.ts';
 import { type Spans, spansOf } from './spans.ts';
 
 /** The names of a container's two ops. `take` returns the removed element or an empty marker. */
-export interface ContainerWords {
+export interface ContainerOpNames {
   readonly put: string;
   readonly take: string;
 }
@@ -13,7 +13,7 @@ export interface ContainerWords {
 /** The element of a take that found the container empty. */
 export const EMPTY = -1;
 /** The element of a crashed take. It may have removed an element that no call returned, or had no effect. */
-export const LOST = -2;
+export const CRASHED_TAKE = -2;
 const DROPPED = -3;
 
 export interface Elements extends Spans {
@@ -26,10 +26,10 @@ export interface Elements extends Spans {
   readonly put: Int32Array;
   /** The take that returned each element, or -1. */
   readonly take: Int32Array;
-  /** Each call's element, or EMPTY, LOST, or a lower number if the call is omitted. */
+  /** Each call's element, or EMPTY, CRASHED_TAKE, or a lower number if the call is omitted. */
   readonly elementOf: Int32Array;
   /** The crashed takes, in invocation order. */
-  readonly lost: Int32Array;
+  readonly crashedTakes: Int32Array;
 }
 
 /**
@@ -40,23 +40,23 @@ export interface Elements extends Spans {
  * - Undefined, if a returned value was inserted more than once, an inserted value is an empty marker (nil, "empty", or
  *   :empty), or a call is refused or unsupported. Values that are never returned may repeat.
  */
-export function elementsOf(calls: Calls, words: ContainerWords): Elements | readonly number[] | undefined {
+export function elementsOf(calls: Calls, opNames: ContainerOpNames): Elements | readonly number[] | undefined {
   const { length, fate, f, input, output, events } = calls;
   const values = new ValueNumbers();
   const numberOf = new Int32Array(length);
   const isPut = new Uint8Array(length);
-  const lost: number[] = [];
+  const crashedTakes: number[] = [];
   for (let call = 0; call < length; call++) {
     if (fate[call] === REFUSED) return undefined;
-    if (f[call] === words.put) {
+    if (f[call] === opNames.put) {
       if (isEmptyMarker(input[call]!)) return undefined;
       isPut[call] = 1;
       numberOf[call] = values.of(input[call]!);
-    } else if (f[call] !== words.take) {
+    } else if (f[call] !== opNames.take) {
       return undefined;
     } else if (fate[call] === CRASHED) {
-      lost.push(call);
-      numberOf[call] = LOST;
+      crashedTakes.push(call);
+      numberOf[call] = CRASHED_TAKE;
     } else {
       numberOf[call] = isEmptyMarker(output[call]!) ? EMPTY : values.of(output[call]!);
     }
@@ -79,11 +79,11 @@ export function elementsOf(calls: Calls, words: ContainerWords): Elements | read
     if ((event & 1) === 0 || isPut[call] === 1 || value < 0) continue;
     if (repeated[value] === 1) return undefined;
     const put = putOf[value]!;
-    const other = takeOf[value]!;
+    const earlierTake = takeOf[value]!;
     takeOf[value] = call;
     if (contradiction !== undefined) continue;
     if (put < 0) contradiction = [call];
-    else if (other >= 0) contradiction = [put, other, call];
+    else if (earlierTake >= 0) contradiction = [put, earlierTake, call];
     else if (spans.returned[call]! < spans.invoked[put]!) contradiction = [put, call];
   }
   if (contradiction !== undefined) return contradiction.sort((a, b) => a - b);
@@ -111,7 +111,7 @@ export function elementsOf(calls: Calls, words: ContainerWords): Elements | read
     put: Int32Array.from(put),
     take: Int32Array.from(take),
     elementOf,
-    lost: Int32Array.from(lost),
+    crashedTakes: Int32Array.from(crashedTakes),
     ...spans,
   };
 }

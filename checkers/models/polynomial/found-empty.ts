@@ -1,5 +1,5 @@
 /** Checks the takes that found a container empty. */
-import { type Elements, EMPTY, LOST } from './elements.ts';
+import { CRASHED_TAKE, type Elements, EMPTY } from './elements.ts';
 
 /**
  * Finds the first take to return empty although the container cannot have been empty. Returns it with the calls that
@@ -22,24 +22,24 @@ import { type Elements, EMPTY, LOST } from './elements.ts';
  * keep the order of the given linearization, which remains legal without the other elements. The container is then
  * empty in every clear gap.
  */
-export function impossiblyEmpty(elements: Elements): readonly number[] | undefined {
-  return walk(elements, () => {});
+export function findImpossibleEmpty(elements: Elements): readonly number[] | undefined {
+  return scanGaps(elements, () => {});
 }
 
 /** Returns the first clear gap of each empty take, without duplicates. Stops at an impossible take. Linear time. */
 export function clearGapsUsed(elements: Elements): number[] {
   const gaps: number[] = [];
-  walk(elements, (gap) => gaps.push(gap));
+  scanGaps(elements, (gap) => gaps.push(gap));
   return gaps;
 }
 
-function walk(elements: Elements, use: (gap: number) => void): readonly number[] | undefined {
+function scanGaps(elements: Elements, onGap: (gap: number) => void): readonly number[] | undefined {
   const { events, invoked, returned, put, take, elementOf } = elements;
   /** The pending empty takes that have not spanned a clear gap yet. */
   const waiting = new Set<number>();
-  let inside = 0;
+  let presentCount = 0;
   let unreturned = 0;
-  let lost = 0;
+  let crashedTakes = 0;
   for (let gap = 0; gap < events.length; gap++) {
     const call = events[gap]! >>> 1;
     const isReturn = (events[gap]! & 1) === 1;
@@ -47,61 +47,63 @@ function walk(elements: Elements, use: (gap: number) => void): readonly number[]
     if (element === EMPTY) {
       if (!isReturn) waiting.add(call);
       else if (waiting.has(call)) return [call, ...nonemptyWitnesses(elements, call)];
-    } else if (element === LOST) {
-      lost++;
+    } else if (element === CRASHED_TAKE) {
+      crashedTakes++;
     } else if (element >= 0) {
       const takenBy = take[element]!;
       if (takenBy < 0) {
         if (isReturn) unreturned++;
       } else if (returned[put[element]!]! < invoked[takenBy]!) {
-        if (isReturn && call !== takenBy) inside++;
-        if (!isReturn && call === takenBy) inside--;
+        if (isReturn && call !== takenBy) presentCount++;
+        if (!isReturn && call === takenBy) presentCount--;
       }
     }
-    if (waiting.size === 0 || inside > 0 || unreturned > lost) continue;
+    if (waiting.size === 0 || presentCount > 0 || unreturned > crashedTakes) continue;
     waiting.clear();
-    use(gap);
+    onGap(gap);
   }
   return undefined;
 }
 
 /** Returns calls that keep the container nonempty for the whole duration of an empty take. */
 function nonemptyWitnesses(
-  { events, invoked, returned, put, take, elementOf, lost }: Elements,
+  { events, invoked, returned, put, take, elementOf, crashedTakes }: Elements,
   call: number,
 ): number[] {
-  const shown: number[] = [];
+  const witnesses: number[] = [];
   const unreturned: number[] = [];
   let furthest = -1;
-  let reach = -1;
-  let lostUntilNow = 0;
-  let short = -1;
-  const noneLost = lost.length === 0 || invoked[lost[0]!]! > returned[call]!;
+  let coveredUntil = -1;
+  let crashedSoFar = 0;
+  let shortage = -1;
+  const noCrashedTakes = crashedTakes.length === 0 || invoked[crashedTakes[0]!]! > returned[call]!;
   for (let gap = 0, next = invoked[call]!; next < returned[call]!; gap++) {
     const event = events[gap]!;
     const other = event >>> 1;
     const element = elementOf[other]!;
-    if (element === LOST) {
-      lostUntilNow++;
+    if (element === CRASHED_TAKE) {
+      crashedSoFar++;
     } else if (element >= 0 && (event & 1) === 1 && other === put[element]) {
       const takenBy = take[element]!;
       if (takenBy < 0) {
         unreturned.push(other);
-      } else if (invoked[takenBy]! > reach) {
+      } else if (invoked[takenBy]! > coveredUntil) {
         furthest = element;
-        reach = invoked[takenBy]!;
+        coveredUntil = invoked[takenBy]!;
       }
     }
     if (gap < next) continue;
-    if (noneLost && unreturned.length > 0) return [...shown, unreturned[0]!];
-    if (reach > gap) {
-      shown.push(put[furthest]!, take[furthest]!);
-      next = reach;
+    if (noCrashedTakes && unreturned.length > 0) return [...witnesses, unreturned[0]!];
+    if (coveredUntil > gap) {
+      witnesses.push(put[furthest]!, take[furthest]!);
+      next = coveredUntil;
     } else {
-      short = lostUntilNow;
+      shortage = crashedSoFar;
       next = gap + 1;
     }
   }
   // The last shortage of crashed takes also accounts for the earlier ones.
-  return short < 0 ? shown : [...shown, ...lost.subarray(0, short), ...unreturned.slice(0, short + 1)];
+  return shortage < 0
+    ? witnesses
+    : [...witnesses, ...crashedTakes.subarray(0, shortage), ...unreturned.slice(0, shortage + 1)];
 }

@@ -1,31 +1,31 @@
 /** Parses the results of gets into the puts and appends that produced them. */
 import { lastUpTo } from '../../binary-search.ts';
 import { type Calls, CRASHED } from '../calls.ts';
-import { IDLE, NOBODY, NOTHING_EXPECTED, READ, WRITE } from './register-calls.ts';
-import { SEVERAL, type WrittenTexts } from './written-texts.ts';
+import { IGNORED, NO_WRITER, NOTHING_EXPECTED, READ, WRITE } from './register-calls.ts';
+import { SEVERAL_WRITERS, type WrittenTexts } from './written-texts.ts';
 
 export interface ParsedGets {
   /**
-   * The kind of each call, followed by that of each *place*, which is an occurrence of a text that several calls
-   * appended. Gets are READ, and puts, appends, and places are WRITE. Unconstrained calls and those that places replace
-   * are IDLE.
+   * The kind of each call, followed by that of each *occurrence* of a text that several calls
+   * appended. Gets are READ, and puts, appends, and occurrences are WRITE. Unconstrained calls and those that occurrences replace
+   * are IGNORED.
    */
   readonly kind: Uint8Array;
   /**
-   * For a get, the call or place that wrote its last part. For an observed append or place, the one that wrote the
+   * For a get, the call or occurrence that wrote its last part. For an observed append or occurrence, the one that wrote the
    * preceding part. Encoded like `RegisterCalls.source`.
    */
   readonly source: Int32Array;
-  /** The appends and places that some get observed, each listed after its source. */
-  readonly shown: readonly number[];
-  readonly repeated: readonly Repeated[];
+  /** The appends and occurrences that some get observed, each listed after its source. */
+  readonly observed: readonly number[];
+  readonly repeated: readonly RepeatedText[];
 }
 
 /** An observed text that several calls appended. */
-export interface Repeated {
+export interface RepeatedText {
   /** The calls that appended the text, in ascending order. */
   readonly calls: readonly number[];
-  readonly places: readonly number[];
+  readonly occurrences: readonly number[];
 }
 
 /**
@@ -38,41 +38,41 @@ export function parseGets(
   texts: WrittenTexts,
   isLate: (call: number) => boolean,
 ): ParsedGets | undefined {
-  const kinds = new Array<number>(length).fill(IDLE);
+  const kinds = new Array<number>(length).fill(IGNORED);
   const source = new Array<number>(length).fill(NOTHING_EXPECTED);
-  const shown: number[] = [];
-  const repeated = new Map<number, { readonly calls: readonly number[]; readonly places: number[] }>();
+  const observed: number[] = [];
+  const repeated = new Map<number, { readonly calls: readonly number[]; readonly occurrences: number[] }>();
   for (const writer of texts.writers) kinds[writer] = WRITE;
 
-  /** Returns the writer of text `number` when it follows the part that `before` wrote, or NOBODY or SEVERAL. */
-  const writerOf = (number: number, before: number): number => {
-    const [put, appends] = [texts.put[number]!, texts.appends[number]!];
-    if (before === beginning && put !== NOBODY) {
+  /** Returns the writer of text `textId` when it follows the part that `previous` wrote, or NO_WRITER or SEVERAL_WRITERS. */
+  const writerOf = (textId: number, previous: number): number => {
+    const [put, appends] = [texts.put[textId]!, texts.appends[textId]!];
+    if (previous === emptySource && put !== NO_WRITER) {
       // An append that began after a completed write cannot be the start of the string.
-      return appends.every(isLate) ? put : SEVERAL;
+      return appends.every(isLate) ? put : SEVERAL_WRITERS;
     }
-    if (appends.length > 1) return placeOf(number, before);
-    const [append = NOBODY] = appends;
-    if (append === NOBODY || source[append] === before) return append;
-    if (source[append] !== NOTHING_EXPECTED) return SEVERAL;
-    source[append] = before;
-    shown.push(append);
+    if (appends.length > 1) return occurrenceOf(textId, previous);
+    const [append = NO_WRITER] = appends;
+    if (append === NO_WRITER || source[append] === previous) return append;
+    if (source[append] !== NOTHING_EXPECTED) return SEVERAL_WRITERS;
+    source[append] = previous;
+    observed.push(append);
     return append;
   };
 
-  const placeOf = (number: number, before: number): number => {
-    let text = repeated.get(number);
+  const occurrenceOf = (textId: number, previous: number): number => {
+    let text = repeated.get(textId);
     if (text === undefined) {
-      text = { calls: texts.appends[number]!, places: [] };
-      repeated.set(number, text);
-      for (const call of text.calls) kinds[call] = IDLE;
+      text = { calls: texts.appends[textId]!, occurrences: [] };
+      repeated.set(textId, text);
+      for (const call of text.calls) kinds[call] = IGNORED;
     }
-    const known = text.places.find((place) => source[place] === before);
+    const known = text.occurrences.find((occurrence) => source[occurrence] === previous);
     if (known !== undefined) return known;
-    const place = source.push(before) - 1;
+    const place = source.push(previous) - 1;
     kinds.push(WRITE);
-    text.places.push(place);
-    shown.push(place);
+    text.occurrences.push(place);
+    observed.push(place);
     return place;
   };
 
@@ -89,27 +89,27 @@ export function parseGets(
     if (!longest.startsWith(text)) {
       if (!text.startsWith(longest)) [parts, ends] = [[], []];
       longest = text;
-      for (let at = ends.at(-1) ?? 0; at < text.length; ends.push(at)) {
-        const number = texts.find(text, at);
-        const part = number < 0 ? NOBODY : writerOf(number, parts.at(-1) ?? beginning);
-        if (part === SEVERAL) return undefined;
-        if (part === NOBODY) break;
-        at += texts.texts[number]!.length;
+      for (let offset = ends.at(-1) ?? 0; offset < text.length; ends.push(offset)) {
+        const textId = texts.find(text, offset);
+        const part = textId < 0 ? NO_WRITER : writerOf(textId, parts.at(-1) ?? emptySource);
+        if (part === SEVERAL_WRITERS) return undefined;
+        if (part === NO_WRITER) break;
+        offset += texts.texts[textId]!.length;
         parts.push(part);
       }
     }
-    source[call] = text === '' ? beginning : (parts[positionOf(ends, text.length)] ?? NOBODY);
+    source[call] = text === '' ? emptySource : (parts[positionOf(ends, text.length)] ?? NO_WRITER);
   }
   return {
     kind: Uint8Array.from(kinds),
-    source: Int32Array.from(source, (from) => (from === beginning ? source.length : from)),
-    shown,
+    source: Int32Array.from(source, (from) => (from === emptySource ? source.length : from)),
+    observed,
     repeated: [...repeated.values()],
   };
 }
 
 /** The source that represents the initial empty string. */
-const beginning = -4;
+const emptySource = -4;
 
 /** Returns the item's index in a sorted list, or -1. */
 function positionOf(ascending: readonly number[], item: number): number {

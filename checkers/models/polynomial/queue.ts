@@ -3,7 +3,7 @@ import type { Calls } from '../calls.ts';
 import type { Decision } from '../model.ts';
 import { decisionOf } from './earliest.ts';
 import { type Elements, elementsOf } from './elements.ts';
-import { impossiblyEmpty } from './found-empty.ts';
+import { findImpossibleEmpty } from './found-empty.ts';
 import { NEVER } from './spans.ts';
 
 /**
@@ -20,13 +20,13 @@ import { NEVER } from './spans.ts';
  * element that some b would otherwise overtake must be removed this way, by a dequeue invoked before its deadline,
  * which is the earliest return of such a dequeue(b). Deadlines are monotonic in the order in which the enqueues return,
  * so the first k elements need k crashed dequeues before the k-th deadline. If that holds for every k, the k-th crashed
- * dequeue can remove the k-th element, as the proof of `impossiblyEmpty` requires.
+ * dequeue can remove the k-th element, as the proof of `findImpossibleEmpty` requires.
  */
 export function decideQueue(calls: Calls): Decision | undefined {
   const elements = elementsOf(calls, { put: 'enqueue', take: 'dequeue' });
   if (elements === undefined) return undefined;
   if (!('put' in elements)) return { linearizable: false, core: elements };
-  return decisionOf(elements.returned, [...overtakings(elements), impossiblyEmpty(elements)]);
+  return decisionOf(elements.returned, [...overtakings(elements), findImpossibleEmpty(elements)]);
 }
 
 /**
@@ -34,7 +34,7 @@ export function decideQueue(calls: Calls): Decision | undefined {
  * never-returned elements that has too few crashed dequeues.
  */
 function overtakings(elements: Elements): (number[] | undefined)[] {
-  const { events, invoked, returned, count, put, take, elementOf, lost } = elements;
+  const { events, invoked, returned, count, put, take, elementOf, crashedTakes } = elements;
   // Scan backwards. An element's overtaker is the first to be dequeued among the elements enqueued after it.
   const overtaker = new Int32Array(count);
   let first = -1;
@@ -57,18 +57,21 @@ function overtakings(elements: Elements): (number[] | undefined)[] {
   }
 
   const unreturned: number[] = [];
-  let lostInTime = 0;
+  let crashedInTime = 0;
   for (const event of events) {
     const call = event >>> 1;
     const element = elementOf[call]!;
     if ((event & 1) === 0 || element < 0 || take[element]! >= 0) continue;
     unreturned.push(call);
-    const by = overtaker[element]!;
-    if (by < 0) break;
-    const deadline = returned[take[by]!]!;
-    while (lostInTime < lost.length && invoked[lost[lostInTime]!]! < deadline) lostInTime++;
-    if (lostInTime < unreturned.length) {
-      return [overtaken, [...unreturned, ...lost.subarray(0, lostInTime), put[by]!, take[by]!]];
+    const overtaking = overtaker[element]!;
+    if (overtaking < 0) break;
+    const deadline = returned[take[overtaking]!]!;
+    while (crashedInTime < crashedTakes.length && invoked[crashedTakes[crashedInTime]!]! < deadline) crashedInTime++;
+    if (crashedInTime < unreturned.length) {
+      return [
+        overtaken,
+        [...unreturned, ...crashedTakes.subarray(0, crashedInTime), put[overtaking]!, take[overtaking]!],
+      ];
     }
   }
   return [overtaken];
@@ -82,5 +85,5 @@ export function decideUnorderedQueue(calls: Calls): Decision | undefined {
   const elements = elementsOf(calls, { put: 'enqueue', take: 'dequeue' });
   if (elements === undefined) return undefined;
   if (!('put' in elements)) return { linearizable: false, core: elements };
-  return decisionOf(elements.returned, [impossiblyEmpty(elements)]);
+  return decisionOf(elements.returned, [findImpossibleEmpty(elements)]);
 }

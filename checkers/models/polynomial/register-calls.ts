@@ -6,7 +6,7 @@ import { ValueNumbers } from '../value-numbers.ts';
 import { NEVER, type Spans, spansOf } from './spans.ts';
 
 /** A call that constrains nothing: a crashed read, or a read of nil with `nilReadIsUnknown`. */
-export const IDLE = 0;
+export const IGNORED = 0;
 export const READ = 1;
 export const WRITE = 2;
 export const CAS = 3;
@@ -14,15 +14,15 @@ export const CAS = 3;
 /** The source of a call that expects no value, such as a write. */
 export const NOTHING_EXPECTED = -1;
 /** The source of a call that expects a value that no call writes. */
-export const NOBODY = -2;
-const SEVERAL = -3;
+export const NO_WRITER = -2;
+const SEVERAL_WRITERS = -3;
 
 export interface RegisterCalls extends Spans {
   readonly length: number;
-  /** Each call's kind: IDLE, READ, WRITE, or CAS. A cas(a, a) counts as a read of a. */
+  /** Each call's kind: IGNORED, READ, WRITE, or CAS. A cas(a, a) counts as a read of a. */
   readonly kind: Uint8Array;
   /**
-   * Each call's source, or NOTHING_EXPECTED or NOBODY. The initial value has the source `length`, and acts as a write
+   * Each call's source, or NOTHING_EXPECTED or NO_WRITER. The initial value has the source `length`, and acts as a write
    * that precedes all calls.
    */
   readonly source: Int32Array;
@@ -43,8 +43,8 @@ export function registerCallsOf(
   const values = new ValueNumbers();
   const kind = new Uint8Array(length);
   const expects = new Int32Array(length).fill(NOTHING_EXPECTED);
-  const leaves = new Int32Array(length);
-  const first = values.of(initial);
+  const writes = new Int32Array(length);
+  const initialId = values.of(initial);
   for (let call = 0; call < length; call++) {
     const name = f[call]!;
     if (fate[call] === REFUSED || !fs.includes(name)) return undefined;
@@ -55,21 +55,21 @@ export function registerCallsOf(
       expects[call] = values.of(output[call]!);
     } else if (name === 'write') {
       kind[call] = WRITE;
-      leaves[call] = values.of(input[call]!);
+      writes[call] = values.of(input[call]!);
     } else {
       const pair = input[call];
       if (!isPair(pair)) return undefined;
       expects[call] = values.of(pair[0]);
-      leaves[call] = values.of(pair[1]);
-      kind[call] = expects[call] === leaves[call] ? READ : CAS;
+      writes[call] = values.of(pair[1]);
+      kind[call] = expects[call] === writes[call] ? READ : CAS;
     }
   }
 
-  const producer = new Int32Array(values.count).fill(NOBODY);
-  producer[first] = length;
+  const producer = new Int32Array(values.count).fill(NO_WRITER);
+  producer[initialId] = length;
   for (let call = 0; call < length; call++) {
     if (kind[call] === WRITE || kind[call] === CAS) {
-      producer[leaves[call]!] = producer[leaves[call]!] === NOBODY ? call : SEVERAL;
+      producer[writes[call]!] = producer[writes[call]!] === NO_WRITER ? call : SEVERAL_WRITERS;
     }
   }
   for (let call = 0; call < length; call++) {
@@ -83,7 +83,7 @@ function isUnambiguous(register: RegisterCalls): boolean {
   const { length, source } = register;
   const needed = new Uint8Array(length + 1);
   markNeeded(register, NEVER, needed, new Int32Array(length));
-  for (let call = 0; call < length; call++) if (needed[call] === 1 && source[call] === SEVERAL) return false;
+  for (let call = 0; call < length; call++) if (needed[call] === 1 && source[call] === SEVERAL_WRITERS) return false;
   return true;
 }
 
@@ -101,11 +101,15 @@ export function markNeeded(
   needed.fill(0);
   needed[length] = 1;
   for (let call = 0; call < length; call++) {
-    if (returned[call]! >= limit || kind[call] === IDLE) continue;
+    if (returned[call]! >= limit || kind[call] === IGNORED) continue;
     needed[call] = 1;
-    for (let user = call, from = source[user]!; from >= 0 && needed[from] === 0; user = from, from = source[user]!) {
+    for (
+      let dependent = call, from = source[dependent]!;
+      from >= 0 && needed[from] === 0;
+      dependent = from, from = source[dependent]!
+    ) {
       needed[from] = 1;
-      neededBy[from] = user;
+      neededBy[from] = dependent;
     }
   }
 }

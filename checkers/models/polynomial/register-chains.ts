@@ -2,7 +2,7 @@
  * Groups register calls into chains: a write, the reads of its value, the cas that replaces it, the reads of the new
  * value, and so on.
  */
-import { CAS, markNeeded, NOBODY, READ, type RegisterCalls, WRITE } from './register-calls.ts';
+import { CAS, markNeeded, NO_WRITER, READ, type RegisterCalls, WRITE } from './register-calls.ts';
 import { NEVER } from './spans.ts';
 
 /**
@@ -85,11 +85,11 @@ export class RegisterChains {
       firstRead[from] = call;
     }
     const order = new Int32Array(count);
-    let at = 0;
+    let position = 0;
     for (const root of this.rootsInOrder()) {
       for (let node = root; node >= 0; node = this.next[node]!) {
-        if (node !== this.initial) order[at++] = node;
-        for (let read = firstRead[node]!; read >= 0; read = nextRead[read]!) order[at++] = read;
+        if (node !== this.initial) order[position++] = node;
+        for (let read = firstRead[node]!; read >= 0; read = nextRead[read]!) order[position++] = read;
       }
     }
     return order;
@@ -117,7 +117,7 @@ export class RegisterChains {
     for (let call = 0; call < length; call++) {
       if (this.needed[call] === 0 || kind[call] === WRITE) continue;
       const from = source[call]!;
-      if (from === NOBODY) return this.withWitness(call);
+      if (from === NO_WRITER) return this.withWitness(call);
       if (kind[call] === READ) {
         this.readInvoked[from] = Math.max(this.readInvoked[from]!, invoked[call]!);
         this.readReturned[from] = Math.min(this.readReturned[from]!, this.returnOf(call));
@@ -133,8 +133,8 @@ export class RegisterChains {
   private followChains(): number[] | undefined {
     const { length, kind } = this.calls;
     this.root.fill(-1);
-    const ofInitial = this.followChain(this.initial);
-    if (ofInitial !== undefined) return ofInitial;
+    const initialContradiction = this.followChain(this.initial);
+    if (initialContradiction !== undefined) return initialContradiction;
     for (let call = 0; call < length; call++) {
       if (this.needed[call] === 0 || kind[call] !== WRITE) continue;
       const contradiction = this.followChain(call);
@@ -212,7 +212,7 @@ export class RegisterChains {
   private firstReadOf(node: number): number {
     const { kind, source } = this.calls;
     return kind.findIndex(
-      (of, call) => of === READ && source[call] === node && this.returnOf(call) === this.readReturned[node],
+      (callKind, call) => callKind === READ && source[call] === node && this.returnOf(call) === this.readReturned[node],
     );
   }
 
@@ -238,12 +238,12 @@ export class RegisterChains {
     const invokedAfter = (chain: number, position: number): number =>
       this.lowest(chain, (call) => invoked[call]! > position);
 
-    const overInB = returnedBefore(b, this.lastInvoked[a]!);
-    const openInA = invokedAfter(a, returned[overInB]!);
-    if (a === this.initial) return [...this.explained([openInA]), ...this.explained([overInB])];
-    const overInA = returnedBefore(a, this.lastInvoked[b]!);
-    const openInB = invokedAfter(b, returned[overInA]!);
-    return [...this.explained([openInA, overInA]), ...this.explained([openInB, overInB])];
+    const returnedInB = returnedBefore(b, this.lastInvoked[a]!);
+    const invokedInA = invokedAfter(a, returned[returnedInB]!);
+    if (a === this.initial) return [...this.withSupport([invokedInA]), ...this.withSupport([returnedInB])];
+    const returnedInA = returnedBefore(a, this.lastInvoked[b]!);
+    const invokedInB = invokedAfter(b, returned[returnedInA]!);
+    return [...this.withSupport([invokedInA, returnedInA]), ...this.withSupport([invokedInB, returnedInB])];
   }
 
   /** Returns the lowest-level call of a chain that satisfies `test`. */
@@ -257,7 +257,7 @@ export class RegisterChains {
   }
 
   /** Adds the calls that link these calls into one chain and prove that they took effect. */
-  private explained(calls: readonly number[]): number[] {
+  private withSupport(calls: readonly number[]): number[] {
     const last = calls.reduce((a, b) => (this.levelOf(a) >= this.levelOf(b) ? a : b));
     return [...calls, ...this.linksTo(last), ...this.withWitness(last)];
   }
@@ -274,7 +274,8 @@ export class RegisterChains {
   /** Returns the call and, if it has not returned, the sequence of dependent calls up to one that has. */
   private withWitness(call: number): number[] {
     const witnesses = [call];
-    for (let at = call; this.returnOf(at) === NEVER; witnesses.push(at)) at = this.neededBy[at]!;
+    for (let dependent = call; this.returnOf(dependent) === NEVER; witnesses.push(dependent))
+      dependent = this.neededBy[dependent]!;
     return witnesses;
   }
 }

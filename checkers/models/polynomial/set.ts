@@ -48,7 +48,7 @@ interface SetCalls extends Spans {
   /** The returned reads, smallest result first. */
   readonly reads: Int32Array;
   /** The offset of each read's values in `read`, followed by the total length. */
-  readonly readFrom: Int32Array;
+  readonly readOffsets: Int32Array;
   readonly read: Int32Array;
 }
 
@@ -79,15 +79,24 @@ function parse(calls: Calls): SetCalls | undefined {
   for (let call = length - 1; call >= 0; call--) if (numberOf[call]! >= 0) firstAdd[numberOf[call]!] = call;
 
   const reads = Int32Array.from(returnedReads).sort((a, b) => sizes[a]! - sizes[b]!);
-  const readFrom = new Int32Array(reads.length + 1);
+  const readOffsets = new Int32Array(reads.length + 1);
   const read = new Int32Array(total);
-  let at = 0;
+  let offset = 0;
   reads.forEach((call, index) => {
-    readFrom[index] = at;
-    for (const value of valuesOf(output[call]!)!) read[at++] = numbers.of(value);
+    readOffsets[index] = offset;
+    for (const value of valuesOf(output[call]!)!) read[offset++] = numbers.of(value);
   });
-  readFrom[reads.length] = at;
-  const set = { numberOf, added, values: numbers.count, firstAdd, reads, readFrom, read, ...spansOf(calls) };
+  readOffsets[reads.length] = offset;
+  const set = {
+    numberOf,
+    added,
+    values: numbers.count,
+    firstAdd,
+    reads,
+    readOffsets,
+    read,
+    ...spansOf(calls),
+  };
   return hasRepeats(set) ? undefined : set;
 }
 
@@ -100,12 +109,12 @@ function valuesOf(output: Value): readonly Value[] | undefined {
   return isArray(output) ? output : undefined;
 }
 
-function hasRepeats({ values, reads, readFrom, read }: SetCalls): boolean {
+function hasRepeats({ values, reads, readOffsets, read }: SetCalls): boolean {
   const readBy = new Int32Array(values).fill(-1);
   for (let index = 0; index < reads.length; index++) {
-    for (let at = readFrom[index]!; at < readFrom[index + 1]!; at++) {
-      if (readBy[read[at]!] === index) return true;
-      readBy[read[at]!] = index;
+    for (let offset = readOffsets[index]!; offset < readOffsets[index + 1]!; offset++) {
+      if (readBy[read[offset]!] === index) return true;
+      readBy[read[offset]!] = index;
     }
   }
   return false;
@@ -114,9 +123,9 @@ function hasRepeats({ values, reads, readFrom, read }: SetCalls): boolean {
 /** The levels of the reads that returned before some position. */
 interface Levels {
   /** Each read's level, or -1 if it had not returned. */
-  readonly ofRead: Int32Array;
+  readonly levelOfRead: Int32Array;
   /** The first level that contains each value, or `count` if none does. */
-  readonly ofValue: Int32Array;
+  readonly levelOfValue: Int32Array;
   /** The number of levels, including level 0 even if no read returned the empty set. */
   readonly count: number;
 }
@@ -141,48 +150,48 @@ function addsOfReads(set: SetCalls, calls: readonly number[]): number[] {
 /** Assigns levels, or returns calls that prove this impossible. */
 function levelsBefore(set: SetCalls, limit: number): Levels | number[] {
   const { returned, added, values, reads, firstAdd } = set;
-  const ofRead = new Int32Array(reads.length).fill(-1);
-  const ofValue = new Int32Array(values);
+  const levelOfRead = new Int32Array(reads.length).fill(-1);
+  const levelOfValue = new Int32Array(values);
   let level = 0;
   let last = -1;
   let size = 0;
   for (let index = 0; index < reads.length; index++) {
     const read = reads[index]!;
     if (returned[read]! >= limit) continue;
-    const here = readValues(set, index);
-    let known = 0;
-    for (const value of here) {
+    const result = readValues(set, index);
+    let knownCount = 0;
+    for (const value of result) {
       if (value >= added) return [read];
-      if (ofValue[value]! > 0) known++;
+      if (levelOfValue[value]! > 0) knownCount++;
     }
-    if (known < size) {
-      const missing = missingFrom(here, readValues(set, last))!;
-      const further = missingFrom(readValues(set, last), here)!;
-      return [reads[last]!, read, firstAdd[missing]!, firstAdd[further]!];
+    if (knownCount < size) {
+      const missing = missingFrom(result, readValues(set, last))!;
+      const extra = missingFrom(readValues(set, last), result)!;
+      return [reads[last]!, read, firstAdd[missing]!, firstAdd[extra]!];
     }
-    if (here.length > size) level++;
-    for (const value of here) if (ofValue[value] === 0) ofValue[value] = level;
-    ofRead[index] = level;
+    if (result.length > size) level++;
+    for (const value of result) if (levelOfValue[value] === 0) levelOfValue[value] = level;
+    levelOfRead[index] = level;
     last = index;
-    size = here.length;
+    size = result.length;
   }
   const count = level + 1;
-  for (let value = 0; value < values; value++) if (ofValue[value] === 0) ofValue[value] = count;
-  return { ofRead, ofValue, count };
+  for (let value = 0; value < values; value++) if (levelOfValue[value] === 0) levelOfValue[value] = count;
+  return { levelOfRead, levelOfValue, count };
 }
 
 /** Finds a call that returned before the invocation of one that must precede it. Returns the calls involved. */
 function returnedTooEarly(set: SetCalls, levels: Levels, limit: number): number[] | undefined {
   const { invoked, returned, numberOf, added, firstAdd, reads } = set;
-  const { ofRead, ofValue, count } = levels;
+  const { levelOfRead, levelOfValue, count } = levels;
   const readInvoked = new Int32Array(count).fill(-1);
   const addInvoked = new Int32Array(count + 1).fill(-1);
   for (let index = 0; index < reads.length; index++) {
-    const level = ofRead[index]!;
+    const level = levelOfRead[index]!;
     if (level >= 0) readInvoked[level] = Math.max(readInvoked[level]!, invoked[reads[index]!]!);
   }
   for (let value = 0; value < added; value++) {
-    const level = ofValue[value]!;
+    const level = levelOfValue[value]!;
     addInvoked[level] = Math.max(addInvoked[level]!, invoked[firstAdd[value]!]!);
   }
   // For each level, the latest invocation among the calls that must precede its adds, and its reads.
@@ -198,12 +207,14 @@ function returnedTooEarly(set: SetCalls, levels: Levels, limit: number): number[
   beforeAdds[count] = latest;
 
   const readAfter = (call: number, level: number): number =>
-    ofRead.findIndex((of, index) => of >= 0 && of < level && invoked[reads[index]!]! > returned[call]!);
+    levelOfRead.findIndex(
+      (readLevel, index) => readLevel >= 0 && readLevel < level && invoked[reads[index]!]! > returned[call]!,
+    );
   const addedAfter = (call: number, level: number): number =>
-    firstAdd.findIndex((add, value) => ofValue[value]! < level && invoked[add]! > returned[call]!);
+    firstAdd.findIndex((add, value) => levelOfValue[value]! < level && invoked[add]! > returned[call]!);
 
   for (let index = 0; index < reads.length; index++) {
-    const level = ofRead[index]!;
+    const level = levelOfRead[index]!;
     const read = reads[index]!;
     if (level < 0 || returned[read]! >= beforeReads[level]!) continue;
     const later = readAfter(read, level);
@@ -212,20 +223,20 @@ function returnedTooEarly(set: SetCalls, levels: Levels, limit: number): number[
   }
   for (let add = 0; add < numberOf.length; add++) {
     if (numberOf[add]! < 0 || returned[add]! >= limit) continue;
-    const level = ofValue[numberOf[add]!]!;
+    const level = levelOfValue[numberOf[add]!]!;
     if (returned[add]! >= beforeAdds[level]!) continue;
     const later = readAfter(add, level);
     if (later >= 0) return [add, reads[later]!];
     const value = addedAfter(add, level);
-    return [add, reads[ofRead.indexOf(ofValue[value]!)]!, firstAdd[value]!];
+    return [add, reads[levelOfRead.indexOf(levelOfValue[value]!)]!, firstAdd[value]!];
   }
   return undefined;
 }
 
-const readValues = ({ read, readFrom }: SetCalls, index: number): Int32Array =>
-  read.subarray(readFrom[index]!, readFrom[index + 1]!);
+const readValues = ({ read, readOffsets }: SetCalls, index: number): Int32Array =>
+  read.subarray(readOffsets[index]!, readOffsets[index + 1]!);
 
-function missingFrom(values: Int32Array, others: Int32Array): number | undefined {
+function missingFrom(values: Int32Array, candidates: Int32Array): number | undefined {
   const present = new Set(values);
-  return others.find((value) => !present.has(value));
+  return candidates.find((value) => !present.has(value));
 }

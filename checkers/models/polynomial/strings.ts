@@ -1,9 +1,9 @@
 /** Decides strings whose parts identify their writers, by reduction to a register. */
 import type { Calls } from '../calls.ts';
 import type { Decision } from '../model.ts';
-import { ascending, earliestKnown } from './earliest.ts';
+import { ascending, findEarliest } from './earliest.ts';
 import { type ParsedGets, parseGets } from './parse-gets.ts';
-import { CAS, NOBODY, NOTHING_EXPECTED, READ, type RegisterCalls, WRITE } from './register-calls.ts';
+import { CAS, NO_WRITER, NOTHING_EXPECTED, READ, type RegisterCalls, WRITE } from './register-calls.ts';
 import { RegisterChains } from './register-chains.ts';
 import { NEVER, type Spans, spansOf } from './spans.ts';
 import { type WrittenTexts, writtenTexts } from './written-texts.ts';
@@ -28,32 +28,36 @@ export function decideStrings(calls: Calls): Decision | undefined {
   const texts = writtenTexts(calls);
   if (texts === undefined) return undefined;
   const spans = spansOf(calls);
-  const first = firstReturnedWriter(texts, spans);
-  const got = parseGets(calls, texts, (call) => first >= 0 && spans.invoked[call]! > spans.returned[first]!);
-  if (got === undefined) return undefined;
-  const isPlain = got.repeated.length === 0;
-  const timed = isPlain ? { events: calls.events, ...spans } : withPlaces(calls, got);
-  const shownBy = firstObservers(got, timed);
-  const register = { length: got.kind.length, kind: got.kind.slice(), source: got.source.slice(), ...timed };
+  const firstWriter = firstReturnedWriter(texts, spans);
+  const parsed = parseGets(
+    calls,
+    texts,
+    (call) => firstWriter >= 0 && spans.invoked[call]! > spans.returned[firstWriter]!,
+  );
+  if (parsed === undefined) return undefined;
+  const isExact = parsed.repeated.length === 0;
+  const timed = isExact ? { events: calls.events, ...spans } : relaxedEvents(calls, parsed);
+  const firstObserver = firstObservers(parsed, timed);
+  const register = { length: parsed.kind.length, kind: parsed.kind.slice(), source: parsed.source.slice(), ...timed };
   const chains = new RegisterChains(register);
   const contradictionBefore = (limit: number): readonly number[] | undefined => {
     // An append's position is known only once a get that observes it has returned.
-    for (const part of got.shown) {
-      const isKnown = timed.returned[shownBy[part]!]! < limit;
+    for (const part of parsed.observed) {
+      const isKnown = timed.returned[firstObserver[part]!]! < limit;
       register.kind[part] = isKnown ? CAS : WRITE;
-      register.source[part] = isKnown ? got.source[part]! : NOTHING_EXPECTED;
+      register.source[part] = isKnown ? parsed.source[part]! : NOTHING_EXPECTED;
     }
     const core = chains.contradictionBefore(limit);
-    return core?.flatMap((part) => (shownBy[part] === -1 ? [part] : [part, shownBy[part]!]));
+    return core?.flatMap((part) => (firstObserver[part] === -1 ? [part] : [part, firstObserver[part]!]));
   };
-  const known = earliestKnown(timed.returned, contradictionBefore);
-  if (known === undefined) {
-    const exact = isPlain ? chains : new RegisterChains(assigned(calls, got, spans, shownBy));
-    if (!isPlain && exact.contradictionBefore(NEVER) !== undefined) return undefined;
+  const earliest = findEarliest(timed.returned, contradictionBefore);
+  if (earliest === undefined) {
+    const exact = isExact ? chains : new RegisterChains(strictProblem(calls, parsed, spans, firstObserver));
+    if (!isExact && exact.contradictionBefore(NEVER) !== undefined) return undefined;
     return { linearizable: true, order: () => exact.linearization() };
   }
-  const call = isPlain ? calls.events[known.at]! >>> 1 : undefined;
-  const core = ascending(explained([...known.core, first], got));
+  const call = isExact ? calls.events[earliest.position]! >>> 1 : undefined;
+  const core = ascending(withSources([...earliest.core, firstWriter], parsed));
   return { linearizable: false, core, ...(call === undefined ? {} : { call }) };
 }
 
@@ -70,40 +74,41 @@ function firstReturnedWriter({ writers }: WrittenTexts, { returned }: Spans): nu
   return first;
 }
 
-/** Returns, for each call and place, the earliest-returning get that observes its part, or -1. */
-function firstObservers({ kind, source, shown }: ParsedGets, { returned }: Spans): Int32Array {
-  const shownBy = new Int32Array(kind.length + 1).fill(-1);
-  const show = (part: number, get: number): void => {
-    if (part >= 0 && (shownBy[part] === -1 || returned[get]! < returned[shownBy[part]!]!)) shownBy[part] = get;
+/** Returns, for each call and occurrence, the earliest-returning get that observes its part, or -1. */
+function firstObservers({ kind, source, observed }: ParsedGets, { returned }: Spans): Int32Array {
+  const firstObserver = new Int32Array(kind.length + 1).fill(-1);
+  const observe = (part: number, get: number): void => {
+    if (part >= 0 && (firstObserver[part] === -1 || returned[get]! < returned[firstObserver[part]!]!))
+      firstObserver[part] = get;
   };
-  for (let call = 0; call < kind.length; call++) if (kind[call] === READ) show(source[call]!, call);
-  for (let i = shown.length - 1; i >= 0; i--) show(source[shown[i]!]!, shownBy[shown[i]!]!);
-  return shownBy;
+  for (let call = 0; call < kind.length; call++) if (kind[call] === READ) observe(source[call]!, call);
+  for (let i = observed.length - 1; i >= 0; i--) observe(source[observed[i]!]!, firstObserver[observed[i]!]!);
+  return firstObserver;
 }
 
 /**
- * Builds the events of the relaxed problem. The calls that append a repeated text are replaced by its places, each of
+ * Builds the events of the relaxed problem. The calls that append a repeated text are replaced by its occurrences, each of
  * which spans from their first invocation to their last return.
  */
-function withPlaces(calls: Calls, { kind, repeated }: ParsedGets): Timed {
-  const placesOf = new Map<number, readonly number[]>();
-  const begins = new Map<number, readonly number[]>();
-  const open = new Map<readonly number[], number>();
-  for (const { calls: some, places } of repeated) {
-    for (const call of some) placesOf.set(call, places);
-    begins.set(some[0]!, places);
-    open.set(places, some.length);
+function relaxedEvents(calls: Calls, { kind, repeated }: ParsedGets): Timed {
+  const occurrencesOf = new Map<number, readonly number[]>();
+  const startingAt = new Map<number, readonly number[]>();
+  const pendingCounts = new Map<readonly number[], number>();
+  for (const { calls: appends, occurrences } of repeated) {
+    for (const call of appends) occurrencesOf.set(call, occurrences);
+    startingAt.set(appends[0]!, occurrences);
+    pendingCounts.set(occurrences, appends.length);
   }
   const events: number[] = [];
   for (const event of calls.events) {
     const call = event >>> 1;
-    const places = placesOf.get(call);
-    if (places === undefined) events.push(event);
-    else if ((event & 1) === 0) for (const place of begins.get(call) ?? []) events.push(place * 2);
+    const occurrences = occurrencesOf.get(call);
+    if (occurrences === undefined) events.push(event);
+    else if ((event & 1) === 0) for (const occurrence of startingAt.get(call) ?? []) events.push(occurrence * 2);
     else {
-      const left = open.get(places)! - 1;
-      open.set(places, left);
-      if (left === 0) for (const place of places) events.push(place * 2 + 1);
+      const remaining = pendingCounts.get(occurrences)! - 1;
+      pendingCounts.set(occurrences, remaining);
+      if (remaining === 0) for (const occurrence of occurrences) events.push(occurrence * 2 + 1);
     }
   }
   const timed = { length: kind.length, events: Int32Array.from(events) };
@@ -111,28 +116,28 @@ function withPlaces(calls: Calls, { kind, repeated }: ParsedGets): Timed {
 }
 
 /**
- * Builds the strict problem. Starting with the place observed last, assigns each place the latest unused call invoked
- * before that observation. A place without such a call gets the source NOBODY.
+ * Builds the strict problem. Starting with the occurrence observed last, assigns each occurrence the latest unused call invoked
+ * before that observation. An occurrence without such a call gets the source NO_WRITER.
  */
-function assigned(
+function strictProblem(
   { length, events }: Calls,
-  { kind, source, shown, repeated }: ParsedGets,
+  { kind, source, observed, repeated }: ParsedGets,
   spans: Spans,
-  shownBy: Int32Array,
+  firstObserver: Int32Array,
 ): RegisterCalls {
-  const callOf = new Int32Array(kind.length + 1).map((_, node) => (node < length ? node : NOBODY));
+  const callOf = new Int32Array(kind.length + 1).map((_, node) => (node < length ? node : NO_WRITER));
   callOf[kind.length] = length;
   const register = { length, kind: kind.slice(0, length), source: source.slice(0, length), events, ...spans };
-  const shownAt = (place: number): number => spans.returned[shownBy[place]!]!;
-  for (const { calls, places } of repeated) {
+  const observedAt = (occurrence: number): number => spans.returned[firstObserver[occurrence]!]!;
+  for (const { calls, occurrences } of repeated) {
     for (const call of calls) register.kind[call] = WRITE;
-    let left = calls.length - 1;
-    for (const place of places.slice().sort((a, b) => shownAt(b) - shownAt(a))) {
-      while (left >= 0 && spans.invoked[calls[left]!]! > shownAt(place)) left--;
-      if (left >= 0) callOf[place] = calls[left--]!;
+    let lastUnused = calls.length - 1;
+    for (const occurrence of occurrences.slice().sort((a, b) => observedAt(b) - observedAt(a))) {
+      while (lastUnused >= 0 && spans.invoked[calls[lastUnused]!]! > observedAt(occurrence)) lastUnused--;
+      if (lastUnused >= 0) callOf[occurrence] = calls[lastUnused--]!;
     }
   }
-  for (const part of shown) {
+  for (const part of observed) {
     const call = callOf[part]!;
     if (call < 0) continue;
     register.kind[call] = CAS;
@@ -145,14 +150,14 @@ function assigned(
   return register;
 }
 
-/** Adds the core's transitive sources, and replaces places with all calls that appended their text. */
-function explained(core: readonly number[], { kind, source, repeated }: ParsedGets): readonly number[] {
-  const whole = new Set(core.filter((call) => call >= 0));
-  for (const call of whole) if (source[call]! >= 0 && source[call]! < kind.length) whole.add(source[call]!);
-  for (const { calls, places } of repeated) {
-    if (!places.some((place) => whole.delete(place))) continue;
-    for (const place of places) whole.delete(place);
-    for (const call of calls) whole.add(call);
+/** Adds the core's transitive sources, and replaces occurrences with all calls that appended their text. */
+function withSources(core: readonly number[], { kind, source, repeated }: ParsedGets): readonly number[] {
+  const closure = new Set(core.filter((call) => call >= 0));
+  for (const call of closure) if (source[call]! >= 0 && source[call]! < kind.length) closure.add(source[call]!);
+  for (const { calls, occurrences } of repeated) {
+    if (!occurrences.some((occurrence) => closure.delete(occurrence))) continue;
+    for (const occurrence of occurrences) closure.delete(occurrence);
+    for (const call of calls) closure.add(call);
   }
-  return [...whole];
+  return [...closure];
 }

@@ -10,11 +10,11 @@ test('firstFrom returns the smallest member at or above a number', () => {
       const marked = new Set<number>();
       for (const [number, what, from] of steps) {
         if (size > 0 && what > 0) {
-          marks.mark(number % size);
+          marks.add(number % size);
           marked.add(number % size);
         } else if (size > 0) {
           const of = [...marked][number % Math.max(1, marked.size)] ?? number % size;
-          marks.unmark(of);
+          marks.delete(of);
           marked.delete(of);
         }
         const found = Math.min(...[...marked].filter((other) => other >= from % (size + 1)));

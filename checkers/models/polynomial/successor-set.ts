@@ -13,14 +13,14 @@ export class SuccessorSet {
     }
   }
 
-  mark(number: number): void {
+  add(number: number): void {
     for (const level of this.levels) {
       level[number >>> 5]! |= 1 << (number & 31);
       number >>>= 5;
     }
   }
 
-  unmark(number: number): void {
+  delete(number: number): void {
     for (const level of this.levels) {
       level[number >>> 5]! &= ~(1 << (number & 31));
       if (level[number >>> 5] !== 0) return;
@@ -28,8 +28,8 @@ export class SuccessorSet {
     }
   }
 
-  /** Returns the smallest member that is at least `number`, or `none`. */
-  firstFrom(number: number, none: number): number {
+  /** Returns the smallest member that is at least `number`, or `fallback`. */
+  firstFrom(number: number, fallback: number): number {
     for (let height = 0; height < this.levels.length; height++) {
       const level = this.levels[height]!;
       const word = number >>> 5;
@@ -37,7 +37,7 @@ export class SuccessorSet {
       if (rest !== 0) return this.firstBelow(height, word * 32 + lowestBit(rest));
       number = word + 1;
     }
-    return none;
+    return fallback;
   }
 
   private firstBelow(height: number, number: number): number {

@@ -9,22 +9,22 @@ import { ValueNumbers } from '../value-numbers.ts';
  * That call is the core. Returns undefined if there is none, which is inconclusive. The model must support every call.
  * Linear time.
  */
-export function unproduced(
+export function findUnproduced(
   calls: Calls,
   { expects, leaves }: Words,
   isInitial: (value: Value) => boolean = () => false,
 ): Decision | undefined {
   const values = new ValueNumbers();
-  const left = new Set<number>();
+  const written = new Set<number>();
   for (const event of calls.events) {
     const call = event >>> 1;
     if ((event & 1) === 0) {
       const value = leaves!(calls, call);
-      if (value !== undefined) left.add(values.of(value));
+      if (value !== undefined) written.add(values.of(value));
       continue;
     }
     const value = calls.fate[call] === CRASHED ? undefined : expects!(calls, call);
-    if (value === undefined || isInitial(value) || left.has(values.of(value))) continue;
+    if (value === undefined || isInitial(value) || written.has(values.of(value))) continue;
     return { linearizable: false, core: [call] };
   }
   return undefined;

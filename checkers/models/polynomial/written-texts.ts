@@ -1,22 +1,22 @@
 /** An index of the distinct texts that calls put or append. */
 import { firstWhere } from '../../binary-search.ts';
 import type { Calls } from '../calls.ts';
-import { NOBODY } from './register-calls.ts';
+import { NO_WRITER } from './register-calls.ts';
 
 /** The writer of a text that more than one call may have written. */
-export const SEVERAL = -3;
+export const SEVERAL_WRITERS = -3;
 
 export interface WrittenTexts {
   /** The distinct texts in ascending order. */
   readonly texts: readonly string[];
-  /** The call that puts each text, or NOBODY or SEVERAL. */
+  /** The call that puts each text, or NO_WRITER or SEVERAL_WRITERS. */
   readonly put: readonly number[];
   /** The calls that append each text, in ascending order. */
   readonly appends: readonly (readonly number[])[];
   /** All calls that put or append a nonempty text. */
   readonly writers: readonly number[];
   /** Returns the number of the text that occurs at this offset of a string, or -1. */
-  find(string: string, at: number): number;
+  find(string: string, offset: number): number;
 }
 
 /**
@@ -43,27 +43,27 @@ export function writtenTexts({ length, f, input }: Calls): WrittenTexts | undefi
     if (last !== text) {
       if (last !== undefined && text.startsWith(last)) return undefined;
       texts.push(text);
-      put.push(NOBODY);
+      put.push(NO_WRITER);
       appends.push([]);
     }
-    const number = texts.length - 1;
-    if (f[call] === 'append') appends[number]!.push(call);
-    else put[number] = put[number] === NOBODY ? call : SEVERAL;
+    const textId = texts.length - 1;
+    if (f[call] === 'append') appends[textId]!.push(call);
+    else put[textId] = put[textId] === NO_WRITER ? call : SEVERAL_WRITERS;
   }
-  return { texts, put, appends, writers, find: (string, at) => find(texts, string, at) };
+  return { texts, put, appends, writers, find: (string, offset) => find(texts, string, offset) };
 }
 
 /** The texts are prefix-free, so the only candidate is the last one that does not sort after the rest of the string. */
-function find(texts: readonly string[], string: string, at: number): number {
-  const last = firstWhere(0, texts.length, (i) => isAfter(texts[i]!, string, at)) - 1;
-  return last >= 0 && string.startsWith(texts[last]!, at) ? last : -1;
+function find(texts: readonly string[], string: string, offset: number): number {
+  const last = firstWhere(0, texts.length, (i) => isAfter(texts[i]!, string, offset)) - 1;
+  return last >= 0 && string.startsWith(texts[last]!, offset) ? last : -1;
 }
 
-/** Whether the text sorts after the string's suffix from `at`. */
-function isAfter(text: string, string: string, at: number): boolean {
+/** Whether the text sorts after the string's suffix from `offset`. */
+function isAfter(text: string, string: string, offset: number): boolean {
   for (let i = 0; i < text.length; i++) {
-    if (at + i >= string.length) return true;
-    const difference = text.charCodeAt(i) - string.charCodeAt(at + i);
+    if (offset + i >= string.length) return true;
+    const difference = text.charCodeAt(i) - string.charCodeAt(offset + i);
     if (difference !== 0) return difference > 0;
   }
   return false;

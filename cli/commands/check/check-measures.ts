@@ -1,7 +1,7 @@
 /** Formats the results of the checkers that only measure: availability, rates, and latencies. */
 import type { AvailabilityVerdict } from '../../../checkers/properties/availability.ts';
 import type { PerfVerdict } from '../../../checkers/properties/perf.ts';
-import { cut, displayCount, displayMs, displayText } from '../../../history/display.ts';
+import { displayCount, displayMs, displayText, truncate } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
 
 const phasesMax = 20;
@@ -26,7 +26,7 @@ function availabilityLines({ share, ok, phases, longestOutage }: AvailabilityVer
     lines.push(`  Longest outage: ${lasted}lines ${history.line(from)} to ${history.line(to)}.`);
   }
   const rows = phases.map((phase) => [
-    phase.after === null ? 'the start' : cut(displayText(phase.after), 30),
+    phase.after === null ? 'the start' : truncate(displayText(phase.after), 30),
     duration(phase.durationNs),
     percent(phase.share),
     ...[phase.ok, phase.fail, phase.info].map(displayCount),
@@ -36,7 +36,7 @@ function availabilityLines({ share, ok, phases, longestOutage }: AvailabilityVer
 
 function perfLines({ byF }: PerfVerdict): string[] {
   const rows = Object.entries(byF).map(([f, { ok, fail, info, okPerSecond, latencyNs }]) => [
-    cut(displayText(f), 30),
+    truncate(displayText(f), 30),
     ...[ok, fail, info].map(displayCount),
     okPerSecond === undefined ? '–' : String(Number(okPerSecond.toPrecision(3))),
     ...[latencyNs?.p50, latencyNs?.p95, latencyNs?.p99, latencyNs?.max].map(duration),

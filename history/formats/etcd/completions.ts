@@ -49,8 +49,8 @@ export function inferredCompletions(
   const waiting = invocations.flatMap((invocation) =>
     [false, true].flatMap((hasFailed) => {
       const branch = branchOf(requestAt(invocation), hasFailed);
-      const isOpen = history.completionOf(invocation) < 0 && branch.every(({ Type }) => Type === 'put-operation');
-      const Revision = isOpen && branch.length > 0 ? revisions.get(idOf(branch[0]!.Put)) : undefined;
+      const isInferable = history.completionOf(invocation) < 0 && branch.every(({ Type }) => Type === 'put-operation');
+      const Revision = isInferable && branch.length > 0 ? revisions.get(idOf(branch[0]!.Put)) : undefined;
       return Revision ? [{ invocation, response: { Revision, Txn: hasFailed ? { Failure: true as const } : {} } }] : [];
     }),
   );
@@ -59,8 +59,8 @@ export function inferredCompletions(
   const completed = new Set<number>();
   for (let line = 0; line < history.length; line++) {
     if (history.types[line] !== okCode || !['etcd-txn', 'etcd-range'].includes(history.f(line))) continue;
-    const reached = (history.value(line) as EtcdResponse | null)?.Revision ?? 0;
-    while (waiting.length > 0 && waiting.at(-1)!.response.Revision <= reached) {
+    const revision = (history.value(line) as EtcdResponse | null)?.Revision ?? 0;
+    while (waiting.length > 0 && waiting.at(-1)!.response.Revision <= revision) {
       const completion = waiting.pop()!;
       // Anything else is a violation, which the checkers explain better without a completion.
       if (completion.invocation > line || completed.has(completion.invocation)) continue;

@@ -2,14 +2,14 @@
 import type { Shaped } from '../../shape.ts';
 
 /** etcd records a value of 20 bytes or more by its hash. */
-const stored = { Value: 'text', Hash: 'integer' } as const;
+const storedValue = { Value: 'text', Hash: 'integer' } as const;
 
 const range = { Start: 'text', End: 'text', Limit: 'integer', KeysOnly: 'boolean' } as const;
 
 const operation = {
   Type: 'text',
   Range: range,
-  Put: { Key: 'text', Value: stored, LeaseID: 'id' },
+  Put: { Key: 'text', Value: storedValue, LeaseID: 'id' },
   Delete: { Key: 'text' },
 } as const;
 
@@ -28,7 +28,7 @@ export const requestShape = {
 } as const;
 
 const result = {
-  KVs: [{ Key: 'text', Value: stored, ModRevision: 'measure', Version: 'measure' }],
+  KVs: [{ Key: 'text', Value: storedValue, ModRevision: 'measure', Version: 'measure' }],
   Count: 'measure',
   Deleted: 'integer',
 } as const;
@@ -52,10 +52,10 @@ export const responseShape = {
 const event = {
   Type: 'text',
   Key: 'text',
-  Value: stored,
+  Value: storedValue,
   Revision: 'integer',
   IsCreate: 'answer',
-  PrevValue: { Value: stored, ModRevision: 'integer', Version: 'ignored' },
+  PrevValue: { Value: storedValue, ModRevision: 'integer', Version: 'ignored' },
 } as const;
 
 /** A record of `watch.json` (tests/robustness/model/watch.go). */
@@ -83,7 +83,7 @@ export type EtcdResponse = Shaped<typeof responseShape>;
 export type EtcdOperation = Shaped<typeof operation>;
 export type EtcdRange = Shaped<typeof range>;
 export type EtcdResult = Shaped<typeof result>;
-export type EtcdValue = Shaped<typeof stored>;
+export type EtcdValue = Shaped<typeof storedValue>;
 
 /** The `f` of each request type that the model checks. */
 export const etcdFs: ReadonlyMap<string, string> = new Map([

@@ -8,7 +8,7 @@ import { type Calls, CRASHED } from '../../calls.ts';
 /** A sequential specification. Its methods return a call's possible next states, or an empty list if it is illegal. */
 export interface Sequential {
   readonly initial: Value;
-  after(state: Value, f: string, input: Value, output: Value): readonly Value[];
+  successors(state: Value, f: string, input: Value, output: Value): readonly Value[];
   /** Returns the next states for a call that took effect with an unknown result. */
   afterCrashed(state: Value, f: string, input: Value): readonly Value[];
 }
@@ -35,7 +35,9 @@ export function hasOrder(
       if (invoked[call]! > firstReturn) continue;
       const [f, input, output] = [calls.f[call]!, calls.input[call]!, calls.output[call]!];
       const states =
-        calls.fate[call] === CRASHED ? object.afterCrashed(state, f, input) : object.after(state, f, input, output);
+        calls.fate[call] === CRASHED
+          ? object.afterCrashed(state, f, input)
+          : object.successors(state, f, input, output);
       const others = rest.filter((other) => other !== call);
       if (states.some((next) => search(others, next))) return true;
     }
@@ -59,7 +61,7 @@ export function isOrder(calls: Calls, object: Sequential, order: ArrayLike<numbe
     seen.add(call);
     const [f, input, output] = [calls.f[call]!, calls.input[call]!, calls.output[call]!];
     states = states.flatMap((state) =>
-      calls.fate[call] === CRASHED ? object.afterCrashed(state, f, input) : object.after(state, f, input, output),
+      calls.fate[call] === CRASHED ? object.afterCrashed(state, f, input) : object.successors(state, f, input, output),
     );
     if (states.length === 0) return false;
   }

@@ -50,7 +50,7 @@ export function sequentialContainer(kind: Kind): Sequential {
   };
   return {
     initial: [],
-    after(state, f, input, output) {
+    successors(state, f, input, output) {
       if (f === put) return [[...(state as readonly Value[]), input]];
       if (empties.includes(output)) return (state as readonly Value[]).length === 0 ? [state] : [];
       return taken(state)
@@ -58,7 +58,7 @@ export function sequentialContainer(kind: Kind): Sequential {
         .map(([, rest]) => rest);
     },
     afterCrashed(state, f, input) {
-      return f === put ? this.after(state, f, input, null) : [state, ...taken(state).map(([, rest]) => rest)];
+      return f === put ? this.successors(state, f, input, null) : [state, ...taken(state).map(([, rest]) => rest)];
     },
   };
 }

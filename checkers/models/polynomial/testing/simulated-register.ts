@@ -36,13 +36,13 @@ export function simulatedRegister(fs: readonly string[], initial: Value, repeats
 
 export const sequentialRegister = (initial: Value, nilReadIsUnknown: boolean): Sequential => ({
   initial,
-  after(state, f, input, output) {
+  successors(state, f, input, output) {
     if (f === 'read') return output === state || (nilReadIsUnknown && output === null) ? [state] : [];
     if (f === 'write') return [input];
     const [expected, replacement] = input as readonly [Value, Value];
     return state === expected ? [replacement] : [];
   },
   afterCrashed(state, f, input) {
-    return f === 'read' ? [state] : this.after(state, f, input, null);
+    return f === 'read' ? [state] : this.successors(state, f, input, null);
   },
 });

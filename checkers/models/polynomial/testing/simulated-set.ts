@@ -35,13 +35,13 @@ export function simulatedSet(draw: Draw): SimulatedObject {
 /** States are sorted arrays. */
 export const sequentialSet: Sequential = {
   initial: [],
-  after(state, f, input, output) {
+  successors(state, f, input, output) {
     const inside = state as readonly number[];
     if (f === 'add') return [[...new Set([...inside, input as number])].sort((a, b) => a - b)];
     const read = (isArray(output) ? output : (output as ValueSet).elements) as readonly number[];
     return read.length === inside.length && read.every((value) => inside.includes(value)) ? [state] : [];
   },
   afterCrashed(state, f, input) {
-    return f === 'read' ? [state] : this.after(state, f, input, null);
+    return f === 'read' ? [state] : this.successors(state, f, input, null);
   },
 };

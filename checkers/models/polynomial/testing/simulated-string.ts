@@ -30,7 +30,7 @@ export function simulatedString(repeats: number): SimulatedObject {
 
 export const sequentialString: Sequential = {
   initial: '',
-  after: (state, f, input, output) =>
+  successors: (state, f, input, output) =>
     f === 'get'
       ? (output ?? '') === state
         ? [state]
