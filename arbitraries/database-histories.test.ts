@@ -11,8 +11,8 @@ import {
   type SmallTransaction,
 } from '../checkers/transactional/testing/brute-force.ts';
 import { sampled, numRuns as usualRuns } from '../dev/testing/cases.ts';
-import { validateCompletions } from '../history/completions.ts';
-import { type History, validatePairing } from '../history/history.ts';
+import { validateCompletions, validatePairing } from '../history/completions.ts';
+import type { History } from '../history/history.ts';
 import type { Value } from '../history/value.ts';
 import { type DatabaseOptions, databaseHistories, type IsolationLevel, isolationLevels } from './database-histories.ts';
 import { mutated } from './mutated.ts';

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { checkSafely } from '../checkers/checker.ts';
 import { stats } from '../checkers/properties/stats.ts';
 import { numRuns } from '../dev/testing/cases.ts';
-import { validatePairing } from '../history/history.ts';
+import { validatePairing } from '../history/completions.ts';
 import { encodeOp } from '../history/jsonl.ts';
 import { MalformedHistory } from '../history/malformed.ts';
 import { parseHistory } from '../history/read.ts';

@@ -3,7 +3,7 @@ import type { Verdict } from '../checkers/checker.ts';
 import { checkEtcdWatches } from '../checkers/properties/watch/etcd-report.ts';
 import { plural } from '../history/display.ts';
 import { etcdWatchF } from '../history/formats/etcd/messages.ts';
-import { HistoryBuilder } from '../history/history.ts';
+import { HistoryBuilder } from '../history/history-builder.ts';
 import type { HistoryChecker } from './history-checker.ts';
 
 /** The watches are checked first, because that takes linear time. If they are valid, `checker` checks the requests. */

@@ -2,7 +2,8 @@
 import { addTo } from '../checkers/group-by.ts';
 import type { TransactionalVerdict } from '../checkers/transactional/evidence.ts';
 import { checkListAppend } from '../checkers/transactional/list-append.ts';
-import { type History, HistoryBuilder } from '../history/history.ts';
+import type { History } from '../history/history.ts';
+import { HistoryBuilder } from '../history/history-builder.ts';
 import { formatValue, isArray, type Value, valueKey } from '../history/value.ts';
 
 interface List {

@@ -1,16 +1,17 @@
 /** Normalizes and validates a history for the checkers. */
-import { withNormalizedResponses } from '../history/answers.ts';
+
 import { validateUnnamedClient } from '../history/clients.ts';
-import { validateCompletions } from '../history/completions.ts';
+import { validateCompletions, validatePairing } from '../history/completions.ts';
 import { withZeroReads } from '../history/formats/sessions.ts';
 import { unreadInitial } from '../history/gaps.ts';
-import { type History, validatePairing } from '../history/history.ts';
+import type { History } from '../history/history.ts';
 import { isIndependent, splitIndependent } from '../history/independent.ts';
 import { withInvocations } from '../history/invocations.ts';
 import { fsOf } from '../history/invoked-fs.ts';
 import { HistoryError } from '../history/malformed.ts';
 import { withMicroOps } from '../history/micro-ops.ts';
 import { MisplacedValues } from '../history/misplaced-values.ts';
+import { withNormalizedResponses } from '../history/responses.ts';
 import { isArray, nameOf, type Value } from '../history/value.ts';
 import { eventualWorkloads, withFinalReadsInferred } from './final-reads.ts';
 import { withKnownOps } from './op-names.ts';

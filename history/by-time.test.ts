@@ -2,7 +2,8 @@ import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { numRuns } from '../dev/testing/cases.ts';
 import { inTimeOrder } from './by-time.ts';
-import { History, validatePairing } from './history.ts';
+import { validatePairing } from './completions.ts';
+import { History } from './history.ts';
 import type { Op } from './op.ts';
 
 const op = (process: Op['process'], time: number, type: Op['type'], value = 0): Op => ({

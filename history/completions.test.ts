@@ -1,6 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { validateCompletions } from './completions.ts';
-import { validatePairing } from './history.ts';
+import { validateCompletions, validatePairing } from './completions.ts';
 import { parseHistory } from './read.ts';
 
 /** Validates an op. Returns 'fits' or the error message. */

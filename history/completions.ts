@@ -1,10 +1,12 @@
 /**
  * Checks that completions match their invocations. In a corrupted file, lines paired by process may be different ops.
  */
-import { updateOps } from './answers.ts';
+
 import { withArticle } from './display.ts';
-import { type History, okCode } from './history.ts';
+import { type History, invokeCode, okCode } from './history.ts';
 import { HistoryError } from './malformed.ts';
+import { OpenCalls } from './open-calls.ts';
+import { updateOps } from './responses.ts';
 import { formatValue, isArray, isPair, nameOf, type Value, valuesEqual } from './value.ts';
 
 /** Micro-ops whose completion adds a result: a read value or a message offset. A delete may add nil. */
@@ -72,4 +74,29 @@ function transactionMismatch(argument: Value, returned: Value): string | undefin
     return `ok completes the micro-op ${formatValue(requested, 40)} of a txn with ${formatValue(completed, 40)}`;
   }
   return undefined;
+}
+
+/**
+ * Throws a HistoryError if a client completes an op that it did not invoke, or invokes one while another is open. An
+ * invocation need not complete. `file` is the name used in messages.
+ */
+export function validatePairing(history: History, file = 'history'): void {
+  if (history.isPaired) return;
+  const open = new OpenCalls(history.processes);
+  for (let i = 0; i < history.length; i++) {
+    if (!history.isClient(i)) continue;
+    const process = history.processes[i]!;
+    const invocation = open.get(process);
+    const completes = history.types[i] !== invokeCode;
+    if (completes && invocation < 0) {
+      const message = `process ${process} completes "${history.f(i)}" with ${history.type(i)} but has no open invocation`;
+      throw new HistoryError(message, i, file, history.line(i));
+    }
+    if (!completes && invocation >= 0) {
+      const earlier = `its "${history.f(invocation)}" on line ${history.line(invocation)} is still open`;
+      throw new HistoryError(`process ${process} invokes "${history.f(i)}" while ${earlier}`, i, file, history.line(i));
+    }
+    if (completes) open.close(process);
+    else open.open(process, i);
+  }
 }

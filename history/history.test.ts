@@ -1,7 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { errorWith } from '../dev/testing/error-with.ts';
-import { History, HistoryBuilder, validatePairing } from './history.ts';
+import { validatePairing } from './completions.ts';
+import { History } from './history.ts';
+import { HistoryBuilder } from './history-builder.ts';
 import type { Op, OpType } from './op.ts';
 import { anyOp } from './testing/arbitrary-op.ts';
 import { Keyword, valuesEqual } from './value.ts';

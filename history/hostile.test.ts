@@ -3,7 +3,7 @@ import { Buffer } from 'node:buffer';
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
 import { isThorough } from '../dev/testing/cases.ts';
-import { validatePairing } from './history.ts';
+import { validatePairing } from './completions.ts';
 import { parseHistory, type ReadHistoryOptions, readHistory } from './read.ts';
 import { valueKey } from './value.ts';
 

@@ -1,5 +1,6 @@
 /** Jepsen's independent objects: the value of each client op is a tuple `[key value]`. */
-import { type History, HistoryBuilder, okCode } from './history.ts';
+import { type History, okCode } from './history.ts';
+import { HistoryBuilder } from './history-builder.ts';
 import { isArray, isPair, Keyword, nameOf, type Value, valuesEqual } from './value.ts';
 
 /**

@@ -1,5 +1,6 @@
 /** Supports histories that contain only completions, like Elle's introductory examples. */
-import { type History, HistoryBuilder, invokeCode } from './history.ts';
+import { type History, invokeCode } from './history.ts';
+import { HistoryBuilder } from './history-builder.ts';
 import { isTransaction, unnamedClient } from './op-draft.ts';
 import { isArray, nameOf, type Value } from './value.ts';
 

@@ -1,5 +1,6 @@
 /** Merges the logs that several clients or nodes wrote during one run. */
-import { type History, HistoryBuilder } from './history.ts';
+import type { History } from './history.ts';
+import { HistoryBuilder } from './history-builder.ts';
 
 /**
  * Concatenates histories in linear time. The caller must sort the result by time. Clients from different files get

@@ -1,7 +1,8 @@
 /** Finds ops whose arguments or results are in a field that ftest does not read, such as `val` or `data`. */
-import { resultNames, updateOps } from './answers.ts';
+
 import type { Gap } from './gaps.ts';
 import { type History, invokeCode, okCode } from './history.ts';
+import { resultNames, updateOps } from './responses.ts';
 
 const readFs: ReadonlySet<string> = new Set(['read', 'get', 'dequeue', 'pop']);
 

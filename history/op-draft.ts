@@ -3,7 +3,8 @@
  * and times written as strings or dates.
  */
 import { timeOfDate } from './dates.ts';
-import type { Extra, OpFields } from './history.ts';
+import type { Extra } from './history.ts';
+import type { OpFields } from './history-builder.ts';
 import type { OpType, Process } from './op.ts';
 import { exactInteger, isArray, Literal, nameOf, Tagged, type Value } from './value.ts';
 

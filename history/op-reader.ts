@@ -7,7 +7,8 @@
  */
 import { Buffer } from 'node:buffer';
 import { type Atom, Atoms, fields } from './atoms.ts';
-import { type Extra, type History, HistoryBuilder } from './history.ts';
+import type { Extra, History } from './history.ts';
+import { HistoryBuilder } from './history-builder.ts';
 import { MalformedHistory, NoHistory } from './malformed.ts';
 import { OpDraft } from './op-draft.ts';
 import { formatValue, Keyword, Literal, mapOf, setField, type Value, ValueMap } from './value.ts';

@@ -2,6 +2,9 @@
  * Read-write transactions in columns. A history of sessions stores its values in this form, because an array for each
  * micro-op costs more time and memory than checking a weak isolation level does.
  */
+
+import { type History, invokeCode, nullValueCode } from './history.ts';
+import { HistoryBuilder } from './history-builder.ts';
 import type { Numbering } from './numbering.ts';
 import type { Value } from './value.ts';
 
@@ -27,7 +30,7 @@ export interface PackedTransactions {
 }
 
 /** Returns the value of a line as a list of micro-ops. */
-export function unpackLine({ start, isWrite, key, value, keys, values }: PackedTransactions, line: number): Value {
+function unpackLine({ start, isWrite, key, value, keys, values }: PackedTransactions, line: number): Value {
   const [transaction, isCompletion] = [line >>> 1, (line & 1) === 1];
   const microOps = new Array<Value>(start[transaction + 1]! - start[transaction]!);
   for (let i = 0, microOp = start[transaction]!; i < microOps.length; i++, microOp++) {
@@ -39,4 +42,42 @@ export function unpackLine({ start, isWrite, key, value, keys, values }: PackedT
     ];
   }
   return microOps;
+}
+
+/** The process, the one-based file line, and the type code of the completion of each transaction. */
+type TransactionColumns = Readonly<Record<'process' | 'line' | 'type', ArrayLike<number>>>;
+
+/** Builds a history of `txn` ops without times. The value of a line is unpacked when it is first read. */
+export function packedHistory(packed: PackedTransactions, { process, line, type }: TransactionColumns): History {
+  const length = 2 * (packed.start.length - 1);
+  const column = (): Int32Array => new Int32Array(length);
+  const [processes, lines, valueCodes, pairs] = [column(), column(), column(), column()];
+  const types = new Uint8Array(length);
+  for (let i = 0; i < length; i++) {
+    processes[i] = process[i >>> 1]!;
+    lines[i] = line[i >>> 1]!;
+    types[i] = (i & 1) === 0 ? invokeCode : type[i >>> 1]!;
+    valueCodes[i] = nullValueCode + 1 + i;
+    pairs[i] = i ^ 1;
+  }
+  let unpacked: Value[] | undefined;
+  return new HistoryBuilder().build().revised({
+    length,
+    times: new Float64Array(length).fill(Number.NaN),
+    processes,
+    types,
+    fIds: column(),
+    keyIds: column().fill(-1),
+    valueCodes,
+    lines,
+    pairs,
+    fNames: length > 0 ? ['txn'] : [],
+    values: [null],
+    valueOfId(id) {
+      unpacked ??= new Array<Value>(length);
+      unpacked[id - 1] ??= unpackLine(packed, id - 1);
+      return unpacked[id - 1]!;
+    },
+    packed,
+  });
 }

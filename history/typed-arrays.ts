@@ -1,7 +1,7 @@
 /** Grows typed arrays. */
 
 /** Copies a column into a longer one. */
-export function moved<Column extends Float64Array | Int32Array | Uint8Array>(from: Column, to: Column): Column {
+export function copiedInto<Column extends Float64Array | Int32Array | Uint8Array>(from: Column, to: Column): Column {
   to.set(from);
   return to;
 }

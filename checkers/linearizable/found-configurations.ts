@@ -1,5 +1,5 @@
 /** The deduplicated set of configurations that the search reaches while processing one return. */
-import { moved } from '../../history/typed-arrays.ts';
+import { copiedInto } from '../../history/typed-arrays.ts';
 import { ConfigurationList } from './configurations.ts';
 import type { Dominance } from './dominance.ts';
 
@@ -35,7 +35,7 @@ export class FoundConfigurations extends ConfigurationList {
   admit(flags: number, dominance: Dominance): boolean {
     const entry = this.freeEntryFor(this.count * this.layout.stride, flags, dominance);
     if (entry < 0) return false;
-    if (this.flags.length <= this.count) this.flags = moved(this.flags, new Uint8Array(this.flags.length * 2));
+    if (this.flags.length <= this.count) this.flags = copiedInto(this.flags, new Uint8Array(this.flags.length * 2));
     this.flags[this.count] = flags;
     this.stamps[entry] = this.epoch;
     this.table[entry] = this.count++;

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { mentioning } from '../../dev/testing/error-with.ts';
-import { HistoryBuilder } from '../../history/history.ts';
+import { HistoryBuilder } from '../../history/history-builder.ts';
 import { eventualCounter } from './eventual-counter.ts';
 import { finalReads } from './final-reads.ts';
 import { set } from './set.ts';

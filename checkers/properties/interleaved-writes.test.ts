@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { seeds } from '../../dev/testing/cases.ts';
 import { mentioning } from '../../dev/testing/error-with.ts';
 import { randomStream } from '../../harness/random.ts';
-import { History, HistoryBuilder } from '../../history/history.ts';
+import { History } from '../../history/history.ts';
+import { HistoryBuilder } from '../../history/history-builder.ts';
 import { interleavedWrites } from './interleaved-writes.ts';
 
 type Txn = readonly (readonly [f: 'r' | 'w', key: number, value: number])[];

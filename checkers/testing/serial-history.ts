@@ -1,6 +1,7 @@
 /** Large histories that are valid under every consistency model, for tests. */
 import { randomStream } from '../../harness/random.ts';
-import { type History, HistoryBuilder } from '../../history/history.ts';
+import type { History } from '../../history/history.ts';
+import { HistoryBuilder } from '../../history/history-builder.ts';
 import type { Value } from '../../history/value.ts';
 
 export interface SerialShape {

@@ -3,7 +3,8 @@
  * client either applies its pending op, or completes it and invokes the next.
  */
 import { randomStream } from '../../harness/random.ts';
-import { type History, HistoryBuilder } from '../../history/history.ts';
+import type { History } from '../../history/history.ts';
+import { HistoryBuilder } from '../../history/history-builder.ts';
 import type { Value } from '../../history/value.ts';
 
 /**

@@ -12,7 +12,7 @@ import { Interpreter } from '../../harness/interpreter.ts';
 import type { Journal } from '../../harness/ports.ts';
 import { resolveTest } from '../../harness/resolved-test.ts';
 import { runTest } from '../../harness/run.ts';
-import { HistoryBuilder } from '../../history/history.ts';
+import { HistoryBuilder } from '../../history/history-builder.ts';
 import { encodeOp } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { simRuntime } from '../../runtime/sim/timed/runtime.ts';

@@ -7,7 +7,8 @@
  * likely as the previous one. A key is replaced after 32 writes.
  */
 import { type Random, randomStream } from '../../harness/random.ts';
-import { type History, HistoryBuilder } from '../../history/history.ts';
+import type { History } from '../../history/history.ts';
+import { HistoryBuilder } from '../../history/history-builder.ts';
 import type { Value } from '../../history/value.ts';
 
 export interface TransactionShape {

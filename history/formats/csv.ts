@@ -3,11 +3,13 @@
  * parsed as JSON or EDN if possible, and is otherwise text. An empty cell is absent. Outside the value columns, `1.1`
  * and `1.10`, or `7` and `007`, are different names.
  */
-import { resultNames } from '../answers.ts';
+
 import { fieldOfName } from '../atoms.ts';
-import { type Extra, type History, HistoryBuilder } from '../history.ts';
+import type { Extra, History } from '../history.ts';
+import { HistoryBuilder } from '../history-builder.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { OpDraft, processNames, typeNames } from '../op-draft.ts';
+import { resultNames } from '../responses.ts';
 import { formatValue, isArray, setField, type Value } from '../value.ts';
 import { CsvNumbers, numberInName, Spellings } from './csv-numbers.ts';
 import { parseEdn } from './edn.ts';

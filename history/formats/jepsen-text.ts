@@ -3,7 +3,8 @@
  * type, f, value, and error: `0 :invoke :write 3`. The error is free text and may span lines. Other lines in a log are
  * skipped. The format omits all other fields of an op.
  */
-import { type History, HistoryBuilder } from '../history.ts';
+import type { History } from '../history.ts';
+import { HistoryBuilder } from '../history-builder.ts';
 import { MalformedHistory } from '../malformed.ts';
 import { isType, OpDraft } from '../op-draft.ts';
 import { Literal, type Value } from '../value.ts';

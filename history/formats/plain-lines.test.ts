@@ -2,7 +2,7 @@ import { Buffer } from 'node:buffer';
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Atoms } from '../atoms.ts';
-import { HistoryBuilder } from '../history.ts';
+import { HistoryBuilder } from '../history-builder.ts';
 import { encodeHistory } from '../jsonl.ts';
 import { HistoryReader, parseHistory } from '../read.ts';
 import { PlainLines } from './plain-lines.ts';

@@ -5,7 +5,8 @@
  */
 import { Buffer } from 'node:buffer';
 import { type Atoms, emptyHash, fieldOfName, fields, nextHash } from '../atoms.ts';
-import { type HistoryBuilder, nullValueCode, opTypes } from '../history.ts';
+import { nullValueCode, opTypes } from '../history.ts';
+import type { HistoryBuilder } from '../history-builder.ts';
 
 const {
   process: PROCESS,

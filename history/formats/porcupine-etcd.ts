@@ -1,6 +1,6 @@
 /** The operations in the reports of etcd's robustness tests. They are ops on one object, the whole store. */
 
-import type { HistoryBuilder } from '../history.ts';
+import type { HistoryBuilder } from '../history-builder.ts';
 import { readShape } from '../shape.ts';
 import { fieldOf, type Value } from '../value.ts';
 import {

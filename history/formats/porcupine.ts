@@ -3,7 +3,8 @@
  * "Call": 10, "Output": …, "Return": 20}`. An op spans the closed interval from its call to its return. The meaning of
  * `Input` and `Output` depends on the model; see porcupine-kv.ts and porcupine-etcd.ts.
  */
-import type { History, HistoryBuilder } from '../history.ts';
+import type { History } from '../history.ts';
+import type { HistoryBuilder } from '../history-builder.ts';
 import type { OpType } from '../op.ts';
 import { fieldName } from '../shape.ts';
 import { formatValue, type Value } from '../value.ts';

@@ -1,8 +1,8 @@
 /** Builds histories from transactions that are grouped by session and have no timestamps. */
-import { failCode, type History, okCode, packedHistory } from '../history.ts';
+import { failCode, type History, okCode } from '../history.ts';
 import { Numbering } from '../numbering.ts';
-import { unreadId } from '../packed-transactions.ts';
-import { moved } from '../typed-arrays.ts';
+import { packedHistory, unreadId } from '../packed-transactions.ts';
+import { copiedInto } from '../typed-arrays.ts';
 import type { Value } from '../value.ts';
 
 /** Collects transactions of reads and writes. The events of different transactions may be interleaved. */
@@ -33,9 +33,9 @@ export class Sessions {
   begin(session: number, line: number, isCommitted: boolean): number {
     const transaction = this.#transactions++;
     if (transaction === this.#line.length) {
-      this.#process = moved(this.#process, new Int32Array(2 * transaction));
-      this.#line = moved(this.#line, new Int32Array(2 * transaction));
-      this.#type = moved(this.#type, new Uint8Array(2 * transaction));
+      this.#process = copiedInto(this.#process, new Int32Array(2 * transaction));
+      this.#line = copiedInto(this.#line, new Int32Array(2 * transaction));
+      this.#type = copiedInto(this.#type, new Uint8Array(2 * transaction));
     }
     this.#process[transaction] = this.#sessions.of(session);
     this.#line[transaction] = line;
@@ -110,10 +110,10 @@ export class Sessions {
 
   #grow(): void {
     const capacity = 2 * this.#key.length;
-    this.#transaction = moved(this.#transaction, new Int32Array(capacity));
-    this.#isWrite = moved(this.#isWrite, new Uint8Array(capacity));
-    this.#key = moved(this.#key, new Int32Array(capacity));
-    this.#value = moved(this.#value, new Int32Array(capacity));
+    this.#transaction = copiedInto(this.#transaction, new Int32Array(capacity));
+    this.#isWrite = copiedInto(this.#isWrite, new Uint8Array(capacity));
+    this.#key = copiedInto(this.#key, new Int32Array(capacity));
+    this.#value = copiedInto(this.#value, new Int32Array(capacity));
   }
 }
 

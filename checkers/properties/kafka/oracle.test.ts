@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { numRuns } from '../../../dev/testing/cases.ts';
-import { HistoryBuilder } from '../../../history/history.ts';
+import { HistoryBuilder } from '../../../history/history-builder.ts';
 import { exactInteger } from '../../../history/value.ts';
 import { type KafkaVerdict, kafka } from './kafka.ts';
 

@@ -3,7 +3,8 @@
  * the writes in the session's read and write sets as needed (Terry et al. 1994, section 4).
  */
 import type { Random } from '../../../harness/random.ts';
-import { type History, HistoryBuilder } from '../../../history/history.ts';
+import type { History } from '../../../history/history.ts';
+import { HistoryBuilder } from '../../../history/history-builder.ts';
 import type { Value } from '../../../history/value.ts';
 import type { SessionGuarantee } from '../guarantees.ts';
 

@@ -1,5 +1,6 @@
 /** Generates large histories in which nearly all transactions form one strongly connected component. */
-import { type History, HistoryBuilder } from '../../../history/history.ts';
+import type { History } from '../../../history/history.ts';
+import { HistoryBuilder } from '../../../history/history-builder.ts';
 import type { Value } from '../../../history/value.ts';
 
 /** Returns a deterministic generator of integers below `bound` (Park and Miller 1988). */

@@ -1,4 +1,5 @@
-import { type History, HistoryBuilder } from '../../../history/history.ts';
+import type { History } from '../../../history/history.ts';
+import { HistoryBuilder } from '../../../history/history-builder.ts';
 
 /** Returns the sub-history of these invocations and their completions. */
 export function onlyOps(history: History, invocations: readonly number[]): History {
