@@ -19,9 +19,9 @@ export function findWorkload(history: History, models: readonly string[], file: 
   const fs = fsOf(history);
   if (fs.length === 0) return null;
   const supported = workloadsOf(models);
-  const found = recognizedWorkload(history, fs, supported) ?? onlyCandidate(fs, supported);
-  if (found !== undefined && supported.includes(found)) return found;
-  const { message, code } = inferenceError(history, fs, models, found);
+  const inferred = recognizedWorkload(history, fs, supported) ?? onlyCandidate(fs, supported);
+  if (inferred !== undefined && supported.includes(inferred)) return inferred;
+  const { message, code } = inferenceError(history, fs, models, inferred);
   throw new BadInput(`${file}: ${message}`, { code });
 }
 
@@ -76,8 +76,8 @@ function readsScalars(history: History): boolean {
     const completion = history.completionOf(line);
     const value = completion < 0 ? null : history.value(completion);
     for (const micro of isArray(value) ? value : []) {
-      const found = isArray(micro) ? (micro[2] ?? null) : null;
-      if (found !== null && !isCollection(found)) return true;
+      const inferred = isArray(micro) ? (micro[2] ?? null) : null;
+      if (inferred !== null && !isCollection(inferred)) return true;
     }
   }
   return false;
@@ -161,10 +161,10 @@ function inferenceError(
   history: History,
   fs: readonly string[],
   models: readonly string[],
-  found: string | undefined,
+  inferred: string | undefined,
 ): { readonly message: string; readonly code: BadInputCode } {
   const supported = workloadsOf(models);
-  if (found === undefined && fs.includes('txn') && fs.length === 1) {
+  if (inferred === undefined && fs.includes('txn') && fs.length === 1) {
     const micro = microFsOf(history);
     if (micro.length > 0 && isWithin(micro, ['send', 'poll'])) {
       const message = `the transactions consist of ${formatNames(micro)}, as in a Kafka log: use --workload kafka${models.length > 0 ? ' without --model' : ''}`;
@@ -174,12 +174,12 @@ function inferenceError(
     return { message, code: 'unsupported' };
   }
   const prefix = `the ops are ${formatNames(fs)}`;
-  if (found !== undefined && fs.includes('txn') && models.includes('causal')) {
+  if (inferred !== undefined && fs.includes('txn') && models.includes('causal')) {
     const message = `${prefix}, but the model causal checks single reads and writes: use --model strong-session-causal, or --model causal-cerone to ignore process order`;
     return { message, code: 'unsupported' };
   }
-  if (found !== undefined) {
-    const message = `${prefix}, which indicates ${withArticle(found)} workload, but the model ${models.join(', ')} supports only ${supported.join(', ')}`;
+  if (inferred !== undefined) {
+    const message = `${prefix}, which indicates ${withArticle(inferred)} workload, but the model ${models.join(', ')} supports only ${supported.join(', ')}`;
     return { message, code: 'unsupported' };
   }
   const candidates = candidatesOf(fs, supported);

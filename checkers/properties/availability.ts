@@ -93,13 +93,13 @@ export function checkAvailability(history: History, options: AvailabilityOptions
   });
   const outage = longestOf(outagesOf(history));
   const { share, ...counts } = total.share();
-  const asked = total.count;
+  const invoked = total.count;
   const majorityResult =
     nodeIds === undefined || majority === undefined ? undefined : checkMajority(history, nodeIds, majority);
   const outageMs = (outage?.durationNs ?? 0) / 1e6;
   const violations = [
-    atLeast !== undefined && asked > 0 && share! < atLeast
-      ? `${counts.ok} of ${asked} ops succeeded (${percent(share!)}), below the minimum of ${percent(atLeast)}`
+    atLeast !== undefined && invoked > 0 && share! < atLeast
+      ? `${counts.ok} of ${invoked} ops succeeded (${percent(share!)}), below the minimum of ${percent(atLeast)}`
       : undefined,
     outageMs > outageMsMax
       ? // The headline reads the limit from the last duration in this reason.
@@ -107,7 +107,7 @@ export function checkAvailability(history: History, options: AvailabilityOptions
       : undefined,
     majorityResult?.findings.reason(['denied']),
   ].filter((reason) => reason !== undefined);
-  const untested = counts.ok === 0 ? `no op succeeded (${asked} invoked), so nothing was tested` : undefined;
+  const untested = counts.ok === 0 ? `no op succeeded (${invoked} invoked), so nothing was tested` : undefined;
   return {
     ...verdictFrom(violations.length === 0 ? undefined : violations.join('; '), { untested }),
     ...counts,
@@ -160,10 +160,11 @@ class Tally {
 /** Returns the first line of each phase: line 0 and the completion of every nemesis op. */
 function boundariesOf(history: History): number[] {
   const boundaries = [0];
-  let asked: number | undefined;
+  let invocation: number | undefined;
   for (const line of history.nemesisLines()) {
-    const isCompletion = history.f(line) === 'phase' || (asked !== undefined && history.f(asked) === history.f(line));
-    asked = isCompletion ? undefined : line;
+    const isCompletion =
+      history.f(line) === 'phase' || (invocation !== undefined && history.f(invocation) === history.f(line));
+    invocation = isCompletion ? undefined : line;
     if (isCompletion) boundaries.push(line);
   }
   return boundaries;

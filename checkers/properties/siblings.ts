@@ -45,7 +45,7 @@ export interface SiblingsVerdict extends ObjectVerdict {
 /**
  * Checks a history of these ops:
  *
- * - `write` takes a map with `value`, unique per key, and optionally `superseded`, the values that the client had read.
+ * - `write` takes a map with `value`, unique per key, and optionally `seen`, the values that the client had read.
  * - `read` returns a list of values, either directly or in the field `values`.
  *
  * Takes linear time, except that a read of several values may visit every write since the oldest of them.

@@ -162,10 +162,10 @@ export class SubgraphExtractor {
       }
       start[number + 1] = edges;
     });
-    for (let link = 0; link < count - nodes.length; link++) {
-      target[edges++] = localIds[chain!.sequence[link]!]!;
-      if (chain!.continuesLane[link] === 1) target[edges++] = nodes.length + link + 1;
-      start[nodes.length + link + 1] = edges;
+    for (let chainIndex = 0; chainIndex < count - nodes.length; chainIndex++) {
+      target[edges++] = localIds[chain!.sequence[chainIndex]!]!;
+      if (chain!.continuesLane[chainIndex] === 1) target[edges++] = nodes.length + chainIndex + 1;
+      start[nodes.length + chainIndex + 1] = edges;
     }
     const originalIds = int32Column(count).fill(-1);
     originalIds.set(nodes);
@@ -199,12 +199,12 @@ function chainOf({ position, after, end }: Order, transactions: Int32Array): Cha
   const sequence = transactions.slice();
   if (transactions.some((t) => position[t] !== t)) sequence.sort((a, b) => position[a]! - position[b]!);
   const continuesLane = uint8Column(sequence.length);
-  for (let link = 0; link + 1 < sequence.length; link++) {
-    if (end[sequence[link]!] === end[sequence[link + 1]!]) continuesLane[link] = 1;
+  for (let chainIndex = 0; chainIndex + 1 < sequence.length; chainIndex++) {
+    if (end[sequence[chainIndex]!] === end[sequence[chainIndex + 1]!]) continuesLane[chainIndex] = 1;
   }
   const entry = transactions.map((t) => {
-    const link = firstWhere(0, sequence.length, (i) => position[sequence[i]!]! >= after[t]!);
-    return link < sequence.length && position[sequence[link]!]! < end[t]! ? link : -1;
+    const chainIndex = firstWhere(0, sequence.length, (i) => position[sequence[i]!]! >= after[t]!);
+    return chainIndex < sequence.length && position[sequence[chainIndex]!]! < end[t]! ? chainIndex : -1;
   });
   return { sequence, continuesLane, entry };
 }

@@ -269,14 +269,14 @@ class KafkaCheck {
           sentence: `Offset ${offset} of key ${name} held ${this.#formatMessages(messagesAtOffset, ' and also ')}.`,
         }));
       });
-      for (const [message, at] of offsetsByMessage) {
+      for (const [message, position] of offsetsByMessage) {
         this.#findings.add('duplicate', () => ({
           lines: [
             ...this.#linesOfWriter(message),
-            ...at.slice(0, namedMax).flatMap((offset) => this.#witnessOf(message, offsets.indexOf(offset))),
+            ...position.slice(0, namedMax).flatMap((offset) => this.#witnessOf(message, offsets.indexOf(offset))),
           ],
           focus: this.#messages.focusOn([message]),
-          sentence: `${this.#formatMessage(message)} was at the offsets ${at.join(' and ')} of key ${name}.`,
+          sentence: `${this.#formatMessage(message)} was at the offsets ${position.join(' and ')} of key ${name}.`,
         }));
       }
     });
@@ -568,8 +568,8 @@ class KafkaCheck {
   /** Returns the lines of the first op that showed a message at an index of its log, if possible an ok op. Takes linear time. */
   #witnessOf(wanted: number, index: number): readonly number[] {
     const isAmong = ({ message, slot }: Accesses, from: number, to: number): boolean => {
-      for (let at = from; at < to; at++)
-        if (message[at] === wanted && this.#logs.indexOfSlot[slot[at]!] === index) return true;
+      for (let position = from; position < to; position++)
+        if (message[position] === wanted && this.#logs.indexOfSlot[slot[position]!] === index) return true;
       return false;
     };
     const isWitness = ({ sendsFrom, sendsTo, pollsFrom, pollsTo }: LogOp): boolean =>

@@ -92,8 +92,8 @@ export class Messages {
   }
 
   key(name: string): number {
-    const known = this.#keyNumbers.get(name);
-    if (known !== undefined) return known;
+    const existing = this.#keyNumbers.get(name);
+    if (existing !== undefined) return existing;
     const key = this.keys.push(name) - 1;
     this.#keyNumbers.set(name, key);
     this.#numbers.push({ values: new ValueNumbers(), messages: [], slots: new Map() });
@@ -114,8 +114,8 @@ export class Messages {
   slot(key: number, offset: Value): number {
     if (!isOffset(offset)) return NONE;
     const { slots } = this.#numbers[key]!;
-    const known = slots.get(offset);
-    if (known !== undefined) return known;
+    const existing = slots.get(offset);
+    if (existing !== undefined) return existing;
     this.slotKeys.push(key);
     const slot = this.slotOffsets.push(offset) - 1;
     slots.set(offset, slot);
@@ -145,7 +145,7 @@ export interface LogOps {
 
 /** Ops that neither send nor poll. */
 const ignoredFs = ['crash', 'debug-topic-partitions', 'commit', 'committed'];
-const known = ['send', 'poll', 'txn', 'assign', 'subscribe', ...ignoredFs];
+const supportedFs = ['send', 'poll', 'txn', 'assign', 'subscribe', ...ignoredFs];
 
 /**
  * Decodes the ops that send, poll, assign, or subscribe, in invocation order and linear time. Keys are compared by
@@ -158,8 +158,8 @@ export function logOpsOf(history: History): LogOps {
   const ops: LogOp[] = [];
   for (const invocation of history.clientInvocations()) {
     const f = history.f(invocation);
-    if (!known.includes(f)) {
-      throw unknownCall(f, invocation, 'kafka', known);
+    if (!supportedFs.includes(f)) {
+      throw unknownCall(f, invocation, 'kafka', supportedFs);
     }
     if (ignoredFs.includes(f)) continue;
     const completion = history.completionOf(invocation);

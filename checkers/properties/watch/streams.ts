@@ -252,7 +252,7 @@ function checkOrder(watch: Watch, { topicsOf }: Streams, findings: Findings<type
   for (const { line, events = [], progress, compacted } of watch.responses) {
     const report = (kind: FindingKind<typeof headlines>, clause: string): void =>
       findings.add(kind, () => ({ lines: [watch.line, line], sentence: `${name} ${clause}.` }));
-    const before = last;
+    const previousRevision = last;
     for (const event of events) {
       const { revision } = event;
       const id = eventIdOf(event);
@@ -263,7 +263,7 @@ function checkOrder(watch: Watch, { topicsOf }: Streams, findings: Findings<type
       else if (revision < start) reportEvent('unrequested', `, although it started at revision ${start}`);
       else if (!topicsOf(event.key).includes(watch.topic))
         reportEvent('unrequested', ', although it does not watch that key');
-      else if (revision === before)
+      else if (revision === previousRevision)
         reportEvent('split-revision', ' in a later response than other events of that revision');
       else if (revision <= bookmark)
         reportEvent('wrong-progress', ` after reporting progress up to revision ${bookmark}`);

@@ -297,13 +297,13 @@ class Search extends AnomalySearch {
     );
   }
 
-  private partialRead(missing: number, seen: number): Evidence {
-    const longest = this.orders.longest[this.transactions.microOps.key[seen]!]!;
+  private partialRead(missing: number, observed: number): Evidence {
+    const longest = this.orders.longest[this.transactions.microOps.key[observed]!]!;
     return this.evidence(
-      [seen, longest],
+      [observed, longest],
       [
-        `T1 appended ${this.value(missing)} to ${this.keyName(seen)}, and then ${this.value(seen)}.`,
-        `T2 read ${this.formatList(longest)}, which contains ${this.value(seen)} but not ${this.value(missing)}, so it saw only part of T1.`,
+        `T1 appended ${this.value(missing)} to ${this.keyName(observed)}, and then ${this.value(observed)}.`,
+        `T2 read ${this.formatList(longest)}, which contains ${this.value(observed)} but not ${this.value(missing)}, so it saw only part of T1.`,
       ],
     );
   }
@@ -424,11 +424,11 @@ function agrees(list: readonly Value[], { list: expected, isWhole }: Expected): 
 
 /** Returns the first element that repeats an earlier one. */
 function repeatedIn(list: readonly Value[]): Value | undefined {
-  const seen = new Set<string>();
+  const observed = new Set<string>();
   return list.find((element) => {
     const name = valueKey(element);
-    if (seen.has(name)) return true;
-    seen.add(name);
+    if (observed.has(name)) return true;
+    observed.add(name);
     return false;
   });
 }

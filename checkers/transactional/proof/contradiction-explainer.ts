@@ -88,8 +88,8 @@ export class ContradictionExplainer {
   private *explainContradiction({ cycleLinks, violation, known }: Contradiction): Nested<readonly Fact[] | undefined> {
     for (const links of known) yield* this.explainLinks(links);
     if (cycleLinks === undefined && this.guarantee.kind === 'visibility') {
-      const { saw, missed } = this.missed(violation!);
-      this.explanation.push(`${saw}.`, `However, ${missed}: a contradiction.`);
+      const { saw: sawClause, missed } = this.missed(violation!);
+      this.explanation.push(`${sawClause}.`, `However, ${missed}: a contradiction.`);
       return undefined;
     }
     const facts =
@@ -207,17 +207,23 @@ export class ContradictionExplainer {
       const cycleLinks = [names.get(from), ...otherFacts.map((fact) => names.get(fact.to))].join(' < ');
       return { from, to, kind: 'ww', key, cause: `otherwise ${names.get(to)} < ${cycleLinks}` };
     }
-    const [inBetween] = violation.filter((step) => step !== reversedStep);
-    if (this.guarantee.kind === 'visibility' || (violation.length === 2 && inBetween?.kind !== 'rw')) {
+    const [otherStep] = violation.filter((step) => step !== reversedStep);
+    if (this.guarantee.kind === 'visibility' || (violation.length === 2 && otherStep?.kind !== 'rw')) {
       const first = violation.indexOf(reversedStep);
-      const { saw } = this.missed([...violation.slice(first), ...violation.slice(0, first)]);
+      const { saw: sawClause } = this.missed([...violation.slice(first), ...violation.slice(0, first)]);
       const readText = `${this.describeRead(reversedStep.reason)}, which ${names.get(to)} ${this.verb}, not ${this.value(reversedStep.later)}`;
-      return { from, to, kind: 'ww', key, cause: `${saw}, and ${readText}` };
+      return { from, to, kind: 'ww', key, cause: `${sawClause}, and ${readText}` };
     }
-    const others = violation.filter((step) => step !== reversedStep).map((step) => this.factOf(step));
-    for (const fact of others) this.explainFact(fact);
-    const found = `${names.get(reversedStep.from)} ${this.describeRead(reversedStep.reason)}, which ${names.get(to)} ${this.verb}`;
-    return { from, to, kind: 'ww', key, cause: `${found}, rather than the value that ${names.get(from)} ${this.verb}` };
+    const remainingFacts = violation.filter((step) => step !== reversedStep).map((step) => this.factOf(step));
+    for (const fact of remainingFacts) this.explainFact(fact);
+    const readClause = `${names.get(reversedStep.from)} ${this.describeRead(reversedStep.reason)}, which ${names.get(to)} ${this.verb}`;
+    return {
+      from,
+      to,
+      kind: 'ww',
+      key,
+      cause: `${readClause}, rather than the value that ${names.get(from)} ${this.verb}`,
+    };
   }
 
   private get verb(): string {
@@ -237,10 +243,10 @@ export class ContradictionExplainer {
       return `${names.get(step.to)} ${this.describeWrite(step.later)} after ${names.get(step.from)} did`;
     });
     const isInitial = version >= this.part.observed.writes;
-    const when = this.guarantee.kind === 'visibility' && this.guarantee.isIncremental ? 'after that ' : '';
+    const timeClause = this.guarantee.kind === 'visibility' && this.guarantee.isIncremental ? 'after that ' : '';
     return {
       saw: `${names.get(from)} saw ${names.get(to)} (${links.join(', and ')})`,
-      missed: `${when}${names.get(from)} ${this.describeRead(reason)}, although ${names.get(to)} had ${this.describeWritten(later)} to it${isInitial ? '' : ' later'}`,
+      missed: `${timeClause}${names.get(from)} ${this.describeRead(reason)}, although ${names.get(to)} had ${this.describeWritten(later)} to it${isInitial ? '' : ' later'}`,
     };
   }
 

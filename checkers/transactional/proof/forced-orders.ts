@@ -121,9 +121,10 @@ export class ForcedOrders {
     if (version < writes) {
       const pair = { from: writer[version]!, to, kind: NEXT, reason: later };
       const { premises } = this;
-      const way = (): Link[] => (path ? this.betweenTransactions(graph.path(...path, -1, Infinity, premises)!) : []);
+      const justifyingPath = (): Link[] =>
+        path ? this.betweenTransactions(graph.path(...path, -1, Infinity, premises)!) : [];
       // Only a contradiction needs the paths.
-      reason = this.conclusions.push(new LazyConclusion(() => [[pair], way()])) - 1;
+      reason = this.conclusions.push(new LazyConclusion(() => [[pair], justifyingPath()])) - 1;
       kind = INFERRED;
       graph.learn(pair.from, this.conflictOffset + to, kind, reason);
     }

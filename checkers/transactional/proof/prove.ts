@@ -59,7 +59,7 @@ export function prove(
 ): Proof {
   const replayOrder = isReplayed ? undefined : orderByReplay(observed, models);
   if (replayOrder !== undefined) return { order: replayOrder, openPairs: 0 };
-  const chosen = supportedModels(models);
+  const supported = supportedModels(models);
   const undecided: string[] = [];
   const ordered = new Set<string>();
   let order: Int32Array | undefined;
@@ -76,8 +76,9 @@ export function prove(
     return { outcome, search };
   };
   const decideModel = (model: string, share: number): Decision => {
-    const direct = decideByVisibility(observed, requirementsOf(model));
-    if (direct !== undefined && (findsViolations || direct.found === 'order')) return { outcome: direct };
+    const directOutcome = decideByVisibility(observed, requirementsOf(model));
+    if (directOutcome !== undefined && (findsViolations || directOutcome.found === 'order'))
+      return { outcome: directOutcome };
     for (const weaker of findsViolations ? polynomialModelsBelow(model) : []) {
       const outcome = decideByVisibility(observed, requirementsOf(weaker));
       if (outcome?.found === 'contradiction') return { outcome };
@@ -91,8 +92,8 @@ export function prove(
     }
     return searchModel(model, share);
   };
-  for (const [index, model] of chosen.entries()) {
-    const { outcome, search } = decideModel(model, 1 / (chosen.length - index));
+  for (const [index, model] of supported.entries()) {
+    const { outcome, search } = decideModel(model, 1 / (supported.length - index));
     if (outcome.found === 'order') {
       order ??= outcome.order;
       continue;

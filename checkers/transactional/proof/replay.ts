@@ -66,7 +66,7 @@ class Replay {
   /** 1 for each transaction for which the heuristic order led to a cycle. */
   private readonly heuristicFailed: Uint8Array;
   private readonly state: Uint8Array;
-  /** The executed points in order. `position` is the inverse, and `cursorAt` holds the value of `offset` for each position. */
+  /** The executed points in order. `position` is the inverse, and `cursorAt` holds the value of `cursor` for each position. */
   private readonly executed: Int32Array;
   private readonly position: Int32Array;
   private readonly cursorAt: Int32Array;
@@ -382,7 +382,7 @@ class Replay {
     return this.undoTo(until);
   }
 
-  /** Clears the wait stack and undoes every point from position `currentUntil` on. */
+  /** Clears the wait stack and undoes every point from position `until` on. */
   private undoTo(until: number): number {
     const { state, waiting } = this;
     const { length } = this.observed;

@@ -1,6 +1,6 @@
 /**
  * A SAT solver with conflict-driven clause learning (Marques-Silva and Sakallah 1999; Eén and Sörensson 2003).
- * Variables are called choices. The literal `2 * choice` is the likely polarity, and `2 * choice + 1` is its negation.
+ * The literal `2 * variable` is the likely polarity, and `2 * variable + 1` is its negation.
  */
 
 /** The number of conflicts between restarts. A restart reorders the variables by activity. */

@@ -138,10 +138,10 @@ export class OrderSearch {
     const cycleLinks = graph.cycle(this.roots);
     const contradiction = cycleLinks === undefined ? this.prune() : { cycleLinks, known: [] };
     if (contradiction !== undefined) return { found: 'contradiction', contradiction };
-    const base = graph.checkpoint;
+    const baseCheckpoint = graph.checkpoint;
     for (;;) {
       const workBefore = graph.work;
-      graph.retractTo(base);
+      graph.retractTo(baseCheckpoint);
       for (let choice = 0; choice < pairs.length; choice++) {
         const { version, later } = pairs[choice]!;
         const [from, to] = clauses.isLikely(choice) ? [version, later] : [later, version];
@@ -170,7 +170,7 @@ export class OrderSearch {
             .filter(({ version }) => version !== NONE && version < writes)
             .map((step) => reversed(step, newSteps)),
         }));
-        graph.retractTo(base);
+        graph.retractTo(baseCheckpoint);
         for (const step of newSteps) {
           if (!isAffordable()) break;
           const path = known(step);

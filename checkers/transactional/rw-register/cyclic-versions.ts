@@ -42,9 +42,9 @@ function cyclicEvidence(
     return name;
   };
   const explanation = steps.slice(0, stepsShown).map(({ from, to }, i) => {
-    const { why, witnesses } = explainer.order(from, to, WW, nameOf);
+    const { cause, witnesses } = explainer.order(from, to, WW, nameOf);
     for (const t of witnesses) nameOf(t);
-    const sentence = `${explainer.value(from)} of ${explainer.keyName(from)} precedes ${explainer.value(to)}, because ${why}`;
+    const sentence = `${explainer.value(from)} of ${explainer.keyName(from)} precedes ${explainer.value(to)}, because ${cause}`;
     return i + 1 < steps.length ? `${sentence}.` : `However, ${sentence}: a contradiction.`;
   });
   const writers = steps.flatMap(({ from }) =>

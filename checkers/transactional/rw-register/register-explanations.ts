@@ -12,7 +12,7 @@ import { NO_VERSION, NO_WRITER, type RegisterVersions } from './register-version
 export type NameOf = (transaction: number) => string;
 
 export interface OrderReason {
-  readonly why: string;
+  readonly cause: string;
   /** The transactions that establish the order. */
   readonly witnesses: readonly number[];
 }
@@ -45,10 +45,10 @@ export class RegisterExplainer {
     // A writer-to-writer edge comes from a process that read the later version. If the process had written it, process
     // order would already provide the edge.
     const mustRead = (kind & BY_PROCESS) !== 0 && microOps.kind[reason] !== READ;
-    const { why, witnesses } = this.order(before, after, kind, nameOf, mustRead);
+    const { cause, witnesses } = this.order(before, after, kind, nameOf, mustRead);
     const writer = versions.installer[before]!;
     return {
-      because: `${earlier} ${action} ${name}, and ${later} wrote ${this.value(after)}, a later version: ${why}`,
+      because: `${earlier} ${action} ${name}, and ${later} wrote ${this.value(after)}, a later version: ${cause}`,
       key,
       witnesses: writer === NO_WRITER ? witnesses : [...witnesses, microOps.transaction[writer]!],
     };
@@ -74,7 +74,7 @@ export class RegisterExplainer {
   order(before: number, after: number, kind: number, nameOf: NameOf, mustRead = false): OrderReason {
     const key = this.versions.key[before]!;
     const initial = this.versions.initial[key]!;
-    if (before === initial) return { why: `${this.value(before)} is the initial value`, witnesses: [] };
+    if (before === initial) return { cause: `${this.value(before)} is the initial value`, witnesses: [] };
     const { transactions, versions, sources } = this;
     this.microOpsByKey ??= groupsBy(transactions.microOps.key, transactions.keys.length);
     const accesses = keyAccessesOf(transactions, versions, this.microOpsByKey.of(key));
@@ -100,8 +100,8 @@ export class RegisterExplainer {
   ): OrderReason | undefined {
     const readThenWrite = accesses.find(({ read, written }) => read === before && written === after);
     if (readThenWrite === undefined) return undefined;
-    const why = `${nameOf(readThenWrite.transaction)} read ${this.value(before)} before it wrote ${this.value(after)}`;
-    return { why, witnesses: [readThenWrite.transaction] };
+    const cause = `${nameOf(readThenWrite.transaction)} read ${this.value(before)} before it wrote ${this.value(after)}`;
+    return { cause, witnesses: [readThenWrite.transaction] };
   }
 
   private byProcess(
@@ -122,7 +122,7 @@ export class RegisterExplainer {
       if (previous !== undefined && lastOf(previous) === before && isFirst) {
         const [action, laterAction] = [this.describeAccess(previous, before), this.describeAccess(access, after)];
         return {
-          why: `process ${processId} ${action} in ${nameOf(previous.transaction)} and then ${laterAction} in ${nameOf(access.transaction)}`,
+          cause: `process ${processId} ${action} in ${nameOf(previous.transaction)} and then ${laterAction} in ${nameOf(access.transaction)}`,
           witnesses: [previous.transaction, access.transaction],
         };
       }
@@ -161,7 +161,7 @@ export class RegisterExplainer {
     const invoked = invocation[last.transaction]!;
     if (returned > invoked) return undefined;
     return {
-      why:
+      cause:
         `${nameOf(first.transaction)}, which ${this.describeAccess(first, before)}, completed (line ${history.line(returned)}) ` +
         `before ${nameOf(last.transaction)}, which ${this.describeAccess(last, after)}, was invoked (line ${history.line(invoked)})`,
       witnesses: [first.transaction, last.transaction],

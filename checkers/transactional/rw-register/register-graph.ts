@@ -273,19 +273,19 @@ class RegisterGraphBuilder {
         if (fate[t] === COMMITTED) recordCompletion(v, t);
       }
     }
-    const known = Array.from(keyVersions).filter((v) => !versions.ambiguous.has(v));
+    const unambiguous = Array.from(keyVersions).filter((v) => !versions.ambiguous.has(v));
     const { versionGraph } = this;
     if (versionGraph !== undefined) {
       if (!isAsserted) return;
       const isKnown = (): boolean => true;
-      forEachSuccessors(known, isKnown, lifetimes, false, (version, next) => {
+      forEachSuccessors(unambiguous, isKnown, lifetimes, false, (version, next) => {
         for (const later of next) versionGraph.add(version, later, WW);
       });
       return;
     }
-    const others = known.filter((v) => v !== initial);
+    const nonInitial = unambiguous.filter((v) => v !== initial);
     const hasInstaller = (v: number): boolean => installerOf[v] !== NO_WRITER;
-    forEachSuccessors(others, hasInstaller, lifetimes, !isAsserted, (version, next) => {
+    forEachSuccessors(nonInitial, hasInstaller, lifetimes, !isAsserted, (version, next) => {
       if (isAsserted) this.linkAsserted(version, next);
       else this.linkConcurrent(version, next);
     });
