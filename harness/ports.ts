@@ -90,11 +90,6 @@ export type LineCoverage = Readonly<
   Record<string, { readonly reached: readonly number[]; readonly missed: readonly number[] }>
 >;
 
-/** A journal that hashes the history as it records it. */
-export interface CountingJournal extends Journal {
-  digest(): { readonly lines: number; readonly sha256: string };
-}
-
 /** A change in a node's role, term, or primary status. */
 export interface NodeChange {
   /** Nanoseconds since the run began. */

@@ -29,7 +29,10 @@ export type Extra = { readonly [field: string]: Value };
 /** Codes from this one up are offsets into the value table. A lower code is the integer value itself. */
 export const firstTableCode = 0x40000000;
 
-/** The value code of null. */
+/**
+ * The value code of null, which is the first entry of every value table.
+ * @alias
+ */
 export const nullValueCode = firstTableCode;
 
 interface Columns {
