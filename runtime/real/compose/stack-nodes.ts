@@ -116,7 +116,7 @@ class StackNodes extends SystemNodes {
       const { ports } = stack.stack.containers.find((each) => each.id === id)!;
       return {
         sandbox: sandboxes.get(id)!,
-        isUncalled: ports.length === 0,
+        hasNoClients: ports.length === 0,
         openPorts: () => containers.openPortsOf(id),
         upgraded: () => Promise.reject(new RuntimeFailed('the services of a stack cannot be upgraded')),
         followLogs: async () => {},
@@ -184,8 +184,8 @@ class StackNodes extends SystemNodes {
     await super.setUp();
   }
 
-  override ask(op: Op, node: PodNode): Promise<Completion> {
-    return this.#hasClient ? super.ask(op, node) : this.#commands.run(op, node);
+  override request(op: Op, node: PodNode): Promise<Completion> {
+    return this.#hasClient ? super.request(op, node) : this.#commands.run(op, node);
   }
 
   /**
@@ -201,7 +201,7 @@ class StackNodes extends SystemNodes {
       const exits = this.#restarts.get(node.id) ?? [];
       exits.push({ time, node: node.id, code, log: node.lastLines });
       this.#restarts.set(node.id, exits);
-      (node as SystemNode).startAgain();
+      (node as SystemNode).restartIfConfigured();
       return true;
     }
     if (code !== 0 || ports.length > 0) return false;

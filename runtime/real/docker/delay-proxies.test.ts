@@ -75,7 +75,7 @@ describe.skipIf(whyNoDocker !== undefined)('delay proxies', () => {
       peerPorts: [peerPort],
       proxyIn: (id) => containers.proxyIn(id),
       passes: (from, to) => !blocked.has(`${from} ${to}`),
-      ended: (id) => ended.push(id),
+      onExit: (id) => ended.push(id),
     });
     const path = join(folder, 'server.mjs');
     writeFileSync(path, source);

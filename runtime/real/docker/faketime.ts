@@ -69,7 +69,7 @@ export function programOf(container: Docker.Container, name: string): ClockedPro
   const inspect = () => dockerRequest('inspect a container', container.inspect());
   return {
     name,
-    runs: async () => (await inspect()).State.Running,
+    isRunning: async () => (await inspect()).State.Running,
     async hasLibrary() {
       const { State } = await inspect();
       // If the process's memory map is unreadable, assume that the library is loaded.

@@ -159,7 +159,7 @@ export class ClusterInUse implements ClusterView {
     const node = nodeIn(this.#nodes, op.node as string);
     if (!node.up && !clientsFindNodes(this.#cluster))
       return { process, type: 'fail', value, error: 'connection-refused' };
-    return this.#clients.ask(op, node.endpoint);
+    return this.#clients.invoke(op, node.endpoint);
   }
 
   get thrownErrors(): readonly string[] {

@@ -70,7 +70,7 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
     await unlessAborted(inUse.ready(signal), signal);
     await unlessAborted(setUp(cluster, cluster.nodes, test.targetOptions), signal);
     const versions = cluster.nodes.map(({ node }) => new ServerVersion(node, undefined));
-    await Promise.all(cluster.nodes.map((endpoint, i) => versions[i]?.ask(cluster, endpoint)));
+    await Promise.all(cluster.nodes.map((endpoint, i) => versions[i]?.query(cluster, endpoint)));
     observer.begin();
     inUse.watch();
     const watch = new EventLoopWatch();

@@ -28,7 +28,7 @@ export interface NodeDisk {
   /** The host folders that back the node's volumes. */
   readonly folders: readonly string[];
   /** Whether syncs may have silently lost data. If so, a kill must also fail the power, to expose the loss. */
-  readonly hasLost: boolean;
+  readonly hasLostWrites: boolean;
   inject(fault: DiskFault): Promise<void>;
   /** Holds the nth sync from now for a moment, and calls `held` when it begins. A count of 0 cancels the request. */
   holdSync?(nth: number, held: () => void): Promise<void>;
@@ -110,7 +110,7 @@ export class Disks {
     return {
       ended: this.#program.ended,
       folders: Array.from({ length: volumes }, (_, i) => join(this.#folder, node, String(i + 1))),
-      get hasLost() {
+      get hasLostWrites() {
         return hasLost;
       },
       inject: (fault) => {

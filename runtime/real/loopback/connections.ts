@@ -25,8 +25,8 @@ export async function portsOfOtherProcesses(
   }
   const listening = (await socketsIn(states.listening)).filter(({ local }) => ports.includes(local));
   if (listening.length === 0) return [];
-  const own = new Set((await Promise.all(pids.map((pid) => linksIn(`/proc/${pid}/fd`)))).flat());
-  return listening.filter(({ link }) => !own.has(link)).map(({ local }) => local);
+  const ownSockets = new Set((await Promise.all(pids.map((pid) => linkTargetsIn(`/proc/${pid}/fd`)))).flat());
+  return listening.filter(({ link }) => !ownSockets.has(link)).map(({ local }) => local);
 }
 
 /** The state codes in /proc/net/tcp. */
@@ -40,7 +40,7 @@ interface ListedSocket {
   readonly remote: number;
 }
 
-async function socketsIn(wanted: string): Promise<readonly ListedSocket[]> {
+async function socketsIn(wantedState: string): Promise<readonly ListedSocket[]> {
   const tables = await Promise.all(
     ['tcp', 'tcp6'].map((name) => readFile(`/proc/net/${name}`, 'utf8').catch(() => '')),
   );
@@ -48,7 +48,7 @@ async function socketsIn(wanted: string): Promise<readonly ListedSocket[]> {
   return tables
     .flatMap((table) => table.split('\n').slice(1))
     .map((line) => line.trim().split(/\s+/))
-    .filter(([, , , state]) => state === wanted)
+    .filter(([, , , state]) => state === wantedState)
     .map(([, local, remote, , , , , , , inode]) => ({
       link: `socket:[${inode}]`,
       local: portOf(local),
@@ -60,7 +60,7 @@ async function fromProc(pids: readonly number[]): Promise<readonly Connection[]>
   const portOf = new Map((await socketsIn(states.established)).map(({ link, remote }) => [link, remote]));
   const found = await Promise.all(
     pids.map(async (pid) => {
-      const files = await linksIn(`/proc/${pid}/fd`);
+      const files = await linkTargetsIn(`/proc/${pid}/fd`);
       return files.flatMap((file) => {
         const port = portOf.get(file);
         return port === undefined ? [] : [{ pid, port }];
@@ -71,7 +71,7 @@ async function fromProc(pids: readonly number[]): Promise<readonly Connection[]>
 }
 
 /** Returns the targets of the links in a folder, or nothing if the process has just exited. */
-async function linksIn(folder: string): Promise<readonly string[]> {
+async function linkTargetsIn(folder: string): Promise<readonly string[]> {
   const names = await readdir(folder).catch(() => []);
   return Promise.all(names.map((name) => readlink(`${folder}/${name}`).catch(() => '')));
 }

@@ -7,17 +7,18 @@ import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 /**
  * The range is below the kernel's ephemeral ports. Otherwise a connection could take the port of a node that is down.
  */
-const first = 10_000;
-const last = 32_000;
+const firstPort = 10_000;
+const lastPort = 32_000;
 
 /** Returns `count` ports that are currently free. */
 export async function freePorts(count: number): Promise<readonly number[]> {
   const found: number[] = [];
   // Start at a random port, so that concurrent runs are unlikely to collide.
-  const start = Math.floor(Math.random() * (last - first));
+  const start = Math.floor(Math.random() * (lastPort - firstPort));
   for (let step = 0; found.length < count; step++) {
-    if (step > last - first) throw new RuntimeFailed(`cannot find ${count} free ports between ${first} and ${last}`);
-    const port = first + ((start + step) % (last - first));
+    if (step > lastPort - firstPort)
+      throw new RuntimeFailed(`cannot find ${count} free ports between ${firstPort} and ${lastPort}`);
+    const port = firstPort + ((start + step) % (lastPort - firstPort));
     if (await isFree(port)) found.push(port);
   }
   return found;

@@ -66,21 +66,23 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
 
   makePod({ id }: PodSpec): Promise<Pod> {
     const network = this.network as LoopbackNetwork;
-    const own = network.portsFor(id, id);
+    const listeningPorts = network.portsFor(id, id);
     // The system may advertise any of the node's proxy ports. Clients map each one to the node's real port.
-    const named = this.#options.nodeIds.flatMap((from) =>
-      Object.entries(network.portsFor(from, id)).map(([port, way]) => [way, own[Number(port)] as number] as const),
+    const proxyMappings = this.#options.nodeIds.flatMap((from) =>
+      Object.entries(network.portsFor(from, id)).map(
+        ([port, proxyPort]) => [proxyPort, listeningPorts[Number(port)] as number] as const,
+      ),
     );
-    const none = (): never => {
+    const noPod = (): never => {
       throw new Error('nodes on the loopback network have no pod to run commands in');
     };
     return Promise.resolve({
       address,
       host: address,
-      ports: { ...Object.fromEntries(named), ...own },
+      ports: { ...Object.fromEntries(proxyMappings), ...listeningPorts },
       ended: new Promise<void>(() => {}),
-      run: none,
-      feed: none,
+      run: noPod,
+      feed: noPod,
     });
   }
 
@@ -99,19 +101,25 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
         code: 'unsupported',
       });
     const { reaper } = this.#options;
-    const checkReach = (): Promise<void> => this.#checkReach(id);
+    const checkNoneEscaped = (): Promise<void> => this.#checkNoneEscaped(id);
     const sandboxes: LoopbackSandbox[] = [];
     this.#sandboxes.set(id, sandboxes);
     const { sandbox } = sandboxForPlan(plan, ({ image, entrypoint = [], command = [], ...each }) => {
-      const made = new LoopbackSandbox({ id, command: [...entrypoint, ...command], plan: each, reaper, checkReach });
-      sandboxes.push(made);
-      return made;
+      const created = new LoopbackSandbox({
+        id,
+        command: [...entrypoint, ...command],
+        plan: each,
+        reaper,
+        checkNoneEscaped,
+      });
+      sandboxes.push(created);
+      return created;
     });
     const upgraded = async (next: ContainerPlan): Promise<Sandbox> => (await this.sandboxOf(id, next)).sandbox;
     return Promise.resolve({
       sandbox,
       upgraded,
-      followLogs: (line) => this.#followLogs(id, plan.logFiles ?? [], line),
+      followLogs: (onLine) => this.#followLogs(id, plan.logFiles ?? [], onLine),
     });
   }
 
@@ -121,12 +129,12 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
   }
 
   /** Throws if a process that is not known to belong to a node listens on its ports, since no fault would reach it. */
-  async #checkReach(id: string): Promise<void> {
+  async #checkNoneEscaped(id: string): Promise<void> {
     const ports = Object.values((this.network as LoopbackNetwork).portsFor(id, id));
-    for (let looks = 1; ; looks++) {
+    for (let attempt = 1; ; attempt++) {
       const [port] = await portsOfOtherProcesses(await this.#processesOf(id), ports);
       if (port === undefined) return;
-      if (looks === checksMax) {
+      if (attempt === checksMax) {
         throw new RuntimeFailed(
           `a process that detached from ${id} listens on 127.0.0.1:${port}, where faults cannot reach it: keep it in the foreground, or use --runtime namespace or docker`,
         );
@@ -135,12 +143,12 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     }
   }
 
-  async #followLogs(id: string, files: readonly string[], line: (line: string) => void): Promise<void> {
+  async #followLogs(id: string, files: readonly string[], onLine: (onLine: string) => void): Promise<void> {
     if (files.length === 0) return;
     const { reaper } = this.#options;
     const follower = new LoopbackSandbox({ id, command: [...followCommand, ...files], plan: {}, reaper });
     this.#followers.push(follower);
-    await follower.attach(line);
+    await follower.attach(onLine);
     await follower.start();
   }
 

@@ -20,7 +20,7 @@ import { type Connection, connectionsOf } from './connections.ts';
 import { ProxiedConnection } from './proxied-connection.ts';
 
 /** An open link normally responds within a millisecond, but may take seconds on a busy machine. */
-const answersWithinMs = 10_000;
+const probeTimeoutMs = 10_000;
 /** A link counts as blocked if it stays silent for this long after all open links have responded. */
 const silentForMs = 50;
 
@@ -31,7 +31,7 @@ const retransmitMs = 200;
 const retriesMax = 15;
 
 /** Returns the time that TCP needs to deliver a segment if `percent` of the packets are lost. */
-function drawRetransmissionMs(percent: number): number {
+function randomRetransmissionMs(percent: number): number {
   let retries = 0;
   while (retries < retriesMax && Math.random() * 100 < percent) retries++;
   return retransmitMs * (2 ** retries - 1);
@@ -58,15 +58,15 @@ const linkKey = ({ from, to }: Link): string => `${from} ${to}`;
 export class LoopbackNetwork implements PodNetwork, Proxies {
   readonly #options: LoopbackOptions;
   readonly #servers: Server[] = [];
-  readonly #passages = new Map<ProxiedConnection, Link>();
+  readonly #connections = new Map<ProxiedConnection, Link>();
   #links: readonly ProxiedLink[] = [];
-  #cut: ReadonlySet<string> = new Set();
+  #blocked: ReadonlySet<string> = new Set();
   readonly #delays = new Map<string, Delay>();
   readonly #loss = new Map<string, number>();
   readonly #relays = new Relays();
   /** Whether a fault other than a partition is active. */
-  #isDisturbed = false;
-  #watch: NodeJS.Timeout | undefined;
+  #hasLinkFault = false;
+  #bypassTimer: NodeJS.Timeout | undefined;
 
   private constructor(options: LoopbackOptions) {
     this.#options = options;
@@ -87,14 +87,18 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
     const links = [...listening.keys()].flatMap((from) =>
       [...listening.keys()].filter((to) => to !== from).map((to): Link => ({ from, to })),
     );
-    const lead = (link: Link, port: number): Promise<number> =>
-      this.#listen((near) => this.#pass(near, link, port, port === echoPort));
+    const openProxyPort = (link: Link, port: number): Promise<number> =>
+      this.#listen((caller) => this.#forward(caller, link, port, port === echoPort));
     this.#links = await Promise.all(
       links.map(async (link): Promise<ProxiedLink> => {
         const ports = Object.entries(listening.get(link.to) as Ports).map(
-          async ([port, real]) => [port, await lead(link, real)] as const,
+          async ([port, real]) => [port, await openProxyPort(link, real)] as const,
         );
-        return { ...link, ports: Object.fromEntries(await Promise.all(ports)), echoPort: await lead(link, echoPort) };
+        return {
+          ...link,
+          ports: Object.fromEntries(await Promise.all(ports)),
+          echoPort: await openProxyPort(link, echoPort),
+        };
       }),
     );
   }
@@ -102,18 +106,18 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
   /** Returns the ports through which `from` reaches `to`, which may be the same node. */
   portsFor(from: string, to: string): Ports {
     if (from === to) return this.#options.listening.get(to) as Ports;
-    return (this.#links.find((way) => way.from === from && way.to === to) as ProxiedLink).ports;
+    return (this.#links.find((link) => link.from === from && link.to === to) as ProxiedLink).ports;
   }
 
   passes(from: string, to: string): boolean {
-    return !this.#cut.has(linkKey({ from, to }));
+    return !this.#blocked.has(linkKey({ from, to }));
   }
 
-  async partition(cut: readonly Link[]): Promise<void> {
-    this.#cut = new Set(cut.map(linkKey));
-    for (const [passage, link] of this.#passages) {
-      if (passage.isOver) this.#passages.delete(passage);
-      else passage.set(this.#cutsOf(link));
+  async partition(blocked: readonly Link[]): Promise<void> {
+    this.#blocked = new Set(blocked.map(linkKey));
+    for (const [connection, link] of this.#connections) {
+      if (connection.isClosed) this.#connections.delete(connection);
+      else connection.setBlocked(this.#blockedDirectionsOf(link));
     }
     await this.apply();
     await this.#watchBypasses();
@@ -121,22 +125,22 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
 
   lose(links: readonly Link[], percent: number): Promise<void> {
     for (const link of links) this.#loss.set(linkKey(link), percent);
-    return this.#disturbed();
+    return this.#noteLinkFault();
   }
 
   delay(links: readonly Link[], delay: Delay): Promise<void> {
     for (const link of links) this.#delays.set(linkKey(link), delay);
-    return this.#disturbed();
+    return this.#noteLinkFault();
   }
 
   disrupt(fault: ConnectionFault): Promise<void> {
     this.#relays.disrupt(fault.links.map(linkKey), fault);
-    return this.#disturbed();
+    return this.#noteLinkFault();
   }
 
   async restore(): Promise<ConnectionHits> {
     this.#delays.clear();
-    this.#isDisturbed = false;
+    this.#hasLinkFault = false;
     const hits = this.#relays.restore();
     await this.#watchBypasses();
     return hits;
@@ -156,7 +160,7 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
   async apply(): Promise<void> {
     const isOpen = ({ from, to }: ProxiedLink): boolean => this.passes(from, to) && this.passes(to, from);
     const sockets: Socket[] = [];
-    const answerOf = async ({ echoPort }: ProxiedLink): Promise<boolean> => {
+    const probe = async ({ echoPort }: ProxiedLink): Promise<boolean> => {
       const socket = connect({ host: '127.0.0.1', port: echoPort });
       sockets.push(socket);
       socket.write('x');
@@ -165,20 +169,20 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
         () => false,
       );
     };
-    const probes = this.#links.map((way) => ({ way, answer: answerOf(way) }));
+    const probes = this.#links.map((link) => ({ way: link, answer: probe(link) }));
     // Short sleeps, because one long timer would expire ahead of the probes if this process were stalled.
-    const late = (async () => {
-      for (let ms = 0; ms < answersWithinMs && sockets.some((socket) => !socket.destroyed); ms += 100)
+    const timedOut = (async () => {
+      for (let ms = 0; ms < probeTimeoutMs && sockets.some((socket) => !socket.destroyed); ms += 100)
         await sleep(100, undefined, { ref: false });
       return false;
     })();
     try {
-      for (const { way, answer } of probes.filter(({ way }) => isOpen(way))) {
-        if (!(await Promise.race([answer, late]))) throw wrong(way, 'be open, but is blocked');
+      for (const { way: link, answer } of probes.filter(({ way: link }) => isOpen(link))) {
+        if (!(await Promise.race([answer, timedOut]))) throw verificationError(link, 'be open, but is blocked');
       }
       const silent = sleep(silentForMs, false);
-      for (const { way, answer } of probes.filter(({ way }) => !isOpen(way))) {
-        if (await Promise.race([answer, silent])) throw wrong(way, 'be blocked, but is open');
+      for (const { way: link, answer } of probes.filter(({ way: link }) => !isOpen(link))) {
+        if (await Promise.race([answer, silent])) throw verificationError(link, 'be blocked, but is open');
       }
     } finally {
       for (const socket of sockets) socket.on('error', () => {}).destroy();
@@ -186,42 +190,49 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
   }
 
   close(): void {
-    clearInterval(this.#watch);
+    clearInterval(this.#bypassTimer);
     for (const server of this.#servers) server.close();
-    for (const passage of this.#passages.keys()) passage.close();
+    for (const connection of this.#connections.keys()) connection.close();
   }
 
-  #pass(near: Socket, link: Link, port: number, isProbe: boolean): void {
+  #forward(caller: Socket, link: Link, port: number, isProbe: boolean): void {
     const [key, reverse] = [linkKey(link), linkKey({ from: link.to, to: link.from })];
     // Probes verify only partitions.
-    const delayOf = (way: string) => (): Delay | undefined => (isProbe ? undefined : this.#drawDelay(way));
-    const passage = new ProxiedConnection(near, port, this.#cutsOf(link), (far) =>
-      this.#relays.open(near, far, isProbe ? undefined : key, { there: delayOf(key), back: delayOf(reverse) }),
+    const delayOf = (direction: string) => (): Delay | undefined =>
+      isProbe ? undefined : this.#randomDelay(direction);
+    const connection = new ProxiedConnection(caller, port, this.#blockedDirectionsOf(link), (callee) =>
+      this.#relays.open(caller, callee, isProbe ? undefined : key, {
+        outbound: delayOf(key),
+        inbound: delayOf(reverse),
+      }),
     );
-    this.#passages.set(passage, link);
-    near.on('close', () => passage.isOver && this.#passages.delete(passage));
+    this.#connections.set(connection, link);
+    caller.on('close', () => connection.isClosed && this.#connections.delete(connection));
   }
 
-  #cutsOf({ from, to }: Link): { readonly there: boolean; readonly back: boolean } {
-    return { there: !this.passes(from, to), back: !this.passes(to, from) };
+  #blockedDirectionsOf({ from, to }: Link): { readonly outbound: boolean; readonly inbound: boolean } {
+    return { outbound: !this.passes(from, to), inbound: !this.passes(to, from) };
   }
 
-  #drawDelay(key: string): Delay {
+  #randomDelay(key: string): Delay {
     const { timeMs = 0, jitterMs = 0 } = this.#delays.get(key) ?? {};
-    return { timeMs: timeMs + drawRetransmissionMs(this.#loss.get(key) ?? 0), jitterMs };
+    return { timeMs: timeMs + randomRetransmissionMs(this.#loss.get(key) ?? 0), jitterMs };
   }
 
-  #disturbed(): Promise<void> {
-    this.#isDisturbed = true;
+  #noteLinkFault(): Promise<void> {
+    this.#hasLinkFault = true;
     return this.#watchBypasses();
   }
 
   /** Looks for bypasses now, and periodically as long as any fault is active. */
   async #watchBypasses(): Promise<void> {
-    clearInterval(this.#watch);
-    if (this.#cut.size === 0 && !this.#isDisturbed) return;
+    clearInterval(this.#bypassTimer);
+    if (this.#blocked.size === 0 && !this.#hasLinkFault) return;
     await this.#rejectBypasses();
-    this.#watch = setInterval(() => this.#rejectBypasses().catch((error) => this.#options.fail(error)), watchEveryMs);
+    this.#bypassTimer = setInterval(
+      () => this.#rejectBypasses().catch((error) => this.#options.fail(error)),
+      watchEveryMs,
+    );
   }
 
   async #rejectBypasses(): Promise<void> {
@@ -230,10 +241,10 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
       nodes.map(async (node) => (await this.#options.processesOf(node)).map((pid) => [pid, node] as const)),
     );
     const nodeOf = new Map(processes.flat());
-    const other = (await connectionsOf([...nodeOf.keys()])).find((each) => this.#isBypass(nodeOf, each));
-    if (other === undefined) return;
+    const bypass = (await connectionsOf([...nodeOf.keys()])).find((each) => this.#isBypass(nodeOf, each));
+    if (bypass === undefined) return;
     throw new RuntimeFailed(
-      `${nodeOf.get(other.pid)} connects to another node through 127.0.0.1:${other.port}, which is not in its plan and cannot be partitioned: use --runtime namespace or docker`,
+      `${nodeOf.get(bypass.pid)} connects to another node through 127.0.0.1:${bypass.port}, which is not in its plan and cannot be partitioned: use --runtime namespace or docker`,
     );
   }
 
@@ -247,8 +258,8 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
   }
 
   /** Listens on a free port and resolves with its number. */
-  async #listen(connected: (socket: Socket) => void): Promise<number> {
-    const server = createServer({ noDelay: true, allowHalfOpen: true }, connected);
+  async #listen(onConnection: (socket: Socket) => void): Promise<number> {
+    const server = createServer({ noDelay: true, allowHalfOpen: true }, onConnection);
     this.#servers.push(server);
     server.listen({ host: '127.0.0.1', port: 0 });
     await once(server, 'listening');
@@ -256,5 +267,5 @@ export class LoopbackNetwork implements PodNetwork, Proxies {
   }
 }
 
-const wrong = ({ from, to }: ProxiedLink, how: string): RuntimeFailed =>
-  new RuntimeFailed(`network verification failed: the round trip from ${from} to ${to} should ${how}`);
+const verificationError = ({ from, to }: ProxiedLink, expectation: string): RuntimeFailed =>
+  new RuntimeFailed(`network verification failed: the round trip from ${from} to ${to} should ${expectation}`);

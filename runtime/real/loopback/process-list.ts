@@ -12,11 +12,11 @@ import { promisify } from 'node:util';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 
 /** Identifies the processes of one incarnation of a node's program. */
-export interface Family {
+export interface ProcessFamily {
   /** The program's process group id, which equals its pid. */
   readonly group: number;
   /** A `NAME=value` entry in the program's environment, which its descendants inherit. */
-  readonly mark: string;
+  readonly marker: string;
   /** Processes that are already known to belong to the family. */
   readonly pids?: ReadonlySet<number>;
 }
@@ -31,11 +31,11 @@ export interface ListedProcess {
 }
 
 /** Lists a family's live processes. */
-export const processesOf = async (family: Family): Promise<readonly ListedProcess[]> =>
-  familyIn(await (process.platform === 'linux' ? listedInProc(family) : listedByPs()), family);
+export const processesOf = async (family: ProcessFamily): Promise<readonly ListedProcess[]> =>
+  parseFamily(await (process.platform === 'linux' ? listFromProc(family) : listWithPs()), family);
 
 /** Returns the output of `ps`, with each process's environment after its arguments. */
-async function listedByPs(): Promise<string> {
+async function listWithPs(): Promise<string> {
   const args = ['-AEww', '-o', 'pid=,ppid=,pgid=,stat=,args='];
   const { stdout } = await promisify(execFile)('ps', args, { maxBuffer: Number.POSITIVE_INFINITY }).catch(
     (error: Error) => {
@@ -49,18 +49,18 @@ async function listedByPs(): Promise<string> {
  * Builds the same lines from /proc, with only the marker as text. This is much cheaper than starting `ps`, and each
  * fault needs several listings.
  */
-async function listedInProc({ group: ownGroup, mark }: Family): Promise<string> {
-  const ownStart = Number(statOf('self')?.[startField]);
+async function listFromProc({ group: familyGroup, marker }: ProcessFamily): Promise<string> {
+  const harnessStart = Number(statOf('self')?.[startField]);
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const lines = pids.map(async (pid) => {
     const fields = statOf(pid);
     // A process that is older than this one cannot be its descendant.
-    if (fields === undefined || Number(fields[startField]) < ownStart) return '';
+    if (fields === undefined || Number(fields[startField]) < harnessStart) return '';
     const [state, parent, group] = fields;
     // This read is asynchronous because it blocks while the process is busy in the kernel.
     const environment =
-      Number(group) === ownGroup ? '' : await readFile(`/proc/${pid}/environ`, 'latin1').catch(() => '');
-    return `${pid} ${parent} ${group} ${state} ${environment.includes(mark) ? mark : ''}`;
+      Number(group) === familyGroup ? '' : await readFile(`/proc/${pid}/environ`, 'latin1').catch(() => '');
+    return `${pid} ${parent} ${group} ${state} ${environment.includes(marker) ? marker : ''}`;
   });
   return (await Promise.all(lines)).join('\n');
 }
@@ -81,14 +81,19 @@ function statOf(pid: string): readonly string[] | undefined {
 }
 
 /** @param output One process per line: pid, parent pid, group id, state, and command line. */
-export function familyIn(output: string, { group: ownGroup, mark, pids }: Family): readonly ListedProcess[] {
+export function parseFamily(
+  output: string,
+  { group: familyGroup, marker, pids }: ProcessFamily,
+): readonly ListedProcess[] {
   const rows = output.split('\n').flatMap((line) => {
-    const [, pid, parent, group, state = '', words = ''] = line.match(/^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S+)(.*)$/) ?? [];
+    const [, pid, parent, group, state = '', commandLine = ''] =
+      line.match(/^\s*(\d+)\s+(\d+)\s+(\d+)\s+(\S+)(.*)$/) ?? [];
     if (pid === undefined) return [];
-    const isSeed = Number(group) === ownGroup || words.split(' ').includes(mark) || pids?.has(Number(pid));
-    return [{ pid: Number(pid), parent: Number(parent), group: Number(group), state, isSeed }];
+    const isKnownMember =
+      Number(group) === familyGroup || commandLine.split(' ').includes(marker) || pids?.has(Number(pid));
+    return [{ pid: Number(pid), parent: Number(parent), group: Number(group), state, isSeed: isKnownMember }];
   });
-  const found = new Set(rows.filter(({ isSeed }) => isSeed).map(({ pid }) => pid));
+  const found = new Set(rows.filter(({ isSeed: isKnownMember }) => isKnownMember).map(({ pid }) => pid));
   // Iteration also visits the elements that are added during it, so this finds all descendants.
   for (const each of found) for (const { pid, parent } of rows) if (parent === each) found.add(pid);
   return rows

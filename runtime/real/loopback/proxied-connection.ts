@@ -8,67 +8,67 @@ import type { Relay } from '../third-party/relays.ts';
 
 export interface BlockedDirections {
   /** Whether the direction from the caller to the listener is blocked. */
-  readonly there: boolean;
-  readonly back: boolean;
+  readonly outbound: boolean;
+  readonly inbound: boolean;
 }
 
 /** How much data to read from a waiting caller, so that a close before the connection is established is noticed. */
-const waitingBytesMax = 1 << 20;
+const earlyBytesMax = 1 << 20;
 
 export class ProxiedConnection {
-  readonly #near: Socket;
+  readonly #caller: Socket;
   readonly #port: number;
   /** Data received before the connection was established. */
-  readonly #waiting: Buffer[] = [];
-  #far: Socket | undefined;
-  readonly #open: (far: Socket) => Relay;
+  readonly #earlyData: Buffer[] = [];
+  #callee: Socket | undefined;
+  readonly #openRelay: (callee: Socket) => Relay;
   #relay: Relay | undefined;
 
   /**
-   * @param near The caller's socket, which must allow half-open connections.
-   * @param open Starts to forward data between `near` and the callee's socket.
+   * @param caller The caller's socket, which must allow half-open connections.
+   * @param openRelay Starts to forward data between `caller` and the callee's socket.
    */
-  constructor(near: Socket, port: number, cuts: BlockedDirections, open: (far: Socket) => Relay) {
-    this.#open = open;
-    this.#near = near;
+  constructor(caller: Socket, port: number, blocked: BlockedDirections, openRelay: (callee: Socket) => Relay) {
+    this.#openRelay = openRelay;
+    this.#caller = caller;
     this.#port = port;
-    near.on('error', () => {});
-    near.on('data', this.#wait);
-    this.set(cuts);
+    caller.on('error', () => {});
+    caller.on('data', this.#bufferEarlyData);
+    this.setBlocked(blocked);
   }
 
-  set(cuts: BlockedDirections): void {
-    if (this.#far === undefined && !cuts.there && !cuts.back) this.#connect();
-    this.#relay?.there.block(cuts.there);
-    this.#relay?.back.block(cuts.back);
+  setBlocked(blocked: BlockedDirections): void {
+    if (this.#callee === undefined && !blocked.outbound && !blocked.inbound) this.#connect();
+    this.#relay?.outbound.block(blocked.outbound);
+    this.#relay?.inbound.block(blocked.inbound);
   }
 
   /** Whether both sockets are closed. */
-  get isOver(): boolean {
-    return this.#near.destroyed && this.#far?.destroyed !== false;
+  get isClosed(): boolean {
+    return this.#caller.destroyed && this.#callee?.destroyed !== false;
   }
 
   close(): void {
-    this.#near.destroy();
-    this.#far?.destroy();
+    this.#caller.destroy();
+    this.#callee?.destroy();
   }
 
-  readonly #wait = (chunk: Buffer): void => {
-    this.#waiting.push(chunk);
-    if (this.#waiting.reduce((sum, { length }) => sum + length, 0) > waitingBytesMax) this.#near.pause();
+  readonly #bufferEarlyData = (chunk: Buffer): void => {
+    this.#earlyData.push(chunk);
+    if (this.#earlyData.reduce((sum, { length }) => sum + length, 0) > earlyBytesMax) this.#caller.pause();
   };
 
   #connect(): void {
-    const near = this.#near;
-    if (near.readableEnded || near.destroyed) {
-      near.destroy();
+    const caller = this.#caller;
+    if (caller.readableEnded || caller.destroyed) {
+      caller.destroy();
       return;
     }
-    near.off('data', this.#wait);
-    const far = connect({ host: '127.0.0.1', port: this.#port, noDelay: true, allowHalfOpen: true });
-    this.#far = far;
-    this.#relay = this.#open(far);
-    for (const chunk of this.#waiting.splice(0)) near.emit('data', chunk);
-    near.resume();
+    caller.off('data', this.#bufferEarlyData);
+    const callee = connect({ host: '127.0.0.1', port: this.#port, noDelay: true, allowHalfOpen: true });
+    this.#callee = callee;
+    this.#relay = this.#openRelay(callee);
+    for (const chunk of this.#earlyData.splice(0)) caller.emit('data', chunk);
+    caller.resume();
   }
 }

@@ -6,9 +6,9 @@ import { type Refusals, refusing, undeclaredRefusal } from '../../refusals.ts';
 import { diskFaults } from '../fuse-disk/disks.ts';
 import { impossibleFaults } from '../pods/impossible-faults.ts';
 
-const instead = 'use --runtime namespace or docker';
-const sharedNetwork = `plain processes share this machine's network: ${instead}`;
-const sharedClock = `plain processes share this machine's clock: ${instead}`;
+const advice = 'use --runtime namespace or docker';
+const sharedNetwork = `plain processes share this machine's network: ${advice}`;
+const sharedClock = `plain processes share this machine's clock: ${advice}`;
 
 const refusals: Refusals = {
   ...impossibleFaults,
@@ -21,6 +21,6 @@ const refusals: Refusals = {
 
 /** Returns the reason why a fault cannot be injected, or undefined if it can. */
 export function loopbackRefusalOf(fault: FaultName, system: OfKind<'server'>): string | undefined {
-  if (diskFaults.has(fault)) return `plain processes share this machine's disk: ${instead}`;
+  if (diskFaults.has(fault)) return `plain processes share this machine's disk: ${advice}`;
   return refusals[fault] ?? undeclaredRefusal(fault, system);
 }

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 import { findProgram } from '../../installed.ts';
-import { familyIn } from './process-list.ts';
+import { parseFamily } from './process-list.ts';
 import { LoopbackSandbox } from './sandbox.ts';
 
 const withSetsid = test.skipIf(findProgram('setsid') === undefined);
@@ -77,7 +77,7 @@ test("finds a node's processes in the output of ps", () => {
    10     1    10 R    orphan FTEST_NODE=a X=1
    11     7     7 Z    [sh] <defunct>
    12     1    12 S    other FTEST_NODE=ab`;
-  expect(familyIn(output, { group: 7, mark: 'FTEST_NODE=a' })).toEqual([
+  expect(parseFamily(output, { group: 7, marker: 'FTEST_NODE=a' })).toEqual([
     { pid: 7, group: 7, isStopped: false, isInKernel: false },
     { pid: 9, group: 9, isStopped: false, isInKernel: true },
     { pid: 8, group: 8, isStopped: true, isInKernel: false },

@@ -20,7 +20,7 @@ import type { Attached } from '../os/shell.ts';
 import { Throttle } from '../os/throttle.ts';
 import type { Sandbox, SandboxState } from '../pods/sandbox.ts';
 import { filesToWrite } from '../third-party/planned-files.ts';
-import { type Family, type ListedProcess, processesOf } from './process-list.ts';
+import { type ListedProcess, type ProcessFamily, processesOf } from './process-list.ts';
 
 /** A signal normally takes effect within milliseconds, but not while the process is blocked in the kernel. */
 const signalTimeoutMs = 30_000;
@@ -33,18 +33,18 @@ export interface LoopbackSandboxOptions {
   readonly plan: Pick<ContainerPlan, 'environment' | 'workingFolder' | 'volumes' | 'files'>;
   readonly reaper: Reaper;
   /** Called after each kill and pause. Rejects if one of the node's processes escaped. */
-  checkReach?(): Promise<void>;
+  checkNoneEscaped?(): Promise<void>;
 }
 
 export class LoopbackSandbox implements Sandbox {
   readonly #options: LoopbackSandboxOptions;
   readonly #throttle = new Throttle(() => (this.#paused ? undefined : { signal: (name) => this.#signalGroup(name) }));
   /** The processes of the current incarnation. */
-  #family: Family | undefined;
-  #code: Promise<number> = Promise.resolve(0);
-  #isFirst = true;
+  #family: ProcessFamily | undefined;
+  #exitCode: Promise<number> = Promise.resolve(0);
+  #isFirstStart = true;
   #paused = false;
-  #begin: () => void = () => {};
+  #spawn: () => void = () => {};
 
   constructor(options: LoopbackSandboxOptions) {
     this.#options = options;
@@ -58,39 +58,39 @@ export class LoopbackSandbox implements Sandbox {
     for (const folder of this.#options.plan.volumes ?? []) await mkdir(folder, { recursive: true });
   }
 
-  attach(line: (line: string) => void): Promise<Attached> {
+  attach(onLine: (onLine: string) => void): Promise<Attached> {
     const ended = new Promise<void>((resolve) => {
-      this.#begin = () => this.#run(line, resolve);
+      this.#spawn = () => this.#run(onLine, resolve);
     });
     return Promise.resolve({ write() {}, ended });
   }
 
   async start(): Promise<void> {
-    for (const { path, text, secret } of filesToWrite(this.#options.plan, this.#isFirst)) {
+    for (const { path, text, secret } of filesToWrite(this.#options.plan, this.#isFirstStart)) {
       await mkdir(dirname(path), { recursive: true });
       await writeFile(path, text, secret ? { mode: 0o600 } : {});
     }
-    this.#isFirst = false;
-    this.#begin();
+    this.#isFirstStart = false;
+    this.#spawn();
   }
 
   async kill(): Promise<void> {
     const family = this.#family;
     // Keep the throttle from resuming the processes while they are being stopped.
     this.#paused = true;
-    if (family !== undefined) await this.#end(family);
+    if (family !== undefined) await this.#killFamily(family);
     this.#paused = false;
   }
 
   wait(): Promise<number> {
-    return this.#code;
+    return this.#exitCode;
   }
 
   async pause(): Promise<void> {
     this.#paused = true;
     if (this.#family === undefined) return;
     await this.#signalAll(this.#family, 'SIGSTOP', 'paused', ({ isStopped }) => isStopped);
-    await this.#options.checkReach?.();
+    await this.#options.checkNoneEscaped?.();
   }
 
   async resume(): Promise<void> {
@@ -125,37 +125,37 @@ export class LoopbackSandbox implements Sandbox {
     );
   }
 
-  #run(line: (line: string) => void, ended: () => void): void {
+  #run(onLine: (onLine: string) => void, ended: () => void): void {
     const { command, plan, reaper } = this.#options;
     const [name, ...args] = command;
-    const mark = randomUUID();
+    const marker = randomUUID();
     const program = spawn(name as string, args, {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe'],
-      env: { ...process.env, ...plan.environment, FTEST_NODE: mark },
+      env: { ...process.env, ...plan.environment, FTEST_NODE: marker },
       cwd: plan.workingFolder,
     });
     const { pid } = program;
-    const family = pid === undefined ? undefined : { group: pid, mark: `FTEST_NODE=${mark}` };
+    const family = pid === undefined ? undefined : { group: pid, marker: `FTEST_NODE=${marker}` };
     this.#family = family;
     if (pid !== undefined) reaper.watch(pid);
-    const endLines = followOutput(program, line);
-    this.#code = new Promise((resolve) => {
+    const flushLines = followOutput(program, onLine);
+    this.#exitCode = new Promise((resolve) => {
       program.on('error', (error) => {
-        line(error.message);
+        onLine(error.message);
         resolve(127);
       });
       program.on('exit', (code, signal) => {
         // Kill the program's descendants when it exits, as a container would.
-        const remains = this.#end(family as Family);
-        resolve(remains.then(() => exitCodeOf(code, signal)));
+        const cleanup = this.#killFamily(family as ProcessFamily);
+        resolve(cleanup.then(() => exitCodeOf(code, signal)));
       });
     });
     // A failure is reported to the caller of `wait`.
-    const over = this.#code.catch(() => {});
+    const exited = this.#exitCode.catch(() => {});
     program.on('close', async () => {
-      endLines();
-      await over;
+      flushLines();
+      await exited;
       if (pid !== undefined) reaper.forget(pid);
       if (this.#family === family) this.#family = undefined;
       ended();
@@ -166,13 +166,13 @@ export class LoopbackSandbox implements Sandbox {
     if (this.#family !== undefined) send(-this.#family.group, signal);
   }
 
-  async #end(family: Family): Promise<void> {
+  async #killFamily(family: ProcessFamily): Promise<void> {
     // Stop all processes first. A stopped process cannot fork, and its children can still be found through it.
-    const isStill = ({ isStopped, isInKernel }: ListedProcess, isTold: boolean): boolean =>
-      isStopped || (isInKernel && isTold);
-    const pids = await this.#signalAll(family, 'SIGSTOP', 'killed', isStill);
+    const isHalted = ({ isStopped, isInKernel }: ListedProcess, isSignaled: boolean): boolean =>
+      isStopped || (isInKernel && isSignaled);
+    const pids = await this.#signalAll(family, 'SIGSTOP', 'killed', isHalted);
     await this.#signalAll({ ...family, pids }, 'SIGKILL', 'killed', () => false);
-    await this.#options.checkReach?.();
+    await this.#options.checkNoneEscaped?.();
   }
 
   /**
@@ -180,21 +180,21 @@ export class LoopbackSandbox implements Sandbox {
    * with the pids that were signaled.
    */
   async #signalAll(
-    family: Family,
+    family: ProcessFamily,
     signal: Signal,
-    what: string,
-    matches: (each: ListedProcess, isTold: boolean) => boolean,
+    action: string,
+    matches: (each: ListedProcess, isSignaled: boolean) => boolean,
   ): Promise<ReadonlySet<number>> {
-    const told = new Set<number>();
-    const due = performance.now() + signalTimeoutMs;
+    const signaled = new Set<number>();
+    const deadlineMs = performance.now() + signalTimeoutMs;
     for (;;) {
-      const late = (await processesOf(family)).filter((each) => !matches(each, told.has(each.pid)));
-      if (late.length === 0) return told;
-      if (performance.now() > due)
-        throw new RuntimeFailed(`${this.#options.id} could not be ${what} within ${signalTimeoutMs / 1000} s`);
-      for (const { pid } of late) {
+      const remaining = (await processesOf(family)).filter((each) => !matches(each, signaled.has(each.pid)));
+      if (remaining.length === 0) return signaled;
+      if (performance.now() > deadlineMs)
+        throw new RuntimeFailed(`${this.#options.id} could not be ${action} within ${signalTimeoutMs / 1000} s`);
+      for (const { pid } of remaining) {
         send(pid, signal);
-        told.add(pid);
+        signaled.add(pid);
       }
       await sleep(pollIntervalMs);
     }

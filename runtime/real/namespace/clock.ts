@@ -58,7 +58,7 @@ export class ProcessClock {
     const clock = new FakeClock((setting) => this.#write(setting));
     const program = {
       name: this.#id,
-      runs: async () => (await currentSandbox().state()).running,
+      isRunning: async () => (await currentSandbox().state()).running,
       hasLibrary: async () => (await currentSandbox().hasLoaded(faketimeLibrary)) !== false,
       date: () => this.#date(),
     };

@@ -30,7 +30,7 @@ function clusterOf(nodes: readonly Partial<PodNode>[]): PodCluster {
     create: async () => nodes as readonly PodNode[],
     upgrade: async () => {},
     setUp: async () => {},
-    ask: () => new Promise(() => {}),
+    request: () => new Promise(() => {}),
     delay: async () => {},
     restoreLinks: async () => ({}),
     endedByItself() {},

@@ -116,7 +116,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     const node = balancer !== undefined && op.node === balancer.id ? balancer : nodeIn(this.nodes, op.node as string);
     if (!node.up && !this.#hosting.sendsToDownNodes)
       return { process, type: 'fail', value, error: 'connection-refused' };
-    return this.#hosting.ask(op, node);
+    return this.#hosting.request(op, node);
   }
 
   // Callbacks from the nodes.

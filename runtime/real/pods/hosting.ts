@@ -42,7 +42,7 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
     | { start(fault: OperateFault): OperateFault; end(): Promise<readonly OperationCalls[]> }
     | undefined;
   /** Sends an op to a node and resolves with its completion. May never settle. */
-  ask(op: Op, node: PodNode): Promise<Completion>;
+  request(op: Op, node: PodNode): Promise<Completion>;
   /** Called before each fault is injected or undone. */
   faultBegins?(): void;
   /** Delays the traffic on these links. Other links keep their delays. */

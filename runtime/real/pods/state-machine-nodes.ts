@@ -81,7 +81,7 @@ export class StateMachineNodes implements Hosting {
     return Promise.resolve();
   }
 
-  ask(op: Op, node: PodNode): Promise<Completion> {
+  request(op: Op, node: PodNode): Promise<Completion> {
     return this.#clients.ask(op, node.id, (message) => (node as StateMachineNode).deliver(JSON.stringify(message)));
   }
 

@@ -2,7 +2,7 @@
 import { type Profiler, Session } from 'node:inspector';
 import { fileURLToPath } from 'node:url';
 import type { LineCoverage } from '../../../harness/ports.ts';
-import { usersFiles } from './programs/modules.ts';
+import { userFiles } from './programs/modules.ts';
 import { compiledTexts } from './programs/sources.ts';
 
 /** A line of code, and the offset of its first character. */
@@ -49,7 +49,7 @@ export class CodeCoverage {
     const files: Record<string, LineCoverage[string]> = {};
     for (const { url, functions } of scripts) {
       const file = url.startsWith('file:') ? fileURLToPath(url) : url;
-      const text = usersFiles.has(file) ? compiledTexts.get(file) : undefined;
+      const text = userFiles.has(file) ? compiledTexts.get(file) : undefined;
       if (text === undefined) continue;
       if (!this.#lines.has(text)) this.#lines.set(text, linesOf(text));
       const isReached = new Uint8Array(text.length);
@@ -57,8 +57,8 @@ export class CodeCoverage {
       for (const { startOffset, endOffset, count } of functions.flatMap(({ ranges }) => ranges)) {
         isReached.fill(Math.min(1, count), startOffset, endOffset);
       }
-      const [reached, missed] = [1, 0].map((wanted) =>
-        (this.#lines.get(text) ?? []).filter(({ offset }) => isReached[offset] === wanted).map(({ number }) => number),
+      const [reached, missed] = [1, 0].map((flag) =>
+        (this.#lines.get(text) ?? []).filter(({ offset }) => isReached[offset] === flag).map(({ number }) => number),
       ) as [number[], number[]];
       files[file] = { reached: [...(files[file]?.reached ?? []), ...reached], missed };
     }

@@ -4,11 +4,11 @@ import type { World } from './world.ts';
 
 export const driverTimeOf = (world: World): Pick<RealTime, 'clock' | 'alarm'> => ({
   clock: () => world.now,
-  alarm(delayNs, act) {
+  alarm(delayNs, callback) {
     let isCancelled = false;
     // Time must pass, because the interpreter gives each line of the history its own nanosecond.
     world.at(world.now + Math.max(1, Math.ceil(delayNs)), undefined, () => {
-      if (!isCancelled) world.harness.after(0, () => isCancelled || act());
+      if (!isCancelled) world.harness.after(0, () => isCancelled || callback());
     });
     return () => {
       isCancelled = true;

@@ -13,9 +13,9 @@ export const escapeRule = (): { isTolerated: boolean; hasEscaped: boolean } => (
 export function reportEscape(incarnation: Incarnation, action: string): Error {
   const { world, machine } = incarnation;
   const site = callSiteOf(incarnation);
-  const who = incarnation === world.harness ? "the target's client code" : machine.id;
+  const subject = incarnation === world.harness ? "the target's client code" : machine.id;
   const error = new SpecError(
-    `${who} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: use a real runtime, such as --runtime process or docker`,
+    `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: use a real runtime, such as --runtime process or docker`,
     { code: 'unsupported' },
   );
   const rule = incarnation.stateOf(escapeRule);

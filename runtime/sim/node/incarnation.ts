@@ -51,7 +51,7 @@ export class Incarnation {
   onIdle: (() => void) | undefined;
   /** The events that came due during a pause. Undefined if the process is not paused. */
   backlog: (() => void)[] | undefined;
-  readonly #endings = new Set<() => void>();
+  readonly #releasers = new Set<() => void>();
   readonly #state = new Map<unknown, unknown>();
 
   constructor(machine: Machine) {
@@ -122,8 +122,8 @@ export class Incarnation {
    * a last event, in which the program's code has no effects.
    */
   onEnd(release: () => void): () => void {
-    this.#endings.add(release);
-    return () => void this.#endings.delete(release);
+    this.#releasers.add(release);
+    return () => void this.#releasers.delete(release);
   }
 
   pause(): void {
@@ -147,14 +147,14 @@ export class Incarnation {
 
   /** Releases everything that Node would otherwise hold forever, and with it the whole run. */
   release(): void {
-    for (const release of this.#endings) {
+    for (const release of this.#releasers) {
       try {
         release();
       } catch {
         // Closing a session can call the program's listeners, which may throw.
       }
     }
-    this.#endings.clear();
+    this.#releasers.clear();
     this.#state.clear();
     this.onIdle = undefined;
     this.onError = () => {};
@@ -165,7 +165,7 @@ export class Incarnation {
 export class Ref {
   readonly #owner: Incarnation;
   #isActive = false;
-  #isWanted = true;
+  #isReferenced = true;
 
   constructor(owner: Incarnation) {
     this.#owner = owner;
@@ -173,21 +173,21 @@ export class Ref {
 
   /** Set while the handle listens or reads. */
   set isActive(isActive: boolean) {
-    this.#set(isActive, this.#isWanted);
+    this.#set(isActive, this.#isReferenced);
   }
 
   /** Cleared by `unref`. */
-  set isWanted(isWanted: boolean) {
-    this.#set(this.#isActive, isWanted);
+  set isReferenced(isReferenced: boolean) {
+    this.#set(this.#isActive, isReferenced);
   }
 
-  get isWanted(): boolean {
-    return this.#isWanted;
+  get isReferenced(): boolean {
+    return this.#isReferenced;
   }
 
-  #set(isActive: boolean, isWanted: boolean): void {
-    this.#owner.refs += Number(isActive && isWanted) - Number(this.#isActive && this.#isWanted);
+  #set(isActive: boolean, isReferenced: boolean): void {
+    this.#owner.refs += Number(isActive && isReferenced) - Number(this.#isActive && this.#isReferenced);
     this.#isActive = isActive;
-    this.#isWanted = isWanted;
+    this.#isReferenced = isReferenced;
   }
 }

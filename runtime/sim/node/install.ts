@@ -22,7 +22,7 @@ import { installTimers } from './private/timers.ts';
 import { installUdp } from './private/udp.ts';
 import { installZlib } from './private/zlib.ts';
 import { installProcess } from './programs/process.ts';
-import { installOwnCopies } from './programs/shared-objects.ts';
+import { installGlobalCopies } from './programs/shared-objects.ts';
 
 /** Each of these throws if a function or a field that it relies on is missing. */
 const installers = [
@@ -45,21 +45,21 @@ const installers = [
   installSubscriptions,
   installRefusals,
   installProcess,
-  installOwnCopies,
+  installGlobalCopies,
 ];
 
-let outcome: { readonly error?: SpecError } | undefined;
+let installResult: { readonly error?: SpecError } | undefined;
 
 /** Throws a SpecError if this version of Node is not supported, or if a start-up check fails. */
 export function install(): void {
   const support = nodeSupportOf();
   if (support.status === 'unsupported') throw new SpecError(support.message, { code: 'unavailable' });
   try {
-    if (outcome === undefined) for (const installer of [...installers, syncBuiltinESMExports]) installer();
-    outcome ??= {};
+    if (installResult === undefined) for (const installer of [...installers, syncBuiltinESMExports]) installer();
+    installResult ??= {};
   } catch (error) {
     const message = `the simulator cannot run programs on Node ${process.versions.node}, because a start-up check failed (${(error as Error).message}): ${supportedReleasesAdvice}`;
-    outcome = { error: new SpecError(message, { code: 'unavailable' }) };
+    installResult = { error: new SpecError(message, { code: 'unavailable' }) };
   }
-  if (outcome.error !== undefined) throw outcome.error;
+  if (installResult.error !== undefined) throw installResult.error;
 }

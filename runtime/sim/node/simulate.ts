@@ -6,7 +6,7 @@ import { install } from './install.ts';
 import { nodeSupportOf } from './node-support.ts';
 import { observeResources } from './private/async-resources.ts';
 import { unlistTimeouts } from './private/timers.ts';
-import { separateGlobals } from './programs/globals.ts';
+import { isolateGlobals } from './programs/globals.ts';
 import { digestOfSources } from './programs/modules.ts';
 import { clientOutputOf } from './programs/process.ts';
 import { saveSharedObjects } from './programs/shared-objects.ts';
@@ -16,7 +16,7 @@ import { World, type WorldObserver } from './world.ts';
 export type Supervision = Partial<Pick<WorldObserver, 'progressed' | 'afterBatch'>>;
 
 /** The simulations of a thread run one at a time, because they share its globals. */
-let last: Promise<unknown> = Promise.resolve();
+let previousSimulation: Promise<unknown> = Promise.resolve();
 
 /** Resolves with the result of `main`, which runs in simulated time. */
 export function simulate<Result>(
@@ -24,17 +24,17 @@ export function simulate<Result>(
   main: (world: World) => Promise<Result>,
   { progressed = () => {}, afterBatch = () => {} }: Supervision = {},
 ): Promise<Result> {
-  const result = last.then(async () => {
+  const result = previousSimulation.then(async () => {
     install();
     const world = new World(seed, { progressed, afterEvent: unlistTimeouts, afterBatch });
-    const undos = [separateGlobals(), observeResources(), saveSharedObjects()];
+    const undos = [isolateGlobals(), observeResources(), saveSharedObjects()];
     try {
       return await world.run(() => main(world));
     } finally {
       for (const undo of undos) undo();
     }
   });
-  last = result.then(
+  previousSimulation = result.then(
     () => {},
     () => {},
   );

@@ -7,19 +7,20 @@ import { runAs } from './running.ts';
 export const loadedFiles = (): Set<string> => new Set();
 
 /** The URL of the folder that contains all of ftest's code, whether it is bundled or not. */
-const ownFolder = import.meta.url.replace(/(?:\/[^/]*){4}$/, '/');
+const ftestFolder = import.meta.url.replace(/(?:\/[^/]*){4}$/, '/');
 
-const placeOf = (frame: string): RegExpExecArray | null => /^\s+at (?:.*? \(|async )?(.+?):(\d+):\d+\)?$/.exec(frame);
+const parseFrame = (frame: string): RegExpExecArray | null =>
+  /^\s+at (?:.*? \(|async )?(.+?):(\d+):\d+\)?$/.exec(frame);
 
 /** Removes the simulator's own frames, and the frames of Node below them. */
-export function withoutOwnFrames(text: string): string {
-  if (!text.includes(ownFolder)) return text;
-  const isOwn = (line: string): boolean =>
-    /^\s+at /.test(line) && (line.includes(ownFolder) || /\(node:(?:async_hooks|internal\/timers):/.test(line));
+export function withoutSimulatorFrames(text: string): string {
+  if (!text.includes(ftestFolder)) return text;
+  const isSimulatorFrame = (line: string): boolean =>
+    /^\s+at /.test(line) && (line.includes(ftestFolder) || /\(node:(?:async_hooks|internal\/timers):/.test(line));
   // Node appends ` {` to the last frame of an error that has properties.
   return text
     .split('\n')
-    .map((line, i) => (isOwn(line) ? (line.endsWith(' {') ? ' {' : '') : `${i === 0 ? '' : '\n'}${line}`))
+    .map((line, i) => (isSimulatorFrame(line) ? (line.endsWith(' {') ? ' {' : '') : `${i === 0 ? '' : '\n'}${line}`))
     .join('');
 }
 
@@ -30,11 +31,13 @@ export function callSiteOf(incarnation: Incarnation): string | undefined {
   const { stack = '' } = new Error();
   Object.assign(Error, { stackTraceLimit, prepareStackTrace });
   const files = incarnation.stateOf(loadedFiles);
-  const places = stack.split('\n').flatMap((frame) => {
-    const [, file = '', line] = placeOf(frame) ?? [];
-    const isUsers = files.size > 0 ? files.has(file) : line && !/^node:/.test(file) && !file.includes(ownFolder);
-    return isUsers ? `${runAs(undefined, () => relative('', file.replace('file://', '')))}:${line}` : [];
+  const locations = stack.split('\n').flatMap((frame) => {
+    const [, file = '', line] = parseFrame(frame) ?? [];
+    const isUserCode = files.size > 0 ? files.has(file) : line && !/^node:/.test(file) && !file.includes(ftestFolder);
+    return isUserCode ? `${runAs(undefined, () => relative('', file.replace('file://', '')))}:${line}` : [];
   });
-  const own = places.find((place) => !place.includes('node_modules'));
-  return own === undefined || own === places[0] ? places[0] : `${places[0]} (from ${own})`;
+  const userLocation = locations.find((location) => !location.includes('node_modules'));
+  return userLocation === undefined || userLocation === locations[0]
+    ? locations[0]
+    : `${locations[0]} (from ${userLocation})`;
 }

@@ -13,28 +13,28 @@ const startMs = Date.UTC(2026, 0, 1);
 /** After this many readings in one event, each further one takes a microsecond. */
 const freeReadsMax = 1000;
 
-function read(incarnation: Incarnation): number {
+function readClock(incarnation: Incarnation): number {
   if (++incarnation.clockReads > freeReadsMax) incarnation.busyUntilNs = incarnation.now + 1000;
   return incarnation.now;
 }
 
 export const monotonicNs = (incarnation: Incarnation): number =>
-  incarnation.machine.clock.monotonicNs(read(incarnation));
+  incarnation.machine.clock.monotonicNs(readClock(incarnation));
 
 const uptimeNs = (incarnation: Incarnation): number => monotonicNs(incarnation) - incarnation.startedNs;
 
 const wallMs = (incarnation: Incarnation): number =>
-  startMs - epochMs + incarnation.machine.clock.wallMs(read(incarnation));
+  startMs - epochMs + incarnation.machine.clock.wallMs(readClock(incarnation));
 
-const originOf = (incarnation: Incarnation): number => wallMs(incarnation) - uptimeNs(incarnation) / nsPerMs;
+const timeOriginOf = (incarnation: Incarnation): number => wallMs(incarnation) - uptimeNs(incarnation) / nsPerMs;
 
 function installDate(): void {
   const RealDate = Date;
   patch(RealDate, 'now', wallMs);
   function SimulatedDate(...args: unknown[]): unknown {
-    const isNow = running.incarnation !== undefined && (new.target === undefined || args.length === 0);
-    if (new.target === undefined) return isNow ? new RealDate(RealDate.now()).toString() : RealDate();
-    return Reflect.construct(RealDate, isNow ? [RealDate.now()] : args, new.target);
+    const usesSimulatedNow = running.incarnation !== undefined && (new.target === undefined || args.length === 0);
+    if (new.target === undefined) return usesSimulatedNow ? new RealDate(RealDate.now()).toString() : RealDate();
+    return Reflect.construct(RealDate, usesSimulatedNow ? [RealDate.now()] : args, new.target);
   }
   Object.defineProperties(SimulatedDate, Object.getOwnPropertyDescriptors(RealDate));
   RealDate.prototype.constructor = SimulatedDate;
@@ -57,7 +57,7 @@ function installDate(): void {
 function installPerformance(): void {
   const prototype = Object.getPrototypeOf(performance);
   patch(prototype, 'now', (incarnation) => uptimeNs(incarnation) / nsPerMs);
-  patchValue(prototype, 'timeOrigin', (incarnation) => incarnation.stateOf(originOf));
+  patchValue(prototype, 'timeOrigin', (incarnation) => incarnation.stateOf(timeOriginOf));
   // A simulated process starts in no time.
   const timing = Object.entries(performance.nodeTiming.toJSON() as object).map(([name, value]) => [
     name,

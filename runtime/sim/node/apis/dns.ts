@@ -7,7 +7,7 @@ import { isLoopback, linksOf } from '../network/links.ts';
 import { patch, type Untyped } from '../running.ts';
 
 /** The domains that RFC 6761 reserves. */
-export const cannotBeReal = /\.(?:invalid|test|example)\.?$/;
+export const reservedDomains = /\.(?:invalid|test|example)\.?$/;
 
 const failure = (syscall: string, code: string, hostname: string): Error =>
   Object.assign(new Error(`${syscall} ${code} ${hostname}`), { code, syscall, hostname });
@@ -17,7 +17,7 @@ function addressOf(incarnation: Incarnation, name: string): string | undefined {
   if (isIP(name) !== 0) return name;
   if (isLoopback(name.toLowerCase())) return '127.0.0.1';
   const machine = incarnation.world.stateOf(linksOf).resolve(incarnation.machine, name);
-  if (machine !== undefined || cannotBeReal.test(name)) return machine?.address;
+  if (machine !== undefined || reservedDomains.test(name)) return machine?.address;
   return refuse(incarnation, `looked up ${name} (a host outside the cluster)`);
 }
 
@@ -34,11 +34,11 @@ const lookup: Query = (incarnation, name, options) => {
 const resolve =
   (type: string): Query =>
   (incarnation, name, options) => {
-    const wanted = type === '' ? (options ?? 'A') : type;
+    const recordType = type === '' ? (options ?? 'A') : type;
     // Service discovery asks for names such as `_grpc_config.n1`.
-    const address = addressOf(incarnation, wanted === 'A' ? name : name.replace(/^(?:_[^.]*\.)+/, ''));
-    if (address === undefined || wanted !== 'A')
-      return failure(`query${wanted}`, address ? 'ENODATA' : 'ENOTFOUND', name);
+    const address = addressOf(incarnation, recordType === 'A' ? name : name.replace(/^(?:_[^.]*\.)+/, ''));
+    if (address === undefined || recordType !== 'A')
+      return failure(`query${recordType}`, address ? 'ENODATA' : 'ENOTFOUND', name);
     return [[options?.ttl ? { address, ttl: 600 } : address]];
   };
 
@@ -66,11 +66,11 @@ export function installDns(): void {
         const callback = usesPromises ? undefined : args.pop();
         const answer = query(incarnation, ...args);
         // Node answers the lookup of an address without asking the system.
-        const later = (work: () => void): void =>
+        const defer = (work: () => void): void =>
           name === 'lookup' && isIP(args[0]) ? process.nextTick(work) : incarnation.complete(work);
-        if (!usesPromises) return later(() => (answer instanceof Error ? callback(answer) : callback(null, ...answer)));
+        if (!usesPromises) return defer(() => (answer instanceof Error ? callback(answer) : callback(null, ...answer)));
         return new Promise((fulfil, reject) =>
-          later(() => {
+          defer(() => {
             if (answer instanceof Error) reject(answer);
             else fulfil(answer.length === 1 ? answer[0] : { address: answer[0], family: answer[1] });
           }),

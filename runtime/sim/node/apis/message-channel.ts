@@ -9,7 +9,7 @@ class Port extends EventEmitter {
   readonly #ref: Ref;
   readonly #target = new EventTarget();
   /** The messages that arrived before the first listener. Undefined once the port has started. */
-  #early: unknown[] | undefined = [];
+  #earlyMessages: unknown[] | undefined = [];
   #onmessage: ((event: unknown) => void) | null = null;
 
   constructor(owner: Incarnation) {
@@ -44,10 +44,10 @@ class Port extends EventEmitter {
   }
 
   start(): void {
-    const early = this.#early ?? [];
-    this.#early = undefined;
+    const earlyMessages = this.#earlyMessages ?? [];
+    this.#earlyMessages = undefined;
     this.#ref.isActive = this.peer !== undefined;
-    for (const data of early) this.#receive(data);
+    for (const data of earlyMessages) this.#receive(data);
   }
 
   close(): void {
@@ -59,16 +59,16 @@ class Port extends EventEmitter {
   }
 
   ref(): void {
-    this.#ref.isWanted = true;
+    this.#ref.isReferenced = true;
   }
 
   unref(): void {
-    this.#ref.isWanted = false;
+    this.#ref.isReferenced = false;
   }
 
   #receive(data: unknown): void {
-    if (this.#early === undefined) this.#dispatch('message', data);
-    else this.#early.push(data);
+    if (this.#earlyMessages === undefined) this.#dispatch('message', data);
+    else this.#earlyMessages.push(data);
   }
 
   #dispatch(type: string, data?: unknown): void {
@@ -111,12 +111,12 @@ class Channel extends EventTarget {
   }
 
   ref(): this {
-    this.#ref.isWanted = true;
+    this.#ref.isReferenced = true;
     return this;
   }
 
   unref(): this {
-    this.#ref.isWanted = false;
+    this.#ref.isReferenced = false;
     return this;
   }
 }

@@ -75,7 +75,8 @@ export function installPerformanceEntries(): void {
   });
   const measure = patch(prototype, 'measure', function (incarnation, name, first, last) {
     const marks = listOf(incarnation.stateOf(timelineOf).entries);
-    const timeOf = (given: Untyped): unknown => marks.getEntriesByName(given, 'mark').at(-1)?.startTime ?? given;
+    const timeOf = (markOrTime: Untyped): unknown =>
+      marks.getEntriesByName(markOrTime, 'mark').at(-1)?.startTime ?? markOrTime;
     const {
       start,
       end = last,

@@ -25,12 +25,15 @@ function uuid(incarnation: Incarnation): string {
 }
 
 /** Patches a function that returns its result, or passes it to a callback if the last argument is one. */
-function patchEither(name: string, draw: (incarnation: Incarnation, ...args: Untyped[]) => unknown): void {
+function patchSyncOrCallback(
+  name: string,
+  generateValue: (incarnation: Incarnation, ...args: Untyped[]) => unknown,
+): void {
   const real = patch(crypto, name, (incarnation, ...args) => {
     const callback = typeof args.at(-1) === 'function' ? args.pop() : undefined;
     // The real function validates the arguments.
     (name === 'randomFill' ? crypto.randomFillSync : real)(...args);
-    const result = draw(incarnation, ...args);
+    const result = generateValue(incarnation, ...args);
     return callback === undefined ? result : incarnation.complete(() => callback(null, result));
   });
 }
@@ -71,11 +74,11 @@ function installKeys(): void {
 export function installRandomness(): void {
   patch(Math, 'random', fraction);
   for (const name of ['randomBytes', 'pseudoRandomBytes', 'rng', 'prng'].filter((each) => each in crypto)) {
-    patchEither(name, (incarnation, size) => fill(incarnation, Buffer.alloc(size)));
+    patchSyncOrCallback(name, (incarnation, size) => fill(incarnation, Buffer.alloc(size)));
   }
-  patchEither('randomFillSync', fill);
-  patchEither('randomFill', fill);
-  patchEither('randomInt', (incarnation, ...bounds) => {
+  patchSyncOrCallback('randomFillSync', fill);
+  patchSyncOrCallback('randomFill', fill);
+  patchSyncOrCallback('randomInt', (incarnation, ...bounds) => {
     const [min, max] = bounds.length === 1 ? [0, bounds[0]] : bounds;
     return min + Math.floor(fraction(incarnation) * (max - min));
   });

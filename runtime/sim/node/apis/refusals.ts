@@ -13,8 +13,8 @@ import threads from 'node:worker_threads';
 import { refuse } from '../escapes.ts';
 import { patch, type Untyped } from '../running.ts';
 
-const namesIn = (owner: object, isWanted: (name: string) => boolean): string =>
-  Object.keys(owner).filter(isWanted).join(' ');
+const namesIn = (owner: object, matches: (name: string) => boolean): string =>
+  Object.keys(owner).filter(matches).join(' ');
 
 const { locks } = threads as Untyped;
 

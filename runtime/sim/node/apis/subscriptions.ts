@@ -29,10 +29,10 @@ function limitSubscribers(prototype: object): void {
   });
   const subscribe = patch(prototype, 'subscribe', function (incarnation, subscriber: Subscriber) {
     const subscribers = incarnation.stateOf(subscribersOf);
-    const own = subscribers.get(subscriber) ?? onlyIn(incarnation, subscriber);
-    subscribers.set(subscriber, own);
-    incarnation.onEnd(() => runAs(undefined, () => this.unsubscribe(own)));
-    runAs(undefined, () => subscribe.call(this, own));
+    const scoped = subscribers.get(subscriber) ?? onlyIn(incarnation, subscriber);
+    subscribers.set(subscriber, scoped);
+    incarnation.onEnd(() => runAs(undefined, () => this.unsubscribe(scoped)));
+    runAs(undefined, () => subscribe.call(this, scoped));
   });
 }
 
@@ -53,9 +53,9 @@ export function installSubscriptions(): void {
     return enable.call(this);
   });
   // A channel has one prototype while it has subscribers, and another while it has none.
-  const [sample, nothing] = [channels.channel(Symbol()), (): void => {}];
+  const [sample, noop] = [channels.channel(Symbol()), (): void => {}];
   limitSubscribers(Object.getPrototypeOf(sample));
-  sample.subscribe(nothing);
+  sample.subscribe(noop);
   limitSubscribers(Object.getPrototypeOf(sample));
-  sample.unsubscribe(nothing);
+  sample.unsubscribe(noop);
 }

@@ -21,7 +21,7 @@ function installCrypto(): void {
       const done = new Promise<void>((resolve) => {
         finish = resolve;
       });
-      runAs(undefined, () => real(...args, (...given: unknown[]) => results.push(...given) && finish()));
+      runAs(undefined, () => real(...args, (...values: unknown[]) => results.push(...values) && finish()));
       incarnation.world.waitFor(done);
       return incarnation.complete(() => callback(...results));
     });

@@ -106,8 +106,8 @@ export class FileHandle extends EventEmitter {
 }
 
 /** Returns a promise of the result, or passes the result to a callback if there is one. */
-function deliver(act: () => unknown, callback?: Untyped): unknown {
-  const result = new Promise((resolve) => resolve(act()));
+function deliver(operation: () => unknown, callback?: Untyped): unknown {
+  const result = new Promise((resolve) => resolve(operation()));
   if (callback === undefined) return result;
   return void result.then(
     (value) => process.nextTick(callback, null, value),

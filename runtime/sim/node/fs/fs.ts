@@ -62,11 +62,11 @@ class Driver {
     }
     const steps = stepsOf(this.operations[name] as Operation, args);
     let { signal } = Object(args.at(-1)) as { signal?: AbortSignal | undefined };
-    const advance = (given?: unknown): void => {
+    const advance = (input?: unknown): void => {
       try {
         const error = signal?.aborted && abortError(signal);
         if (error) signal = undefined;
-        const { done, value } = error ? steps.throw(error) : steps.next(given);
+        const { done, value } = error ? steps.throw(error) : steps.next(input);
         if (done) program.complete(() => callback(null, value));
         else if (value instanceof Promise) value.then(advance, callback);
         else program.complete(advance, value === 'sync' ? this.#syncNs() : undefined);
@@ -83,7 +83,7 @@ class Driver {
     );
 
   #syncNs(): number {
-    return syncLatency.draw(this.#program.timing) + Math.round(this.calls.machine.disk.delayMs * nsPerMs);
+    return syncLatency.draw(this.#program.timing) + Math.round(this.calls.machineDisk.disk.delayMs * nsPerMs);
   }
 
   #readInput(target: Buffer, callback: Callback): void {
@@ -103,35 +103,35 @@ class Driver {
 
 function withCallback(driver: Driver, name: string): unknown {
   const names = transfers[name];
-  const call = (...given: Untyped[]): void => {
-    const callback: Callback = name === 'close' && given.length === 1 ? () => {} : given.pop();
+  const call = (...input: Untyped[]): void => {
+    const callback: Callback = name === 'close' && input.length === 1 ? () => {} : input.pop();
     if (typeof callback !== 'function') {
       throw Object.assign(new TypeError('The "cb" argument must be of type function.'), {
         code: 'ERR_INVALID_ARG_TYPE',
       });
     }
-    const allocates = name === 'read' && !ArrayBuffer.isView(given[1]);
-    const args = allocates ? [given[0], given[1]?.buffer ?? Buffer.alloc(16_384), given[1]] : given;
+    const allocates = name === 'read' && !ArrayBuffer.isView(input[1]);
+    const args = allocates ? [input[0], input[1]?.buffer ?? Buffer.alloc(16_384), input[1]] : input;
     driver.start(name, args, (error, result) => {
       if (error) callback(error);
       else callback(null, ...(names ? [result, args[1]] : result === undefined ? [] : [result]));
     });
   };
   if (names === undefined) return call;
-  const promised = (...args: unknown[]): Promise<object> =>
+  const promisified = (...args: unknown[]): Promise<object> =>
     new Promise((resolve, reject) =>
       call(...args, (error: unknown, count: number, buffer: unknown) =>
         error ? reject(error) : resolve({ [names[0]]: count, [names[1]]: buffer }),
       ),
     );
-  return Object.assign(call, { [promisify.custom]: promised });
+  return Object.assign(call, { [promisify.custom]: promisified });
 }
 
 /** Node's own stream, with this program's `fs` for its I/O. */
 function streamOf(Real: Untyped, fs: Untyped): Untyped {
-  function Stream(this: Untyped, path: unknown, given?: unknown): unknown {
-    if (!(this instanceof Stream)) return new (Stream as Untyped)(path, given);
-    const options = optionsOf(given);
+  function Stream(this: Untyped, path: unknown, input?: unknown): unknown {
+    if (!(this instanceof Stream)) return new (Stream as Untyped)(path, input);
+    const options = optionsOf(input);
     const handle = options.fd instanceof FileHandle ? options.fd : undefined;
     const close = (_: number, done: Callback): unknown => handle?.close().then(() => done(null), done);
     Real.call(this, path, { fs, ...options, ...(handle && { fd: handle.fd, fs: { ...fs, close } }) });
@@ -142,7 +142,7 @@ function streamOf(Real: Untyped, fs: Untyped): Untyped {
 }
 
 /** Replaces each function of a real module with a refusal. Classes and constants are kept. */
-const refusing = (program: Program, prefix: string, real: object): Untyped =>
+const withRefusals = (program: Program, prefix: string, real: object): Untyped =>
   Object.fromEntries(
     Object.entries(real).map(([name, member]) => [
       name,
@@ -172,10 +172,10 @@ function addPromises(fs: Untyped, { operations, run }: Driver): void {
 export function fsOf(incarnation: Incarnation): typeof realFs {
   const program = incarnation as Program;
   const driver = new Driver(program);
-  const fs = refusing(program, 'fs.', realFs);
+  const fs = withRefusals(program, 'fs.', realFs);
   // Node 24 has these deprecated constants too, but not as enumerable properties.
   for (const name of ['F_OK', 'R_OK', 'W_OK', 'X_OK'] as const) if (name in realFs) fs[name] = realFs.constants[name];
-  fs.promises = refusing(program, 'fs.promises.', realFs.promises);
+  fs.promises = withRefusals(program, 'fs.promises.', realFs.promises);
   for (const name of Object.keys(driver.operations).filter((each) => each in realFs)) {
     fs[name] = withCallback(driver, name);
     fs[`${name}Sync`] = (...args: unknown[]) => driver.runSync(name, args);

@@ -37,7 +37,7 @@ export const attributesOf = (mode: number, timeMs = Date.now()): Attributes & { 
 });
 
 /** A path after its symbolic links have been followed. `node` is undefined if the last part does not exist. */
-export interface Place {
+export interface ResolvedPath {
   readonly path: string;
   readonly folder: Folder;
   readonly name: string;
@@ -51,7 +51,7 @@ export function contentOf({ content }: File): Buffer {
 }
 
 /** Adds an entry that is durable from the start, without syncing the program's own changes. */
-function provide(folder: Folder, name: string, node: Node): void {
+function addDurableEntry(folder: Folder, name: string, node: Node): void {
   node.links = 1;
   folder.set(name, node);
   folder.onDisk.set(name, node);
@@ -63,11 +63,11 @@ export class MachineDisk implements NodeDisk {
   readonly disk = new FaultyDisk(attributesOf(constants.S_IFDIR | 0o755, importedMs));
   /** Receives what is written to the plan's log files, by path. */
   readonly followers = new Map<string, (bytes: Buffer) => void>();
-  hasLost = false;
+  hasLostWrites = false;
   /** Called when a torn write has cut the power. */
   readonly onPowerFailure = new Set<() => void>();
   readonly #machine: Machine;
-  readonly #top = new Folder(attributesOf(constants.S_IFDIR | 0o755, importedMs));
+  readonly #rootFolder = new Folder(attributesOf(constants.S_IFDIR | 0o755, importedMs));
   readonly #volumes = new Set<string>();
   /** The real paths that have been looked at. Each is copied only once, so that it can be deleted. */
   readonly #imported = new Set<string>();
@@ -76,19 +76,19 @@ export class MachineDisk implements NodeDisk {
 
   constructor(machine: Machine) {
     this.#machine = machine;
-    this.disk.root.set('/', this.#top);
+    this.disk.root.set('/', this.#rootFolder);
   }
 
   addVolume(path: string): void {
     this.#volumes.add(diskPathOf('/', path));
-    this.makeFolders(diskPathOf('/', path), 0o755, provide);
+    this.makeFolders(diskPathOf('/', path), 0o755, addDurableEntry);
   }
 
   /** Creates a folder and its parents, and returns the first one that was missing. */
   makeFolders(
     path: string,
     mode: number,
-    link: typeof provide = (...entry) => this.disk.link(...entry),
+    link: typeof addDurableEntry = (...entry) => this.disk.link(...entry),
   ): string | undefined {
     const first = path === '/' ? undefined : this.makeFolders(posix.dirname(path), mode, link);
     const { folder, name, node } = this.find(path);
@@ -99,46 +99,46 @@ export class MachineDisk implements NodeDisk {
   }
 
   /** Writes a file of the plan, durably. */
-  put(given: string, bytes: Buffer): void {
-    const path = diskPathOf('/', given);
-    this.makeFolders(posix.dirname(path), 0o755, provide);
+  writeDurably(plannedPath: string, bytes: Buffer): void {
+    const path = diskPathOf('/', plannedPath);
+    this.makeFolders(posix.dirname(path), 0o755, addDurableEntry);
     const { folder, name, node = new File(attributesOf(constants.S_IFREG | 0o644)) } = this.find(path);
     if (!(node instanceof File)) throw new FileError('EISDIR');
-    if (!folder.entries.has(name)) provide(folder, name, node);
+    if (!folder.entries.has(name)) addDurableEntry(folder, name, node);
     node.content.resize(0);
     node.content.write(0, bytes);
     node.content.sync();
   }
 
   /** Resolves an absolute path. */
-  find(path: string, followsLast = true, links = 0): Place {
-    let place: Place = { path: '', folder: this.disk.root, name: '/', node: this.#top };
+  find(path: string, followsLast = true, links = 0): ResolvedPath {
+    let resolved: ResolvedPath = { path: '', folder: this.disk.root, name: '/', node: this.#rootFolder };
     const names = path.split('/').filter((name) => name !== '');
     for (const [i, name] of names.entries()) {
-      const folder = place.node;
+      const folder = resolved.node;
       if (!(folder instanceof Folder)) throw new FileError(folder === undefined ? 'ENOENT' : 'ENOTDIR');
       if (Buffer.byteLength(name) > nameBytesMax)
         throw Object.assign(new FileError('EINVAL'), { code: 'ENAMETOOLONG' });
-      const parent = place.path;
-      place = { path: `${parent}/${name}`, folder, name, node: this.#entryOf(folder, parent, name) };
-      if (place.node instanceof Special && (followsLast || i < names.length - 1)) {
+      const parent = resolved.path;
+      resolved = { path: `${parent}/${name}`, folder, name, node: this.#entryOf(folder, parent, name) };
+      if (resolved.node instanceof Special && (followsLast || i < names.length - 1)) {
         if (links === symbolicLinksMax) throw Object.assign(new FileError('EINVAL'), { code: 'ELOOP' });
         return this.find(
-          posix.resolve(parent || '/', place.node.target, ...names.slice(i + 1)),
+          posix.resolve(parent || '/', resolved.node.target, ...names.slice(i + 1)),
           followsLast,
           links + 1,
         );
       }
     }
-    return place;
+    return resolved;
   }
 
   /** Returns a folder's names in sorted order, without reading the real files among them. */
-  namesIn({ path, node }: Place): readonly string[] {
+  namesIn({ path, node }: ResolvedPath): readonly string[] {
     if (!(node instanceof Folder)) throw new FileError(node === undefined ? 'ENOENT' : 'ENOTDIR');
     const real = this.#readReal(path || '/', (folder) => readdirSync(folder)) ?? [];
-    const unseen = real.filter((name) => !this.#imported.has(`${path}/${name}`));
-    return [...new Set([...node.entries.keys(), ...unseen])].sort();
+    const notImported = real.filter((name) => !this.#imported.has(`${path}/${name}`));
+    return [...new Set([...node.entries.keys(), ...notImported])].sort();
   }
 
   inodeOf(node: Node): number {
@@ -155,8 +155,8 @@ export class MachineDisk implements NodeDisk {
   }
 
   async inject(fault: DiskFault): Promise<void> {
-    if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') this.hasLost = true;
-    if (fault.f === 'restore-disks') this.hasLost = false;
+    if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') this.hasLostWrites = true;
+    if (fault.f === 'restore-disks') this.hasLostWrites = false;
     this.disk.inject(fault);
   }
 
@@ -181,14 +181,14 @@ export class MachineDisk implements NodeDisk {
     const file = fileToDamage(fault, this.#machine.id, files);
     if (file === undefined) return undefined;
     const { content, done } = applyDamage(fault, this.#machine.id, file.path, file.bytes);
-    this.put(file.path, content);
+    this.writeDurably(file.path, content);
     return done;
   }
 
-  #filesIn(place: Place): readonly { readonly path: string; readonly bytes: Buffer }[] {
-    const { path, node } = place;
+  #filesIn(resolved: ResolvedPath): readonly { readonly path: string; readonly bytes: Buffer }[] {
+    const { path, node } = resolved;
     if (!(node instanceof Folder)) return node instanceof File ? [{ path, bytes: contentOf(node) }] : [];
-    return this.namesIn(place).flatMap((name) => this.#filesIn(this.find(`${path}/${name}`, false)));
+    return this.namesIn(resolved).flatMap((name) => this.#filesIn(this.find(`${path}/${name}`, false)));
   }
 
   #goSilent(): void {
@@ -202,7 +202,7 @@ export class MachineDisk implements NodeDisk {
     if (!this.#imported.has(path)) {
       this.#imported.add(path);
       const node = folder.entries.has(name) ? undefined : this.#readReal(path, copyOf);
-      if (node !== undefined) provide(folder, name, node);
+      if (node !== undefined) addDurableEntry(folder, name, node);
     }
     return folder.entries.get(name)?.node;
   }

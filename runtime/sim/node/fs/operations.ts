@@ -22,7 +22,7 @@ export type Operation = (...args: Untyped[]) => unknown;
 /** A path, a descriptor, or a FileHandle. */
 type Target = Path | number | { readonly fd: number };
 
-export const optionsOf = (given: Untyped): Untyped => (typeof given === 'string' ? { encoding: given } : (given ?? {}));
+export const optionsOf = (input: Untyped): Untyped => (typeof input === 'string' ? { encoding: input } : (input ?? {}));
 
 const modeOf = (mode: number | string): number => (typeof mode === 'string' ? Number.parseInt(mode, 8) : mode);
 
@@ -62,7 +62,7 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
   const stat = (syscall: string, followsLast: boolean) => (target: Path | number, options?: Untyped) => {
     try {
       const node = calls.inode(syscall, target, followsLast);
-      return statsOf(node, calls.machine.inodeOf(node), options?.bigint);
+      return statsOf(node, calls.machineDisk.inodeOf(node), options?.bigint);
     } catch (error) {
       if (options?.throwIfNoEntry === false && /ENOENT|ENOTDIR/.test((error as Untyped).code)) return undefined;
       throw error;
@@ -85,8 +85,8 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     mode: Untyped,
     use: (fd: number) => Steps<Result>,
   ): Steps<Result> {
-    const given = typeof target === 'number' ? target : (target as Untyped)?.fd;
-    if (given !== undefined) return yield* use(given);
+    const input = typeof target === 'number' ? target : (target as Untyped)?.fd;
+    if (input !== undefined) return yield* use(input);
     const fd = calls.open(target as Path, flagsOf(flags), modeOf(mode ?? 0o666));
     try {
       yield;
@@ -113,8 +113,8 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
 
   const writeWhole =
     (defaultFlag: string, bytesMax = Number.POSITIVE_INFINITY) =>
-    (target: Target, data: unknown, given?: unknown) => {
-      const { encoding, flag = defaultFlag, mode, flush } = optionsOf(given);
+    (target: Target, data: unknown, input?: unknown) => {
+      const { encoding, flag = defaultFlag, mode, flush } = optionsOf(input);
       const bytes = bytesOf(data, encoding);
       return withFile(target, flag, mode, function* (fd) {
         yield* write(fd, bytes.subarray(0, bytesMax), -1);
@@ -126,8 +126,8 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
       });
     };
 
-  function* readFile(target: Target, given?: unknown): Steps<Buffer | string> {
-    const { encoding, flag = 'r' } = optionsOf(given);
+  function* readFile(target: Target, input?: unknown): Steps<Buffer | string> {
+    const { encoding, flag = 'r' } = optionsOf(input);
     const bytes = yield* withFile(target, flag, undefined, function* (fd) {
       const buffer = Buffer.allocUnsafeSlow((stat('stat', true)(fd) as Stats).size);
       yield;
@@ -136,18 +136,18 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     return encoding && encoding !== 'buffer' ? bytes.toString(encoding) : bytes;
   }
 
-  function readdir(path: Path, given?: unknown, prefix = ''): (string | Buffer | Dirent)[] {
-    const { withFileTypes, recursive } = optionsOf(given);
+  function readdir(path: Path, input?: unknown, prefix = ''): (string | Buffer | Dirent)[] {
+    const { withFileTypes, recursive } = optionsOf(input);
     const folder = textOf(path);
     const names = calls.readdir(path);
     const nodeOf = (name: string) => calls.inode('lstat', posix.join(folder, name), false);
-    const own = names.map((name) =>
-      withFileTypes ? direntOf(nodeOf(name), encoded(name, given), folder) : encoded(prefix + name, given),
+    const entries = names.map((name) =>
+      withFileTypes ? direntOf(nodeOf(name), encoded(name, input), folder) : encoded(prefix + name, input),
     );
-    const below = names
+    const descendants = names
       .filter((name) => recursive && nodeOf(name) instanceof Folder)
-      .flatMap((name) => readdir(posix.join(folder, name), given, `${prefix}${name}/`));
-    return [...own, ...below];
+      .flatMap((name) => readdir(posix.join(folder, name), input, `${prefix}${name}/`));
+    return [...entries, ...descendants];
   }
 
   function* rm(path: Path, { force = false, recursive = false } = {}): Steps<void> {
@@ -164,7 +164,7 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
   function copyFile(source: Path, target: Path, mode = 0): Steps<void> {
     const bytes = calls.call('copyfile', [source, target], (from, to) => {
       const { node } = calls.existing(from);
-      if (mode & constants.COPYFILE_EXCL && calls.machine.find(to).node) throw new FileError('EEXIST');
+      if (mode & constants.COPYFILE_EXCL && calls.machineDisk.find(to).node) throw new FileError('EEXIST');
       if (node instanceof File) return contentOf(node);
       throw new FileError('EISDIR');
     });
@@ -184,8 +184,8 @@ export function operationsOf(calls: SystemCalls): Readonly<Record<string, Operat
     const fail = (code: string, reason: string): never => {
       throw Object.assign(new Error(`Cannot copy ${source} to ${target}: ${reason}`), { code, syscall: 'cp' });
     };
-    const isWanted = filter === undefined || filter(source, target);
-    if (!(isWanted instanceof Promise ? yield isWanted : isWanted)) return;
+    const isIncluded = filter === undefined || filter(source, target);
+    if (!(isIncluded instanceof Promise ? yield isIncluded : isIncluded)) return;
     const statOf = stat('lstat', Boolean(dereference));
     const [from, to] = [statOf(source) as Stats, statOf(target, { throwIfNoEntry: false })];
     if (`${resolve(target)}${sep}`.startsWith(`${resolve(source)}${sep}`))

@@ -5,7 +5,7 @@ import { getSystemErrorMap } from 'node:util';
 import { File, FileError, Folder, type Node, Special } from '../../../real/fuse-disk/disk.ts';
 import { refuse } from '../escapes.ts';
 import type { Program } from '../programs/program.ts';
-import { attributesOf, diskOf, type MachineDisk, type Place } from './machine-disk.ts';
+import { attributesOf, diskOf, type MachineDisk, type ResolvedPath } from './machine-disk.ts';
 import { diskPathOf } from './paths.ts';
 
 const { O_APPEND, O_CREAT, O_DIRECTORY, O_DSYNC, O_EXCL, O_NOFOLLOW, O_RDWR, O_SYNC, O_TRUNC, O_WRONLY } = constants;
@@ -68,29 +68,31 @@ const fail = (code: string): never => {
 };
 
 export class SystemCalls {
-  readonly machine: MachineDisk;
+  readonly machineDisk: MachineDisk;
   readonly #program: Program;
   readonly #open = new Map<number, OpenFile>();
   #lastFd = 16;
 
   constructor(program: Program) {
     this.#program = program;
-    this.machine = diskOf(program.machine);
+    this.machineDisk = diskOf(program.machine);
     for (const fd of [0, 1, 2] as const) this.#open.set(fd, this.#deviceFile(fd));
   }
 
   /** Runs a call, and converts its error. A process that has ended can no longer change anything. */
-  call<Result>(syscall: string, paths: readonly Path[], act: (...places: string[]) => Result): Result {
+  call<Result>(syscall: string, paths: readonly Path[], perform: (...diskPaths: string[]) => Result): Result {
     try {
       if (!this.#program.isAlive) fail('EIO');
-      return act(...paths.map((path) => (textOf(path) ? diskPathOf(this.#program.cwd, textOf(path)) : fail('ENOENT'))));
+      return perform(
+        ...paths.map((path) => (textOf(path) ? diskPathOf(this.#program.cwd, textOf(path)) : fail('ENOENT'))),
+      );
     } catch (error) {
       throw error instanceof FileError ? systemError(error.code, syscall, ...paths) : error;
     }
   }
 
-  existing(path: string, followsLast = true): Place & { readonly node: Node } {
-    const place = this.machine.find(path, followsLast);
+  existing(path: string, followsLast = true): ResolvedPath & { readonly node: Node } {
+    const place = this.machineDisk.find(path, followsLast);
     return place.node === undefined ? fail('ENOENT') : { ...place, node: place.node };
   }
 
@@ -138,9 +140,14 @@ export class SystemCalls {
     return this.#lastFd;
   }
 
-  #openFile(given: string, flags: number, mode: number): OpenFile {
+  #openFile(requestedPath: string, flags: number, mode: number): OpenFile {
     const isExclusive = flags & O_CREAT && flags & O_EXCL;
-    const { path, folder, name, node: found } = this.machine.find(given, !(isExclusive || flags & O_NOFOLLOW));
+    const {
+      path,
+      folder,
+      name,
+      node: found,
+    } = this.machineDisk.find(requestedPath, !(isExclusive || flags & O_NOFOLLOW));
     if (found === undefined && !(flags & O_CREAT)) fail('ENOENT');
     if (found !== undefined && isExclusive) fail('EEXIST');
     if (found instanceof Folder ? flags & (O_WRONLY | O_RDWR) : flags & O_DIRECTORY) {
@@ -160,8 +167,8 @@ export class SystemCalls {
   }
 
   #create<Created extends Node>(folder: Folder, name: string, node: Created): Created {
-    if (!folder.entries.has(name)) this.machine.disk.requireSpace(1);
-    this.machine.disk.link(folder, name, node);
+    if (!folder.entries.has(name)) this.machineDisk.disk.requireSpace(1);
+    this.machineDisk.disk.link(folder, name, node);
     return node;
   }
 
@@ -191,11 +198,11 @@ export class SystemCalls {
       if (device !== undefined) return bytes.length;
       if (!(node instanceof File && flags & (O_WRONLY | O_RDWR))) return fail('EBADF');
       const at = flags & O_APPEND ? node.content.size : position < 0 ? file.position : position;
-      this.machine.disk.requireSpace(node.content.growth(at, bytes.length));
-      if (bytes.length > 0) this.machine.disk.write(node, at, bytes);
+      this.machineDisk.disk.requireSpace(node.content.growth(at, bytes.length));
+      if (bytes.length > 0) this.machineDisk.disk.write(node, at, bytes);
       node.attributes.changedMs = Date.now();
       if (position < 0) file.position = at + bytes.length;
-      this.machine.followers.get(file.path)?.(bytes);
+      this.machineDisk.followers.get(file.path)?.(bytes);
       return bytes.length;
     });
   }
@@ -204,7 +211,7 @@ export class SystemCalls {
     this.call(syscall, [], () => {
       const { node, device } = this.file(fd);
       if (device !== undefined) fail('EINVAL');
-      this.machine.sync(node);
+      this.machineDisk.sync(node);
     });
   }
 
@@ -217,14 +224,14 @@ export class SystemCalls {
   }
 
   #resize(file: File, size: number): void {
-    this.machine.disk.resize(file, size);
+    this.machineDisk.disk.resize(file, size);
     file.attributes.changedMs = Date.now();
   }
 
   mkdir(target: Path, mode: number, isRecursive: boolean): string | undefined {
     return this.call('mkdir', [target], (path) => {
-      if (isRecursive) return this.machine.makeFolders(path, mode & 0o777 & ~this.#program.umask);
-      const { folder, name } = this.machine.find(path, false);
+      if (isRecursive) return this.machineDisk.makeFolders(path, mode & 0o777 & ~this.#program.umask);
+      const { folder, name } = this.machineDisk.find(path, false);
       this.#create(folder, name, new Folder(attributesOf(constants.S_IFDIR | (mode & 0o777 & ~this.#program.umask))));
       return undefined;
     });
@@ -233,36 +240,36 @@ export class SystemCalls {
   rmdir(target: Path): void {
     this.call('rmdir', [target], (path) => {
       const place = this.existing(path, false);
-      if (this.machine.namesIn(place).length > 0) fail('ENOTEMPTY');
-      this.machine.disk.removeFolder(place.folder, place.name);
+      if (this.machineDisk.namesIn(place).length > 0) fail('ENOTEMPTY');
+      this.machineDisk.disk.removeFolder(place.folder, place.name);
     });
   }
 
   unlink(target: Path): void {
     this.call('unlink', [target], (path) => {
       const { folder, name } = this.existing(path, false);
-      this.machine.disk.unlink(folder, name);
+      this.machineDisk.disk.unlink(folder, name);
     });
   }
 
   rename(source: Path, target: Path): void {
     this.call('rename', [source, target], (sourcePath, targetPath) => {
-      const [from, to] = [this.existing(sourcePath, false), this.machine.find(targetPath, false)];
+      const [from, to] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
       if (to.path.startsWith(`${from.path}/`)) fail('EINVAL');
-      this.machine.disk.rename(from.folder, from.name, to.folder, to.name, true);
+      this.machineDisk.disk.rename(from.folder, from.name, to.folder, to.name, true);
     });
   }
 
   link(source: Path, target: Path): void {
     this.call('link', [source, target], (sourcePath, targetPath) => {
-      const [{ node }, { folder, name }] = [this.existing(sourcePath, false), this.machine.find(targetPath, false)];
+      const [{ node }, { folder, name }] = [this.existing(sourcePath, false), this.machineDisk.find(targetPath, false)];
       this.#create(folder, name, node instanceof Folder ? fail('EPERM') : node);
     });
   }
 
   symlink(content: Path, target: Path): void {
     this.call('symlink', [content, target], (_, path) => {
-      const { folder, name } = this.machine.find(path, false);
+      const { folder, name } = this.machineDisk.find(path, false);
       this.#create(folder, name, new Special(attributesOf(constants.S_IFLNK | 0o777), textOf(content), 0));
     });
   }
@@ -275,6 +282,6 @@ export class SystemCalls {
   }
 
   readdir(target: Path): readonly string[] {
-    return this.call('scandir', [target], (path) => this.machine.namesIn(this.machine.find(path)));
+    return this.call('scandir', [target], (path) => this.machineDisk.namesIn(this.machineDisk.find(path)));
   }
 }

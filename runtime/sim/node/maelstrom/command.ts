@@ -20,8 +20,8 @@ const goBuild = 'GOOS=js GOARCH=wasm go build -o node.wasm';
 /** Throws a SpecError if a file is missing, or if the program is not JavaScript, TypeScript, or Go for `GOOS=js`. */
 export function simulatedCommandOf(command: Command): SimulatedCommand {
   const [bin, ...args] = command;
-  const named = nodeCommandOf(command);
-  if (named !== undefined) return { ...named, file: scriptOf(named.file) };
+  const nodeCommand = nodeCommandOf(command);
+  if (nodeCommand !== undefined) return { ...nodeCommand, file: scriptOf(nodeCommand.file) };
   const folders = bin.includes('/') ? [''] : ['', ...(process.env.PATH ?? '').split(delimiter)];
   const file = folders.map((folder) => resolve(folder, bin)).find((each) => existsSync(each));
   if (file === undefined) throw new SpecError(`--bin ${bin} does not exist`, { code: 'file-access' });
@@ -81,14 +81,14 @@ function importsOf(bytes: Buffer): readonly string[] {
 
 /** Finds wasm_exec.js, which must come from the Go release that built the module. Go 1.24 moved it from misc/ to lib/. */
 function supportFileOf(module: string): string {
-  const beside = join(dirname(module), 'wasm_exec.js');
-  if (existsSync(beside)) return beside;
+  const adjacentFile = join(dirname(module), 'wasm_exec.js');
+  if (existsSync(adjacentFile)) return adjacentFile;
   const root = goRootFor(dirname(module));
-  const places = root === undefined ? [] : ['lib', 'misc'].map((folder) => join(root, folder, 'wasm/wasm_exec.js'));
-  const found = places.find((place) => existsSync(place));
+  const candidates = root === undefined ? [] : ['lib', 'misc'].map((folder) => join(root, folder, 'wasm/wasm_exec.js'));
+  const found = candidates.find((candidate) => existsSync(candidate));
   if (found !== undefined) return found;
   throw new SpecError(
-    `${module} needs wasm_exec.js, which is not beside it or in a Go installation on the PATH: install Go, or copy lib/wasm/wasm_exec.js (misc/wasm before Go 1.24) from the release that built the module to ${beside}`,
+    `${module} needs wasm_exec.js, which is not beside it or in a Go installation on the PATH: install Go, or copy lib/wasm/wasm_exec.js (misc/wasm before Go 1.24) from the release that built the module to ${adjacentFile}`,
     { code: 'unavailable' },
   );
 }

@@ -31,7 +31,7 @@ type Start = Omit<Launch, 'output' | 'exited'>;
 function startOf(command: Command): Start {
   const parsed = simulatedCommandOf(command);
   const { file, args, go } = parsed;
-  const place = { cwd: process.cwd(), given: {}, defaults: { HOME: '/root', PATH: '/usr/bin:/bin' } };
+  const place = { cwd: process.cwd(), commandEnv: {}, defaults: { HOME: '/root', PATH: '/usr/bin:/bin' } };
   const settings = settingsOf(parsed, place, (path) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined));
   return { ...settings, file, args, cwd: folder, ...(go && { main: goMain(file, go) }) };
 }
@@ -84,7 +84,7 @@ function nodeMachineOf(machine: Machine, startFor: (command: Command) => Start):
     failDisk: (fault) => void disk.inject(fault),
     failPower: () => void disk.failPower(),
     get hasLostWrites() {
-      return disk.hasLost;
+      return disk.hasLostWrites;
     },
   };
 }

@@ -11,7 +11,7 @@ import type { RunningProcess } from '../../../real/process/platform.ts';
 import { clientLatency } from '../../timed/latency.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import { type Launch, Program } from '../programs/program.ts';
-import { withoutOwnFrames } from '../stack-traces.ts';
+import { withoutSimulatorFrames } from '../stack-traces.ts';
 
 /** Passes items to another incarnation in order. A reader that was paused or busy gets several at once. */
 class Pipe<Item> {
@@ -46,8 +46,8 @@ export class SimulatedProcess implements RunningProcess {
   readonly ended: Promise<Ended>;
   readonly #program: Program;
   readonly #input: Pipe<string>;
-  #inPipe = 0;
-  #inStream = 0;
+  #pipeLength = 0;
+  #streamLength = 0;
   #isKilled = false;
 
   constructor(machine: Machine, launch: Omit<Launch, 'output' | 'exited'>, events: NodeProcessEvents) {
@@ -55,16 +55,16 @@ export class SimulatedProcess implements RunningProcess {
       for (const report of reports) report();
     });
     const log = (line: string): void => {
-      const shown = withoutOwnFrames(line);
-      if (shown !== '' || line === '') events.log(shown);
+      const filtered = withoutSimulatorFrames(line);
+      if (filtered !== '' || line === '') events.log(filtered);
     };
     // A line leaves at the program's own time, which is later than the world's after a synchronous fsync.
     const splitterOf = (report: (line: string) => void, lengthMax: number): LineSplitter =>
       new LineSplitter((line) => output.write(() => report(line), this.#program.now), lengthMax);
     const splitters = [splitterOf(events.line, messageLengthMax), splitterOf(log, logLineLengthMax)];
     let resolve: (ended: Ended) => void;
-    this.ended = new Promise((given) => {
-      resolve = given;
+    this.ended = new Promise((resolveEnded) => {
+      resolve = resolveEnded;
     });
     this.#program = new Program(machine, {
       ...launch,
@@ -80,21 +80,21 @@ export class SimulatedProcess implements RunningProcess {
     this.#input = new Pipe(this.#program, (lines) => {
       const { stdin } = this.#program.process;
       const text = lines.join('');
-      this.#inPipe -= text.length;
+      this.#pipeLength -= text.length;
       stdin.push(text);
-      this.#inStream = stdin.readableLength;
+      this.#streamLength = stdin.readableLength;
     });
   }
 
   write(line: string): void {
     const { world, timing, isAlive } = this.#program;
     if (!isAlive) return;
-    this.#inPipe += line.length + 1;
+    this.#pipeLength += line.length + 1;
     this.#input.write(`${line}\n`, world.now + clientLatency.draw(timing));
   }
 
   get waitingLength(): number {
-    return this.#inPipe + this.#inStream;
+    return this.#pipeLength + this.#streamLength;
   }
 
   signal(signal: 'SIGKILL' | 'SIGSTOP' | 'SIGCONT'): void {

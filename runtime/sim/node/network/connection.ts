@@ -8,9 +8,9 @@
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { Incarnation, Machine } from '../incarnation.ts';
 import type { World } from '../world.ts';
-import { isLoopback, type Links, linksOf, type OneWay } from './links.ts';
+import { isLoopback, type Links, linksOf, type OneWayLink } from './links.ts';
 import { backoffNs, Outbox, type Segment } from './outbox.ts';
-import { type Bound, Ports } from './ports.ts';
+import { type BoundSocket, Ports } from './ports.ts';
 import { type Traffic, trafficOf } from './traffic.ts';
 
 /** The combined size of the send and receive buffers. */
@@ -33,10 +33,10 @@ export interface Address {
   readonly port: number | string;
 }
 
-export interface Listener extends Bound {
+export interface Listener extends BoundSocket {
   readonly owner: Incarnation;
   /** Called in an event of the owner. */
-  accept(end: End): void;
+  accept(end: ConnectionEnd): void;
 }
 
 export const listenersOf = (): Ports<Listener> => new Ports();
@@ -51,38 +51,38 @@ export interface Receiver {
 }
 
 /** One end of a connection. */
-export class End {
+export class ConnectionEnd {
   readonly owner: Incarnation;
   readonly local: Address;
   readonly remote: Address;
   receiver: Receiver | undefined;
   isEncrypted = false;
-  peer: End | undefined;
+  peer: ConnectionEnd | undefined;
   readonly #world: World;
   readonly #links: Links;
   readonly #traffic: Traffic;
   readonly #to: Machine;
-  readonly #there: OneWay;
-  readonly #back: OneWay;
-  readonly #forget: () => void;
+  readonly #outbound: OneWayLink;
+  readonly #inbound: OneWayLink;
+  readonly #unregister: () => void;
   readonly #outbox: Outbox;
   #isCaller = false;
   /** Accepts this end once the handshake is complete. */
   #listener: Listener | undefined;
   #inbox: Segment[] = [];
   #error: ConnectionError | undefined;
-  #isWaking = false;
+  #isReadScheduled = false;
   #isShutDown = false;
   #isClosed = false;
   /** Set if the machine lost power, or if a fault swallows everything that this end sends. */
   #isSilent = false;
   /** Whether this end sent the connection's latest data. */
-  #spokeLast = false;
+  #sentLast = false;
   #writes = 0;
   #unreadBytes = 0;
   #onWritable: ((error?: ConnectionError) => void) | undefined;
   #keepAliveNs = 0;
-  #heardAt: number;
+  #lastReceivedAt: number;
 
   constructor(owner: Incarnation, local: Address, to: Machine, remote: Address) {
     const { world, machine } = owner;
@@ -93,26 +93,26 @@ export class End {
     this.#links = world.stateOf(linksOf);
     this.#traffic = world.stateOf(trafficOf);
     this.#to = to;
-    this.#there = this.#links.between(machine, to);
-    this.#back = this.#links.between(to, machine);
+    this.#outbound = this.#links.between(machine, to);
+    this.#inbound = this.#links.between(to, machine);
     this.#outbox = new Outbox(world, {
-      there: this.#there,
-      back: this.#back,
+      outbound: this.#outbound,
+      inbound: this.#inbound,
       arrived: (segment) => this.#arrive(segment),
       timedOut: () => this.#fail('ETIMEDOUT'),
     });
-    this.#heardAt = world.now;
-    this.#forget = owner.onEnd(() => {
+    this.#lastReceivedAt = world.now;
+    this.#unregister = owner.onEnd(() => {
       this.#isSilent ||= !machine.hasPower;
       this.close();
     });
   }
 
-  static connect(owner: Incarnation, to: Machine, remote: Address): End {
+  static connect(owner: Incarnation, to: Machine, remote: Address): ConnectionEnd {
     const { world, machine } = owner;
     const address = isLoopback(remote.address) ? remote.address : machine.address;
-    const port = typeof remote.port === 'string' ? '' : world.stateOf(listenersOf).draw(machine);
-    const end = new End(owner, { address, port }, to, remote);
+    const port = typeof remote.port === 'string' ? '' : world.stateOf(listenersOf).allocate(machine);
+    const end = new ConnectionEnd(owner, { address, port }, to, remote);
     end.#isCaller = true;
     end.#send('syn');
     return end;
@@ -126,9 +126,9 @@ export class End {
       return false;
     }
     if (bytes.length === 0) return true;
-    if (!this.#spokeLast) this.#beginTurn();
+    if (!this.#sentLast) this.#applyConnectionFaults();
     const row = this.#traffic.sent(this, this.#to, bytes);
-    const { random } = this.#there;
+    const { random } = this.#outbound;
     const isSplit = random.chance(1, splitOneIn) && !this.isEncrypted && bytes.length > 1;
     let size = isSplit ? 1 + random.below(Math.min(segmentBytesMax, bytes.length - 1)) : segmentBytesMax;
     const isHandshake = this.isEncrypted && this.#writes++ < tlsHandshakeWrites && bytes.length < 16_384;
@@ -153,19 +153,19 @@ export class End {
     // The bytes of a blocked write have not reached the kernel.
     const { segments } = this.#outbox;
     while (this.#onWritable !== undefined && this.#unreadBytes > bufferBytes && segments.length > 1) {
-      this.#unreadBytes -= (segments.pop() as Segment).weight;
+      this.#unreadBytes -= (segments.pop() as Segment).sizeBytes;
     }
     if (this.peer === undefined) this.#isSilent = true;
     else if (resets) this.#send('reset');
     else this.shutDown();
     if (this.#isSilent) this.#outbox.clear();
-    if (this.#isSilent && this.peer !== undefined) this.peer.#askAgain();
+    if (this.#isSilent && this.peer !== undefined) this.peer.#retransmit();
     this.#isClosed = true;
     this.#inbox = [];
     this.receiver = undefined;
     this.#wakeWriter('EPIPE');
-    this.#there.resets.delete(this.#reset);
-    this.#forget();
+    this.#outbound.resets.delete(this.#reset);
+    this.#unregister();
   }
 
   /** Probes the connection whenever it has been idle for this long. 0 disables the probes. */
@@ -176,34 +176,35 @@ export class End {
   }
 
   /** Passes on what has arrived, if the socket is reading. */
-  wake(): void {
-    if (this.#isWaking || !this.receiver?.isReading || (this.#inbox.length === 0 && this.#error === undefined)) return;
-    this.#isWaking = true;
+  scheduleRead(): void {
+    if (this.#isReadScheduled || !this.receiver?.isReading || (this.#inbox.length === 0 && this.#error === undefined))
+      return;
+    this.#isReadScheduled = true;
     this.owner.after(0, this.#read);
   }
 
   readonly #read = (): void => {
-    this.#isWaking = false;
+    this.#isReadScheduled = false;
     const { receiver, peer } = this;
     const inbox = this.#inbox;
     if (!receiver?.isReading) return;
     const pieces: Buffer[] = [];
     let weight = 0;
-    while (inbox[0]?.content instanceof Buffer && weight + inbox[0].weight <= segmentBytesMax) {
+    while (inbox[0]?.content instanceof Buffer && weight + inbox[0].sizeBytes <= segmentBytesMax) {
       const segment = inbox.shift() as Segment;
       pieces.push(segment.content as Buffer);
-      weight += segment.weight;
-      this.#traffic.arrived(segment.row);
+      weight += segment.sizeBytes;
+      this.#traffic.arrived(segment.logRow);
     }
     if (pieces.length > 0) {
-      if (peer !== undefined) peer.#wasRead(weight);
-      this.wake();
+      if (peer !== undefined) peer.#acknowledgeRead(weight);
+      this.scheduleRead();
       receiver.received(pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces));
     } else if (inbox.shift() !== undefined) receiver.received(null);
     else if (this.#error !== undefined) receiver.failed(this.#error);
   };
 
-  #wasRead(weight: number): void {
+  #acknowledgeRead(weight: number): void {
     this.#unreadBytes -= weight;
     if (this.#unreadBytes <= bufferBytes / 2) this.#wakeWriter();
   }
@@ -219,13 +220,13 @@ export class End {
   }
 
   /** Applies the connection faults to a request or a response that begins. */
-  #beginTurn(): void {
-    const peer = this.peer as End;
-    this.#spokeLast = true;
-    peer.#spokeLast = false;
-    const [caller, link] = this.#isCaller ? [this, this.#there] : [peer, this.#back];
+  #applyConnectionFaults(): void {
+    const peer = this.peer as ConnectionEnd;
+    this.#sentLast = true;
+    peer.#sentLast = false;
+    const [caller, link] = this.#isCaller ? [this, this.#outbound] : [peer, this.#inbound];
     const fault = link.faults[this.#isCaller ? 'reset-connection' : 'lose-response'];
-    if (fault === undefined || this.#isSilent || !link.strikes(fault.percent)) return;
+    if (fault === undefined || this.#isSilent || !link.rollPercent(fault.percent)) return;
     this.#links.countHit(fault.f);
     this.#isSilent = true;
     if (fault.f === 'lose-response') this.#links.silenced.add(caller.#reset);
@@ -236,47 +237,47 @@ export class End {
   /** Resets both ends, as a middlebox does. */
   readonly #reset = (): void => {
     this.#links.silenced.delete(this.#reset);
-    this.#there.resets.delete(this.#reset);
+    this.#outbound.resets.delete(this.#reset);
     for (const end of [this, this.peer]) if (end !== undefined) end.#fail('ECONNRESET');
   };
 
   #send(content: Segment['content'], weight = 0, row = -1): void {
-    const arrivesAt = this.#there.arrivalOf(this.owner.now);
+    const arrivesAt = this.#outbound.arrivalOf(this.owner.now);
     this.#unreadBytes += weight;
-    if (!this.#isSilent) this.#outbox.add({ content, weight, row, arrivesAt });
+    if (!this.#isSilent) this.#outbox.add({ content, sizeBytes: weight, logRow: row, arrivesAt });
   }
 
   #arrive(segment: Segment): void {
     const { content } = segment;
     const { peer } = this;
-    if (peer === undefined) this.#knock();
+    if (peer === undefined) this.#deliverSyn();
     else if (peer.#isClosed || peer.#error !== undefined) {
-      if (content !== 'fin' && content !== 'reset') this.#answerWith('ECONNRESET');
+      if (content !== 'fin' && content !== 'reset') this.#reject('ECONNRESET');
     } else if (content === 'reset') peer.#fail('ECONNRESET');
     else if (content === 'syn-ack') peer.#establish(this);
     else {
-      peer.#heardAt = this.#world.now;
+      peer.#lastReceivedAt = this.#world.now;
       peer.#inbox.push(segment);
-      peer.wake();
+      peer.scheduleRead();
     }
   }
 
   /** Called when the other end has vanished. The kernel repeats an unanswered SYN, and probes a full window. */
-  #askAgain(): void {
+  #retransmit(): void {
     if (this.#isClosed) return;
     if (this.peer === undefined) this.#send('syn');
     else if (this.#onWritable !== undefined) this.#send(Buffer.alloc(0));
   }
 
   /** Delivers this end's SYN. */
-  #knock(): void {
+  #deliverSyn(): void {
     const { address, port } = this.remote;
     const [listener] = this.#world.stateOf(listenersOf).receivers(this.#to, address, port);
     if (listener === undefined) {
-      this.#answerWith('ECONNREFUSED');
+      this.#reject('ECONNREFUSED');
       return;
     }
-    const callee = new End(listener.owner, this.remote, this.owner.machine, this.local);
+    const callee = new ConnectionEnd(listener.owner, this.remote, this.owner.machine, this.local);
     callee.peer = this;
     callee.isEncrypted = this.isEncrypted;
     callee.#listener = listener;
@@ -284,25 +285,25 @@ export class End {
   }
 
   /** Completes the handshake. The listener accepts the connection only now, because both directions must work. */
-  #establish(callee: End): void {
+  #establish(callee: ConnectionEnd): void {
     this.peer = callee;
-    this.#there.resets.add(this.#reset);
+    this.#outbound.resets.add(this.#reset);
     this.owner.after(0, () => this.receiver?.connected());
     callee.owner.after(0, () => callee.#listener?.accept(callee));
   }
 
   /** Lets the other machine's kernel reject what this end sent, as soon as the link back allows it. */
-  #answerWith(error: ConnectionError, retries = 0, waitNs = 0): void {
+  #reject(error: ConnectionError, retries = 0, waitNs = 0): void {
     // The answer follows the data that is already in flight.
     const ahead = this.peer === undefined ? [] : this.peer.#outbox.segments;
-    const earliest = this.#back.arrivalOf(this.#world.now + waitNs);
+    const earliest = this.#inbound.arrivalOf(this.#world.now + waitNs);
     const arrival = ahead.reduce((time, { arrivesAt }) => Math.max(time, arrivesAt + 1), earliest);
     this.#world.at(arrival, undefined, () => {
       if (this.#isClosed || this.#error !== undefined) return;
       const nextWaitNs = backoffNs(retries);
-      if (this.#back.delivers()) this.#fail(error);
+      if (this.#inbound.delivers()) this.#fail(error);
       else if (nextWaitNs === undefined) this.#fail('ETIMEDOUT');
-      else this.#answerWith(error, retries + 1, nextWaitNs);
+      else this.#reject(error, retries + 1, nextWaitNs);
     });
   }
 
@@ -316,18 +317,18 @@ export class End {
     // The caller is still waiting for the answer to its SYN.
     else if (peer.peer === undefined) peer.#fail(error);
     this.#wakeWriter(error);
-    this.wake();
+    this.scheduleRead();
   }
 
   #probe(delayNs: number, unanswered: number): void {
     this.#world.at(this.#world.now + delayNs, undefined, () => {
       const { peer } = this;
-      const idleNs = this.#world.now - this.#heardAt;
+      const idleNs = this.#world.now - this.#lastReceivedAt;
       if (this.#isClosed || this.#error !== undefined || this.#keepAliveNs === 0) return;
       if (idleNs < this.#keepAliveNs) this.#probe(this.#keepAliveNs - idleNs, 0);
       else if (peer === undefined || this.#outbox.segments.length > 0) this.#probe(this.#keepAliveNs, 0);
       else if (unanswered === probes.count) this.#fail('ETIMEDOUT');
-      else if (!this.#there.delivers() || !this.#back.delivers()) this.#probe(probes.intervalNs, unanswered + 1);
+      else if (!this.#outbound.delivers() || !this.#inbound.delivers()) this.#probe(probes.intervalNs, unanswered + 1);
       else if (peer.#isSilent && (peer.#isClosed || peer.#error !== undefined)) this.#fail('ECONNRESET');
       else this.#probe(this.#keepAliveNs, 0);
     });

@@ -21,7 +21,7 @@ const loopbackNs = 20_000;
 type FaultOf<F> = Extract<ConnectionFault, { readonly f: F }>;
 
 /** A one-way link. Each has its own random stream, so that traffic on one does not change the timing of another. */
-export class OneWay {
+export class OneWayLink {
   readonly random: Random;
   isBlocked = false;
   lossPercent = 0;
@@ -65,10 +65,10 @@ export class OneWay {
   /** Decides whether a packet gets through. */
   delivers(): boolean {
     if (this.isBlocked || !this.#to.hasPower) return false;
-    return this.lossPercent === 0 || !this.strikes(this.lossPercent);
+    return this.lossPercent === 0 || !this.rollPercent(this.lossPercent);
   }
 
-  strikes(percent: number): boolean {
+  rollPercent(percent: number): boolean {
     return this.random.below(100_000) < percent * 1000;
   }
 }
@@ -77,7 +77,7 @@ export class Links implements PodNetwork, Proxies {
   /** The connections that wait to be reset because a response was lost. */
   readonly silenced = new Set<() => void>();
   readonly #byName = new Map<string, Machine>();
-  readonly #links = new Map<Machine, Map<Machine, OneWay>>();
+  readonly #links = new Map<Machine, Map<Machine, OneWayLink>>();
   #hits: Record<string, number> = {};
 
   constructor({ harness }: World) {
@@ -96,7 +96,7 @@ export class Links implements PodNetwork, Proxies {
   }
 
   /** Like `resolve`, but a host outside the cluster ends the run. */
-  reach(from: Incarnation, address: string): Machine {
+  resolveOrRefuse(from: Incarnation, address: string): Machine {
     return this.resolve(from.machine, address) ?? refuse(from, `contacted ${address} (a host outside the cluster)`);
   }
 
@@ -104,27 +104,27 @@ export class Links implements PodNetwork, Proxies {
     return this.#links.keys();
   }
 
-  between(from: Machine, to: Machine): OneWay {
-    const links = this.#links.get(from) as Map<Machine, OneWay>;
-    if (!links.has(to)) links.set(to, new OneWay(from, to));
-    return links.get(to) as OneWay;
+  between(from: Machine, to: Machine): OneWayLink {
+    const links = this.#links.get(from) as Map<Machine, OneWayLink>;
+    if (!links.has(to)) links.set(to, new OneWayLink(from, to));
+    return links.get(to) as OneWayLink;
   }
 
   countHit(f: ConnectionFault['f']): void {
     this.#hits[f] = (this.#hits[f] ?? 0) + 1;
   }
 
-  async partition(cut: readonly Link[]): Promise<void> {
+  async partition(blocked: readonly Link[]): Promise<void> {
     for (const link of this.#all()) link.isBlocked = false;
-    for (const link of this.#named(cut)) link.isBlocked = true;
+    for (const link of this.#lookUp(blocked)) link.isBlocked = true;
   }
 
   async lose(links: readonly Link[], percent: number): Promise<void> {
-    for (const link of this.#named(links)) link.lossPercent = percent;
+    for (const link of this.#lookUp(links)) link.lossPercent = percent;
   }
 
   async limit(links: readonly Link[], bitsPerSecond: number): Promise<void> {
-    for (const link of this.#named(links)) link.bitsPerSecond = bitsPerSecond;
+    for (const link of this.#lookUp(links)) link.bitsPerSecond = bitsPerSecond;
   }
 
   async restorePackets(): Promise<void> {
@@ -132,12 +132,12 @@ export class Links implements PodNetwork, Proxies {
   }
 
   async delay(links: readonly Link[], delay: Delay): Promise<void> {
-    for (const link of this.#named(links)) link.delay = delay;
+    for (const link of this.#lookUp(links)) link.delay = delay;
   }
 
   async disrupt(fault: ConnectionFault): Promise<void> {
     this.#hits[fault.f] ??= 0;
-    for (const link of this.#named(fault.links)) {
+    for (const link of this.#lookUp(fault.links)) {
       link.faults = { ...link.faults, [fault.f]: fault };
       for (const reset of fault.f === 'reset-connection' ? link.resets : []) {
         this.countHit(fault.f);
@@ -155,17 +155,17 @@ export class Links implements PodNetwork, Proxies {
   }
 
   passes(from: string, to: string): boolean {
-    return this.#named([{ from, to }]).every(({ isBlocked, lossPercent }) => !isBlocked && lossPercent === 0);
+    return this.#lookUp([{ from, to }]).every(({ isBlocked, lossPercent }) => !isBlocked && lossPercent === 0);
   }
 
   async apply(): Promise<void> {}
 
-  #named(links: readonly Link[]): readonly OneWay[] {
+  #lookUp(links: readonly Link[]): readonly OneWayLink[] {
     const machine = (id: string): Machine => this.#byName.get(id.toLowerCase()) as Machine;
     return links.filter(({ from, to }) => from !== to).map(({ from, to }) => this.between(machine(from), machine(to)));
   }
 
-  #all(): readonly OneWay[] {
+  #all(): readonly OneWayLink[] {
     return [...this.#links.values()].flatMap((links) => [...links.values()]);
   }
 }

@@ -5,7 +5,7 @@
  */
 import { nsPerMs } from '../../../../history/time-units.ts';
 import type { World } from '../world.ts';
-import type { OneWay } from './links.ts';
+import type { OneWayLink } from './links.ts';
 
 /** The defaults of `tcp_syn_retries` and `tcp_retries2`, and the timeouts of the first retransmission. */
 const handshake = { retries: 6, timeoutNs: 1000 * nsPerMs };
@@ -19,9 +19,9 @@ export const backoffNs = (retries: number, limits = established): number | undef
 export interface Segment {
   readonly content: Buffer | 'syn' | 'syn-ack' | 'fin' | 'reset';
   /** The bytes that it occupies in buffers and on the link. */
-  readonly weight: number;
+  readonly sizeBytes: number;
   /** Its row in the message log, or -1. */
-  readonly row: number;
+  readonly logRow: number;
   /** The time of the first attempt, or -1 once the segment has arrived. */
   arrivesAt: number;
   /** The time at which it has passed the link's rate limit. Set when it is first in line. */
@@ -29,8 +29,8 @@ export interface Segment {
 }
 
 interface Route {
-  readonly there: OneWay;
-  readonly back: OneWay;
+  readonly outbound: OneWayLink;
+  readonly inbound: OneWayLink;
   arrived(segment: Segment): void;
   timedOut(): void;
 }
@@ -67,17 +67,17 @@ export class Outbox {
         this.#transmitAt(segment.arrivesAt, 0);
         return;
       }
-      segment.passesAt ??= route.there.enqueue(now, segment.weight);
-      if (segment.passesAt > now && route.there.bitsPerSecond !== undefined) {
+      segment.passesAt ??= route.outbound.enqueue(now, segment.sizeBytes);
+      if (segment.passesAt > now && route.outbound.bitsPerSecond !== undefined) {
         // The limit may be lifted long before then.
         this.#transmitAt(Math.min(segment.passesAt, now + established.timeoutNs), retries);
         return;
       }
-      const isDelivered = route.there.delivers();
+      const isDelivered = route.outbound.delivers();
       // A copy of a segment that has already arrived only asks for the acknowledgment again.
       if (isDelivered && segment.arrivesAt >= 0) route.arrived(segment);
       if (isDelivered) segment.arrivesAt = -1;
-      if (isDelivered && !route.back.isBlocked) segments.shift();
+      if (isDelivered && !route.inbound.isBlocked) segments.shift();
       else {
         const isHandshake = segment.content === 'syn' || segment.content === 'syn-ack';
         const waitNs = backoffNs(retries, isHandshake ? handshake : established);

@@ -5,7 +5,7 @@ import { isLoopback } from './links.ts';
 const firstEphemeralPort = 32_768;
 const ephemeralPorts = 28_232;
 
-export interface Bound {
+export interface BoundSocket {
   /** The local address, which may be a wildcard. */
   readonly address: string;
 }
@@ -13,9 +13,9 @@ export interface Bound {
 const isWildcard = (address: string): boolean => address === '0.0.0.0' || address === '::';
 
 /** The sockets of one protocol. A Unix socket has its path in place of a port. */
-export class Ports<Socket extends Bound> {
+export class Ports<Socket extends BoundSocket> {
   readonly #bound = new Map<string, Socket[]>();
-  readonly #drawn = new Map<Machine, number>();
+  readonly #allocatedCounts = new Map<Machine, number>();
 
   /** The `address:port` of every socket that each machine has bound. */
   readonly everBound = new Map<Machine, Set<string>>();
@@ -23,10 +23,10 @@ export class Ports<Socket extends Bound> {
   readonly neverBound = new Map<string, { readonly machine: Machine; readonly port: number | string }>();
 
   /** Returns an ephemeral port that is not bound. */
-  draw(machine: Machine): number {
+  allocate(machine: Machine): number {
     for (;;) {
-      const count = this.#drawn.get(machine) ?? 0;
-      this.#drawn.set(machine, count + 1);
+      const count = this.#allocatedCounts.get(machine) ?? 0;
+      this.#allocatedCounts.set(machine, count + 1);
       const port = firstEphemeralPort + (count % ephemeralPorts);
       if (this.#at(machine, port).length === 0) return port;
     }

@@ -38,8 +38,8 @@ export class Traffic {
   }
 
   /** Attributes what a client sends during `ask` to the op. */
-  during<Result>(op: Op, ask: () => Result): Result {
-    return this.#log === undefined ? ask() : currentOp.run(op, ask);
+  during<Result>(op: Op, invoke: () => Result): Result {
+    return this.#log === undefined ? invoke() : currentOp.run(op, invoke);
   }
 
   /** Returns the row for `arrived`. Status polls and loopback traffic are left out. */

@@ -22,13 +22,13 @@ const streamRequestTypes = new Set(['JSSTREAM', 'WRITEWRAP', 'SHUTDOWNWRAP']);
 /** The owners of the resources that native immediates may call, by async id. */
 const owners = new Map<number, Incarnation>();
 
-const entries = createHook({
+const entryHook = createHook({
   before(id) {
     running.incarnation ??= owners.get(id);
   },
 });
 
-const creations = createHook({
+const creationHook = createHook({
   init(id, type, _trigger, resource) {
     const { incarnation } = running;
     if (incarnation === undefined || type === 'PROMISE' || type === 'TickObject') return;
@@ -42,17 +42,17 @@ const creations = createHook({
       if (type === 'TLSWRAP') incarnation.onEnd(() => (resource as Untyped).destroySSL());
       incarnation.hasNativeStreams = true;
       owners.set(id, incarnation);
-      entries.enable();
+      entryHook.enable();
     } else if (realTypes.test(type)) reportEscape(incarnation, `started real I/O (${type})`);
   },
 });
 
 /** Starts observing, and returns the function that stops it. */
 export function observeResources(): () => void {
-  creations.enable();
+  creationHook.enable();
   return () => {
-    creations.disable();
-    entries.disable();
+    creationHook.disable();
+    entryHook.disable();
     owners.clear();
   };
 }

@@ -63,8 +63,8 @@ export function prepareServer(server: Untyped, owner: Incarnation): void {
 /** Gives each incarnation its own pool of connections. */
 function separateAgents(owner: Untyped, Agent: typeof http.Agent): void {
   const shared = { agent: owner.globalAgent };
-  const ownOf = (): typeof shared => ({ agent: new Agent(shared.agent.options) });
-  const current = (): typeof shared => running.incarnation?.stateOf(ownOf) ?? shared;
+  const agentOf = (): typeof shared => ({ agent: new Agent(shared.agent.options) });
+  const current = (): typeof shared => running.incarnation?.stateOf(agentOf) ?? shared;
   Object.defineProperty(owner, 'globalAgent', {
     configurable: true,
     enumerable: true,

@@ -34,11 +34,11 @@ export function adoptSession(handle: Untyped, owner: Incarnation): void {
       const [done, sentAt] = [args.pop(), owner.now];
       const callback: Callback = {
         call(isAnswered, _ms, ...rest) {
-          forget();
+          unregister();
           done(isAnswered, (owner.now - sentAt) / nsPerMs, ...rest);
         },
       };
-      const forget = owner.onEnd(() => delete callback.call);
+      const unregister = owner.onEnd(() => delete callback.call);
       return real.call(handle, ...args, callerOf(callback));
     };
   }

@@ -5,13 +5,13 @@
 import { AsyncResource } from 'node:async_hooks';
 import type tls from 'node:tls';
 import { type Incarnation, Ref } from '../incarnation.ts';
-import { type Address, type ConnectionError, End } from '../network/connection.ts';
+import { type Address, ConnectionEnd, type ConnectionError } from '../network/connection.ts';
 import { linksOf } from '../network/links.ts';
 import type { Untyped } from '../running.ts';
 import { errorNumber } from './bindings.ts';
 import { RequestClock } from './http.ts';
 
-export function describe({ address, port }: Address, out: object): number {
+export function writeAddress({ address, port }: Address, out: object): number {
   if (typeof port === 'number') Object.assign(out, { address, family: address.includes(':') ? 'IPv6' : 'IPv4', port });
   return 0;
 }
@@ -19,7 +19,7 @@ export function describe({ address, port }: Address, out: object): number {
 export const errorOf = (syscall: string, code: string): Error =>
   Object.assign(new Error(`${syscall} ${code}`), { errno: errorNumber(code), code, syscall });
 
-type HandleClass = new (owner: Incarnation, end?: End) => Untyped;
+type HandleClass = new (owner: Incarnation, end?: ConnectionEnd) => Untyped;
 
 /** The class is created on demand, because its base is private. */
 export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): HandleClass =>
@@ -27,22 +27,22 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
     readonly #owner: Incarnation;
     readonly #ref: Ref;
     readonly #requestClock = new RequestClock();
-    readonly #forget: () => void;
+    readonly #unregister: () => void;
     /** The requests of native writers. Node keeps each alive until it is finished. */
     readonly #unfinished = new Map<Untyped, 'finishWrite' | 'finishShutdown'>();
-    #end: End | undefined;
+    #end: ConnectionEnd | undefined;
     #onConnect: ((error?: ConnectionError) => void) | undefined;
     #isClosed = false;
     #tlsSocket: tls.TLSSocket | undefined;
     #bytesWritten = 0;
     isReading = false;
 
-    constructor(owner: Incarnation, end?: End) {
+    constructor(owner: Incarnation, end?: ConnectionEnd) {
       super();
       this.#owner = owner;
       this.#ref = new Ref(owner);
       this.#attach(end);
-      this.#forget = owner.onEnd(() => {
+      this.#unregister = owner.onEnd(() => {
         this.#finishAll();
         // Node lists every parser that is in use.
         const { parser } = this.#socket ?? {};
@@ -70,7 +70,7 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
       if (this.#end !== undefined) this.#end.isEncrypted = true;
     }
 
-    #attach(end: End | undefined): void {
+    #attach(end: ConnectionEnd | undefined): void {
       this.#end = end;
       if (end === undefined) return;
       end.receiver = this;
@@ -82,7 +82,7 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
     connected(error?: ConnectionError): void {
       this.#ref.isActive = this.isReading;
       this.#onConnect?.(error);
-      this.#end?.wake();
+      this.#end?.scheduleRead();
     }
 
     received(bytes: Buffer | null): void {
@@ -107,9 +107,9 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
     connect(request: Untyped, address: string, port?: number): number {
       const owner = this.#owner;
       const isUnix = port === undefined;
-      const to = isUnix ? owner.machine : owner.world.stateOf(linksOf).reach(owner, address);
+      const to = isUnix ? owner.machine : owner.world.stateOf(linksOf).resolveOrRefuse(owner, address);
       if (!owner.isAlive) return 0;
-      this.#attach(End.connect(owner, to, isUnix ? { address: '::', port: address } : { address, port }));
+      this.#attach(ConnectionEnd.connect(owner, to, isUnix ? { address: '::', port: address } : { address, port }));
       this.#ref.isActive = true;
       this.#onConnect = AsyncResource.bind((error?: ConnectionError) => {
         const status = error === undefined ? 0 : errorNumber(isUnix ? 'ENOENT' : error);
@@ -135,7 +135,7 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
       if (this.#owner.isAlive) this.#end?.close(resets);
       this.#owner.complete(() => {
         this.#finishAll();
-        this.#forget();
+        this.#unregister();
         done?.();
       }, 1000);
     }
@@ -151,23 +151,23 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
     }
 
     getsockname(out: object): number {
-      return this.#end === undefined ? 0 : describe(this.#end.local, out);
+      return this.#end === undefined ? 0 : writeAddress(this.#end.local, out);
     }
 
     getpeername(out: object): number {
-      return this.#end === undefined ? errorNumber('ENOTCONN') : describe(this.#end.remote, out);
+      return this.#end === undefined ? errorNumber('ENOTCONN') : writeAddress(this.#end.remote, out);
     }
 
     ref(): void {
-      this.#ref.isWanted = true;
+      this.#ref.isReferenced = true;
     }
 
     unref(): void {
-      this.#ref.isWanted = false;
+      this.#ref.isReferenced = false;
     }
 
     hasRef(): boolean {
-      return this.#ref.isWanted;
+      return this.#ref.isReferenced;
     }
 
     setNoDelay(): number {
@@ -190,7 +190,7 @@ export const defineHandle = (JSStream: new () => Untyped, ownerKey: symbol): Han
 
     onreadstart(): number {
       this.#ref.isActive = this.isReading = !this.#isClosed;
-      this.#end?.wake();
+      this.#end?.scheduleRead();
       return 0;
     }
 

@@ -19,21 +19,21 @@ const cancelled = process.versions.node.startsWith('20.') ? undefined : 'ECANCEL
 
 /** Gives each incarnation its own connection defaults. The returned function applies them while `connect` runs. */
 function separateDefaults(): (incarnation: Incarnation, connect: () => unknown) => unknown {
-  const changedOf = (): Map<string, unknown> => new Map();
+  const overridesOf = (): Map<string, unknown> => new Map();
   const settings = ['DefaultAutoSelectFamily', 'DefaultAutoSelectFamilyAttemptTimeout'].map((name) => {
-    const get = patch(net, `get${name}`, (incarnation) => incarnation.stateOf(changedOf).get(name) ?? get());
+    const get = patch(net, `get${name}`, (incarnation) => incarnation.stateOf(overridesOf).get(name) ?? get());
     const set = patch(net, `set${name}`, (incarnation, value) => {
       // The real function validates the value, and may round it.
       const before = get();
       set(value);
-      incarnation.stateOf(changedOf).set(name, get());
+      incarnation.stateOf(overridesOf).set(name, get());
       set(before);
     });
     return { name, get, set };
   });
   return (incarnation, connect) => {
     const before = settings.map(({ get }) => get());
-    for (const { name, get, set } of settings) set(incarnation.stateOf(changedOf).get(name) ?? get());
+    for (const { name, get, set } of settings) set(incarnation.stateOf(overridesOf).get(name) ?? get());
     try {
       return connect();
     } finally {
@@ -55,7 +55,7 @@ export function installTcp(): void {
 
   // Node creates a native handle for each further address of a host. It is replaced, and any other use is refused.
   const { TCP } = binding('tcp_wrap');
-  const replaced = (incarnation: Incarnation, handle: Untyped): Untyped => {
+  const toSimulatedHandle = (incarnation: Incarnation, handle: Untyped): Untyped => {
     if (handle instanceof TCP) handle.close();
     return !handle || handle instanceof TCP ? new Handle(incarnation) : handle;
   };
@@ -65,13 +65,14 @@ export function installTcp(): void {
     }
   }
   const attach = patch(sockets, attachHandle, function (incarnation, handle) {
-    return attach.call(this, replaced(incarnation, handle));
+    return attach.call(this, toSimulatedHandle(incarnation, handle));
   });
   const connect = patch(sockets, 'connect', function (incarnation, ...args) {
     // Node connects in a later tick, when the call site is no longer on the stack.
     const [first, second] = args.flat();
     const host = first?.host ?? second;
-    if (typeof host === 'string' && net.isIP(host)) incarnation.world.stateOf(linksOf).reach(incarnation, host);
+    if (typeof host === 'string' && net.isIP(host))
+      incarnation.world.stateOf(linksOf).resolveOrRefuse(incarnation, host);
     if (!this._handle) this[attachHandle]();
     return withDefaults(incarnation, () => connect.apply(this, args));
   });
@@ -92,9 +93,9 @@ export function installTcp(): void {
     if (!(this._handle instanceof Handle)) return reset.call(this);
     return this.connecting ? this.once('connect', () => this._reset()) : this._reset();
   });
-  const wrap = patch(tls.TLSSocket.prototype, '_wrapHandle', function (incarnation, socket, given, ...rest) {
-    const handle = replaced(incarnation, given);
-    if (handle !== given) Object.assign(handle, { [ownerKey]: this });
+  const wrap = patch(tls.TLSSocket.prototype, '_wrapHandle', function (incarnation, socket, original, ...rest) {
+    const handle = toSimulatedHandle(incarnation, original);
+    if (handle !== original) Object.assign(handle, { [ownerKey]: this });
     if (handle instanceof Handle) handle.encrypt(this);
     return wrap.call(this, socket, handle, ...rest);
   });

@@ -12,7 +12,7 @@ import { patch, type Untyped } from '../running.ts';
 const adopted = Symbol('adopted');
 
 /** The timers that are still in Node's lists. Node inserts a timer only after it has reported it. */
-const listed: Untyped[] = [];
+const stillListed: Untyped[] = [];
 
 const immediateNs = 5000;
 /** A longer chain of immediates is polling, and each further one takes a millisecond, so that time passes. */
@@ -38,7 +38,7 @@ class Timer {
   readonly #context = new AsyncResource('SimulatedTimer');
   #isQueued = false;
   /** Identifies the timer's current event. Its earlier events are ignored. */
-  #turn = 0;
+  #generation = 0;
 
   constructor(timeout: Untyped, owner: Incarnation) {
     this.#timeout = timeout;
@@ -62,22 +62,22 @@ class Timer {
 
   queue(): void {
     const owner = this.#owner;
-    const turn = ++this.#turn;
+    const generation = ++this.#generation;
     this.#isQueued = true;
     owner.stateOf(timersOf).pending.add(this);
-    owner.world.at(owner.machine.clock.whenMonotonic(this.dueNs, owner.now), undefined, () => this.#comeDue(turn));
+    owner.world.at(owner.machine.clock.whenMonotonic(this.dueNs, owner.now), undefined, () => this.#onDue(generation));
   }
 
   /** Most timers are cleared before they fire. This discards them without spending an event of the program. */
-  #comeDue(turn: number): void {
+  #onDue(generation: number): void {
     const owner = this.#owner;
-    if (owner.isAlive && this.#isDue(turn)) owner.after(0, () => this.#isDue(turn) && this.#fire());
+    if (owner.isAlive && this.#isDue(generation)) owner.after(0, () => this.#isDue(generation) && this.#fire());
   }
 
   /** Drops a cleared timer, and queues one again that has been refreshed. */
-  #isDue(turn: number): boolean {
+  #isDue(generation: number): boolean {
     const owner = this.#owner;
-    if (turn !== this.#turn) return false;
+    if (generation !== this.#generation) return false;
     if (this.isCleared) this.#dequeue();
     else if (owner.machine.clock.monotonicNs(owner.now) < this.dueNs) this.queue();
     else return true;
@@ -108,7 +108,7 @@ export function adoptTimeout(timeout: Untyped, owner: Incarnation): void {
   const timer = new Timer(timeout, owner);
   timeout.unref();
   timeout[adopted] = timer;
-  listed.push(timeout);
+  stillListed.push(timeout);
   timer.start();
 }
 
@@ -126,7 +126,7 @@ export function changeClockRate(machine: Machine, change: () => void): void {
 
 /** Removes the adopted timers from Node's lists. It must be called before the real loop can fire them. */
 export function unlistTimeouts(): void {
-  for (let timeout = listed.pop(); timeout !== undefined; timeout = listed.pop()) {
+  for (let timeout = stillListed.pop(); timeout !== undefined; timeout = stillListed.pop()) {
     const { _idleNext: next, _idlePrev: previous } = timeout;
     if (next) next._idlePrev = previous;
     if (previous) previous._idleNext = next;
@@ -134,12 +134,12 @@ export function unlistTimeouts(): void {
   }
 }
 
-const nothing = (): void => {};
+const noop = (): void => {};
 
 /** The real immediate stays in Node's queue, but does nothing. */
 export function adoptImmediate(immediate: Untyped, owner: Incarnation): void {
   const { _onImmediate: callback, _argv: args } = immediate;
-  immediate._onImmediate = nothing;
+  immediate._onImmediate = noop;
   immediate[adopted] = true;
   const state = owner.stateOf(timersOf);
   const chainLength = owner.now === state.lastImmediateAt ? state.chainLength + 1 : 0;
@@ -159,7 +159,7 @@ export function hasActiveTimer(incarnation: Incarnation): boolean {
 }
 
 export function installTimers(): void {
-  const sample = timers.setTimeout(nothing, 1);
+  const sample = timers.setTimeout(noop, 1);
   timers.clearTimeout(sample);
   for (const name of ['_onTimeout', '_idleTimeout', '_idleNext', '_idlePrev', '_timerArgs', '_repeat', '_destroyed']) {
     if (!(name in sample)) throw new TypeError(`Timeout.${name} is missing`);
@@ -184,7 +184,7 @@ export function installTimers(): void {
     timer.id ??= byId.set(byId.size + 1, this).size;
     return timer.id;
   });
-  const immediate = timers.setImmediate(nothing);
+  const immediate = timers.setImmediate(noop);
   patch(Object.getPrototypeOf(immediate), (Symbol as Untyped).dispose, function () {
     clearImmediate(this);
   });

@@ -3,7 +3,7 @@
  * other. Broadcast and multicast reach every node of the cluster.
  */
 import dgram from 'node:dgram';
-import { cannotBeReal } from '../apis/dns.ts';
+import { reservedDomains } from '../apis/dns.ts';
 import { refuse } from '../escapes.ts';
 import { type Incarnation, type Machine, Ref } from '../incarnation.ts';
 import type { Address } from '../network/connection.ts';
@@ -30,7 +30,7 @@ class UdpSocket {
   readonly owner: Incarnation;
   readonly groups = new Set<string>();
   readonly ref: Ref;
-  readonly forget: () => void;
+  readonly unregister: () => void;
   address = '0.0.0.0';
   port = 0;
   remote: Address | undefined;
@@ -42,14 +42,14 @@ class UdpSocket {
     this.owner = owner;
     this.ref = new Ref(owner);
     this.#handle = handle;
-    this.forget = owner.onEnd(() => handle.close());
+    this.unregister = owner.onEnd(() => handle.close());
   }
 
   bind(address: string, port: number, isShared: boolean): number {
     const { world, machine } = this.owner;
     const ports = world.stateOf(socketsOf);
     this.address = isMulticast(address) ? '0.0.0.0' : address;
-    this.port = port || ports.draw(machine);
+    this.port = port || ports.allocate(machine);
     const error = ports.bind(machine, this.port, this, isShared);
     return error === undefined ? 0 : errorNumber(error);
   }
@@ -61,7 +61,7 @@ class UdpSocket {
     const links = world.stateOf(linksOf);
     const toAll = isMulticast(address) || isBroadcast(address);
     const sender = isLoopback(address) ? address : machine.address;
-    for (const to of toAll ? links.machines : [links.reach(owner, address)]) {
+    for (const to of toAll ? links.machines : [links.resolveOrRefuse(owner, address)]) {
       if (owner.isAlive) this.#transmit(bytes, to, { address, port }, sender);
     }
     // Node takes a positive result as the size, plus one, of a send that has completed.
@@ -105,19 +105,19 @@ export function adoptUdp(handle: object, owner: Incarnation): void {
 
 export function installUdp(): void {
   const { UDP, constants } = binding('udp_wrap');
-  const simulate = (names: string, act: (socket: UdpSocket, ...args: Untyped[]) => unknown): void => {
+  const simulate = (names: string, implementation: (socket: UdpSocket, ...args: Untyped[]) => unknown): void => {
     for (const name of names.split(' ')) {
       patch(UDP.prototype, name, function (incarnation, ...args) {
         if (!sockets.has(this)) adoptUdp(this, incarnation);
-        const result = act(sockets.get(this) as UdpSocket, ...args);
+        const result = implementation(sockets.get(this) as UdpSocket, ...args);
         return typeof result === 'number' ? result : 0;
       });
     }
   };
-  const describe = (place: Address | undefined, out: object): unknown =>
-    place === undefined
+  const writeAddress = (endpoint: Address | undefined, out: object): unknown =>
+    endpoint === undefined
       ? errorNumber('ENOTCONN')
-      : Object.assign(out, { address: place.address, family: familyOf(place.address), port: place.port });
+      : Object.assign(out, { address: endpoint.address, family: familyOf(endpoint.address), port: endpoint.port });
   const setReceiving = (socket: UdpSocket, isReceiving: boolean): void => {
     socket.isReceiving = socket.ref.isActive = isReceiving;
   };
@@ -131,10 +131,10 @@ export function installUdp(): void {
   );
   simulate('recvStart', (socket) => setReceiving(socket, true));
   simulate('recvStop', (socket) => setReceiving(socket, false));
-  simulate('ref', (socket) => Object.assign(socket.ref, { isWanted: true }));
-  simulate('unref', (socket) => Object.assign(socket.ref, { isWanted: false }));
-  simulate('getsockname', describe);
-  simulate('getpeername', (socket, out) => describe(socket.remote, out));
+  simulate('ref', (socket) => Object.assign(socket.ref, { isReferenced: true }));
+  simulate('unref', (socket) => Object.assign(socket.ref, { isReferenced: false }));
+  simulate('getsockname', writeAddress);
+  simulate('getpeername', (socket, out) => writeAddress(socket.remote, out));
   simulate('addMembership', (socket, group) => socket.groups.add(group));
   simulate('dropMembership', (socket, group) => socket.groups.delete(group));
   simulate('bufferSize', () => bufferBytes);
@@ -146,8 +146,8 @@ export function installUdp(): void {
   for (const name of ['send', 'connect']) {
     const real = patch(dgram.Socket.prototype, name, function (incarnation, ...args) {
       const host = args.slice(1).find((each) => typeof each === 'string' && Number.isNaN(Number(each)));
-      if (host !== undefined && !isMulticast(host) && !isBroadcast(host) && !cannotBeReal.test(host)) {
-        incarnation.world.stateOf(linksOf).reach(incarnation, host);
+      if (host !== undefined && !isMulticast(host) && !isBroadcast(host) && !reservedDomains.test(host)) {
+        incarnation.world.stateOf(linksOf).resolveOrRefuse(incarnation, host);
       }
       return real.apply(this, args);
     });
@@ -157,7 +157,7 @@ export function installUdp(): void {
     const socket = sockets.get(this);
     if (socket !== undefined) {
       setReceiving(socket, false);
-      socket.forget();
+      socket.unregister();
       world.stateOf(socketsOf).unbind(machine, socket.port, socket);
     }
     runAs(undefined, () => close.call(this));

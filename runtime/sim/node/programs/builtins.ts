@@ -5,7 +5,7 @@ import { fsOf } from '../fs/fs.ts';
 import { builtin } from '../private/bindings.ts';
 import { undiciOf } from '../private/fetch.ts';
 import { runAs, type Untyped } from '../running.ts';
-import { Modules, type Provided } from './modules.ts';
+import { type BuiltinProvider, Modules } from './modules.ts';
 import type { Program } from './program.ts';
 
 /** Copies a module, so that a program that patches it does not affect other nodes. Accessors stay live. */
@@ -16,7 +16,7 @@ function copyOf(real: Untyped, members: object = {}): unknown {
 }
 
 /** Replaces the functions and classes that would do real I/O, including their static methods. */
-function refusing(program: Program, module: string, real: Untyped, names: readonly string[]): unknown {
+function withRefusals(program: Program, module: string, real: Untyped, names: readonly string[]): unknown {
   const refusalOf = (name: string): unknown => {
     const refusal = (): never => refuse(program, `called ${module}.${name}`);
     const get = (target: Untyped, key: string | symbol): unknown =>
@@ -29,7 +29,7 @@ function refusing(program: Program, module: string, real: Untyped, names: readon
 }
 
 /** Refuses a change to these settings. Node reads them from the real module, which all nodes share. */
-function withFixed(program: Program, module: string, real: Untyped, settings: RegExp): unknown {
+function withFixedSettings(program: Program, module: string, real: Untyped, settings: RegExp): unknown {
   const members = {};
   for (const name of Object.getOwnPropertyNames(real).filter((each) => settings.test(each))) {
     const set = (value: unknown): unknown => value === real[name] || refuse(program, `set ${module}.${name}`);
@@ -62,27 +62,27 @@ const zipNames = 'ZipFile ZipEntry ZipBuffer zipFiles createZipArchive createZip
   ' ',
 );
 
-const adapted: Readonly<Record<string, (program: Program, real: Untyped) => unknown>> = {
+const adapters: Readonly<Record<string, (program: Program, real: Untyped) => unknown>> = {
   fs: (program) => program.stateOf(fsOf),
   'fs/promises': (program) => program.stateOf(fsOf).promises,
   process: () => globalThis.process,
   console: () => globalThis.console,
   module: (program) => program.modules.Module,
   worker_threads: (_, real) => copyOf(real, { isMainThread: true, parentPort: null, threadId: 0, workerData: null }),
-  inspector: (program, real) => refusing(program, 'inspector', real, ['open', 'Session']),
-  'inspector/promises': (program, real) => refusing(program, 'inspector', real, ['open', 'Session']),
-  wasi: (program, real) => refusing(program, 'wasi', real, ['WASI']),
-  sqlite: (program, real) => refusing(program, 'sqlite', real, ['DatabaseSync', 'Database']),
-  ffi: (program, real) => refusing(program, 'ffi', real, functionsOf(real)),
-  zlib: (program, real) => refusing(program, 'zlib', real, zipNames),
-  trace_events: (program, real) => refusing(program, 'trace_events', real, ['createTracing']),
-  timers: (program, real) => refusing(program, 'timers', real, ['active', '_unrefActive', 'enroll']),
+  inspector: (program, real) => withRefusals(program, 'inspector', real, ['open', 'Session']),
+  'inspector/promises': (program, real) => withRefusals(program, 'inspector', real, ['open', 'Session']),
+  wasi: (program, real) => withRefusals(program, 'wasi', real, ['WASI']),
+  sqlite: (program, real) => withRefusals(program, 'sqlite', real, ['DatabaseSync', 'Database']),
+  ffi: (program, real) => withRefusals(program, 'ffi', real, functionsOf(real)),
+  zlib: (program, real) => withRefusals(program, 'zlib', real, zipNames),
+  trace_events: (program, real) => withRefusals(program, 'trace_events', real, ['createTracing']),
+  timers: (program, real) => withRefusals(program, 'timers', real, ['active', '_unrefActive', 'enroll']),
   v8: (program, real) =>
     copyOf(real, {
-      promiseHooks: refusing(program, 'v8.promiseHooks', real.promiseHooks, functionsOf(real.promiseHooks)),
+      promiseHooks: withRefusals(program, 'v8.promiseHooks', real.promiseHooks, functionsOf(real.promiseHooks)),
     }),
-  tls: (program, real) => withFixed(program, 'tls', real, /^(?:DEFAULT|CLIENT)_/),
-  crypto: (program, real) => withFixed(program, 'crypto', real, /^fips$/),
+  tls: (program, real) => withFixedSettings(program, 'tls', real, /^(?:DEFAULT|CLIENT)_/),
+  crypto: (program, real) => withFixedSettings(program, 'crypto', real, /^fips$/),
   http: httpOf,
   // Node reads `globalAgent` from this object itself.
   https: (_, real) => real,
@@ -92,15 +92,15 @@ const adapted: Readonly<Record<string, (program: Program, real: Untyped) => unkn
 export const loadBuiltin = (id: string): unknown => (isBuiltin(id) ? runAs(undefined, () => builtin(id)) : undefined);
 
 export function modulesOf(program: Program): Modules {
-  const own = new Map<string, unknown>();
-  const provided: Provided = (id) => {
+  const instances = new Map<string, unknown>();
+  const provided: BuiltinProvider = (id) => {
     if (!isBuiltin(id)) return undefined;
     const name = id.replace('node:', '');
-    if (!own.has(name)) {
+    if (!instances.has(name)) {
       const real = loadBuiltin(id);
-      own.set(name, adapted[name]?.(program, real) ?? copyOf(real));
+      instances.set(name, adapters[name]?.(program, real) ?? copyOf(real));
     }
-    return own.get(name);
+    return instances.get(name);
   };
   return new Modules(program, provided, program.launch.runner ?? { name: 'node' });
 }

@@ -16,36 +16,39 @@ const providers = new Map<string, Provider>();
 const originals = new Map<string, PropertyDescriptor | undefined>();
 
 interface Globals {
-  readonly own: Record<string | symbol, unknown>;
+  readonly variables: Record<string | symbol, unknown>;
   /** The incarnation's `globalThis`. */
   readonly proxy: object;
 }
 
 export function globalsOf(): Globals {
-  const own: Globals['own'] = Object.create(null);
+  const variables: Globals['variables'] = Object.create(null);
   // Symbols are not inherited, because libraries such as undici keep process-wide state under them.
   const inherits = (name: string | symbol): boolean =>
     typeof name === 'string' ? !originals.has(name) || originals.get(name) !== undefined : name === Symbol.toStringTag;
   const define = (name: string | symbol, descriptor: PropertyDescriptor): boolean => {
-    if (typeof name === 'string') separate(name);
-    return Reflect.defineProperty(own, name, descriptor);
+    if (typeof name === 'string') isolate(name);
+    return Reflect.defineProperty(variables, name, descriptor);
   };
-  const proxy = new Proxy(own, {
-    get: (_, name) => (name in own || !inherits(name) ? own[name] : realGlobal[name]),
-    has: (_, name) => name in own || (inherits(name) && name in realGlobal),
-    set: (_, name, value) => (name in own ? Reflect.set(own, name, value) : define(name, variable(value))),
+  const proxy = new Proxy(variables, {
+    get: (_, name) => (name in variables || !inherits(name) ? variables[name] : realGlobal[name]),
+    has: (_, name) => name in variables || (inherits(name) && name in realGlobal),
+    set: (_, name, value) =>
+      name in variables ? Reflect.set(variables, name, value) : define(name, dataDescriptorOf(value)),
     defineProperty: (_, name, descriptor) => define(name, descriptor),
-    ownKeys: () => [...new Set([...Object.getOwnPropertyNames(realGlobal).filter(inherits), ...Reflect.ownKeys(own)])],
+    ownKeys: () => [
+      ...new Set([...Object.getOwnPropertyNames(realGlobal).filter(inherits), ...Reflect.ownKeys(variables)]),
+    ],
     getOwnPropertyDescriptor(_, name) {
-      if (name in own || !inherits(name)) return Reflect.getOwnPropertyDescriptor(own, name);
+      if (name in variables || !inherits(name)) return Reflect.getOwnPropertyDescriptor(variables, name);
       const real = Reflect.getOwnPropertyDescriptor(realGlobal, name);
       return real && { ...real, configurable: true };
     },
   });
-  return { own, proxy };
+  return { variables, proxy };
 }
 
-const variable = (value: unknown): PropertyDescriptor => ({
+const dataDescriptorOf = (value: unknown): PropertyDescriptor => ({
   value,
   writable: true,
   configurable: true,
@@ -57,35 +60,35 @@ export function provideGlobal(name: string, provider: Provider): void {
 }
 
 /** Turns a global into an accessor until the run ends. */
-function separate(name: string): void {
+function isolate(name: string): void {
   const original = Object.getOwnPropertyDescriptor(realGlobal, name);
   if (originals.has(name) || original?.configurable === false) return;
   originals.set(name, original);
   const provider = providers.get(name);
-  let outside = original?.value;
+  let outsideValue = original?.value;
   Object.defineProperty(realGlobal, name, {
     configurable: true,
     enumerable: original?.enumerable ?? false,
     get() {
       const { incarnation } = running;
-      const own = incarnation?.stateOf(globalsOf).own;
-      if (own !== undefined && name in own) return own[name];
+      const variables = incarnation?.stateOf(globalsOf).variables;
+      if (variables !== undefined && name in variables) return variables[name];
       const provided = incarnation && provider && incarnation.stateOf(provider);
-      return provided ?? outside ?? original?.get?.call(realGlobal);
+      return provided ?? outsideValue ?? original?.get?.call(realGlobal);
     },
     set(value) {
-      if (running.incarnation === undefined) outside = value;
-      else running.incarnation.stateOf(globalsOf).own[name] = value;
+      if (running.incarnation === undefined) outsideValue = value;
+      else running.incarnation.stateOf(globalsOf).variables[name] = value;
     },
   });
 }
 
 /** Separates the globals for one run, and returns the function that restores them. */
-export function separateGlobals(): () => void {
+export function isolateGlobals(): () => void {
   const proxyOf: Provider = (incarnation) => incarnation.stateOf(globalsOf).proxy;
   provideGlobal('globalThis', proxyOf);
   provideGlobal('global', proxyOf);
-  for (const name of providers.keys()) separate(name);
+  for (const name of providers.keys()) isolate(name);
   // An assignment to an undeclared variable does not pass through `globalThis`, but it consults the prototype.
   const prototype = Object.getPrototypeOf(realGlobal);
   const trap = new Proxy(prototype, {

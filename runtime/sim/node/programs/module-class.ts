@@ -27,7 +27,7 @@ export interface Loader {
   /** Accepts only the hooks that compile TypeScript. */
   register(id: string): void;
   refuse(name: string): never;
-  createRequire(place: string | URL): unknown;
+  createRequire(location: string | URL): unknown;
   /** The requirer of a module that has no parent. */
   defaultFile(): string;
 }
@@ -53,7 +53,7 @@ export function moduleClassOf(loader: Loader): Untyped {
       return loader.evaluate(this, text);
     },
   });
-  const nothing = (): void => {};
+  const noop = (): void => {};
   const { _compile } = Module.prototype;
   // A hook that transforms code replaces `_compile`. Any other file can use its cached compilation.
   const compileFile = (module: Module, file: string): unknown =>
@@ -67,11 +67,11 @@ export function moduleClassOf(loader: Loader): Untyped {
     .filter((name) => name in real)
     .map((name) => [name, () => loader.refuse(name)]);
   // The compile cache affects only the speed of a real start.
-  const cache = { enableCompileCache: () => ({}), flushCompileCache: nothing, getCompileCacheDir: nothing };
+  const cache = { enableCompileCache: () => ({}), flushCompileCache: noop, getCompileCacheDir: noop };
   return Object.assign(Module, real, Object.fromEntries(refusals), cache, {
     Module,
     _cache: loader.cache,
-    _extensions: { '.js': compileFile, '.json': nothing, '.node': nothing },
+    _extensions: { '.js': compileFile, '.json': noop, '.node': noop },
     _load: loader.load,
     _resolveFilename(id: string, parent?: Module | null, _isMain?: boolean, options?: { paths?: string[] }): string {
       if (isBuiltin(id)) return id;
@@ -82,6 +82,6 @@ export function moduleClassOf(loader: Loader): Untyped {
     },
     createRequire: loader.createRequire,
     register: (id: unknown) => void loader.register(String(id)),
-    syncBuiltinESMExports: nothing,
+    syncBuiltinESMExports: noop,
   });
 }

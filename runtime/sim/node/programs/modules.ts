@@ -12,7 +12,7 @@ import type { World } from '../world.ts';
 import { type Module, moduleClassOf } from './module-class.ts';
 import { runnerOfHook } from './node-options.ts';
 import { isOptional, packageOf } from './packages.ts';
-import { withOwnImport } from './rewriting.ts';
+import { withSimulatedImport } from './rewriting.ts';
 import {
   compile,
   type Evaluate,
@@ -47,7 +47,7 @@ export function digestOfSources(world: World): { readonly files: number; readonl
 }
 
 /** The files that programs have loaded on this thread, except those of their dependencies. */
-export const usersFiles = new Set<string>();
+export const userFiles = new Set<string>();
 
 /** The evaluation of an ES module. */
 interface Evaluation {
@@ -57,7 +57,7 @@ interface Evaluation {
 }
 
 /** Returns a module that is not a file, such as `node:fs`, or undefined for any other. */
-export type Provided = (id: string) => unknown;
+export type BuiltinProvider = (id: string) => unknown;
 
 export class Modules {
   readonly cache: Record<string, Module | undefined> = Object.create(null);
@@ -76,19 +76,19 @@ export class Modules {
     resolve: (id, from) => this.#resolve(id, from, false),
     register: (id) => this.#installsRunner(id) || refuse(this.#owner, `called module.register('${id}')`),
     refuse: (name) => refuse(this.#owner, `called module.${name}`),
-    createRequire: (place) => this.requireOf(requirerOf(place)),
+    createRequire: (location) => this.requireOf(requirerOf(location)),
     defaultFile: () => this.main?.filename ?? `${process.cwd()}/index.js`,
   });
   readonly #defaultHandler = this.Module._extensions['.js'];
   readonly #owner: Incarnation;
-  readonly #provided: Provided;
+  readonly #provided: BuiltinProvider;
   readonly #evaluations = new Map<Module, Evaluation>();
   /** The stack of modules that are being required. */
   readonly #loading: Module[] = [];
   readonly #views = new Map<unknown, object>();
   #runner: Runner;
 
-  constructor(owner: Incarnation, provided: Provided, runner: Runner) {
+  constructor(owner: Incarnation, provided: BuiltinProvider, runner: Runner) {
     this.#runner = runner;
     this.#owner = owner;
     this.#provided = provided;
@@ -193,7 +193,7 @@ export class Modules {
     }
     owner.stateOf(loadedFiles).add(file);
     if (this.main !== undefined && [undefined, packageOf(this.main.filename)].includes(packageOf(file)))
-      usersFiles.add(file);
+      userFiles.add(file);
     return sources.get(key) as Source;
   }
 
@@ -220,8 +220,8 @@ export class Modules {
   }
 
   #load(file: string, parent: Module | null): Module {
-    const known = this.cache[file];
-    if (known !== undefined) return known;
+    const cached = this.cache[file];
+    if (cached !== undefined) return cached;
     const handler = this.#handlerOf(file);
     const source = handler === undefined ? this.#sourceOf(file) : undefined;
     const module = this.#create(file, parent);
@@ -304,7 +304,7 @@ const usesImport = (id: string, isModule: boolean): boolean => isModule || id.st
 /** Returns a `Function` constructor whose functions use the given `import`. */
 function functionWith(dynamicImport: unknown): unknown {
   return function create(...args: string[]): unknown {
-    return new Function('$mport', withOwnImport(`return ${new Function(...args)}`))(dynamicImport);
+    return new Function('$mport', withSimulatedImport(`return ${new Function(...args)}`))(dynamicImport);
   };
 }
 
@@ -312,7 +312,7 @@ const dependsOn = (evaluation: Evaluation, other: Evaluation): boolean =>
   evaluation === other || [...evaluation.awaited].some((each) => dependsOn(each, other));
 
 /** Converts the argument of `createRequire` to the path of a file. */
-function requirerOf(place: string | URL): string {
-  const path = String(place).startsWith('file:') ? fileURLToPath(place) : String(place);
+function requirerOf(location: string | URL): string {
+  const path = String(location).startsWith('file:') ? fileURLToPath(location) : String(location);
   return path.endsWith('/') ? `${path}index.js` : path;
 }

@@ -24,14 +24,14 @@ export interface Settings {
   readonly silenced?: readonly string[];
 }
 
-const applied =
+const supportedOptions =
   /^(?:-[rPT]|--(?:require|import|env-file(?:-if-exists)?|title|project|tsconfig|transpile-?[oO]nly|no-warnings|no-deprecation|disable-warning|unhandled-rejections))$/;
 
 /**
  * These size the memory, add detail to diagnostics, order addresses of which a node has only one, or enable syntax and
  * resolution that the simulator always has.
  */
-const withoutEffect =
+const ignoredOptions =
   /^--(?:max-(?:old|semi)-space-size(?:-percentage)?|enable-source-maps|trace-(?:warnings|deprecation|uncaught)|dns-result-order|experimental-(?:(?:strip|transform)-types|specifier-resolution|(?:json-)?modules|(?:detect|require)-module|import-meta-resolve)|esm|no-cache)$/;
 
 /** The variables that would have to change the whole process. */
@@ -56,9 +56,9 @@ function zoneOf(timeZone?: string): string | undefined {
 }
 
 /** Whether a value of `TZ` names the zone of ftest's own process, which all simulated programs share. */
-export const isOwnZone = (value: string): boolean => zoneOf(value.replace(/^:/, '') || 'UTC') === zoneOf();
+export const isHarnessZone = (value: string): boolean => zoneOf(value.replace(/^:/, '') || 'UTC') === zoneOf();
 
-function isOwnLocale(value: string): boolean {
+function isHarnessLocale(value: string): boolean {
   const locale = value.replace(/[.@].*/, '').replace('_', '-');
   return (/^(?:C|POSIX)$/.test(locale) ? 'en-US' : locale) === new Intl.DateTimeFormat().resolvedOptions().locale;
 }
@@ -72,11 +72,11 @@ function checkVariables(env: Environment): void {
   const refused = Object.keys(env).find((name) => refusedVariables.test(name) && env[name] !== '');
   if (refused !== undefined) refuse(`the variable ${refused}`);
   const locale = ['LC_ALL', 'LC_MESSAGES', 'LANG'].find((name) => env[name]);
-  for (const [name = '', isOwn] of [
-    ['TZ', isOwnZone],
-    [locale, isOwnLocale],
+  for (const [name = '', matchesHarness] of [
+    ['TZ', isHarnessZone],
+    [locale, isHarnessLocale],
   ] as const) {
-    if (env[name] === undefined || isOwn(env[name])) continue;
+    if (env[name] === undefined || matchesHarness(env[name])) continue;
     const setting = `${name}=${env[name]}`;
     refuse(`${setting} for a node, because nodes share this setting with ftest`, `run ftest itself with ${setting}`);
   }
@@ -93,30 +93,35 @@ function optionsInVariable({ NODE_OPTIONS: line = '' }: Environment): NodeOption
 /**
  * Throws a SpecError for an option or a variable that is not simulated.
  *
- * @param given The variables of the command. They override those of `--env-file`, which override `defaults`.
+ * @param commandEnv The variables of the command. They override those of `--env-file`, which override `defaults`.
  * @param read Returns the text of a file, or undefined if it does not exist.
  */
 export function settingsOf(
   { runner, execArgv }: NodeCommand,
-  { cwd, given, defaults }: { readonly cwd: string; readonly given: Environment; readonly defaults: Environment },
+  {
+    cwd,
+    commandEnv,
+    defaults,
+  }: { readonly cwd: string; readonly commandEnv: Environment; readonly defaults: Environment },
   read: (path: string) => string | undefined,
 ): Settings {
-  const own = nodeOptionsOf(execArgv).options;
-  const variables = own
+  const commandOptions = nodeOptionsOf(execArgv).options;
+  const variables = commandOptions
     .filter(({ name }) => name.startsWith('--env-file'))
     .map(({ name, value = '' }) => {
       const text = read(resolve(cwd, value));
       if (text !== undefined || name.endsWith('-if-exists')) return parseEnv(text ?? '');
       throw new SpecError(`cannot find ${value}, the file of --env-file, in ${cwd}`, { code: 'file-access' });
     });
-  const env: Environment = Object.assign({ ...defaults }, ...variables, given);
+  const env: Environment = Object.assign({ ...defaults }, ...variables, commandEnv);
   checkVariables(env);
-  const options = [...optionsInVariable(env), ...own];
+  const options = [...optionsInVariable(env), ...commandOptions];
   for (const option of options) {
     const { name, value = '' } = option;
     const isLoader = /^--(?:experimental-)?loader$/.test(name);
-    if (isLoader ? runnerOfHook(value) !== undefined : applied.test(name) || withoutEffect.test(name)) continue;
-    refuse(`the option ${`${name} ${value}`.trim()}${own.includes(option) ? '' : ' in NODE_OPTIONS'}`);
+    if (isLoader ? runnerOfHook(value) !== undefined : supportedOptions.test(name) || ignoredOptions.test(name))
+      continue;
+    refuse(`the option ${`${name} ${value}`.trim()}${commandOptions.includes(option) ? '' : ' in NODE_OPTIONS'}`);
   }
   const has = (...names: string[]): boolean => valuesOf(options, ...names).length > 0;
   const hooks = valuesOf(options, '-r', '--require', '--import', '--loader', '--experimental-loader');

@@ -16,11 +16,13 @@ export const packageOf = (file: string): string | undefined =>
 
 /** Whether the package of `file` belongs to the optional dependencies of the package of `requirer`. */
 export function isOptional(file: string, requirer: string): boolean {
-  const [own, requirers] = [file, requirer].map((each) => {
+  const [config, requirers] = [file, requirer].map((each) => {
     const manifest = nearest('package.json', packageOf(each) ?? dirname(each));
     return manifest === undefined ? {} : JSON.parse(readFileSync(manifest, 'utf8'));
   });
-  return own.name in Object(requirers.optionalDependencies) || requirers.peerDependenciesMeta?.[own.name]?.optional;
+  return (
+    config.name in Object(requirers.optionalDependencies) || requirers.peerDependenciesMeta?.[config.name]?.optional
+  );
 }
 
 export const tsconfigOf = (file: string): string | undefined =>
@@ -32,8 +34,8 @@ export function readTsconfig(tsconfig: string | undefined): Record<'compilerOpti
   const json = readFileSync(tsconfig, 'utf8')
     .replace(/("(?:\\.|[^"\\])*")|\/\/.*|\/\*[\s\S]*?\*\//g, '$1')
     .replace(/("(?:\\.|[^"\\])*")|,(?=\s*[\]}])/g, '$1');
-  const own = JSON.parse(json.trim() || '{}');
-  const inherited = [own.extends ?? []].flat().map((base: string) => {
+  const config = JSON.parse(json.trim() || '{}');
+  const inherited = [config.extends ?? []].flat().map((base: string) => {
     for (const id of [base.endsWith('.json') ? base : `${base}.json`, `${base}/tsconfig.json`, base]) {
       try {
         return readTsconfig(createRequire(tsconfig).resolve(id));
@@ -41,6 +43,6 @@ export function readTsconfig(tsconfig: string | undefined): Record<'compilerOpti
     }
     return {};
   });
-  const merged = (section: string): object => Object.assign({}, ...[...inherited, own].map((each) => each[section]));
+  const merged = (section: string): object => Object.assign({}, ...[...inherited, config].map((each) => each[section]));
   return { compilerOptions: merged('compilerOptions'), 'ts-node': merged('ts-node') };
 }

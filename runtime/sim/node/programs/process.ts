@@ -12,7 +12,7 @@ import { systemError } from '../fs/system-calls.ts';
 import { type Incarnation, Ref } from '../incarnation.ts';
 import { patch, patchValue, type Untyped } from '../running.ts';
 import { provideGlobal } from './globals.ts';
-import { isOwnZone } from './node-options.ts';
+import { isHarnessZone } from './node-options.ts';
 import { exitSignal, Program } from './program.ts';
 
 /** The members that are constant, or that are simulated in the real object. */
@@ -50,12 +50,12 @@ class StandardInput extends Readable {
   }
 
   ref(): this {
-    this.#ref.isWanted = true;
+    this.#ref.isReferenced = true;
     return this;
   }
 
   unref(): this {
-    this.#ref.isWanted = false;
+    this.#ref.isReferenced = false;
     return this;
   }
 }
@@ -72,7 +72,7 @@ function outputOf(program: Program, fd: 1 | 2): Writable {
 /** Converts values to strings, as the real `process.env` does. */
 function environmentOf(program: Program): Record<string, string> {
   const set = (target: object, name: string | symbol, value: unknown): boolean => {
-    if (name === 'TZ' && !isOwnZone(String(value))) refuse(program, `set process.env.TZ to ${value}`);
+    if (name === 'TZ' && !isHarnessZone(String(value))) refuse(program, `set process.env.TZ to ${value}`);
     return Reflect.set(target, name, String(value));
   };
   return new Proxy({ ...program.launch.env }, { set }) as Record<string, string>;
@@ -97,7 +97,7 @@ export function processOf(program: Program): SimulatedProcess {
   // File permissions are not enforced, so a program may only set the ids that it already has.
   for (const id of ['uid', 'euid', 'gid', 'egid'].filter((each) => `set${each}` in process)) {
     const refusal = process[`set${id}`];
-    process[`set${id}`] = (wanted: unknown): void => (wanted === process[`get${id}`]() ? undefined : refusal());
+    process[`set${id}`] = (newId: unknown): void => (newId === process[`get${id}`]() ? undefined : refusal());
   }
   return Object.assign(process, {
     [Symbol.toStringTag]: 'process',
@@ -187,12 +187,13 @@ export function processOf(program: Program): SimulatedProcess {
 export const clientOutputOf = (): { stream?: Writable } => ({});
 
 export function installProcess(): void {
-  const ownOf = (incarnation: Incarnation): Untyped =>
+  const simulatedProcessOf = (incarnation: Incarnation): Untyped =>
     incarnation instanceof Program ? incarnation.process : undefined;
-  provideGlobal('process', ownOf);
+  provideGlobal('process', simulatedProcessOf);
   // Node's own modules read the real object, for example in `path.resolve` and `util.parseArgs`.
   const cwd = patch(realProcess, 'cwd', (incarnation) => (incarnation instanceof Program ? incarnation.cwd : cwd()));
-  for (const name of ['argv', 'execArgv', 'env']) patchValue(realProcess, name, (each) => ownOf(each)?.[name]);
+  for (const name of ['argv', 'execArgv', 'env'])
+    patchValue(realProcess, name, (each) => simulatedProcessOf(each)?.[name]);
   provideGlobal('console', (incarnation) => {
     const { stream } = incarnation.stateOf(clientOutputOf);
     const { stdout = stream, stderr = stream } = incarnation instanceof Program ? incarnation.process : {};

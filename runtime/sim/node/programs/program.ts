@@ -4,7 +4,7 @@ import { inspect } from 'node:util';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { Incarnation, type Machine } from '../incarnation.ts';
 import { hasActiveTimer } from '../private/timers.ts';
-import { withoutOwnFrames } from '../stack-traces.ts';
+import { withoutSimulatorFrames } from '../stack-traces.ts';
 import { modulesOf } from './builtins.ts';
 import type { Modules } from './modules.ts';
 import type { Settings } from './node-options.ts';
@@ -55,7 +55,7 @@ export class Program extends Incarnation {
     super(machine);
     this.launch = launch;
     this.cwd = launch.cwd;
-    this.onError = (error, promise) => this.#handle(error, promise);
+    this.onError = (error, promise) => this.#handleError(error, promise);
     this.onIdle = () => {
       if (!hasActiveTimer(this)) this.after(0, () => this.#becomeIdle());
     };
@@ -132,7 +132,7 @@ export class Program extends Incarnation {
     }
   }
 
-  #handle(error: unknown, promise: Promise<unknown> | undefined): void {
+  #handleError(error: unknown, promise: Promise<unknown> | undefined): void {
     const { process } = this;
     const origin = promise === undefined ? 'uncaughtException' : 'unhandledRejection';
     const mode = promise && (this.launch.unhandledRejections ?? 'throw');
@@ -142,8 +142,8 @@ export class Program extends Incarnation {
       if (setsCode) process.exitCode = 1;
       if (setsCode || mode === 'warn') process.emitWarning(inspect(error), 'UnhandledPromiseRejectionWarning');
       if (isHandled || /^(?:warn|none)/.test(mode ?? '')) return;
-    } catch (second) {
-      this.threw(second);
+    } catch (nestedError) {
+      this.threw(nestedError);
       return;
     }
     const thrown = promise === undefined || Object(error).stack !== undefined ? error : rejectionWith(error);
@@ -156,13 +156,13 @@ export class Program extends Incarnation {
       }
       this.#print(thrown);
       this.exit(1);
-    } catch (second) {
-      this.#print(second);
+    } catch (nestedError) {
+      this.#print(nestedError);
       this.#end(7);
     }
   }
 
   #print(error: unknown): void {
-    this.write(2, Buffer.from(`${withoutOwnFrames(typeof error === 'string' ? error : inspect(error))}\n`));
+    this.write(2, Buffer.from(`${withoutSimulatorFrames(typeof error === 'string' ? error : inspect(error))}\n`));
   }
 }

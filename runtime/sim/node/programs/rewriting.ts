@@ -19,9 +19,9 @@ function isValid(body: string): boolean {
 export function replaceInCode(body: string, pattern: RegExp, replacementOf: (match: string) => string): string {
   const matches = [...body.matchAll(pattern)];
   if (matches.length === 0 || !isValid(body)) return body;
-  const replace = (chosen: typeof matches, by: typeof replacementOf): string => {
+  const replace = (chosen: typeof matches, replacer: typeof replacementOf): string => {
     const offsets = new Set(chosen.map(({ index }) => index));
-    return body.replace(pattern, (match, offset) => (offsets.has(offset) ? by(match) : match));
+    return body.replace(pattern, (match, offset) => (offsets.has(offset) ? replacer(match) : match));
   };
   const inCode = (group: typeof matches): typeof matches => {
     if (isValid(replace(group, (match) => match.replace(/^\w+/, 'enum')))) return [];
@@ -36,13 +36,13 @@ const dynamicImports =
   /(?<![\w$#]|[^.]\.)(?:(?:import)(?=\s*(?:\/\*[^*]*\*\/\s*)?\()|Function(?=\((?:\s*['"`]\w+['"`],)*\s*['"`]return import\()|eval\(['"`](?:import)(?=\())/g;
 
 /** Redirects dynamic imports to the variable `$mport`, which is as long as the keyword. */
-export const withOwnImport = (body: string): string =>
+export const withSimulatedImport = (body: string): string =>
   replaceInCode(body, dynamicImports, (match) =>
     match === 'Function' ? '$mport.Function' : match.replace('import', '$$mport'),
   );
 
 /** A Babel plugin that redirects `import.meta`. It runs before jiti's plugins, which would invent `import.meta.env`. */
-export const ownImportMeta = () => ({
+export const simulatedImportMeta = () => ({
   pre({ path }: { path: { traverse(visitor: object): void } }): void {
     path.traverse({
       MetaProperty({ node }: { node: { meta: { name: string } } }) {

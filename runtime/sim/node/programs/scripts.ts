@@ -41,13 +41,13 @@ export function commandOfScript(
   };
   if (line === undefined) return refuse('it does not exist');
   if (callers.includes(name)) refuse('it calls itself');
-  const before = manager === 'node' ? undefined : scripts[`pre${name}`];
-  if (before !== undefined) refuse(`the script pre${name} (${before}) runs before it`);
+  const preScript = manager === 'node' ? undefined : scripts[`pre${name}`];
+  if (preScript !== undefined) refuse(`the script pre${name} (${preScript}) runs before it`);
   const env: Record<string, string> = { ...inherited };
-  const described = { name: fields.name, version: fields.version, json: manifest };
+  const packageFields = { name: fields.name, version: fields.version, json: manifest };
   const config = Object.entries(fields.config ?? {}).map(([key, value]) => [`config_${key}`, value]);
   if (manager !== 'node') {
-    for (const [key, value] of [...Object.entries(described), ...config]) {
+    for (const [key, value] of [...Object.entries(packageFields), ...config]) {
       if (value !== undefined) env[`npm_package_${key}`] = String(value);
     }
     Object.assign(env, { npm_lifecycle_event: name, npm_lifecycle_script: line });

@@ -10,7 +10,7 @@ import type { Untyped } from '../running.ts';
 import { provideGlobal } from './globals.ts';
 
 /** Gives each incarnation its own copy of the globals on which libraries are known to keep state. */
-export function installOwnCopies(): void {
+export function installGlobalCopies(): void {
   for (const name of ['setTimeout', 'setInterval', 'setImmediate', 'Reflect'] as const) {
     const real: Untyped = globalThis[name];
     const members = Object.getOwnPropertyDescriptors(real);

@@ -29,11 +29,11 @@ function decode(mappings: string): Mapping[] {
 }
 
 /** Returns the number of leading items that satisfy a condition, by bisection. */
-function countWhile<Item>(items: readonly Item[], holds: (item: Item) => boolean): number {
+function countWhile<Item>(items: readonly Item[], predicate: (item: Item) => boolean): number {
   let [low, high] = [0, items.length];
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (holds(items[middle] as Item)) low = middle + 1;
+    if (predicate(items[middle] as Item)) low = middle + 1;
     else high = middle;
   }
   return low;
@@ -56,14 +56,14 @@ function inSourceOrder(mappings: readonly Mapping[]): Mapping[] {
 /** A Babel plugin that gives each node the line of its source, at which `retainLines` then prints it. */
 export function sourceLines({ types }: Untyped, { mappings }: { mappings: string }): object {
   const kept = inSourceOrder(decode(mappings));
-  const moved = ({ line, column }: Mapping): object => {
+  const toSourcePosition = ({ line, column }: Mapping): object => {
     const count = countWhile(kept, (each) => each.line < line || (each.line === line && each.column <= column));
     return { line: kept[count - 1]?.sourceLine ?? 1, column };
   };
   return {
     pre: ({ ast }: Untyped) =>
       types.traverseFast(ast, (node: Untyped) => {
-        node.loc &&= { ...node.loc, start: moved(node.loc.start), end: moved(node.loc.end) };
+        node.loc &&= { ...node.loc, start: toSourcePosition(node.loc.start), end: toSourcePosition(node.loc.end) };
       }),
   };
 }

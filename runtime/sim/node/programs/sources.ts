@@ -12,7 +12,7 @@ import type { Jiti } from 'jiti';
 import { SpecError } from '../../../../harness/spec.ts';
 import { classFields } from './class-fields.ts';
 import { nearest, tsconfigOf } from './packages.ts';
-import { ownImportMeta, replaceInCode, withOwnImport } from './rewriting.ts';
+import { replaceInCode, simulatedImportMeta, withSimulatedImport } from './rewriting.ts';
 import { sourceLines } from './source-lines.ts';
 import { withCache } from './translation-cache.ts';
 import { emit, forgetStaleOutputs, projectOf, type Runner, versionOf } from './typescript.ts';
@@ -123,7 +123,7 @@ export function compile(file: string, text: string, runner: Runner): Omit<Source
   if (isTypeScript(file)) return { isModule, ...compileTypeScript(file, source, isModule, runner) };
   if (isModule) return { isModule, ...moduleOf(file, source, translateOnce(file, source)) };
   try {
-    return { isModule, evaluate: compileBody(file, withOwnImport(source)) };
+    return { isModule, evaluate: compileBody(file, withSimulatedImport(source)) };
   } catch (error) {
     // Node also retries a file as an ES module if it has that syntax.
     if (file.endsWith('.cjs') || !/^\s*(?:import|export)\b|\bawait\b|\bimport\.meta\b/m.test(source)) throw error;
@@ -144,7 +144,7 @@ function compileTypeScript(
   if (emitted !== undefined) {
     const babel = { comments: false, sourceType: emitsCommonJs ? 'script' : 'module' };
     const code = translate(file, emitted.code, [[sourceLines, { mappings: emitted.mappings }]], { babel });
-    return emitsCommonJs ? { evaluate: compileBody(file, withOwnImport(code)) } : moduleOf(file, source, code);
+    return emitsCommonJs ? { evaluate: compileBody(file, withSimulatedImport(code)) } : moduleOf(file, source, code);
   }
   let refusal: SpecError | undefined;
   const refuse = (feature: string): void => {
@@ -169,7 +169,7 @@ function translateOnce(file: string, source: string): string {
 
 function translate(file: string, source: string, plugins: unknown[] = [], { ts = false, babel = {} } = {}): string {
   const options = { source, filename: file, async: true, retainLines: true, ts };
-  const code = jitiFor(file).transform({ ...options, babel: { ...babel, plugins: [...plugins, ownImportMeta] } });
+  const code = jitiFor(file).transform({ ...options, babel: { ...babel, plugins: [...plugins, simulatedImportMeta] } });
   const [, failure] = /^exports\.__JITI_ERROR__ = (.*)/s.exec(code) ?? [];
   if (failure !== undefined) {
     const { message, line, column } = JSON.parse(failure);
@@ -179,7 +179,7 @@ function translate(file: string, source: string, plugins: unknown[] = [], { ts =
 }
 
 function moduleOf(file: string, source: string, code: string): Pick<Source, 'evaluate' | 'evaluateAsync'> {
-  const body = withOwnImport(`'use strict'; return (async () => {${code}\n})()`);
+  const body = withSimulatedImport(`'use strict'; return (async () => {${code}\n})()`);
   const [imports, replacementOf] = [/await jitiImport\(/g, (): string => '  jitiImportSync('];
   const withoutAwait = (): string =>
     source.includes('jitiImport') ? replaceInCode(body, imports, replacementOf) : body.replace(imports, replacementOf);

@@ -60,7 +60,7 @@ export function projectOf(file: string, isModule: boolean, runner: Runner): Proj
       emitsCommonJs: false,
     };
   }
-  const { transpileOnly, compilerOptions: own, require: preloads = [], ...others } = section;
+  const { transpileOnly, compilerOptions: tsNodeOptions, require: preloads = [], ...others } = section;
   const unknown = [
     ...Object.keys(others).filter(
       (key) => !/^(?:esm|files|experimental\w*Resol\w+|pretty|logError|ignoreDiagnostics)$/.test(key) && others[key],
@@ -71,9 +71,9 @@ export function projectOf(file: string, isModule: boolean, runner: Runner): Proj
     const message = `the simulator does not support the ts-node option ${unknown[0]} in ${tsconfig}: run the compiled JavaScript, or use a real runtime`;
     throw new SpecError(message, { code: 'unsupported' });
   }
-  const given = { ...(tsconfig === undefined && tsNodeDefaults), ...own };
-  const { module = '' } = { ...compilerOptions, ...given };
-  const overrides = { ...given, ...(!/^node/i.test(module) && { module: isModule ? 'esnext' : 'commonjs' }) };
+  const settings = { ...(tsconfig === undefined && tsNodeDefaults), ...tsNodeOptions };
+  const { module = '' } = { ...compilerOptions, ...settings };
+  const overrides = { ...settings, ...(!/^node/i.test(module) && { module: isModule ? 'esnext' : 'commonjs' }) };
   const isIsolated = Boolean(runner.isIsolated || transpileOnly);
   return { tsconfig, overrides, options: { ...compilerOptions, ...overrides }, isIsolated, emitsCommonJs: !isModule };
 }
@@ -103,8 +103,8 @@ const inProcess =
       // Without a package.json, only the extension tells the compiler which format to emit.
       const fileName = file.replace(/\.[cm]?ts$/, emitsCommonJs ? '.cts' : '.mts');
       const isByExtension = /^Node/.test(ts.ModuleKind[options.module]) || /\.[cm]ts$/.test(file);
-      const given = { fileName: isByExtension ? fileName : file, compilerOptions: options, reportDiagnostics: true };
-      const { outputText, sourceMapText, diagnostics } = ts.transpileModule(text, given);
+      const settings = { fileName: isByExtension ? fileName : file, compilerOptions: options, reportDiagnostics: true };
+      const { outputText, sourceMapText, diagnostics } = ts.transpileModule(text, settings);
       check(diagnostics.filter((each: Untyped) => each.file));
       return new Map([[file, { code: outputText, mappings: JSON.parse(sourceMapText).mappings }]]);
     }
@@ -125,9 +125,15 @@ const byCommand =
   (file, _, { tsconfig, overrides, isIsolated }) => {
     const outDir = mkdtempSync(join(tmpdir(), 'ftest-tsc-'));
     try {
-      const places = { outDir, rootDir: parse(file).root, declarationDir: null, tsBuildInfoFile: null, types: [] };
+      const outputOptions = {
+        outDir,
+        rootDir: parse(file).root,
+        declarationDir: null,
+        tsBuildInfoFile: null,
+        types: [],
+      };
       const isolation = isIsolated && { isolatedModules: true };
-      const compilerOptions = { ...overrides, ...emitOnly, ...places, ...isolation, noCheck: true };
+      const compilerOptions = { ...overrides, ...emitOnly, ...outputOptions, ...isolation, noCheck: true };
       const config = { extends: tsconfig, compilerOptions, files: [file], include: [] };
       writeFileSync(join(outDir, 'tsconfig.json'), JSON.stringify(config));
       const args = [tsc, '--project', outDir, '--pretty', 'false'];

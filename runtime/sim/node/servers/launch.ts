@@ -15,8 +15,8 @@ export function launchOf(id: string, plan: ContainerPlan): Omit<Launch, 'output'
   const { image, workingFolder, entrypoint = [], command = [] } = plan;
   const words = [...entrypoint, ...command];
   const context = image !== undefined && 'dockerfile' in image ? (image.context ?? dirname(image.dockerfile)) : [];
-  const all = [...new Set([workingFolder ?? [], context, '.'].flat().map((folder) => resolve(folder)))];
-  const { command: parsed, env: given, folders } = programOf(id, words, all, plan.environment ?? {});
+  const candidateFolders = [...new Set([workingFolder ?? [], context, '.'].flat().map((folder) => resolve(folder)))];
+  const { command: parsed, env: commandEnv, folders } = programOf(id, words, candidateFolders, plan.environment ?? {});
   const inImage = workingFolder !== undefined && parsed.file.startsWith(`${workingFolder}/`);
   for (const cwd of folders) {
     const file = tryToResolve(resolve(cwd, inImage ? parsed.file.slice(workingFolder.length + 1) : parsed.file));
@@ -27,7 +27,7 @@ export function launchOf(id: string, plan: ContainerPlan): Omit<Launch, 'output'
       (workingFolder &&
         (textOf(join(workingFolder, relative(cwd, path)), plan) ??
           textOf(join(cwd, relative(workingFolder, path)), plan)));
-    return { ...settingsOf(parsed, { cwd, given, defaults }, read), args: parsed.args, file, cwd };
+    return { ...settingsOf(parsed, { cwd, commandEnv, defaults }, read), args: parsed.args, file, cwd };
   }
   throw notFound(`${parsed.file}, the program of ${id},`, folders);
 }

@@ -22,12 +22,12 @@ const noPod = (): never => {
 };
 
 function clockOf(machine: Machine): SystemClock {
-  const nothing = async (): Promise<void> => {};
+  const noop = async (): Promise<void> => {};
   return {
     change: async (change) => changeClock(machine, change),
-    starting: nothing,
-    started: nothing,
-    verify: nothing,
+    starting: noop,
+    started: noop,
+    verify: noop,
   };
 }
 
@@ -56,8 +56,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
     const machine = new Machine(this.#world, id, address);
     this.#machines.set(id, machine);
     this.network.add(machine, hostNames);
-    const same = Object.fromEntries(ports.map((port) => [port, port]));
-    return { address, host: address, ports: same, ended: new Promise(() => {}), run: noPod, feed: noPod };
+    const identityPorts = Object.fromEntries(ports.map((port) => [port, port]));
+    return { address, host: address, ports: identityPorts, ended: new Promise(() => {}), run: noPod, feed: noPod };
   }
 
   readonly makeCertificates: typeof makeCertificates = (hosts) => {
@@ -70,7 +70,8 @@ export class SimulatedMachines implements PodMaker, SystemMaker {
 
   async sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
     const machine = this.#machines.get(id) as Machine;
-    const sandboxFor = (each: ContainerPlan) => sandboxForPlan(each, (one) => new SimulatedSandbox(machine, one));
+    const sandboxFor = (each: ContainerPlan) =>
+      sandboxForPlan(each, (programPlan) => new SimulatedSandbox(machine, programPlan));
     const disk = diskOf(machine);
     disk.disk.model = this.#diskModel;
     let latest = sandboxFor(plan);

@@ -7,9 +7,9 @@ export function missingServerHints(world: World): readonly string[] {
   const [first] = world.stateOf(listenersOf).neverBound.values();
   if (first === undefined) return [];
   const { machine, port } = first;
-  const place = typeof port === 'number' ? `localhost:${port}` : port;
+  const address = typeof port === 'number' ? `localhost:${port}` : port;
   return [
-    `${machine.id} tried to connect to ${place}, where nothing listens. The simulator runs only the nodes' own programs, so a database or another server beside them needs a real runtime.`,
+    `${machine.id} tried to connect to ${address}, where nothing listens. The simulator runs only the nodes' own programs, so a database or another server beside them needs a real runtime.`,
   ];
 }
 
@@ -17,9 +17,9 @@ export function missingServerHints(world: World): readonly string[] {
 export function listeningHints(world: World, id: string, port: number): readonly string[] {
   const [machine, bound = []] = [...world.stateOf(listenersOf).everBound].find(([each]) => each.id === id) ?? [];
   const reachable = ['::', '0.0.0.0', machine?.address].map((address) => `${address}:${port}`);
-  if (machine === undefined || [...bound].some((place) => reachable.includes(place))) return [];
-  const places = [...bound].map((place) => place.replace(/^(?:::|0\.0\.0\.0):/, 'port ')).join(', ');
+  if (machine === undefined || [...bound].some((address) => reachable.includes(address))) return [];
+  const addresses = [...bound].map((address) => address.replace(/^(?:::|0\.0\.0\.0):/, 'port ')).join(', ');
   return [
-    `${id} listens on ${places}, but clients connect to ${machine.address}:${port}: listen on 0.0.0.0 and on the port in clientPorts.`,
+    `${id} listens on ${addresses}, but clients connect to ${machine.address}:${port}: listen on 0.0.0.0 and on the port in clientPorts.`,
   ];
 }

@@ -9,7 +9,7 @@ import { diskOf } from '../fs/machine-disk.ts';
 import type { Machine } from '../incarnation.ts';
 import { type Launch, Program } from '../programs/program.ts';
 import { runAs } from '../running.ts';
-import { withoutOwnFrames } from '../stack-traces.ts';
+import { withoutSimulatorFrames } from '../stack-traces.ts';
 import { launchOf } from './launch.ts';
 
 const logLineLengthMax = 1024 * 1024;
@@ -43,8 +43,8 @@ export class SimulatedSandbox implements Sandbox {
   readonly attach: Attach = async (line) => {
     const { harness } = this.#machine.world;
     const log = (text: string): void => {
-      const shown = withoutOwnFrames(text);
-      if (shown !== '' || text === '') runAs(harness, () => line(shown));
+      const filtered = withoutSimulatorFrames(text);
+      if (filtered !== '' || text === '') runAs(harness, () => line(filtered));
     };
     const splitters = [1, 2].map(() => new LineSplitter(log, logLineLengthMax));
     this.#exited = new Promise((resolve) => {
@@ -61,7 +61,7 @@ export class SimulatedSandbox implements Sandbox {
 
   async start(): Promise<void> {
     for (const { path, text } of filesToWrite(this.#plan, this.#program === undefined)) {
-      diskOf(this.#machine).put(path, Buffer.from(text));
+      diskOf(this.#machine).writeDurably(path, Buffer.from(text));
     }
     this.#machine.hasPower = true;
     this.#program = new Program(this.#machine, { ...this.#launch, ...this.#streams! });
