@@ -27,8 +27,8 @@ const lonely: NodeSystem<Memory, object, RegisterRequest, { role: string; primar
   configure: () => ({}),
   bugs: [],
   invariants: [],
-  promises: [],
-  marks: {},
+  guarantees: [],
+  coveragePoints: {},
   create: () => ({ values: new Map() }),
   describe: () => ({ role: 'node', primary: false, term: 0 }),
   step({ values }, event) {

@@ -122,6 +122,7 @@ export type {
   InvariantMonitor,
   NodeSystem,
   TargetOption,
+  Trigger,
   TuningParameter,
 } from './node-contract/system.ts';
 export type { Scorecard } from './reports/html/scorecard.ts';

@@ -46,7 +46,7 @@ require('http').createServer((_, response) => {
 }).listen(process.env.PORT);`,
 );
 
-function expectReported({ checkers, marks, headline, store }, file: string): void {
+function expectReported({ checkers, coveragePoints, headline, store }, file: string): void {
   const violation = {
     message: 'few requests',
     node: 'n1',
@@ -55,8 +55,8 @@ function expectReported({ checkers, marks, headline, store }, file: string): voi
   };
   expect(checkers.assertions).toMatchObject({ valid: false, evaluated: 3, violated: [violation] });
   expect(headline.checker).toBe('assertions');
-  expect(marks).toMatchObject({ 'always "few requests"': 1, 'sometimes "first request"': 1 });
-  expect(marks).not.toHaveProperty(['sometimes "negative count"']);
+  expect(coveragePoints).toMatchObject({ 'always "few requests"': 1, 'sometimes "first request"': 1 });
+  expect(coveragePoints).not.toHaveProperty(['sometimes "negative count"']);
   const log = readFileSync(join(store, 'nodes/n1.log'), 'utf8');
   expect(log).toContain('no line break');
   expect(log).not.toContain('few requests');

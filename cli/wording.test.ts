@@ -64,8 +64,18 @@ describe('help and listings', () => {
 
   test('list --json keeps its released field names', async () => {
     const all = JSON.parse((await run('list --json')).stdout);
-    expect(Object.keys(all)).toEqual(['targets', 'workloads', 'nemeses', 'promises', 'bugs', 'marks', 'models']);
-    expect(JSON.parse((await run('list coverage --json')).stdout)).toEqual({ marks: all.marks });
+    expect(Object.keys(all)).toEqual([
+      'targets',
+      'workloads',
+      'nemeses',
+      'guarantees',
+      'bugs',
+      'coveragePoints',
+      'models',
+      'promises',
+      'marks',
+    ]);
+    expect(JSON.parse((await run('list coverage --json')).stdout)).toEqual({ coveragePoints: all.coveragePoints });
     expect(Object.keys(all.bugs[0])).toEqual(['name', 'target', 'source', 'summary']);
   });
 });

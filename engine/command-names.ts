@@ -20,5 +20,5 @@ export const commandNames: readonly string[] = [
 ];
 
 /** The kinds of entry that `ftest list` shows, by their field names in `--json`. */
-export const listKinds = ['targets', 'workloads', 'nemeses', 'promises', 'bugs', 'marks', 'models'] as const;
+export const listKinds = ['targets', 'workloads', 'nemeses', 'guarantees', 'bugs', 'coveragePoints', 'models'] as const;
 export type ListKind = (typeof listKinds)[number];

@@ -16,7 +16,7 @@ import type { CheckableWorkload } from '../history-check/history-checker.ts';
 import { consistencyModels } from '../history-check/object-workloads.ts';
 import { transactionModelsByName, transactionWorkloads } from '../history-check/transaction-workloads.ts';
 import { checkableWorkloads } from '../history-check/workloads.ts';
-import type { Guarantee, Moment } from '../node-contract/system.ts';
+import type { Guarantee, Trigger } from '../node-contract/system.ts';
 import { impossibleFaults } from '../runtime/real/pods/impossible-faults.ts';
 import { needsProxy, operationRefusals } from '../runtime/refusals.ts';
 import { type ListKind, listKinds } from './command-names.ts';
@@ -50,17 +50,17 @@ const rowsOf: Readonly<
 > = {
   targets: ({ targets }) =>
     [...targets.values()].map((target) => {
-      const { name, services, defaultWorkload, bugs, promises, summary } = target;
+      const { name, services, defaultWorkload, bugs, guarantees, summary } = target;
       return {
         name,
         services,
         workload: defaultWorkload,
         runtimes: runtimesOf(target),
         options: describeOptions(target),
-        moments: target.kind !== 'state-machine' ? [] : (target.moments ?? []).map(describeMoment),
+        triggers: target.kind !== 'state-machine' ? [] : (target.triggers ?? []).map(describeTrigger),
         operations: target.kind !== 'server' ? [] : (target.operations ?? []).map(({ name }) => name),
         bugs: String(bugs.length),
-        promises: promisesByFaults(promises),
+        guarantees: guaranteesByFaults(guarantees),
         limits: limitsOf(target).map(([choice, words]) => `with ${choice}: ${words}`),
         ...(target.kind !== 'state-machine' && target.untested ? { untested: true } : {}),
         summary,
@@ -80,7 +80,7 @@ const rowsOf: Readonly<
       runtimes: runtimeNames.filter((runtime) => faults.every((fault) => runtimesFor(fault).includes(runtime))),
       summary,
     })),
-  promises: ({ targets, workloads }) =>
+  guarantees: ({ targets, workloads }) =>
     [...workloads.values()].map((workload) => ({
       name: workload.name,
       ...Object.fromEntries([...targets.values()].map((target) => [target.name, promised(workload, target)])),
@@ -89,9 +89,9 @@ const rowsOf: Readonly<
     [...targets.values()].flatMap(({ name: target, bugs }) =>
       bugs.map(({ name, source, summary }) => ({ name, target, source, summary })),
     ),
-  marks: ({ targets }) =>
+  coveragePoints: ({ targets }) =>
     [...targets.values()].flatMap((target) =>
-      Object.entries(target.kind !== 'state-machine' ? {} : target.marks).map(([name, summary]) => ({
+      Object.entries(target.kind !== 'state-machine' ? {} : target.coveragePoints).map(([name, summary]) => ({
         name,
         target: target.name,
         summary,
@@ -122,7 +122,7 @@ const rowsOf: Readonly<
   ],
 };
 
-const describeMoment = ({ name, summary }: Moment): string => `${name} (${summary.replace(/\.$/, '')})`;
+const describeTrigger = ({ name, summary }: Trigger): string => `${name} (${summary.replace(/\.$/, '')})`;
 
 function runtimesOf(target: RegisteredSystem): readonly RuntimeName[] {
   const isCustomStateMachine = target.kind === 'state-machine' && !builtInTargets.has(target.name);
@@ -130,21 +130,21 @@ function runtimesOf(target: RegisteredSystem): readonly RuntimeName[] {
 }
 
 /** The faults under which the target passes the workload's checkers, or '' if it lacks the workload's service. */
-function promised(workload: Workload, { name, services, promises }: RegisteredSystem): string {
+function promised(workload: Workload, { name, services, guarantees }: RegisteredSystem): string {
   if (!services.includes(workload.service)) return '';
   const spec = defaultSpec(name, workload.name, 0);
   const { checkers } = workload.create({ spec, nodeIds: nodeIdsOf(spec) });
   const faults = checkers.map((checker) => {
-    const under = promises.filter(({ property }) => property === checker.name).map((promise) => promise.under);
+    const under = guarantees.filter(({ property }) => property === checker.name).map((guarantee) => guarantee.under);
     return under.length === 0 ? 'nothing' : under.map(faultsInShort).join(' or ');
   });
   return [...new Set(faults)].join('; ');
 }
 
 /** Groups guarantees by their faults, as in `linearizable, recovery under all faults`. */
-function promisesByFaults(promises: readonly Guarantee[]): readonly string[] {
+function guaranteesByFaults(guarantees: readonly Guarantee[]): readonly string[] {
   const properties = new Map<string, string[]>();
-  for (const { property, under } of promises) {
+  for (const { property, under } of guarantees) {
     const faults = faultsOf(under);
     properties.set(faults, [...(properties.get(faults) ?? []), property]);
   }
@@ -156,10 +156,10 @@ function limitsOf(target: RegisteredSystem): readonly (readonly [string, string]
   if (target.kind !== 'state-machine') return [];
   const isLimited = ({ under }: Guarantee): boolean => under !== 'all';
   return [...guaranteesByOption(target)].flatMap(([choice, changed]) => {
-    const promises = changed.filter(isLimited);
-    const reasons = new Set(promises.flatMap(({ except }) => except ?? []));
-    const words = [promisesByFaults(promises).join('; '), ...[...reasons].map((reason) => `(${reason})`)].join(' ');
-    return promises.length === 0 ? [] : [[choice, words] as const];
+    const guarantees = changed.filter(isLimited);
+    const reasons = new Set(guarantees.flatMap(({ except }) => except ?? []));
+    const words = [guaranteesByFaults(guarantees).join('; '), ...[...reasons].map((reason) => `(${reason})`)].join(' ');
+    return guarantees.length === 0 ? [] : [[choice, words] as const];
   });
 }
 

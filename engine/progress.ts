@@ -44,8 +44,14 @@ export type ProgressEvent =
   | { readonly type: 'search'; readonly snapshot: SearchSnapshot }
   /** A search has found a violation, which is not shrunk yet. */
   | { readonly type: 'found'; readonly finding: Finding }
-  /** A search has ended. `marks` describes the target's coverage points. */
-  | { readonly type: 'searched'; readonly progress: Progress; readonly marks: Readonly<Record<string, string>> }
+  /** A search has ended. `coveragePoints` describes the target's coverage points. */
+  | {
+      readonly type: 'searched';
+      readonly progress: Progress;
+      readonly coveragePoints: Readonly<Record<string, string>>;
+      /** @deprecated Use `coveragePoints`. */
+      readonly marks: Readonly<Record<string, string>>;
+    }
   /** A violation has been shrunk and stored. `finding` is its entry in the results of `explore`. */
   | { readonly type: 'shrunk'; readonly shrunk: ShrunkFinding; readonly finding?: ExploreFinding }
   /** A history is being read. The first such event for a file has 0 bytes. */

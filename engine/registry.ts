@@ -2,6 +2,7 @@
 
 import { spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import { definitionWithBothNames } from '../harness/former-names.ts';
 import type { Announce } from '../harness/ports.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import { maskSecrets } from '../harness/secrets.ts';
@@ -90,9 +91,9 @@ export const createRegistry = ({
   ),
   workloads: withCustom(
     ofProgram ? new Map([...maelstromWorkloads, ...others(maelstromWorkloads)]) : workloads,
-    own.workloads,
+    own.workloads?.map(definitionWithBothNames),
   ),
-  nemeses: withCustom(nemeses, own.nemeses),
+  nemeses: withCustom(nemeses, own.nemeses?.map(definitionWithBothNames)),
   runtimes: new Map([
     ['sim', async () => (await import('./simulator/runtime.ts')).simulators(isLocal)],
     [

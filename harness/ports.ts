@@ -121,6 +121,8 @@ export interface BrokenInvariant {
   /** The monitor's description of the violation, in one sentence. */
   readonly reason: string;
   /** A headline for the violation, such as `Two leaders in one term`. */
+  readonly violationTitle?: string;
+  /** @deprecated Use `violationTitle`. */
   readonly breach?: string;
   /** The invariant's summary, followed by its source. */
   readonly rule?: string;
@@ -186,7 +188,7 @@ export interface Execution {
   /** Absent if the runtime does not check for quiescence. */
   readonly rest?: Quiescence;
   /** The hit count of each coverage point, and the host's counters, such as `crash-between-write-and-sync`. */
-  readonly marks: Readonly<Record<string, number>>;
+  readonly coveragePoints: Readonly<Record<string, number>>;
   readonly nodeChanges: readonly NodeChange[];
   /** The first violation of each invariant, in time order. */
   readonly brokenInvariants: readonly BrokenInvariant[];
@@ -241,7 +243,7 @@ export interface Runtime {
    */
   refuses(fault: FaultName, system?: TestedSystem): string | undefined;
   /** The reason why this runtime does not support the triggers of state machines. Absent if it does. */
-  readonly refusesMoments?: string;
+  readonly refusesTriggers?: string;
   /**
    * Starts the nodes and executes the decider's decisions until it is done. Each decision's `record` must be journaled
    * before its `invoke` is executed. Everything that was started is stopped again, even after an error.

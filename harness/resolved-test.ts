@@ -4,11 +4,12 @@ import type { Checker } from '../checkers/checker.ts';
 import { convergence } from '../checkers/properties/convergence.ts';
 import { stats } from '../checkers/properties/stats.ts';
 import type { Service, ServiceName } from '../node-contract/service.ts';
-import type { Guarantee, Moment, NodeSystem } from '../node-contract/system.ts';
+import type { Guarantee, NodeSystem, Trigger } from '../node-contract/system.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { unknownName } from './diagnostics/did-you-mean.ts';
 import type { FaultName } from './fault.ts';
 import { faultObstacles, hasNodesFor } from './fault-obstacles.ts';
+import { withBothNames } from './former-names.ts';
 import type { Generator } from './generators/generator.ts';
 import { watched } from './generators/ops.ts';
 import type { Announce, Runtime } from './ports.ts';
@@ -42,10 +43,10 @@ export interface Registry {
 /** A spec with all of its names resolved, ready to run. */
 export interface Test extends Setting, Version {
   /** The triggers that the nemeses wait for. */
-  readonly moments?: readonly Moment[];
+  readonly triggers?: readonly Trigger[];
   readonly system: TestedSystem;
   /** The guarantees of each version that nodes may be upgraded to. Absent without upgrades. */
-  readonly laterPromises?: readonly (readonly Guarantee[])[];
+  readonly laterGuarantees?: readonly (readonly Guarantee[])[];
   readonly service: Service;
   readonly greeting?: WorkloadParts['greeting'];
   /** The whole run: load and faults, heal, recovery, and final reads. */
@@ -88,13 +89,13 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
   const version = versionOf(system, spec, service.name);
   const versions = versionsOf({ ...version, system, service });
   const scheduled = scheduledFaults(spec);
-  const triggers = triggersOf(system, spec, [...triggersInOptions(spec), ...(scheduled?.triggers ?? [])]);
-  const moments = system.kind === 'state-machine' ? (system.moments ?? []) : triggers;
+  const requestedTriggers = triggersOf(system, spec, [...triggersInOptions(spec), ...(scheduled?.triggerNames ?? [])]);
+  const triggers = system.kind === 'state-machine' ? (system.triggers ?? []) : requestedTriggers;
   const roles = rolesOf(system, spec);
   const setting: Setting = {
     spec,
     nodeIds: nodeIdsOf(spec),
-    moments,
+    ...withBothNames({ triggers }),
     ...(roles.length === 0 ? {} : { roles }),
     ...(system.kind === 'server'
       ? { processes: processesOf(system, spec), operations: operationsOf(system, spec) }
@@ -107,11 +108,11 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
   // The runtime refuses the fault if the target has no operations at all.
   if (unknownOperation !== undefined && system.kind === 'server' && system.operations !== undefined)
     throw new SpecError(unknownName('operation', unknownOperation, operations), { code: 'invalid-schedule' });
-  const laterPromises = [
+  const laterGuarantees = [
     ...(spec.nemesis.includes('upgrade') ? (versions ?? []) : []),
     ...(scheduled?.versions ?? []),
-  ].map((to) => withVersion({ ...version, system, service }, to).promises);
-  const created = nemeses.map((each) => each.create(setting));
+  ].map((to) => withVersion({ ...version, system, service }, to).guarantees);
+  const created = nemeses.map((each) => withBothNames(each.create(setting)));
   const faults = [
     ...new Set([...nemeses, ...(scheduled === undefined ? [] : [scheduled])].flatMap((each) => each.faults)),
   ];
@@ -119,7 +120,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
   const packages = [...created, ...(scheduled === undefined ? [] : [scheduled])];
   const heal = healing(packages);
   const ops = scheduledOps(spec);
-  if (ops !== undefined && !workload.judgesAnyOps) {
+  if (ops !== undefined && !workload.checksAnyOps) {
     throw new SpecError(
       `the ${workload.name} workload can check only complete runs: remove the ops from the schedule`,
       { code: 'invalid-schedule' },
@@ -128,9 +129,9 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
   const hindrances = faultObstacles(spec, nemeses);
   return {
     ...setting,
-    moments: [...new Set([...created.flatMap((each) => each.moments ?? []), ...triggers])],
+    triggers: [...new Set([...created.flatMap((each) => each.triggers ?? []), ...requestedTriggers])],
     ...version,
-    ...(laterPromises.length === 0 ? {} : { laterPromises }),
+    ...(laterGuarantees.length === 0 ? {} : { laterGuarantees }),
     system,
     service,
     ...(parts.greeting === undefined ? {} : { greeting: parts.greeting }),
@@ -144,7 +145,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
     faultObstacles: hindrances,
     checkers: [
       ...parts.checkers,
-      ...(version.promises.some(({ property }) => property === convergence.name) ? [convergence] : []),
+      ...(version.guarantees.some(({ property }) => property === convergence.name) ? [convergence] : []),
       ...(ops === undefined && parts.wholeRun === undefined ? recoveryOf(spec, system, parts.probes) : []),
       ...(parts.wholeRun === undefined
         ? [stats({ mustSucceed: system.kind === 'program' }), availabilityOf(spec, system)]
@@ -159,12 +160,12 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
 }
 
 /** Resolves the names of triggers: those that a state machine declares, and those of servers, such as `log:…`. */
-function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string[]): readonly Moment[] {
+function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string[]): readonly Trigger[] {
   const isDeclared = (name: string): boolean => system.kind === 'state-machine' && !name.includes(':');
-  const moments = system.kind === 'state-machine' ? (system.moments ?? []) : [];
+  const triggers = system.kind === 'state-machine' ? (system.triggers ?? []) : [];
   const declared = [...new Set(names.filter(isDeclared))].map((name) => {
     if (capabilitiesOf(spec.runtime).deterministic) {
-      return lookUp('trigger', name, new Map(moments.map((moment) => [moment.name, moment])));
+      return lookUp('trigger', name, new Map(triggers.map((trigger) => [trigger.name, trigger])));
     }
     throw new SpecError(`the trigger ${name} requires the simulator: remove it, or use --runtime sim`, {
       code: 'unsupported',

@@ -11,6 +11,7 @@ import type { Guarantee } from '../node-contract/system.ts';
 import { capabilitiesOf } from './capabilities.ts';
 import { shellWord } from './diagnostics/shell-word.ts';
 import { type ErrorWithoutFault, errorsChecker, warningsOfErrors } from './errors-without-faults.ts';
+import { withBothNames } from './former-names.ts';
 import { type Load, loadOf, overloadWarnings } from './load.ts';
 import { specOptions } from './options/spec-options.ts';
 import type { BrokenInvariant, Execution, LoadedCode, NodeChange, Server } from './ports.ts';
@@ -148,6 +149,8 @@ export interface Results {
   /** Whether the run was stopped early, as by Ctrl-C. */
   readonly interrupted: boolean;
   /** The hit count of each coverage point, together with the runtime's counters. */
+  readonly coveragePoints: Readonly<Record<string, number>>;
+  /** @deprecated Use `coveragePoints`. */
   readonly marks: Readonly<Record<string, number>>;
   /** The role changes of all nodes. */
   readonly nodeChanges: readonly NodeChange[];
@@ -169,7 +172,7 @@ export interface FinishedRun {
 /** Summarizes a run. `store` and `report` are null until the store fills them in. */
 export function resultsOf(run: FinishedRun, digest: Results['history']): Results {
   const { test, history, execution, errors = [] } = run;
-  const { spec, laterPromises = [] } = test;
+  const { spec, laterGuarantees = [] } = test;
   const bug = bugOf(spec);
   const faults = countFaults(history);
   const { byType } = execution.traffic ?? {};
@@ -189,14 +192,14 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     strict: strictVerdict([...caveats, ...gapsOf(tested)]),
   };
   const checkers = specOptions(spec).strict ? { ...run.checkers, ...strict } : run.checkers;
-  const outcomeBy = (promises: readonly Guarantee[]) =>
-    expectedOutcome(bug, guaranteesUnderDrift(promises, history), checkers, Object.keys(faults));
+  const outcomeBy = (guarantees: readonly Guarantee[]) =>
+    expectedOutcome(bug, guaranteesUnderDrift(guarantees, history), checkers, Object.keys(faults));
   // A mixed-version cluster has only the guarantees of its weakest version.
-  const promises = [test.promises, ...laterPromises].find((each) => outcomeBy(each) !== null) ?? test.promises;
-  const expected = outcomeBy(promises);
-  const limits = expected === 'limit' ? reasonsNeverGuaranteed(promises, checkers) : [];
+  const guarantees = [test.guarantees, ...laterGuarantees].find((each) => outcomeBy(each) !== null) ?? test.guarantees;
+  const expected = outcomeBy(guarantees);
+  const limits = expected === 'limit' ? reasonsNeverGuaranteed(guarantees, checkers) : [];
   const valid = worst(Object.values(checkers).map((verdict) => verdict.valid));
-  return {
+  return resultsWithBothNames({
     target: spec.target,
     workload: spec.workload,
     nemesis: spec.nemesis,
@@ -225,11 +228,21 @@ export function resultsOf(run: FinishedRun, digest: Results['history']): Results
     report: null,
     reproduce: reproduceCommand(spec),
     interrupted: run.interrupted,
-    marks: execution.marks,
+    coveragePoints: execution.coveragePoints,
     nodeChanges: execution.nodeChanges,
     brokenInvariants: execution.brokenInvariants,
-  };
+  });
 }
+
+/** Adds the missing name of each renamed field. Results that an earlier version stored may lack whole fields. */
+export const resultsWithBothNames = (results: Omit<Results, 'marks'>): Results =>
+  withBothNames({
+    ...results,
+    ...(results?.tested && { tested: withBothNames(results.tested) }),
+    ...(Array.isArray(results?.brokenInvariants) && {
+      brokenInvariants: results.brokenInvariants.map((invariant) => withBothNames(invariant)),
+    }),
+  });
 
 /** With `--strict`, incomplete coverage makes the verdict unknown. */
 const strictVerdict = (untested: readonly string[]): Verdict =>

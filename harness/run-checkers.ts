@@ -52,11 +52,11 @@ export function thresholdsOf(spec: TestSpec): readonly Checker[] {
 
 export const requestedNemesis = (
   { name, faults }: Nemesis,
-  { moments = [], onlyAtMoments = false }: NemesisParts,
+  { triggers = [], onlyAtTriggers = false }: NemesisParts,
 ): RequestedNemesis => ({
   name,
   faults,
-  moments: onlyAtMoments ? moments.map((moment) => moment.name) : [],
+  triggers: onlyAtTriggers ? triggers.map((trigger) => trigger.name) : [],
 });
 
 /** Returns a checker that requires every requested nemesis to inject a fault. Otherwise a pass would be vacuous. */

@@ -76,7 +76,7 @@ describe('the results', () => {
       valid: true,
       expected: null,
       interrupted: false,
-      marks: { asked: 1 },
+      coveragePoints: { asked: 1 },
       store: null,
       report: null,
     });

@@ -116,16 +116,16 @@ export async function runTest(
 
 /** Throws a SpecError if the runtime cannot inject one of the test's faults. */
 export function checkFaults(test: Test, runtime: Runtime): void {
-  const [moment] = test.moments ?? [];
-  const diskRefusal = holdsSyncs(test.moments) && runtime.refuses('slow-disk', test.system);
+  const [trigger] = test.triggers ?? [];
+  const diskRefusal = holdsSyncs(test.triggers) && runtime.refuses('slow-disk', test.system);
   if (diskRefusal) {
     throw new SpecError(`the ${runtime.name} runtime cannot inject faults during an fsync: ${diskRefusal}`, {
       code: 'unsupported',
     });
   }
-  if (moment !== undefined && test.system.kind !== 'server' && runtime.refusesMoments !== undefined) {
+  if (trigger !== undefined && test.system.kind !== 'server' && runtime.refusesTriggers !== undefined) {
     throw new SpecError(
-      `the ${runtime.name} runtime cannot inject faults at the trigger ${moment.name}: ${runtime.refusesMoments}`,
+      `the ${runtime.name} runtime cannot inject faults at the trigger ${trigger.name}: ${runtime.refusesTriggers}`,
       { code: 'unsupported' },
     );
   }
@@ -164,10 +164,10 @@ function isThrownIn({ system }: Test, { thrownErrors }: Execution): (completion:
 }
 
 /** Adds the violations and warnings that the polls of the nodes' terms show. */
-function withTermsChecked({ promises }: Test, history: History, execution: Execution): Execution {
+function withTermsChecked({ guarantees }: Test, history: History, execution: Execution): Execution {
   const { termPolls, brokenInvariants, remarks = [] } = execution;
   if (termPolls === undefined) return execution;
-  const { broken, warnings } = checkTerms(termPolls, history, promises);
+  const { broken, warnings } = checkTerms(termPolls, history, guarantees);
   return { ...execution, brokenInvariants: [...brokenInvariants, ...broken], remarks: [...remarks, ...warnings] };
 }
 

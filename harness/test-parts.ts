@@ -4,7 +4,7 @@ import type { Checker } from '../checkers/checker.ts';
 import type { Op } from '../history/op.ts';
 import type { Body } from '../node-contract/message.ts';
 import type { Service, ServiceName } from '../node-contract/service.ts';
-import type { Moment } from '../node-contract/system.ts';
+import type { Trigger } from '../node-contract/system.ts';
 import type { FaultName } from './fault.ts';
 import type { Context, Generator } from './generators/generator.ts';
 import type { TestSpec } from './spec.ts';
@@ -19,7 +19,9 @@ export interface Setting {
   /** The nodes of each role, if the target has roles. Each fault chooses its nodes within one role. */
   readonly roles?: readonly RoleNodes[];
   /** The target's triggers. Default: none. */
-  readonly moments?: readonly Moment[];
+  readonly triggers?: readonly Trigger[];
+  /** @deprecated Use `triggers`. */
+  readonly moments?: readonly Trigger[];
   /** The process names of each multi-process node. */
   readonly processes?: ReadonlyMap<string, readonly string[]>;
   /** The names of the target's own operations that this cluster can run. */
@@ -41,6 +43,8 @@ export interface Workload {
   /** The definition of the service, if it is a custom service that belongs to this workload. @internal */
   readonly ownService?: Service;
   /** Set if the checkers accept any sequence of ops, even without final reads. Schedules with `ops` require this. */
+  readonly checksAnyOps?: true;
+  /** @deprecated Use `checksAnyOps`. */
   readonly judgesAnyOps?: true;
   /** Set if each client must stay on its node, which rules out `--balance`. */
   readonly keepsToNode?: true;
@@ -96,6 +100,8 @@ export interface Nemesis {
   /** Every fault that it may inject, including inverses. A runtime must support all of them. */
   readonly faults: readonly FaultName[];
   /** Set if `--nemesis all` includes it, provided that the runtime supports its faults. */
+  readonly isStandard?: true;
+  /** @deprecated Use `isStandard`. */
   readonly usual?: true;
   /** Set if `explore` uses it only on request, because other nemeses already cover its faults. */
   readonly onRequest?: true;
@@ -119,7 +125,11 @@ export interface NemesisParts {
   /** Undoes every fault that `generator` may have injected. */
   readonly heal: Generator;
   /** The triggers that it waits for. A fault then hits the node that reached the trigger. */
-  readonly moments?: readonly Moment[];
+  readonly triggers?: readonly Trigger[];
+  /** @deprecated Use `triggers`. */
+  readonly moments?: readonly Trigger[];
   /** Whether the user asked for faults only at those triggers. */
+  readonly onlyAtTriggers?: boolean;
+  /** @deprecated Use `onlyAtTriggers`. */
   readonly onlyAtMoments?: boolean;
 }

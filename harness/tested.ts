@@ -1,7 +1,9 @@
 /** The coverage and message cost of a run. A passing verdict applies only to what the run covered. */
+
 import { connectivityOf, isMajority } from '../checkers/properties/majorities.ts';
 import { lineOfHeal, lineOfPhase } from '../checkers/properties/phases.ts';
 import type { History } from '../history/history.ts';
+import { withBothNames } from './former-names.ts';
 import type { Execution, NodeChange } from './ports.ts';
 import type { Test } from './resolved-test.ts';
 
@@ -16,8 +18,12 @@ export interface Tested {
   /** The number of conflicts between nodes or transactions. Absent if the target does not count them. */
   readonly conflicts?: number;
   /** The number of the target's coverage points that were reached. */
+  readonly coveragePointsReached: number;
+  /** @deprecated Use `coveragePointsReached`. */
   readonly marksReached: number;
   /** The names of the coverage points that were never reached. */
+  readonly coveragePointsNotReached: readonly string[];
+  /** @deprecated Use `coveragePointsNotReached`. */
   readonly marksNotReached: readonly string[];
   /** Messages between nodes per client op. Absent if the runtime does not count messages. */
   readonly messagesPerOp?: number;
@@ -26,24 +32,26 @@ export interface Tested {
 }
 
 export function testedBy(test: Test, history: History, execution: Execution): Tested {
-  const { marks, traffic, nodeChanges, coverage = {} } = execution;
+  const { coveragePoints, traffic, nodeChanges, coverage = {} } = execution;
   const { system, nodeIds } = test;
-  const known = system.kind === 'state-machine' ? Object.keys(system.marks) : Object.keys(coverage);
-  const { elections, conflicts } = system.kind === 'state-machine' ? (system.countedMarks ?? {}) : {};
-  const reached = known.filter((name) => coverage[name] ?? (marks[name] ?? 0) > 0);
+  const known = system.kind === 'state-machine' ? Object.keys(system.coveragePoints) : Object.keys(coverage);
+  const { elections, conflicts } = system.kind === 'state-machine' ? (system.countedCoveragePoints ?? {}) : {};
+  const reached = known.filter((name) => coverage[name] ?? (coveragePoints[name] ?? 0) > 0);
   const ops = Math.max(1, countClientOps(test, history));
-  return {
+  return withBothNames({
     ...(elections === undefined
       ? {}
-      : { leadersLost: leadersLost(history, nodeIds, nodeChanges), elections: marks[elections] ?? 0 }),
-    crashesBeforeSync: marks['crash-between-write-and-sync'] ?? 0,
-    ...(conflicts === undefined ? {} : { conflicts: conflicts.reduce((sum, name) => sum + (marks[name] ?? 0), 0) }),
-    marksReached: reached.length,
-    marksNotReached: known.filter((name) => !reached.includes(name)),
+      : { leadersLost: leadersLost(history, nodeIds, nodeChanges), elections: coveragePoints[elections] ?? 0 }),
+    crashesBeforeSync: coveragePoints['crash-between-write-and-sync'] ?? 0,
+    ...(conflicts === undefined
+      ? {}
+      : { conflicts: conflicts.reduce((sum, name) => sum + (coveragePoints[name] ?? 0), 0) }),
+    coveragePointsReached: reached.length,
+    coveragePointsNotReached: known.filter((name) => !reached.includes(name)),
     ...(traffic === undefined
       ? {}
       : { messagesPerOp: rounded(traffic.messages / ops), bytesPerOp: Math.round(traffic.bytes / ops) }),
-  };
+  });
 }
 
 /**
@@ -77,11 +85,12 @@ function leadersLost(history: History, nodeIds: readonly string[], nodeChanges: 
 }
 
 /** Returns the coverage gaps that make a `--strict` verdict unknown, one sentence each. */
-export const gapsOf = ({ marksNotReached }: Tested): readonly string[] =>
-  marksNotReached.length === 0 ? [] : [describeUnreached('The run has not', marksNotReached)];
+export const gapsOf = ({ coveragePointsNotReached }: Tested): readonly string[] =>
+  coveragePointsNotReached.length === 0 ? [] : [describeUnreached('The run has not', coveragePointsNotReached)];
 
 /** Lists unreached coverage points and explains what that means for the verdict. */
-export function describeUnreached(who: 'The run has not' | 'No run has', marks: readonly string[]): string {
-  const [these, there] = marks.length === 1 ? ['this coverage point', 'it'] : ['these coverage points', 'them'];
-  return `${who} reached ${these}: ${marks.join(', ')}. The verdict does not cover the code behind ${there}.`;
+export function describeUnreached(who: 'The run has not' | 'No run has', coveragePoints: readonly string[]): string {
+  const [these, there] =
+    coveragePoints.length === 1 ? ['this coverage point', 'it'] : ['these coverage points', 'them'];
+  return `${who} reached ${these}: ${coveragePoints.join(', ')}. The verdict does not cover the code behind ${there}.`;
 }

@@ -44,7 +44,7 @@ export const clockNemesis = layered({
   name: 'clock',
   summary:
     'Skews clocks with jumps and drift. Wall clocks jump by 4 ms to 262 s, and both clocks of a node run up to 5% fast or slow.',
-  usual: true,
+  isStandard: true,
   begins: ['bump', 'drift'],
   lasting: 3,
   faultsMax: 4,

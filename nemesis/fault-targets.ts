@@ -9,12 +9,12 @@ import type { Random } from '../harness/random.ts';
 import { SpecError } from '../harness/spec.ts';
 import { peerGroupsOf } from '../harness/systems/roles.ts';
 import type { Setting } from '../harness/test-parts.ts';
-import type { Moment } from '../node-contract/system.ts';
+import type { Trigger } from '../node-contract/system.ts';
 import { readNodeAims, valuesOf } from './aims.ts';
 import { type Selector, selectAtRandom, selectNodes, selectors, sizeOf, withinGroup } from './node-selectors.ts';
 
 export interface FaultTargets {
-  readonly moments: readonly Moment[];
+  readonly triggers: readonly Trigger[];
   /** The number of selectors and roles that were named. Every selector, role, and trigger is equally likely. */
   readonly others: number;
   /** Whether a selector currently matches an eligible node. */
@@ -32,12 +32,12 @@ type Aim = Selector | readonly string[];
  * @param spares whether the nodes that the cluster spares are hit only if they are named
  */
 export function readFaultTargets(setting: Setting, option: ListOption | undefined, spares = false): FaultTargets {
-  const { nodeIds, roles, moments = [] } = setting;
+  const { nodeIds, roles, triggers = [] } = setting;
   const groups = roles === undefined ? [nodeIds] : peerGroupsOf(roles).map(({ nodes }) => nodes);
   const names = valuesOf(setting, option);
-  const words = [...selectors, ...moments.map(({ name }) => name)];
+  const words = [...selectors, ...triggers.map(({ name }) => name)];
   const named = option === undefined ? [] : readNodeAims(setting, option, words);
-  const awaited = moments.filter(({ name }) => names.includes(name));
+  const awaited = triggers.filter(({ name }) => names.includes(name));
   const chosen = selectors.filter((selector) => names.includes(selector));
   const selectable = (selector: Selector): readonly string[] =>
     groups.filter((nodes) => sizeOf(selector, nodes.length) > 0).flat();
@@ -58,7 +58,7 @@ export function readFaultTargets(setting: Setting, option: ListOption | undefine
     return aims.length > 0 ? aims.filter(matches) : (['primaries', 'one'] as const).filter(matches).slice(0, 1);
   };
   return {
-    moments: awaited,
+    triggers: awaited,
     others: aims.length,
     hasMatch: (view, hittable = view.nodeIds) => possible(view, hittable).length > 0,
     draw(random, view, hittable = view.nodeIds) {

@@ -48,7 +48,7 @@ export interface Situation {
   /** Whether to end the active faults, because another nemesis is waiting to inject its first. */
   readonly mustYield: boolean;
   /** The node that has reached the awaited trigger. If set, the fault must hit this node. */
-  readonly atMoment?: string;
+  readonly atTrigger?: string;
 }
 
 export interface Schedule<State> {
@@ -62,7 +62,7 @@ export interface Schedule<State> {
    * The triggers at which faults may start, and the number of ordinary selectors. All are equally likely. By default,
    * faults start at any time.
    */
-  readonly aims?: { readonly moments: readonly { readonly name: string }[]; readonly others: number };
+  readonly aims?: { readonly triggers: readonly { readonly name: string }[]; readonly others: number };
   /** Whether there is a node to hit. */
   canBegin(view: ClusterView, state: State): boolean;
   /**
@@ -120,9 +120,9 @@ class Scheduled<State> implements Generator {
 
   op(context: Context): Emission {
     const { time, view, idleNemeses } = context;
-    const { atMoment } = view;
+    const { atTrigger } = view;
     const isTriggered =
-      atMoment !== undefined && this.#awaited !== undefined && atMoment.moments.includes(this.#awaited);
+      atTrigger !== undefined && this.#awaited !== undefined && atTrigger.triggers.includes(this.#awaited);
     if (this.#awaited !== undefined && !isTriggered) view.awaitTrigger?.(this.#awaited);
     if (time < this.#dueTime && !isTriggered) return [askAgainAt(this.#dueTime), this];
     if (!context.free.includes('nemesis')) return ['pending', this];
@@ -146,13 +146,13 @@ class Scheduled<State> implements Generator {
       return Math.max(waitNs, Math.floor(Math.min(lastsMsMin, spec.timeLimitMs / 2) * nsPerMs));
     };
     if (isTriggered) {
-      const drawn = draw(this.#state, random, { view, mustYield: false, atMoment: atMoment.node });
+      const drawn = draw(this.#state, random, { view, mustYield: false, atTrigger: atTrigger.node });
       return [injection(drawn.fault), new Scheduled(this.#schedule, drawn.next, time + waitAfter(drawn))];
     }
     const waits = isIdle && !isLate && !hasMajority(view);
-    if (aims !== undefined && aims.moments.length > 0 && this.#awaited === undefined && isOver(this.#state)) {
-      const moment = aims.moments[random.below(aims.moments.length + aims.others)];
-      if (moment !== undefined) return [pass, new Scheduled(this.#schedule, this.#state, time + soonNs, moment.name)];
+    if (aims !== undefined && aims.triggers.length > 0 && this.#awaited === undefined && isOver(this.#state)) {
+      const trigger = aims.triggers[random.below(aims.triggers.length + aims.others)];
+      if (trigger !== undefined) return [pass, new Scheduled(this.#schedule, this.#state, time + soonNs, trigger.name)];
     }
     if (pace === undefined && isOver(this.#state) && (mustYield || waits || !canBegin(view, this.#state))) {
       return [pass, this.#after(this.#state, time + (isIdle ? soonNs : intervalNs))];
@@ -180,7 +180,7 @@ class Scheduled<State> implements Generator {
   /** Rotates to the next trigger, because the current one may never fire. */
   #nextAwaited(): string | undefined {
     if (this.#awaited === undefined) return undefined;
-    const names = (this.#schedule.aims?.moments ?? []).map(({ name }) => name);
+    const names = (this.#schedule.aims?.triggers ?? []).map(({ name }) => name);
     return names[(names.indexOf(this.#awaited) + 1) % names.length];
   }
 }

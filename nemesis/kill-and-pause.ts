@@ -53,7 +53,7 @@ export function processNemesis({ begin, summary }: Kind): Nemesis {
     summary: `${summary} Node selectors: ${selectors.join(', ')}.`,
     faults: [begin, end],
     // Power failures must be requested by name.
-    ...(begin === 'kill' || begin === 'pause' ? { usual: true } : {}),
+    ...(begin === 'kill' || begin === 'pause' ? { isStandard: true } : {}),
     create(setting) {
       const { spec, nodeIds } = setting;
       const aims = readFaultTargets(setting, aimOptions[begin], true);
@@ -95,8 +95,8 @@ export function processNemesis({ begin, summary }: Kind): Nemesis {
           const left = targets(view);
           return left.length > 0 && aims.hasMatch(view, left);
         },
-        draw(down, random, { view, mustYield, atMoment }) {
-          if (atMoment !== undefined) return hit(down, [atMoment], random);
+        draw(down, random, { view, mustYield, atTrigger }) {
+          if (atTrigger !== undefined) return hit(down, [atTrigger], random);
           const { storms, restarting } = down;
           if (storms !== undefined && !mustYield) return storm(down, storms, random);
           const left = targets(view);
@@ -110,8 +110,8 @@ export function processNemesis({ begin, summary }: Kind): Nemesis {
       return {
         generator,
         heal: inject({ f: end, nodes: nodeIds }),
-        moments: aims.moments,
-        onlyAtMoments: aims.others === 0,
+        triggers: aims.triggers,
+        onlyAtTriggers: aims.others === 0,
       };
     },
   };

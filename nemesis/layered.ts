@@ -12,7 +12,7 @@ import type { Nemesis } from '../harness/test-parts.ts';
 import { readFaultTargets } from './fault-targets.ts';
 import { inject, schedule } from './fault-times.ts';
 
-export interface Layered extends Pick<Nemesis, 'name' | 'summary' | 'usual' | 'nodesMin'> {
+export interface Layered extends Pick<Nemesis, 'name' | 'summary' | 'isStandard' | 'nodesMin'> {
   /** The faults, which must have the same inverse. */
   readonly begins: readonly [DisruptionName, ...DisruptionName[]];
   /** Once a fault is active, each op is the inverse with probability 1 / `lasting`. */
@@ -38,8 +38,8 @@ export const layered = ({ begins, lasting, faultsMax, option, draw: drawFault, .
       isOver: (faults) => faults === 0,
       aims,
       canBegin: (view) => aims.hasMatch(view),
-      draw(faults, random, { view, mustYield, atMoment }) {
-        if (atMoment !== undefined) return { fault: drawFault(random, [atMoment], nodeIds), next: faults + 1 };
+      draw(faults, random, { view, mustYield, atTrigger }) {
+        if (atTrigger !== undefined) return { fault: drawFault(random, [atTrigger], nodeIds), next: faults + 1 };
         const isEnough =
           faults > 0 && (mustYield || faults === faultsMax || random.chance(1, lasting) || !aims.hasMatch(view));
         if (isEnough) return { fault: inverse, next: 0 };
@@ -50,8 +50,8 @@ export const layered = ({ begins, lasting, faultsMax, option, draw: drawFault, .
     return {
       generator: hasNodes ? generator : nothing,
       heal: inject(inverse),
-      moments: aims.moments,
-      onlyAtMoments: aims.others === 0,
+      triggers: aims.triggers,
+      onlyAtTriggers: aims.others === 0,
     };
   },
 });

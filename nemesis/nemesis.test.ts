@@ -728,6 +728,6 @@ test('every nemesis is registered under its name and has a summary', () => {
     expect(nemesis.name).toBe(name);
     expect(nemesis.summary).toMatch(/\.$/);
   }
-  const usual = [...nemeses.values()].filter((nemesis) => nemesis.usual).map(({ name }) => name);
-  expect(usual).toEqual(['partition', 'packet', 'kill', 'pause', 'clock']);
+  const isStandard = [...nemeses.values()].filter((nemesis) => nemesis.isStandard).map(({ name }) => name);
+  expect(isStandard).toEqual(['partition', 'packet', 'kill', 'pause', 'clock']);
 });

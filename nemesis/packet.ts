@@ -19,7 +19,7 @@ function linksOf(nodes: readonly string[], nodeIds: readonly string[], direction
   return all.filter(isMeant);
 }
 
-interface LinkFaults extends Pick<Layered, 'name' | 'summary' | 'usual' | 'begins'> {
+interface LinkFaults extends Pick<Layered, 'name' | 'summary' | 'isStandard' | 'begins'> {
   draw(random: Random, links: readonly Link[]): Fault;
 }
 
@@ -34,7 +34,7 @@ const linkNemesis = ({ draw, ...kind }: LinkFaults): Nemesis =>
 
 export const packetNemesis = linkNemesis({
   name: 'packet',
-  usual: true,
+  isStandard: true,
   summary: 'Delays packets between nodes by 1 ms to 1 s, or drops 1% to 63% of them.',
   begins: ['delay', 'loss'],
   draw(random, links) {

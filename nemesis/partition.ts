@@ -28,7 +28,7 @@ import { specOptions } from '../harness/options/spec-options.ts';
 import type { Random } from '../harness/random.ts';
 import { type PeerGroup, peerGroupsOf } from '../harness/systems/roles.ts';
 import type { Nemesis, Setting } from '../harness/test-parts.ts';
-import type { Moment } from '../node-contract/system.ts';
+import type { Trigger } from '../node-contract/system.ts';
 import { type LinkAim, type Pair, pairsBetween, readLinkAims, valuesOf } from './aims.ts';
 import { type Drawn, inject, schedule } from './fault-times.ts';
 import { type Candidates, majorityOf, minorityThirdOf, randomNonEmptySubset, withinGroup } from './node-selectors.ts';
@@ -230,44 +230,44 @@ type Network = 'whole' | 'cut' | Swizzle;
 interface Choices {
   readonly shapes: readonly (PartitionName | LinkAim)[];
   /** The triggers at which a node is isolated immediately. */
-  readonly moments: readonly Moment[];
+  readonly triggers: readonly Trigger[];
   readonly directions: readonly Direction[];
 }
 
 /** Parses `--partition` and `--direction`. With `--direction random`, each partition gets a random direction. */
 function readPartitionOptions(setting: Setting): Choices {
-  const { spec, moments = [] } = setting;
+  const { spec, triggers = [] } = setting;
   const { direction = 'both' } = specOptions(spec);
   const directions: readonly Direction[] = direction === 'random' ? ['to', 'from', 'both'] : [direction];
   const names = valuesOf(setting, 'partition');
-  const aims = readLinkAims(setting, 'partition', [...partitionNames, ...moments.map(({ name }) => name)]);
-  const awaited = moments.filter(({ name }) => names.includes(name));
+  const aims = readLinkAims(setting, 'partition', [...partitionNames, ...triggers.map(({ name }) => name)]);
+  const awaited = triggers.filter(({ name }) => names.includes(name));
   const named = partitionNames.filter((name) => names.includes(name));
   const shapes = names.length === 0 ? defaultShapes(setting) : [...named, ...aims];
-  return { shapes, moments: awaited, directions };
+  return { shapes, triggers: awaited, directions };
 }
 
 export const partitionNemesis: Nemesis = {
   name: 'partition',
   summary: `Partitions the network between nodes. The shapes are ${partitionNames.join(', ')}. Use --direction for one-way (asymmetric) partitions.`,
   faults: ['partition', 'heal'],
-  usual: true,
+  isStandard: true,
   nodesMin: 2,
   create(setting) {
     const { spec, nodeIds } = setting;
-    const { shapes, moments, directions } = readPartitionOptions(setting);
+    const { shapes, triggers, directions } = readPartitionOptions(setting);
     // If only triggers are named, isolate primaries while waiting, because that provokes most triggers.
     const drawn: Choices['shapes'] = shapes.length > 0 ? shapes : ['primaries'];
     const generator = schedule<Network>({
       spec,
       name: 'partition',
       initial: 'whole',
-      aims: { moments, others: shapes.length },
+      aims: { triggers, others: shapes.length },
       isOver: (network) => network === 'whole',
       canBegin: () => true,
-      draw(network, random, { view, mustYield, atMoment }) {
-        if (atMoment !== undefined) {
-          return { fault: isolation(atMoment, random.pick(directions), nodeIds), next: 'cut' };
+      draw(network, random, { view, mustYield, atTrigger }) {
+        if (atTrigger !== undefined) {
+          return { fault: isolation(atTrigger, random.pick(directions), nodeIds), next: 'cut' };
         }
         // Sometimes one partition replaces another without a heal, so that a node that was isolated may have to lead at
         // once.
@@ -290,8 +290,8 @@ export const partitionNemesis: Nemesis = {
     return {
       generator: nodeIds.length > 1 ? generator : nothing,
       heal: inject({ f: 'heal' }),
-      moments,
-      onlyAtMoments: shapes.length === 0,
+      triggers,
+      onlyAtTriggers: shapes.length === 0,
     };
   },
 };

@@ -57,7 +57,7 @@ test('a lazy write does not cause a sync', () => {
   out.setTimer('tick', 5);
   out.setTimer('election', 150, 300);
   out.clearTimer('tick');
-  out.mark('seen');
+  out.cover('seen');
   out.log('text');
   expect(out.take()).toEqual([
     appended,

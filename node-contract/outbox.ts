@@ -68,9 +68,14 @@ export class Outbox<Message extends Body = Body> {
     this.#add({ type: 'clear-timer', name });
   }
 
-  /** Records that a coverage point was reached. The target lists its coverage points in `marks`. */
-  mark(name: string): void {
+  /** Records that a coverage point was reached. The target lists its coverage points in `coveragePoints`. */
+  cover(name: string): void {
     this.#add({ type: 'mark', name });
+  }
+
+  /** @deprecated Use `cover`. */
+  mark(name: string): void {
+    this.cover(name);
   }
 
   /** Writes a line to the node's log file. */

@@ -104,7 +104,7 @@ export interface InvariantMonitor<D extends Description> {
  * coverage points and description, so a nemesis needs no knowledge of the protocol. The simulator suspends the node at
  * the trigger and injects the fault there.
  */
-export interface Moment {
+export interface Trigger {
   /** The name that options such as `--kill` accept, such as `election` or `snapshot`. */
   readonly name: string;
   /** One sentence that says what has and has not happened at that point. */
@@ -112,13 +112,18 @@ export interface Moment {
   /**
    * The condition that fires the trigger.
    *
-   * - `mark`: a step reaches this coverage point. Some of the effects after it may have been executed.
+   * - `coveragePoint`: a step reaches this coverage point. Some of the effects after it may have been executed.
    * - `grows`: a step increases this numeric field of the description. None of its effects have been executed.
    * - `during`: a step begins while this field is above 0 or a non-empty list. None of its effects have been executed.
    */
-  readonly sign: { readonly mark: string } | { readonly grows: string } | { readonly during: string };
+  readonly condition: { readonly coveragePoint: string } | { readonly grows: string } | { readonly during: string };
   /** Restricts the trigger to nodes that believe they are primaries. */
   readonly primary?: true;
+}
+
+/** @deprecated Use `Trigger`. */
+export interface Moment extends Omit<Trigger, 'condition'> {
+  readonly sign: { readonly mark: string } | { readonly grows: string } | { readonly during: string };
 }
 
 /**
@@ -165,8 +170,10 @@ export interface Target {
   readonly bugs: readonly Pick<Bug<unknown>, 'name' | 'summary' | 'source'>[];
   /** The invariants that the simulator checks. */
   readonly invariants: readonly Pick<Invariant<Description>, 'name' | 'summary' | 'source'>[];
-  /** The target's guarantees. */
-  readonly promises: readonly Guarantee[];
+  /** The target's guarantees. Default: none. */
+  readonly guarantees?: readonly Guarantee[];
+  /** @deprecated Use `guarantees`. */
+  readonly promises?: readonly Guarantee[];
   /** Set if ops may block for as long as any node is down. */
   readonly blocks?: true;
 }
@@ -213,7 +220,9 @@ export interface NodeSystem<
   readonly thresholds?: readonly Threshold[];
   /** The choices that `--target-option` can set. */
   readonly options?: readonly ConfigOption[];
-  /** Returns the guarantees, given only the target options that were set. Default: `promises`. */
+  /** Returns the guarantees, given only the target options that were set. Default: `guarantees`. */
+  guaranteesWith?(options: Readonly<Record<string, string>>): readonly Guarantee[];
+  /** @deprecated Use `guaranteesWith`. */
   promisesWith?(options: Readonly<Record<string, string>>): readonly Guarantee[];
   /**
    * Set if the guarantees hold even when the disks of a minority lose or change synced data, provided that each node
@@ -242,10 +251,16 @@ export interface NodeSystem<
   /** Enables the `membership` nemesis. Omit it if the membership is static. */
   readonly membership?: Membership<D>;
   /** The coverage points that count won elections and conflicts. Every run reports their totals. */
+  readonly countedCoveragePoints?: { readonly elections?: string; readonly conflicts?: readonly string[] };
+  /** @deprecated Use `countedCoveragePoints`. */
   readonly countedMarks?: { readonly elections?: string; readonly conflicts?: readonly string[] };
-  /** The coverage points that a thorough test should reach, each with a description. Nodes record them with `mark`. */
-  readonly marks: Readonly<Record<string, string>>;
+  /** The coverage points that a thorough test should reach, each with a description. Nodes record them with `cover`. */
+  readonly coveragePoints?: Readonly<Record<string, string>>;
+  /** @deprecated Use `coveragePoints`. */
+  readonly marks?: Readonly<Record<string, string>>;
   /** The triggers at which faults can be injected. */
+  readonly triggers?: readonly Trigger[];
+  /** @deprecated Use `triggers`. */
   readonly moments?: readonly Moment[];
 }
 

@@ -14,7 +14,7 @@ export interface ViolationPoint {
 
 /** Whether the workload's checkers accept a prefix of a history, rather than only a complete run. */
 export const canCheckPrefix = ({ test }: Tape): boolean =>
-  registry.workloads.get(test.spec.workload)?.judgesAnyOps === true;
+  registry.workloads.get(test.spec.workload)?.checksAnyOps === true;
 
 /** Returns undefined if the run is not invalid, or if its violation has no point in time, like a failed recovery. */
 export function firstViolation({ results, history, events }: Tape): ViolationPoint | undefined {

@@ -1,5 +1,6 @@
 /** The playground's registry: the simulator, plus the built-in and custom targets, workloads, and nemeses. */
 
+import { definitionWithBothNames } from '../harness/former-names.ts';
 import type { Registry } from '../harness/resolved-test.ts';
 import { registered } from '../harness/systems/target-kind.ts';
 import { nemeses } from '../nemesis/index.ts';
@@ -25,7 +26,7 @@ export const registry: Registry = {
     services,
     custom.workloads?.flatMap(({ ownService }) => ownService ?? []),
   ),
-  workloads: withCustom(workloads, custom.workloads),
-  nemeses: withCustom(nemeses, custom.nemeses),
+  workloads: withCustom(workloads, custom.workloads?.map(definitionWithBothNames)),
+  nemeses: withCustom(nemeses, custom.nemeses?.map(definitionWithBothNames)),
   runtimes: new Map([['sim', async () => simulator]]),
 };

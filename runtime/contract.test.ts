@@ -896,7 +896,7 @@ function testContract({ open, faults, settleMs, deathMs, virtual, thirdParty, de
           { node: 'n1', role: 'down', term: 4, primary: false },
         ];
         expect(roles.slice(-expected.length)).toEqual(expected);
-        expect(execution.marks.remarkable).toBe(2);
+        expect(execution.coveragePoints.remarkable).toBe(2);
         expect(logLines).toContain('n1 I lead');
         expect(execution.duration).toBeGreaterThan(0);
       });

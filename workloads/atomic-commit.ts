@@ -169,7 +169,7 @@ export const atomicCommitWorkload: Workload = {
   summary: 'Runs transactions on which all nodes vote. Checks that either every node commits or none does.',
   service: 'atomic-commit',
   keepsToNode: true,
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ nodeIds, spec }) => ({
     generator: observed(
       each((context) => {

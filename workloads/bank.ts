@@ -27,7 +27,7 @@ export const bankWorkload: Workload = {
   summary:
     'Transfers money between accounts and reads all balances. Checks that the total is constant and no balance is negative.',
   service: 'bank',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create() {
     return {
       generator: each((context) => (context.stream(stream).chance(1, 2) ? transfer(context) : read)),

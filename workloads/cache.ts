@@ -22,7 +22,7 @@ export const cacheWorkload: Workload = {
   name: 'cache',
   summary: `Reads and writes registers through a cache. Checks that no read is more than ${staleMsMax / 1000} s stale.`,
   service: 'cache',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create({ spec }) {
     return {
       generator: each((context) => {

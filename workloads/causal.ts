@@ -19,7 +19,7 @@ export const causalWorkload: Workload = {
   name: 'causal',
   summary: 'Reads and writes shared registers. Checks causal consistency across keys and clients.',
   service: 'register',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create({ spec }) {
     const keyCount = integerOption(spec, 'keyCount', 5, 1, 1000);
     return {

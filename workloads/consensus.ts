@@ -125,7 +125,7 @@ export const consensusWorkload: Workload = {
     'Proposes competing values on several nodes. Checks that all clients learn the same decision and that it never changes.',
   service: 'consensus',
   keepsToNode: true,
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: () => ({
     generator: observed(ops, track),
     probes: [

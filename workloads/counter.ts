@@ -17,6 +17,6 @@ export const counterWorkload: Workload = {
   name: 'counter',
   summary: 'Adds to counters and reads them. Checks that each read is within the bounds set by the adds so far.',
   service: 'counter',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => ({ ...updatesAndReads(spec, 'add', randomDelta), checkers: [counter()] }),
 };

@@ -6,6 +6,7 @@ import type { Model } from '../checkers/models/model.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
 import { checkFieldTypes } from '../harness/diagnostics/field-types.ts';
+import { definitionWithBothNames } from '../harness/former-names.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
 import type { Random } from '../harness/random.ts';
@@ -157,7 +158,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
     service,
     ...(definition.service === undefined ? { ownService: customService(name, reads) } : {}),
     // A custom check may depend on the final reads.
-    ...(check === undefined ? { judgesAnyOps: true } : {}),
+    ...(check === undefined ? definitionWithBothNames({ checksAnyOps: true } as const) : {}),
     create: ({ spec }) => ({
       generator: customOps({ next: (turn) => draftOf(opOf(turn)), memory }, 0, []),
       probes: probes.map((probe) => {

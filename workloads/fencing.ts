@@ -62,7 +62,7 @@ export const fencingWorkload: Workload = {
     'Guards resources with leased locks. Checks mutual exclusion, both with sequencers (fencing tokens) and with leases alone.',
   service: 'fencing',
   keepsToNode: true,
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: () => ({
     generator: eachThread(threadOps()),
     probes: [probe('acquire', { client: 'probe' }), probe('store', { client: 'probe', sequencer: 0 })],

@@ -14,6 +14,6 @@ export const fileWorkload: Workload = {
   summary:
     'Appends to files and reads them. Checks that each read is a prefix of the file and includes all acknowledged appends.',
   service: 'file',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => ({ ...updatesAndReads(spec, 'append', freshRecord), checkers: [prefix] }),
 };

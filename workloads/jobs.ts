@@ -87,7 +87,7 @@ export const jobsWorkload: Workload = {
   summary:
     'Submits batch jobs and reads their results. Checks that each job has one permanent result, equal to that of a single machine.',
   service: 'jobs',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => ({
     generator: observed(each(nextOp), track),
     probes: [

@@ -250,6 +250,6 @@ export const kafkaWorkload: Workload = {
   summary: 'Sends messages to logs and polls them in order. Checks that none is lost, moved, duplicated, or skipped.',
   service: 'log',
   keepsToNode: true,
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => kafkaParts(spec),
 };

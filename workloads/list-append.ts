@@ -10,7 +10,7 @@ export const listAppendWorkload: Workload = {
   name: 'list-append',
   summary: 'Runs transactions that append to and read lists. Checks strict serializability, as Elle does.',
   service: 'txn',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => ({
     ...transactionParts('append', spec),
     checkers: [listAppend({ consistencyModels: ['strict-serializable'] })],

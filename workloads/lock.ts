@@ -72,7 +72,7 @@ export const lockWorkload: Workload = {
   summary: 'Acquires and releases locks. Checks mutual exclusion and that fencing tokens increase.',
   service: 'lock',
   keepsToNode: true,
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create({ spec }) {
     return {
       generator: independentOps(spec, eachThread(threadOps(initialState))),

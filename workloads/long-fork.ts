@@ -73,7 +73,7 @@ export const longForkWorkload: Workload = {
   summary:
     'Writes single keys and reads groups of them. Checks that no two reads observe two writes in opposite orders.',
   service: 'txn',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => ({
     generator: ops(0, new Map()),
     probes: [{ f: 'txn', generator: each(probe) }],

@@ -30,7 +30,7 @@ export const queueWorkload: Workload = {
   name: 'queue',
   summary: 'Enqueues and dequeues elements. Checks that each comes out exactly once and in order.',
   service: 'queue',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create() {
     return {
       generator: each((context) => (context.stream(stream).chance(1, 2) ? enqueue(context) : dequeue)),

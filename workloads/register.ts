@@ -131,7 +131,7 @@ export const registerWorkload: Workload = {
   name: 'register',
   summary: 'Reads, writes, and compare-and-sets independent registers. Checks linearizability.',
   service: 'register',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create({ spec }) {
     const ops = opsOf(spec);
     const isSingleKey = hasOneKey(spec);

@@ -7,7 +7,7 @@ export const rwRegisterWorkload: Workload = {
   name: 'rw-register',
   summary: 'Runs transactions that write and read registers. Checks strict serializability, as Elle does.',
   service: 'txn',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => ({
     ...transactionParts('w', spec),
     checkers: [rwRegister({ consistencyModels: ['strict-serializable'] })],

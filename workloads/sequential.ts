@@ -88,7 +88,7 @@ export const sequentialWorkload: Workload = {
   summary:
     'Inserts rows in order and reads them in reverse. Checks that a read which sees a row also sees all earlier ones.',
   service: 'rows',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => ({
     generator: ops(0, new Map()),
     probes: [

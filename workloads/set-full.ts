@@ -16,7 +16,7 @@ export const setFullWorkload: Workload = {
   summary:
     'Adds to sets and reads them throughout the run. Checks that no element is lost or missing from a later read.',
   service: 'set',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: ({ spec }) => ({
     ...updatesAndReads(spec, 'add', freshElement),
     checkers: [setFull({ linearizable: true }), linearizable({ model: set() })],

@@ -62,7 +62,7 @@ export const streamWorkload: Workload = {
   name: 'stream',
   summary: 'Consumes and produces messages in transactions. Checks that each message is processed exactly once.',
   service: 'stream',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create({ spec }) {
     const parts = kafkaParts(spec);
     return {

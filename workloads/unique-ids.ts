@@ -10,7 +10,7 @@ export const uniqueIdsWorkload: Workload = {
   name: 'unique-ids',
   summary: 'Generates ids from all clients. Checks that they are unique.',
   service: 'unique-ids',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: () => ({
     generator: repeat(generate),
     probes: [{ f: 'generate', generator: repeat(generate) }],

@@ -23,7 +23,7 @@ export const writeSkewWorkload: Workload = {
   summary:
     'Runs pairs of conditional inserts to find write skew (Adya G2). Checks that at most one of each pair succeeds.',
   service: 'rows',
-  judgesAnyOps: true,
+  checksAnyOps: true,
   create: () => ({
     // Each key gets two inserts.
     generator: numberedOps(1, (id) => insertOp(Math.ceil(id / 2), id, id % 2)),

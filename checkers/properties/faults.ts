@@ -8,7 +8,7 @@ export interface RequestedNemesis {
   readonly name: string;
   readonly faults: readonly string[];
   /** The target's triggers. If there are any, a fault must hit a node at one of them. */
-  readonly moments?: readonly string[];
+  readonly triggers?: readonly string[];
 }
 
 export interface FaultsVerdict extends Verdict {
@@ -91,7 +91,7 @@ export function faultsHappened(history: History, requested: readonly RequestedNe
   }
   const untriggered = requested.find((nemesis) => !firedAtTrigger(history, nemesis));
   if (untriggered === undefined) return { valid: true, faults };
-  const reason = `no ${untriggered.name} fault hit a node at the trigger ${untriggered.moments?.join(' or ')}`;
+  const reason = `no ${untriggered.name} fault hit a node at the trigger ${untriggered.triggers?.join(' or ')}`;
   return { valid: 'unknown', reason, faults };
 }
 
@@ -129,16 +129,16 @@ const formatText = (error: Value): string => (typeof error === 'string' ? error 
 
 /** Whether a fault fired at one of the nemesis's triggers, which the fault's completion line lists. */
 function firedAtTrigger(history: History, nemesis: RequestedNemesis): boolean {
-  const { moments = [] } = nemesis;
+  const { triggers = [] } = nemesis;
   const faultFs = characteristicFaults(nemesis);
-  if (moments.length === 0) return true;
+  if (triggers.length === 0) return true;
   for (const line of history.nemesisLines()) {
     if (!faultFs.includes(history.f(line))) continue;
     const value = history.value(line);
     if (
       isPlainMap(value) &&
       Array.isArray(value.moments) &&
-      value.moments.some((name) => moments.includes(String(name)))
+      value.moments.some((name) => triggers.includes(String(name)))
     )
       return true;
   }

@@ -27,7 +27,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   if (options.bin === undefined) await refuseExtraWords(args, options);
   const transcript = new Transcript(options.json);
   const display = new LiveDisplay<SearchSnapshot>();
-  let marks: Readonly<Record<string, string>> = {};
+  let coveragePoints: Readonly<Record<string, string>> = {};
   const onEvent = async (event: ProgressEvent): Promise<void> => {
     if (event.type === 'start' && !options.quiet) {
       const { queue, workers = availableParallelism() } = options;
@@ -38,7 +38,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     } else if (event.type === 'search') display.update(event.snapshot);
     else if (event.type === 'searched') {
       void display.stop();
-      marks = event.marks;
+      coveragePoints = event.coveragePoints;
       transcript.write(`${describeSearch(event.progress)}\n`);
     } else if (event.type === 'shrunk') {
       const found = `\n${describeFound(event.finding!)}\n  found by  ${asTyped(event.finding!.reproduce)}\n`;
@@ -60,7 +60,7 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
       valid === true ? 'no violation found\n' : `no violation found, but the search is inconclusive: ${reason}\n`,
     );
     transcript.write(describeDoubts(results));
-    if (unreached.length > 0) transcript.write(describeMarks(unreached, marks));
+    if (unreached.length > 0) transcript.write(describeCoveragePoints(unreached, coveragePoints));
     transcript.write(describeCode(results.unreachedCode));
   }
   transcript.write(describeErrors(results));
@@ -75,10 +75,13 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   return code;
 }
 
-const describeMarks = (unreached: readonly string[], marks: Readonly<Record<string, string>>): string =>
+const describeCoveragePoints = (
+  unreached: readonly string[],
+  coveragePoints: Readonly<Record<string, string>>,
+): string =>
   [
     describeUnreached('No run has', unreached),
-    ...unreached.map((name) => (name in marks ? `  ${name}: ${marks[name]}` : `  ${name}`)),
+    ...unreached.map((name) => (name in coveragePoints ? `  ${name}: ${coveragePoints[name]}` : `  ${name}`)),
   ]
     .map((line) => `${displayText(line)}\n`)
     .join('');

@@ -28,7 +28,7 @@ describe('guarantees', () => {
     const target = targets.get(targetName)!;
     const spec = defaultSpec(targetName, workloadName, 1, nodesOf(target));
     const { checkers } = workloads.get(workloadName)!.create({ spec, nodeIds: nodeIdsOf(spec) });
-    const promised = target.promises.map(({ property }) => property);
+    const promised = target.guarantees.map(({ property }) => property);
     for (const { name } of checkers) expect(promised).toContain(name);
     expect(promised).toContain('recovery');
     if (target.invariants.length > 0) expect(promised).toContain('invariants');
@@ -36,8 +36,8 @@ describe('guarantees', () => {
 
   test('are listed by target and workload', async () => {
     const { stdout } = await ftestHere(['list', 'promises', '--json']);
-    const { promises } = JSON.parse(stdout) as { readonly promises: readonly Readonly<Record<string, string>>[] };
-    const row = (name: string) => promises.find((each) => each.name === name);
+    const { guarantees } = JSON.parse(stdout) as { readonly guarantees: readonly Readonly<Record<string, string>>[] };
+    const row = (name: string) => guarantees.find((each) => each.name === name);
     expect(row('atomic-commit')).toMatchObject({
       'two-phase-commit': 'all',
       'three-phase-commit': 'kill, lose-unfsynced, torn-write, eio, enospc, failed-fsync, bump, duplicate, reorder',

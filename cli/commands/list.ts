@@ -4,23 +4,22 @@ import { type ListKind, listKinds } from '../../engine/command-names.ts';
 import { list, type Row } from '../../engine/list.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { currentName, withBothNames } from '../../harness/former-names.ts';
 import { oneOf } from '../../harness/options/value-types.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { indented, lineWidth, shortened, table, wrap } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';
 
-/** The manual's terms for the kinds and fields that keep their released names in `--json`. */
+/** The manual's terms for the kinds and fields that have other names in `--json`. */
 const terms: Readonly<Record<string, string>> = {
-  promises: 'guarantees',
-  marks: 'coverage',
-  moments: 'triggers',
+  coveragePoints: 'coverage',
   limits: 'limitations',
 };
 
 const termOf = (name: string): string => terms[name] ?? name;
 
 function readKind(text: string): ListKind {
-  const term = oneOf(listKinds.map(termOf)).parse(termOf(text), 'list');
+  const term = oneOf(listKinds.map(termOf)).parse(termOf(currentName(text)), 'list');
   return listKinds.find((kind) => termOf(kind) === term)!;
 }
 
@@ -28,7 +27,8 @@ export async function listCommand([text, name]: readonly string[], options: Opti
   const kind = text === undefined ? undefined : readKind(text);
   const catalog = await list(kind, name, options.config);
   if (options.json) {
-    printJson(Object.fromEntries(catalog));
+    const targets = catalog.get('targets')?.map((row) => withBothNames(row));
+    printJson(withBothNames({ ...Object.fromEntries(catalog), targets }));
     return exitCodes.valid;
   }
   const width = lineWidth() - (kind === undefined ? 2 : 0);
@@ -37,7 +37,7 @@ export async function listCommand([text, name]: readonly string[], options: Opti
     return kind === undefined ? `${termOf(each).toUpperCase()}\n${indented(body)}` : body || `No ${termOf(each)}.`;
   });
   if (name === undefined) parts.push(`For details: ${asTyped(`ftest list ${text ?? 'KIND'} ${argumentOf(kind)}`)}`);
-  else if (kind === 'promises')
+  else if (kind === 'guarantees')
     parts.push(...limitations((await list('targets', name, options.config)).get('targets')!));
   process.stdout.write(`${parts.join('\n\n')}\n`);
   return exitCodes.valid;
@@ -67,7 +67,7 @@ function summaries(kind: ListKind, rows: readonly Row[], width: number): string 
     const members = rows.filter((row) => sectionOf(row) === title);
     const nameWidth = Math.max(...members.map((row) => cell(row, 'name').length)) + 2;
     const lines = members.map((row) => {
-      const summary = kind === 'promises' ? guarantors(row) : cell(row, 'summary').split(/(?<=\.) (?=[A-Z])/)[0];
+      const summary = kind === 'guarantees' ? guarantors(row) : cell(row, 'summary').split(/(?<=\.) (?=[A-Z])/)[0];
       return shortened(cell(row, 'name').padEnd(nameWidth) + summary, title === '' ? width : width - 2);
     });
     return title === '' ? lines.join('\n') : `${title}\n${indented(lines.join('\n'))}`;
@@ -83,7 +83,7 @@ const guarantors = ({ name: _, ...targets }: Row): string =>
     .join(', ');
 
 function details(kind: ListKind, rows: readonly Row[], width: number): string {
-  if (kind === 'promises') {
+  if (kind === 'guarantees') {
     const cells = rows.map(({ name, ...faults }) => [String(name), Object.values(faults).join()]);
     return table([['WORKLOAD', 'TOLERATED FAULTS (all excludes file damage)'], ...cells], width);
   }

@@ -138,7 +138,7 @@ describe('--strict', () => {
     const strict = await ftestHere([...idle, '--strict'], { cwd });
     expect([loose.code, strict.code]).toEqual([0, 2]);
     const { checkers, tested, reproduce } = JSON.parse(strict.stdout);
-    expect(tested.marksNotReached).toContain('log-truncated');
+    expect(tested.coveragePointsNotReached).toContain('log-truncated');
     expect(checkers.strict.reason).toContain('log-truncated');
     expect(reproduce).toContain('--strict');
   });

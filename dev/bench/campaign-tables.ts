@@ -13,7 +13,7 @@ const hostCoveragePoints: Readonly<Record<string, string>> = {
 
 /** Returns the coverage points that a campaign must reach, with their descriptions. */
 export const requiredCoveragePoints = (system: NodeSystem): Readonly<Record<string, string>> => ({
-  ...system.marks,
+  ...system.coveragePoints,
   ...hostCoveragePoints,
 });
 
@@ -42,13 +42,13 @@ function figures(tally: Tally): readonly (readonly string[])[] {
 
 /** Returns three tables: totals, coverage points, and faults. */
 export function campaignTables(system: NodeSystem, tally: Tally): string {
-  const marks = Object.entries(requiredCoveragePoints(system));
+  const coveragePoints = Object.entries(requiredCoveragePoints(system));
   return [
     markdownTable([['total', ''], ...figures(tally)], [1]),
     markdownTable(
       [
         ['coverage point', 'description', 'count', 'runs'],
-        ...marks.map(([name, meaning]) => [name, meaning, ...columnsOf(tally.mark(name))]),
+        ...coveragePoints.map(([name, meaning]) => [name, meaning, ...columnsOf(tally.mark(name))]),
       ],
       [2, 3],
     ),

@@ -86,11 +86,11 @@ const defaultNodes = '3,5,7';
 const defaultOpTimeout = '5';
 
 /** Returns the simulator's nemeses under which all of the target's guarantees hold. */
-function toleratedNemeses({ promises }: NodeSystem): readonly string[] {
+function toleratedNemeses({ guarantees = [] }: NodeSystem): readonly string[] {
   const refuses = simRuntime().refuses;
   const holds = (fault: FaultName): boolean =>
     refuses(fault) === undefined &&
-    (!beginsFault(fault) || promises.every(({ property }) => !isKnownLimitation(promises, property, [fault])));
+    (!beginsFault(fault) || guarantees.every(({ property }) => !isKnownLimitation(guarantees, property, [fault])));
   // The upgrade nemesis needs a version to upgrade to.
   return [...createRegistry().nemeses.values()]
     .filter(({ name, faults, onRequest }) => name !== 'upgrade' && !onRequest && faults.every(holds))

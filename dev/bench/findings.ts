@@ -40,8 +40,8 @@ const nemeses = [
 ];
 
 /** Whether all guarantees hold under these faults. Otherwise a violation might not come from the bug. */
-const tolerates = ({ promises }: NodeSystem, nemesis: readonly string[]): boolean =>
-  promises.every(
+const tolerates = ({ guarantees = [] }: NodeSystem, nemesis: readonly string[]): boolean =>
+  guarantees.every(
     ({ under }) => under === 'all' || under === 'never' || nemesis.every((fault) => under.includes(fault)),
   );
 

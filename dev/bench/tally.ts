@@ -18,7 +18,7 @@ export class Tally {
   readonly ops = { invoke: 0, ok: 0, fail: 0, info: 0 };
   readonly #simulatedMs: number[] = [];
   readonly #recoveryMs: number[] = [];
-  readonly #marks = new Map<string, Frequency>();
+  readonly #coveragePoints = new Map<string, Frequency>();
   readonly #faults = new Map<string, Frequency>();
 
   add(results: Results): void {
@@ -30,7 +30,7 @@ export class Tally {
     this.#simulatedMs.push(results.simulatedMs);
     const { recoveredAfterMs } = (results.checkers.recovery ?? {}) as Partial<RecoveryVerdict>;
     if (recoveredAfterMs !== undefined) this.#recoveryMs.push(recoveredAfterMs);
-    count(this.#marks, results.marks);
+    count(this.#coveragePoints, results.coveragePoints);
     count(this.#faults, results.faults);
   }
 
@@ -53,7 +53,7 @@ export class Tally {
   }
 
   mark(name: string): Frequency {
-    return this.#marks.get(name) ?? { total: 0, runs: 0 };
+    return this.#coveragePoints.get(name) ?? { total: 0, runs: 0 };
   }
 
   /** The fault frequencies, sorted by name. */

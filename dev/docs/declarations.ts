@@ -67,6 +67,10 @@ export function readExports(): readonly Declaration[] {
   }
 }
 
+/** Removes deprecated fields from the text of a type, and the wrapper `Defined`, which exists only for their sake. */
+const withoutFormerNames = (text: string): string =>
+  text.replace(/ *\/\*\* @deprecated .*\n.*\n/g, '').replace(/\bDefined<(\w+(?:<[^<>]*>)?)>/g, '$1');
+
 function exportsOf({ checker, program }: Project): readonly Declaration[] {
   const resolved = (symbol: TsSymbol): TsSymbol =>
     symbol.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(symbol) : symbol;
@@ -79,7 +83,9 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
   const isOurs = ({ declarations: [first] }: TsSymbol): boolean => !first?.path.includes('/node_modules/');
   const isInternal = (symbol: TsSymbol): boolean =>
     symbol.getJsDocTags(checker).some(({ name }) => name === 'internal');
-  const typeText = (type: Type): string => checker.typeToString(type, undefined, untruncated);
+  const isDeprecated = (symbol: TsSymbol): boolean =>
+    symbol.getJsDocTags(checker).some(({ name }) => name === 'deprecated');
+  const typeText = (type: Type): string => withoutFormerNames(checker.typeToString(type, undefined, untruncated));
   const nodesOf = (symbol: TsSymbol): Node[] => symbol.declarations.map((handle) => handle.resolve()!);
 
   function docOf(symbol: TsSymbol): string {
@@ -121,7 +127,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
     const hasMembers =
       type !== undefined && (type.isObjectType() || type.isIntersectionType()) && !checker.isArrayLikeType(type);
     const members = (hasMembers ? checker.getPropertiesOfType(type) : []).filter(
-      (member) => isOurs(member) && !isInternal(member) && !/^(#|__)/.test(member.name),
+      (member) => isOurs(member) && !isInternal(member) && !isDeprecated(member) && !/^(#|__)/.test(member.name),
     );
     const declaration: Declaration = {
       name: symbol.name,
@@ -133,7 +139,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
           ? valueText(symbol)
           : members.length > 0
             ? constructorText(symbol)
-            : nodes[0]!.getText().replace(/^export /, ''),
+            : withoutFormerNames(nodes[0]!.getText().replace(/^export /, '')),
       members: members.map(memberOf),
       references: [],
     };

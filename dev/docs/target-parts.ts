@@ -6,9 +6,9 @@ import type { RegisteredSystem } from '../../harness/systems/target-kind.ts';
 import { runtimesFor } from '../../harness/systems/validate-target.ts';
 import {
   type Guarantee,
-  type Moment,
   type NodeSystem,
   type TargetOption,
+  type Trigger,
   type TuningParameter,
   tuningParametersOf,
 } from '../../node-contract/system.ts';
@@ -46,18 +46,18 @@ function overview(systems: readonly RegisteredSystem[]): string {
 
 /** A target's guarantees, followed by a section for each other part of its definition. */
 function targetSections(system: RegisteredSystem, findings: readonly Finding[]): string {
-  const { name, invariants, promises, bugs } = system;
+  const { name, invariants, guarantees, bugs } = system;
   const stateMachine = system.kind === 'state-machine' ? system : undefined;
-  const { options = [], moments = [] } = stateMachine ?? {};
+  const { options = [], triggers = [] } = stateMachine ?? {};
   const targetFindings = findings.filter(({ spec }) => spec.target === name);
   return [
-    markdownTable([guaranteeColumns, ...guaranteeRows(promises)]),
+    markdownTable([guaranteeColumns, ...guaranteeRows(guarantees)]),
     ...(stateMachine === undefined ? [] : guaranteesByOptionTable(stateMachine)),
     ...section('Invariants', invariants, invariantsTable),
     ...section('Options', options, optionsTable),
     ...section('Tuning parameters', tuningParametersOf(system), parametersTable),
     ...section('Operations', system.kind === 'server' ? (system.operations ?? []) : [], operationsTable),
-    ...section('Triggers', moments, triggersTable),
+    ...section('Triggers', triggers, triggersTable),
     ...section('Bugs', bugs, () => bugsTable(system, targetFindings)),
   ].join('\n\n');
 }
@@ -71,8 +71,8 @@ const guaranteeColumns = ['property', 'guaranteed under', 'exceptions'];
 
 /** Lists the guarantees that options change. Returns nothing if no option changes one. */
 function guaranteesByOptionTable(system: NodeSystem): readonly string[] {
-  const rows = [...guaranteesByOption(system)].flatMap(([choice, promises]) =>
-    guaranteeRows(promises).map((row) => [code(choice), ...row]),
+  const rows = [...guaranteesByOption(system)].flatMap(([choice, guarantees]) =>
+    guaranteeRows(guarantees).map((row) => [code(choice), ...row]),
   );
   return rows.length === 0 ? [] : [markdownTable([['with option', ...guaranteeColumns], ...rows])];
 }
@@ -80,8 +80,8 @@ function guaranteesByOptionTable(system: NodeSystem): readonly string[] {
 const operationsTable = (operations: readonly { readonly name: string; readonly summary: string }[]): string =>
   markdownTable([['`--operation`', 'effect'], ...operations.map((each) => [code(each.name), each.summary])]);
 
-const triggersTable = (moments: readonly Moment[]): string =>
-  markdownTable([['trigger', 'description'], ...moments.map((each) => [code(each.name), each.summary])]);
+const triggersTable = (triggers: readonly Trigger[]): string =>
+  markdownTable([['trigger', 'description'], ...triggers.map((each) => [code(each.name), each.summary])]);
 
 const invariantsTable = (invariants: RegisteredSystem['invariants']): string =>
   markdownTable([
@@ -90,9 +90,9 @@ const invariantsTable = (invariants: RegisteredSystem['invariants']): string =>
   ]);
 
 /** Groups the properties that hold under the same faults and exceptions into one row. */
-function guaranteeRows(promises: readonly Guarantee[]): readonly (readonly string[])[] {
+function guaranteeRows(guarantees: readonly Guarantee[]): readonly (readonly string[])[] {
   const rows = new Map<string, { readonly names: string[]; readonly under: string; readonly except: string }>();
-  for (const { property, under, except: stated = '', still } of promises) {
+  for (const { property, under, except: stated = '', still } of guarantees) {
     const except = still === undefined ? stated : `${stated}; ${code(still.model)} must hold`;
     const faults =
       under === 'all'

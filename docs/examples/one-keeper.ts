@@ -41,7 +41,7 @@ const oneKeeper = defineStateMachine<Node, Message, Description, Config>({
   summary: 'The first node holds all values, and the others forward requests to it.',
   services: ['register'],
   defaultWorkload: 'register',
-  promises: [{ property: 'linearizable', under: ['partition', 'kill', 'pause'] }],
+  guarantees: [{ property: 'linearizable', under: ['partition', 'kill', 'pause'] }],
   configure: () => ({ syncs: true }),
   bugs: [
     { name: 'no-sync', summary: 'Acknowledges writes before they are durable.', source: '', config: { syncs: false } },

@@ -17,9 +17,9 @@ const boxed = {
 /** Calls `defineConfig` with untyped input. */
 const define = (config: unknown) => defineConfig(config as Parameters<typeof defineConfig>[0]);
 
-test('keeps state machines unchanged and fills in the defaults of container targets', () => {
+test('keeps the fields of state machines and fills in the defaults of container targets', () => {
   const { targets } = define({ targets: [own, boxed] });
-  expect(targets[0]).toBe(own);
+  expect(targets[0]).toMatchObject(own);
   expect(targets[1]).toMatchObject({ name: 'boxed', services: ['register'], options: [] });
   expect(define({ targets: [] })).toEqual({ targets: [], workloads: [], nemeses: [], models: [] });
 });
@@ -44,13 +44,13 @@ describe('rejects', () => {
     [{ name: '--own' }, ['a-z', '"--own"']],
     [{ configure: undefined }, ['own', 'configure', 'function', 'undefined']],
     [{ describe: 3 }, ['own', 'describe', 'function', 3]],
-    [{ promises: undefined }, ['own', 'promises', 'array']],
+    [{ guarantees: 'all' }, ['own', 'guarantees', 'array']],
     [{ summary: null }, ['own', 'summary', 'string', 'null']],
-    [{ marks: undefined }, ['own', 'marks', 'object']],
+    [{ coveragePoints: [] }, ['own', 'coveragePoints', 'object']],
     [{ services: ['ecko'] }, ['service "ecko"', 'echo?']],
     [{ defaultWorkload: 'ehco' }, ['workload "ehco"', 'echo?']],
     [{ defaultWorkload: 'register' }, ['service register', 'echo']],
-    [{ promises: [{ property: 'linearisable', under: 'all' }] }, ['"linearisable"', 'linearizable?']],
+    [{ guarantees: [{ property: 'linearisable', under: 'all' }] }, ['"linearisable"', 'linearizable?']],
     [{ name: 'raft' }, ['raft', 'taken']],
     [{ name: 'list' }, ['list', 'command']],
   ])('a state machine with %o', (fields, values) => {
@@ -59,7 +59,7 @@ describe('rejects', () => {
 
   test.each([
     [{ clientPorts: [] }, ['boxed', 'clientPorts']],
-    [{ promises: [{ property: 'recovery', under: ['partition', 'kil'] }] }, ['recovery', '"kil"', 'kill?']],
+    [{ guarantees: [{ property: 'recovery', under: ['partition', 'kil'] }] }, ['recovery', '"kil"', 'kill?']],
     [{ name: 'etcd' }, ['etcd', 'taken']],
   ])('a container target with %j', (fields, values) => {
     expect(() => define({ targets: [{ ...boxed, ...fields }] })).toThrow(errorWith('invalid-definition', ...values));

@@ -1,6 +1,8 @@
 /** Defines and validates the contents of ftest.config.ts. */
+
 import type { Model } from '../../checkers/models/model.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { targetWithBothNames } from '../../harness/former-names.ts';
 import { SpecError } from '../../harness/spec.ts';
 import type { AnySystem } from '../../harness/systems/container-system.ts';
 import type { ClusterDefinition } from '../../harness/systems/validate-cluster.ts';
@@ -12,7 +14,7 @@ import { services } from '../../node-contract/services/index.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { workloads as knownWorkloads } from '../../workloads/index.ts';
 import { fullTargetName } from '../registry.ts';
-import { checkDefaultWorkload, checkPromises, defineCluster, defineTarget } from './define-target.ts';
+import { checkDefaultWorkload, checkGuarantees, defineCluster, defineTarget } from './define-target.ts';
 
 /** The contents of a config file. Names must be unique within each list. */
 export interface Config {
@@ -87,7 +89,7 @@ function checkParts(
 function checkTarget(target: unknown, index: number, workloads: readonly Workload[]): AnySystem {
   const system = systemOf(target, index, workloads);
   checkDefaultWorkload(system, workloads);
-  checkPromises(system, workloads);
+  checkGuarantees(system, workloads);
   return system;
 }
 
@@ -96,17 +98,18 @@ function systemOf(target: unknown, index: number, workloads: readonly Workload[]
     return defineCluster(target as unknown as ClusterDefinition);
   }
   if (isRecord(target) && 'clients' in target) return defineTarget(target as unknown as TargetDefinition);
-  if (isRecord(target) && typeof target.step === 'function') return checkNodeSystem(target, workloads);
+  if (isRecord(target) && typeof target.step === 'function')
+    return checkNodeSystem(targetWithBothNames(target), workloads);
   throw invalid(
     `targets[${index}] must be the result of defineTarget, defineCluster, or defineStateMachine, got ${shown(target)}`,
   );
 }
 
 const functionsOfNodes = ['configure', 'create', 'step', 'describe'];
-const listsOfNodes = ['sources', 'services', 'bugs', 'invariants', 'promises'];
+const listsOfNodes = ['sources', 'services', 'bugs', 'invariants', 'guarantees'];
 
 function checkNodeSystem(target: Readonly<Record<string, unknown>>, workloads: readonly Workload[]): NodeSystem {
-  const { name, summary, marks } = target;
+  const { name, summary, coveragePoints } = target;
   if (typeof name !== 'string' || !nameForm.test(name)) {
     throw invalid(`a target's name must start with a letter and contain only a-z, 0-9, and -, got ${shown(name)}`);
   }
@@ -116,7 +119,7 @@ function checkNodeSystem(target: Readonly<Record<string, unknown>>, workloads: r
   for (const part of functionsOfNodes) check(part, typeof target[part] === 'function', 'a function');
   for (const part of listsOfNodes) check(part, Array.isArray(target[part]), 'an array');
   check('summary', typeof summary === 'string', 'a string');
-  check('marks', isRecord(marks), 'an object');
+  check('coveragePoints', isRecord(coveragePoints), 'an object');
   const system = target as unknown as NodeSystem;
   const known = [...services.keys(), ...workloads.flatMap(({ ownService }) => ownService?.name ?? [])];
   const unknown = system.services.find((service) => !known.includes(service));

@@ -2,6 +2,7 @@
 
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { faultNames } from '../../harness/fault.ts';
+import { type Defined, targetWithBothNames } from '../../harness/former-names.ts';
 import { defaultSpec, nodeIdsOf, SpecError } from '../../harness/spec.ts';
 import type { ContainerSystem } from '../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultDefinitions } from '../../harness/systems/external-cluster.ts';
@@ -19,10 +20,10 @@ import { maelstromWorkloads } from '../../workloads/maelstrom/index.ts';
  * Defines a target whose nodes are servers that ftest starts, in containers or as processes. Fills in defaults, and
  * calls `plan` once to validate it. Throws a SpecError if the definition is invalid.
  */
-export function defineTarget(definition: TargetDefinition): ContainerSystem {
+export function defineTarget(definition: TargetDefinition): Defined<ContainerSystem> {
   const system = completeTarget(definition);
   checkDefaultWorkload(system);
-  checkPromises(system);
+  checkGuarantees(system);
   return system;
 }
 
@@ -30,9 +31,9 @@ export function defineTarget(definition: TargetDefinition): ContainerSystem {
  * Defines a Docker Compose stack as a target. The Compose files are resolved when a test starts. Throws a SpecError if
  * the definition is invalid.
  */
-export const defineStack = (definition: StackDefinition): ContainerSystem => completeStack(definition);
+export const defineStack = (definition: StackDefinition): Defined<ContainerSystem> => completeStack(definition);
 
-type OptionalPart = 'summary' | 'sources' | 'bugs' | 'invariants' | 'promises' | 'marks' | 'configure' | 'describe';
+type OptionalPart = 'summary' | 'sources' | 'bugs' | 'invariants' | 'configure' | 'describe';
 
 /** The argument of `defineStateMachine`: a `NodeSystem` in which the parts that have defaults are optional. */
 export type StateMachineDefinition<
@@ -55,26 +56,24 @@ export const defineStateMachine = <
   Config extends object = object,
 >(
   definition: StateMachineDefinition<State, B, D, Config>,
-): NodeSystem<State, Config, B, D> => ({
+): Defined<NodeSystem<State, Config, B, D>> => ({
   summary: '',
   sources: [],
   bugs: [],
   invariants: [],
-  promises: [],
-  marks: {},
   configure: () => ({}) as Config,
   describe: () => ({ role: 'node', primary: false, term: 0 }) as D,
-  ...definition,
+  ...targetWithBothNames(definition),
 });
 
 /**
  * Defines an existing cluster as a target, by its addresses, its clients, and the functions that inject faults. Throws
  * a SpecError if the definition is invalid.
  */
-export function defineCluster(definition: ClusterDefinition<FaultDefinitions>): ExternalCluster {
+export function defineCluster(definition: ClusterDefinition<FaultDefinitions>): Defined<ExternalCluster> {
   const cluster = completeCluster(definition);
   checkDefaultWorkload(cluster);
-  checkPromises(cluster);
+  checkGuarantees(cluster);
   return cluster;
 }
 
@@ -128,11 +127,11 @@ function checkerNames(own: readonly Workload[]): readonly string[] {
  * Throws a SpecError if a guarantee names an unknown checker or fault. A misspelt name would otherwise make a real
  * violation look like a known limitation.
  */
-export function checkPromises({ name, services, promises }: Target, own?: readonly Workload[]): void {
-  if (promises.length === 0) return;
+export function checkGuarantees({ name, services, guarantees = [] }: Target, own?: readonly Workload[]): void {
+  if (guarantees.length === 0) return;
   // A workload that defines its own service has a checker of the same name.
   const checkers = [...checkerNames(own ?? []), ...(own === undefined ? services : [])];
-  for (const { property, under } of promises) {
+  for (const { property, under } of guarantees) {
     if (!checkers.includes(property)) {
       throw new SpecError(`the target ${name} guarantees an ${unknownName('property', property, checkers)}`, {
         code: 'invalid-definition',

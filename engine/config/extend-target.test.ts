@@ -36,10 +36,10 @@ test('only the first process of a node receives the flags', () => {
 
 test('clients are merged, and new guarantees replace those that depend on options', () => {
   const open = () => {};
-  const mine = extendTarget(etcd, { name: 'mine', clients: { register: open, counter: open }, promises: [] });
+  const mine = extendTarget(etcd, { name: 'mine', clients: { register: open, counter: open }, guarantees: [] });
   expect(mine.clients).toEqual({ ...etcd.clients, register: open, counter: open });
   expect(mine.services).toEqual([...etcd.services, 'counter']);
-  expect(mine.promisesWith).toBeUndefined();
+  expect(mine.guaranteesWith).toBeUndefined();
 });
 
 test('an extension selects a version, unless --program-dir does', () => {

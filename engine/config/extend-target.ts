@@ -1,5 +1,7 @@
 /** Derives a custom target from another one, usually a built-in one. */
+
 import { resolve } from 'node:path';
+import { type Defined, targetWithBothNames, withBothNames } from '../../harness/former-names.ts';
 import { SpecError } from '../../harness/spec.ts';
 import type { ContainerPlan, ContainerSystem, Placement } from '../../harness/systems/container-system.ts';
 import { withProgramDir } from '../../harness/systems/program-dir.ts';
@@ -26,10 +28,10 @@ export interface TargetExtension extends Partial<TargetDefinition> {
 
 /**
  * Defines a target that differs from `base` in its server flags, its version, its clients, or any other field. It keeps
- * the guarantees of `base`, so replace `promisesWith` if a flag weakens them. Throws a SpecError if the result is invalid.
+ * the guarantees of `base`, so replace `guaranteesWith` if a flag weakens them. Throws a SpecError if the result is invalid.
  */
-export function extendTarget(base: ContainerSystem, extension: TargetExtension): ContainerSystem {
-  const { flags = [], image, programDir, clients = {}, plan = base.plan, ...fields } = extension;
+export function extendTarget(base: ContainerSystem, extension: TargetExtension): Defined<ContainerSystem> {
+  const { flags = [], image, programDir, clients = {}, plan = base.plan, ...fields } = withBothNames(extension);
   if (image !== undefined && programDir !== undefined) {
     throw new SpecError(`the target ${fields.name} must have either image or programDir, not both`, {
       code: 'invalid-definition',
@@ -40,11 +42,11 @@ export function extendTarget(base: ContainerSystem, extension: TargetExtension):
     if (programDir === undefined) return { ...plan(placement), ...(image !== undefined && { image: { image } }) };
     return withProgramDir(plan({ ...placement, programDir: resolve(programDir) }), resolve(programDir));
   };
-  const { promisesWith, ...inherited } = base;
+  const { guaranteesWith, promisesWith, ...inherited } = targetWithBothNames(base);
   return defineTarget({
     ...inherited,
-    // `promisesWith` would take precedence over the new guarantees.
-    ...(promisesWith !== undefined && fields.promises === undefined && { promisesWith }),
+    // `guaranteesWith` would take precedence over the new guarantees.
+    ...(guaranteesWith !== undefined && fields.guarantees === undefined && withBothNames({ guaranteesWith })),
     services: [...new Set([...base.services, ...(Object.keys(clients) as ServiceName[])])],
     ...fields,
     clients: { ...base.clients, ...clients },

@@ -1,9 +1,11 @@
 /** `explore`: searches for a violation in rounds of many runs, shrinks what it finds, and stores it. */
+
 import { notDeterministic } from '../../explore/search/determinism.ts';
 import { Exploration } from '../../explore/search/exploration.ts';
 import { type Finding, isShorter } from '../../explore/search/job.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { withBothNames } from '../../harness/former-names.ts';
 import { reproduceCommand } from '../../harness/results.ts';
 import type { Body } from '../../node-contract/message.ts';
 import type { Description } from '../../node-contract/node.ts';
@@ -72,7 +74,7 @@ export async function explore<State, Config, B extends Body, D extends Descripti
     session.emit({
       type: 'searched',
       progress: search.exploration.progress,
-      marks: test.system.kind === 'state-machine' ? test.system.marks : {},
+      ...withBothNames({ coveragePoints: test.system.kind === 'state-machine' ? test.system.coveragePoints : {} }),
     });
     for (const job of search.abandoned) {
       const again = asTyped(`${reproduceCommand(job.spec)}${job.runs > 1 ? ` --runs ${job.runs}` : ''}`);

@@ -63,9 +63,9 @@ test.each([...new Set(['redis', ...others])])(
   async (target) => {
     const tests = await draws({ target, ...(target === 'redis' && { nodes: 1 }) }, 16);
     if (target === 'redis') expect(tests.some(({ faults }) => faults.length > 0)).toBe(true);
-    for (const { spec, promises, checkers, faults } of tests) {
+    for (const { spec, guarantees, checkers, faults } of tests) {
       const voided = (begun) =>
-        checkers.map(({ name }) => name).filter((name) => isKnownLimitation(promises, name, begun));
+        checkers.map(({ name }) => name).filter((name) => isKnownLimitation(guarantees, name, begun));
       expect(voided(faults.filter(beginsFault)), reproduceCommand(spec)).toEqual(voided([]));
     }
   },

@@ -107,10 +107,10 @@ function isSupported(spec: TestSpec, registry: Registry): boolean {
 
 function workloadOfGivenOps(name: string, { program }: TestSpec, { workloads }: Registry): string | undefined {
   const own = workloads.get(name);
-  if (own === undefined || own.judgesAnyOps) return own?.name;
+  if (own === undefined || own.checksAnyOps) return own?.name;
   // Maelstrom's workloads have weaker guarantees than the others of their service.
   if (program !== undefined) return undefined;
-  return [...workloads.values()].find(({ service, judgesAnyOps }) => service === own.service && judgesAnyOps)?.name;
+  return [...workloads.values()].find(({ service, checksAnyOps }) => service === own.service && checksAnyOps)?.name;
 }
 
 export interface StoredFinding {

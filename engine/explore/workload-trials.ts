@@ -72,7 +72,7 @@ function declares(system: TestedSystem, { name, service }: Workload): boolean {
     each.kind === 'state-machine' ? each.step : 'clients' in each ? each.clients[service] : undefined;
   const isBuiltIn = [...builtInTargets.values()].some((each) => implementationOf(each) === implementationOf(system));
   // A client is written for the workload that is named like its service.
-  return isBuiltIn || name === service || system.promises.some(({ property }) => property === name);
+  return isBuiltIn || name === service || system.guarantees.some(({ property }) => property === name);
 }
 
 function trialOf(

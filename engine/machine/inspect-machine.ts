@@ -259,18 +259,18 @@ const findingsOf = (kernel: Kernel): readonly Finding[] =>
 type Host = readonly [column: string, runtime: Runtime, system?: RegisteredSystem];
 
 function findFaults(hosts: readonly Host[]): readonly NemesisRow[] {
-  const moments = hosts.map(([host, runtime, system]) => {
+  const triggers = hosts.map(([host, runtime, system]) => {
     // Every runtime supports a server's triggers on its log.
     if (system?.kind === 'server') return [host, null] as const;
     const none = system === undefined || system.kind === 'state-machine' ? null : 'it has no triggers';
-    return [host, runtime.refusesMoments ?? none] as const;
+    return [host, runtime.refusesTriggers ?? none] as const;
   });
   return [
     ...[...nemeses.values()].map(({ name, faults }) => ({
       nemesis: name,
       refusals: Object.fromEntries(hosts.map(([host, runtime, system]) => [host, refusal(runtime, faults, system)])),
     })),
-    { nemesis: 'any, at a moment', refusals: Object.fromEntries(moments) },
+    { nemesis: 'any, at a moment', refusals: Object.fromEntries(triggers) },
   ];
 }
 

@@ -50,7 +50,8 @@ export function follow(journal: Journal, { spec, system }: Test, emit: (event: P
         emit({ type: 'runtime', message });
       },
       nodeChanged: (change) => tracker.onNode(change),
-      invariantBroken: ({ node, breach, name, reason }) => found(`${breach ?? name} on ${node}: ${reason}`),
+      invariantBroken: ({ node, violationTitle, name, reason }) =>
+        found(`${violationTitle ?? name} on ${node}: ${reason}`),
       ...(journal.digest === undefined ? {} : { digest: () => journal.digest!() }),
       messagesFromMs: journal.messagesFromMs,
     },

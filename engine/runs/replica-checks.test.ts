@@ -22,7 +22,7 @@ test('a run reports two leaders of one term, and diverged replicas as its headli
     },
     settled: async () => polls.n1 > 2 && polls.n2 > 2,
     digests: async (endpoints) => endpoints.map(({ node }) => ({ node, position: 'the end', digest: 'equal' })),
-    promises: [{ property: 'convergence', under: 'all' }],
+    guarantees: [{ property: 'convergence', under: 'all' }],
     clients: {
       set: ({ endpoint }) => ({
         async invoke({ f, value }) {

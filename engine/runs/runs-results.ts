@@ -71,7 +71,7 @@ export class RunsSum {
   readonly #unexplained: FailedRun[] = [];
   readonly #explained: FailedRun[] = [];
   readonly #unknownRuns: ListedRun[] = [];
-  #marksNotReached: readonly string[] | undefined;
+  #coveragePointsNotReached: readonly string[] | undefined;
   /** The warnings of the run that had the fewest. */
   #warnings: readonly string[] | undefined;
   /** The first warning about errors without faults. Unlike a gap in coverage, another run does not make up for it. */
@@ -95,8 +95,10 @@ export class RunsSum {
       const list = this.#unknownRuns;
       if (list.length < listedMax) list.push({ seed, reason: describeVerdict(results), reproduce });
     }
-    const { marksNotReached = [] } = tested ?? {};
-    this.#marksNotReached = (this.#marksNotReached ?? marksNotReached).filter((name) => marksNotReached.includes(name));
+    const { coveragePointsNotReached = [] } = tested ?? {};
+    this.#coveragePointsNotReached = (this.#coveragePointsNotReached ?? coveragePointsNotReached).filter((name) =>
+      coveragePointsNotReached.includes(name),
+    );
     if (warnings.length < (this.#warnings?.length ?? Number.POSITIVE_INFINITY)) this.#warnings = warnings;
   }
 
@@ -121,8 +123,8 @@ export class RunsSum {
 
   /** Describes the gaps in the combined coverage. */
   #untested(): readonly string[] {
-    const marks = this.#marksNotReached ?? [];
-    const reached = marks.length === 0 ? [] : [describeUnreached('No run has', marks)];
+    const coveragePoints = this.#coveragePointsNotReached ?? [];
+    const reached = coveragePoints.length === 0 ? [] : [describeUnreached('No run has', coveragePoints)];
     return [...this.#errors, ...(this.#warnings ?? []), ...reached];
   }
 }

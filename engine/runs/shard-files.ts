@@ -1,6 +1,8 @@
 /** Finds the results of shards in stores and in files with `--json` output. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
+import { resultsWithBothNames } from '../../harness/results.ts';
 import { displayList } from '../../history/display.ts';
 import { filesBelow } from './files-below.ts';
 import type { ShardResults } from './shard.ts';
@@ -44,9 +46,15 @@ const refuse = (what: string): never => {
 
 function shardIn(text: string): ShardResults | undefined {
   try {
-    const results = JSON.parse(text) as Partial<ShardResults> | null;
-    return Array.isArray(results?.shard?.each) ? (results as ShardResults) : undefined;
+    const results = JSON.parse(text) as ShardResults;
+    const { shard, firstFailure } = results;
+    return {
+      ...results,
+      firstFailure: firstFailure && resultsWithBothNames(firstFailure),
+      shard: { ...shard, each: shard.each.map(resultsWithBothNames) },
+    };
   } catch {
+    // The text is not JSON, or has no shard.
     return undefined;
   }
 }

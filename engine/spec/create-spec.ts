@@ -80,8 +80,9 @@ function baseForTarget(
     });
   }
   const count = typeof nodes === 'number' ? nodes : nodesOf(system);
-  const usual = client !== undefined && system.defaultWorkload === testCommands ? 'register' : system.defaultWorkload;
-  const base = defaultSpec(system.name, workload ?? usual, seed, count);
+  const defaultWorkload =
+    client !== undefined && system.defaultWorkload === testCommands ? 'register' : system.defaultWorkload;
+  const base = defaultSpec(system.name, workload ?? defaultWorkload, seed, count);
   return { system, base: { ...base, runtime: runtime ?? runtimesFor(system)[0]! } };
 }
 
@@ -115,6 +116,8 @@ export async function expandNemeses(
   if (alone === 'none') return [];
   const host = await registry.runtimes.get(runtime)?.();
   return [...registry.nemeses.values()]
-    .filter(({ usual, faults }) => usual && faults.every((fault) => host?.refuses(fault, system) === undefined))
+    .filter(
+      ({ isStandard, faults }) => isStandard && faults.every((fault) => host?.refuses(fault, system) === undefined),
+    )
     .map(({ name }) => name);
 }

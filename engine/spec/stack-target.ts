@@ -1,7 +1,9 @@
 /** Resolves the Compose stack of a test, which `--compose` or `defineStack` names. */
+
 import type { Registry } from '../../harness/resolved-test.ts';
 import { SpecError, type TestSpec } from '../../harness/spec.ts';
 import { completeStack, stackSettingsIn, unnamedStack } from '../../harness/systems/stack.ts';
+import { withKind } from '../../harness/systems/target-kind.ts';
 
 interface StackTest extends Pick<TestSpec, 'target' | 'options'> {
   /** Default: the replicas in the Compose file. */
@@ -34,5 +36,5 @@ export async function withStack(registry: Registry, { target, options, nodes }: 
   const { resolveStack, withResolvedStack } = await import('../../runtime/real/compose/stack.ts');
   const stack = { ...system.stack, ...overrides, ...(compose && { compose }) };
   const resolved = withResolvedStack({ ...system, stack }, await resolveStack(stack, nodes));
-  return { ...registry, targets: new Map([...registry.targets, [target, { ...resolved, kind: 'server' }]]) };
+  return { ...registry, targets: new Map([...registry.targets, [target, withKind(resolved)]]) };
 }

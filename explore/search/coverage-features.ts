@@ -28,9 +28,9 @@ export class CoverageFeatures {
   /** The sets of simultaneous roles seen, each identified by the sum of its hashes. */
   readonly #roleSets = new Set<number>();
 
-  add({ marks, nodeChanges, faults }: Pick<Results, 'marks' | 'nodeChanges' | 'faults'>): void {
-    for (const name in marks) {
-      const magnitude = 32 - Math.clz32(marks[name] as number);
+  add({ coveragePoints, nodeChanges, faults }: Pick<Results, 'coveragePoints' | 'nodeChanges' | 'faults'>): void {
+    for (const name in coveragePoints) {
+      const magnitude = 32 - Math.clz32(coveragePoints[name] as number);
       const known = this.#magnitudes.get(name) ?? 0;
       if (known & (1 << magnitude)) continue;
       this.#magnitudes.set(name, known | (1 << magnitude));
@@ -66,12 +66,12 @@ export class CoverageFeatures {
 }
 
 /** Whether any run reached the coverage point. */
-export const hasMark = (traits: ReadonlySet<string>, mark: string): boolean =>
-  Array.from({ length: 32 }, (_, i) => `${mark} ${i + 1}`).some((trait) => traits.has(trait));
+export const hasCoveragePoint = (coverageFeatures: ReadonlySet<string>, mark: string): boolean =>
+  Array.from({ length: 32 }, (_, i) => `${mark} ${i + 1}`).some((feature) => coverageFeatures.has(feature));
 
 /** Collects the outcomes of ops that were in flight when a fault began, such as `write info across kill`. */
 export class Overlaps {
-  readonly traits = new Set<string>();
+  readonly coverageFeatures = new Set<string>();
   readonly #faults: string[] = [];
   /** For each process, the number of faults that had begun when it invoked its current op. */
   readonly #before = new Map<Process, number>();
@@ -83,7 +83,7 @@ export class Overlaps {
     } else if (type === 'invoke') this.#before.set(process, faults.length);
     else {
       for (let i = this.#before.get(process) ?? 0; i < faults.length; i++) {
-        this.traits.add(`${f} ${type} across ${faults[i]}`);
+        this.coverageFeatures.add(`${f} ${type} across ${faults[i]}`);
       }
     }
   }

@@ -44,7 +44,7 @@ test('a setting whose runs end as unknown becomes rare, but still occurs', () =>
 test('a job ends early if most of its runs are unknown', async () => {
   const spec = { ...base, workload: 'set', nemesis: ['any-order'] };
   const runsIf = async (valid) => {
-    const results = { valid, checkers: {}, marks: {}, nodeChanges: [], faults: {}, simulatedMs: 0 };
+    const results = { valid, checkers: {}, coveragePoints: {}, nodeChanges: [], faults: {}, simulatedMs: 0 };
     return (await runJob({ spec, runs: 20, before: 0 }, async () => results, registry)).runs;
   };
   expect([await runsIf(true), await runsIf('unknown')]).toEqual([20, 2]);

@@ -11,10 +11,11 @@
  */
 
 import { errorsChecker } from '../../harness/errors-without-faults.ts';
+import { withBothNames } from '../../harness/former-names.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { CoveredLines, type UnreachedCode } from './code-coverage.ts';
-import { hasMark, phrasePrefix } from './coverage-features.ts';
+import { hasCoveragePoint, phrasePrefix } from './coverage-features.ts';
 import { InconclusiveSettings } from './inconclusive-settings.ts';
 import {
   addInconclusiveRun,
@@ -63,6 +64,8 @@ export interface Progress {
   /** The versions that real servers reported. Absent if there are none. */
   readonly versions?: readonly string[];
   /** The number of distinct coverage features reached. */
+  readonly coverageFeatures: number;
+  /** @deprecated Use `coverageFeatures`. */
   readonly traits: number;
   /** The number of injected faults, by kind. */
   readonly faults: Readonly<Record<string, number>>;
@@ -76,6 +79,7 @@ const initialProgress: Progress = {
   limits: 0,
   validWhole: 0,
   simulatedMs: 0,
+  coverageFeatures: 0,
   traits: 0,
   faults: {},
 };
@@ -85,7 +89,7 @@ export class Exploration {
   readonly #breadth: number;
   readonly #random: Random;
   readonly #features = new Set<string>();
-  readonly #marks: Set<string>;
+  readonly #coveragePoints: Set<string>;
   readonly #lines = new CoveredLines();
   readonly #corpus: TestSpec[] = [];
   readonly #inconclusive = new InconclusiveSettings();
@@ -100,7 +104,7 @@ export class Exploration {
   /** @param breadth multiplies the number of runs per round, to keep the workers of several machines busy */
   constructor(space: SearchSpace | RealSpace, seed: number, breadth = 1) {
     this.#space = space;
-    this.#marks = new Set('marks' in space ? space.marks : []);
+    this.#coveragePoints = new Set('coveragePoints' in space ? space.coveragePoints : []);
     this.#progress = 'test' in space ? { ...initialProgress, realTime: true } : initialProgress;
     this.#breadth = breadth;
     this.#random = randomStream(seed, 'explore');
@@ -178,9 +182,9 @@ export class Exploration {
       const { spec } = jobs[i] as Job;
       this.#lines.add(report.lines);
       this.#inconclusive.add(spec, report.runs, report.unknown);
-      const isNovel = report.traits.some((trait) => !this.#features.has(trait));
-      for (const trait of report.traits) this.#features.add(trait);
-      for (const mark of report.missedMarks) this.#marks.add(mark);
+      const isNovel = report.coverageFeatures.some((feature) => !this.#features.has(feature));
+      for (const feature of report.coverageFeatures) this.#features.add(feature);
+      for (const mark of report.missedCoveragePoints) this.#coveragePoints.add(mark);
       if (isNovel) this.#corpus.push(spec);
       if (this.#corpus.length > corpusSizeMax) this.#corpus.shift();
       for (const doubt of report.doubts) addInconclusiveRun(this.doubts, doubt);
@@ -199,7 +203,7 @@ export class Exploration {
 
   /** The target's coverage points that no run has reached. */
   get unreached(): readonly string[] {
-    return [...this.#marks].filter((mark) => !hasMark(this.#features, mark));
+    return [...this.#coveragePoints].filter((mark) => !hasCoveragePoint(this.#features, mark));
   }
 
   /** Empty unless the nodes are Node.js programs. */
@@ -208,7 +212,7 @@ export class Exploration {
   }
 
   get progress(): Progress {
-    return { ...this.#progress, traits: this.#features.size };
+    return withBothNames({ ...this.#progress, coverageFeatures: this.#features.size });
   }
 
   /** Returns the progress including the reports that the current round has produced so far. */

@@ -68,11 +68,11 @@ export interface JobReport {
   readonly errors?: readonly RunError[];
   /** The kinds of op that the system served in no attempt of the last complete run. Absent if there is none. */
   readonly unservedOps?: readonly string[];
-  readonly traits: readonly string[];
+  readonly coverageFeatures: readonly string[];
   /** The number of injected faults, by kind. */
   readonly faults: Readonly<Record<string, number>>;
   /** The coverage points that runs knew of but did not reach. A program reveals its points only as it runs. */
-  readonly missedMarks: readonly string[];
+  readonly missedCoveragePoints: readonly string[];
   /** Empty unless the nodes are Node.js programs. */
   readonly lines: LineCoverage;
   /** The versions that real servers reported. Absent if there are none. */
@@ -179,8 +179,8 @@ function withoutCoverageCheck(results: Results): Results {
 
 export class Tally {
   readonly lines = new CoveredLines();
-  readonly #traits = new CoverageFeatures();
-  readonly #missedMarks = new Set<string>();
+  readonly #coverageFeatures = new CoverageFeatures();
+  readonly #missedCoveragePoints = new Set<string>();
   readonly #faults: Record<string, number> = {};
   readonly #versions = new Set<string>();
   #simulatedMs = 0;
@@ -195,10 +195,11 @@ export class Tally {
     const results = withoutCoverageCheck(given);
     for (const error of results.errorsWithoutFaults ?? []) addRunError(this.#errors, { ...error, spec });
     this.add(results, results.simulatedMs);
-    for (const trait of overlaps) this.#traits.names.add(trait);
+    for (const feature of overlaps) this.#coverageFeatures.names.add(feature);
     const { valid, expected, checkers, tested, servers = [], load } = results;
     for (const { version } of servers) if (version !== null && load !== undefined) this.#versions.add(version);
-    if (spec.simulator !== undefined) for (const mark of tested?.marksNotReached ?? []) this.#missedMarks.add(mark);
+    if (spec.simulator !== undefined)
+      for (const mark of tested?.coveragePointsNotReached ?? []) this.#missedCoveragePoints.add(mark);
     const { byF = {} } = (checkers.stats ?? {}) as Partial<StatsVerdict>;
     this.#unservedOps = Object.entries(byF).flatMap(([f, { ok, refused }]) => (ok + refused === 0 ? f : []));
     if (valid === true) this.#validWhole++;
@@ -220,10 +221,10 @@ export class Tally {
     addInconclusiveRun(this.#doubts, { spec, kind: 'unknown', checker, reason });
   }
 
-  add(run: Pick<Results, 'valid' | 'marks' | 'nodeChanges' | 'faults'>, simulatedMs: number): void {
+  add(run: Pick<Results, 'valid' | 'coveragePoints' | 'nodeChanges' | 'faults'>, simulatedMs: number): void {
     this.#simulatedMs += simulatedMs;
     if (run.valid === 'unknown') this.#unknown++;
-    this.#traits.add(run);
+    this.#coverageFeatures.add(run);
     for (const f in run.faults) this.#faults[f] = (this.#faults[f] ?? 0) + (run.faults[f] as number);
   }
 
@@ -236,9 +237,9 @@ export class Tally {
       doubts: this.#doubts,
       ...(this.#errors.length > 0 && { errors: this.#errors }),
       ...(this.#unservedOps.length > 0 && { unservedOps: this.#unservedOps }),
-      traits: [...this.#traits.names],
+      coverageFeatures: [...this.#coverageFeatures.names],
       faults: this.#faults,
-      missedMarks: [...this.#missedMarks],
+      missedCoveragePoints: [...this.#missedCoveragePoints],
       lines: this.lines.coverage,
       ...(this.#versions.size > 0 && { versions: [...this.#versions] }),
     };
@@ -255,7 +256,7 @@ async function attempt(spec: TestSpec, perform: Perform, isTwice: boolean, evenL
     if (!isTwice) {
       const overlaps = new Overlaps();
       const results = await perform(spec, { ...discardingJournal, record: (op) => overlaps.record(op) });
-      return { results, overlaps: overlaps.traits, violation: violationOf(results, evenLimits) };
+      return { results, overlaps: overlaps.coverageFeatures, violation: violationOf(results, evenLimits) };
     }
     const [first, second]: [Op[], Op[]] = [[], []];
     const results = await perform(spec, { ...discardingJournal, record: (op) => void first.push(op) });

@@ -66,7 +66,7 @@ test('a short run that breaks an invariant is extended until clients observe the
     valid: false,
     checkers: { [checker]: { valid: false, reason: checker } },
     brokenInvariants: [{ name: 'log-matching' }],
-    marks: {},
+    coveragePoints: {},
     nodeChanges: [],
     faults: {},
     simulatedMs: 0,

@@ -12,10 +12,10 @@ import type { TestSpec } from '../../harness/spec.ts';
 import { type History, HistoryBuilder } from '../../history/history.ts';
 import { executeUntil } from '../../runtime/sim/any-order/any-order.ts';
 
-type QuickResult = Pick<Results, 'valid' | 'marks' | 'nodeChanges' | 'faults'>;
+type QuickResult = Pick<Results, 'valid' | 'coveragePoints' | 'nodeChanges' | 'faults'>;
 
 const faults = { 'any-order': 1 };
-const failedResult: QuickResult = { valid: false, marks: {}, nodeChanges: [], faults };
+const failedResult: QuickResult = { valid: false, coveragePoints: {}, nodeChanges: [], faults };
 
 /** Quick runs are abandoned once more than this many, and more than half, were useless, as when few ops get a reply. */
 const uselessMax = 4;
@@ -38,7 +38,7 @@ export class QuickRuns {
     const schedule = { file: '', options: [], faults: [], ops: [] };
     const setting = { ...this.#test, spec: { ...this.#test.spec, schedule } };
     const workload = registry.workloads.get(spec.workload);
-    this.#checkers = workload?.judgesAnyOps ? workload.create(setting).checkers : [];
+    this.#checkers = workload?.checksAnyOps ? workload.create(setting).checkers : [];
     this.#hasFinalReads = workload?.create(this.#test).finalReads !== undefined;
   }
 
@@ -51,7 +51,7 @@ export class QuickRuns {
       const { execution, history } = runUntilTimeLimit({ ...this.#test, spec: { ...this.#test.spec, seed } });
       const valid = execution.brokenInvariants.length > 0 ? false : this.#check(history);
       if (valid === 'unknown' && this.#hasFinalReads) this.#useless++;
-      return { valid, marks: execution.marks, nodeChanges: execution.nodeChanges, faults };
+      return { valid, coveragePoints: execution.coveragePoints, nodeChanges: execution.nodeChanges, faults };
     } catch {
       // A node threw. The full run will report the error.
       return failedResult;

@@ -76,7 +76,7 @@ describe('a job', () => {
       journal.log('n1', 1, 'a1b2 became leader at term 3');
       const load = loadOf(each, history, { cpuSaturation });
       const checkers = checker ? { [checker]: { valid: false, reason: 'bad' } } : {};
-      const rest = { expected: null, marks: {}, nodeChanges: [], faults: {}, simulatedMs: 1 };
+      const rest = { expected: null, coveragePoints: {}, nodeChanges: [], faults: {}, simulatedMs: 1 };
       return { history, results: { valid: checker === undefined, checkers, load, ...rest } };
     });
     return { ...report, specs };
@@ -107,7 +107,7 @@ describe('a job', () => {
   });
 
   test('counts log phrases as new behaviour, and an error of the machine as inconclusive', async () => {
-    expect((await jobWith(0)).traits).toContain('logged became leader at term');
+    expect((await jobWith(0)).coverageFeatures).toContain('logged became leader at term');
     expect(phraseOf('2026-01-01 GET /a/b 200')).toBeUndefined();
     const failed = await runRealJob({ spec, runs: 1, before: 0 }, () => Promise.reject(new Error('no space')));
     expect(failed).toMatchObject({ findings: [], unknown: 1, doubts: [{ reason: 'no space' }] });

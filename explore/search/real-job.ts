@@ -93,7 +93,7 @@ async function attempt(spec: TestSpec, perform: Perform, includeLimitations: boo
   };
   try {
     const { results, history } = await perform(spec, journal);
-    const run = { results, history, features: [...overlaps.traits, ...features] };
+    const run = { results, history, features: [...overlaps.coverageFeatures, ...features] };
     const violation = realViolationOf(results, includeLimitations);
     if (violation === undefined) return run;
     const recording = { results, history: [...encodeHistory(history)].join(''), logs };

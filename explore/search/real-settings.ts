@@ -178,8 +178,8 @@ function drawParameters(random: Random, all: readonly TuningParameter[], spec: T
 /** Returns nemeses in order of preference. A target that declares no guarantees gets only the standard ones. */
 function drawNemeses(random: Random, { registry, test }: RealSpace): readonly string[] {
   const all = random.shuffle([...registry.nemeses.values()]);
-  const standard = all.filter((each) => each.usual || isServerNemesis(each));
-  const others = test.promises.length === 0 ? [] : all.filter((each) => !each.onRequest && !each.alone);
+  const standard = all.filter((each) => each.isStandard || isServerNemesis(each));
+  const others = test.guarantees.length === 0 ? [] : all.filter((each) => !each.onRequest && !each.alone);
   return (random.chance(1, 2) ? [...standard, ...others] : [...others, ...standard]).map(({ name }) => name);
 }
 
@@ -211,7 +211,7 @@ function withTiming(
 function testOf(spec: TestSpec, { registry, runtime }: RealSpace): Test | undefined {
   try {
     const test = resolveTest(spec, registry);
-    const faults = [...(test.faults ?? []), ...(holdsSyncs(test.moments) ? (['slow-disk'] as const) : [])];
+    const faults = [...(test.faults ?? []), ...(holdsSyncs(test.triggers) ? (['slow-disk'] as const) : [])];
     const isPossible = faults.every((fault) => runtime.refuses(fault, test.system) === undefined);
     return isPossible && test.nemeses?.length === spec.nemesis.length ? test : undefined;
   } catch (error) {
@@ -224,7 +224,7 @@ function testOf(spec: TestSpec, { registry, runtime }: RealSpace): Test | undefi
 function strengthOf(spec: TestSpec, space: RealSpace): number {
   const sizeOf = (under: Guarantee['under']): number =>
     under === 'never' ? 0 : 1 + (under === 'all' ? faultNames : under).length;
-  return (testOf(spec, space)?.promises ?? []).reduce((sum, { under }) => sum + sizeOf(under), 0);
+  return (testOf(spec, space)?.guarantees ?? []).reduce((sum, { under }) => sum + sizeOf(under), 0);
 }
 
 /** Whether the test can run, and its workload checks something that the target guarantees at least in a weaker form. */
@@ -232,7 +232,7 @@ function isTestable(spec: TestSpec, space: RealSpace): boolean {
   const test = testOf(spec, space);
   if (test === undefined) return false;
   const { checkers } = space.registry.workloads.get(spec.workload)!.create(test);
-  const never = test.promises.filter(({ under, still }) => under === 'never' && still === undefined);
+  const never = test.guarantees.filter(({ under, still }) => under === 'never' && still === undefined);
   return checkers.some(({ name }) => !never.some(({ property }) => property === name));
 }
 

@@ -45,9 +45,9 @@ export interface SearchSpace {
   readonly shortRunsMs: readonly number[];
   readonly tuningParameters: readonly TuningParameter[];
   /** The names of the target's triggers. */
-  readonly moments: readonly string[];
+  readonly triggers: readonly string[];
   /** The names of the target's coverage points. */
-  readonly marks: readonly string[];
+  readonly coveragePoints: readonly string[];
 }
 
 /** Returns the search space: every workload and fault that the target tolerates and the simulator supports. */
@@ -60,16 +60,16 @@ export function spaceOf(
 ): SearchSpace {
   const { services } = system;
   const stateMachine = system.kind === 'state-machine' ? system : undefined;
-  const moments = stateMachine?.moments ?? [];
-  const { promises } = versionOf(system, base, workloads.get(base.workload)?.service ?? '');
+  const triggers = stateMachine?.triggers ?? [];
+  const { guarantees } = versionOf(system, base, workloads.get(base.workload)?.service ?? '');
   // A run may combine any workload with any of the faults, so every guarantee must hold.
-  const properties = promises.map(({ property }) => property);
+  const properties = guarantees.map(({ property }) => property);
   const processes =
     system.kind === 'server' ? { processes: processesOf(system, base), operations: operationsOf(system, base) } : {};
   const setting = {
     spec: base,
     nodeIds: nodeIdsOf(base),
-    moments,
+    triggers,
     ...(base.roles && { roles: base.roles }),
     ...processes,
   };
@@ -82,11 +82,11 @@ export function spaceOf(
       (!nemesis.onRequest || (system.kind !== 'state-machine' && isServerNemesis(nemesis))) &&
       !refuses(nemesis) &&
       hasEnoughNodes(nemesis) &&
-      tolerates({ system, promises }, [nemesis], properties) &&
+      tolerates({ system, guarantees }, [nemesis], properties) &&
       appliesToTarget(nemesis, setting),
   );
   const offered = [...workloads.values()].filter(({ service }) => services.includes(service));
-  const checked = withGuarantees(offered, promises, setting);
+  const checked = withGuarantees(offered, guarantees, setting);
   return {
     base,
     fixed,
@@ -96,25 +96,25 @@ export function spaceOf(
     ),
     hasPrimaries: system.kind === 'server' ? system.status !== undefined : system.kind === 'state-machine',
     nemeses: tolerated.filter(({ alone }) => !alone).map(({ name }) => name),
-    defaultNemeses: tolerated.filter(({ usual }) => usual).map(({ name }) => name),
+    defaultNemeses: tolerated.filter(({ isStandard }) => isStandard).map(({ name }) => name),
     anyOrder: tolerated.some(({ name }) => name === 'any-order'),
     // Timed behaviour, such as lease expiry, needs longer runs. They stay cheap because most of the time passes without
     // steps.
     shortRunsMs: stateMachine?.trustsClocks ? [4000, 8000, 8000, 12_000] : [500, 1000, 1000, 2000],
     tuningParameters: tuningParametersOf(system),
     sizes,
-    marks: Object.keys(stateMachine?.marks ?? {}),
-    moments: moments.map(({ name }) => name),
+    coveragePoints: Object.keys(stateMachine?.coveragePoints ?? {}),
+    triggers: triggers.map(({ name }) => name),
   };
 }
 
 /** Drops the workloads that check only properties the target never guarantees, unless that would leave none. */
 function withGuarantees(
   workloads: readonly Workload[],
-  promises: readonly Guarantee[],
+  guarantees: readonly Guarantee[],
   setting: Setting,
 ): readonly Workload[] {
-  const never = new Set(promises.filter(({ under }) => under === 'never').map(({ property }) => property));
+  const never = new Set(guarantees.filter(({ under }) => under === 'never').map(({ property }) => property));
   if (never.size === 0) return workloads;
   const promised = workloads.filter((each) => each.create(setting).checkers.some(({ name }) => !never.has(name)));
   return promised.length === 0 ? workloads : promised;
@@ -221,15 +221,15 @@ export const nemesisByOption: Readonly<Partial<Record<OptionField, string>>> = {
 };
 
 /** Chooses triggers, one-way partitions, and restart storms. Each option is set in at least half of the runs. */
-function drawFaultOptions(random: Random, { moments, hasPrimaries }: SearchSpace): OptionValues {
+function drawFaultOptions(random: Random, { triggers, hasPrimaries }: SearchSpace): OptionValues {
   // The fewer the selectors, the more faults wait for a trigger. One remains, because the triggers may never fire.
   const among = (...selectors: readonly string[]): readonly string[] => {
-    if (moments.length === 0) return selectors;
-    const triggers = random.chance(1, 2) ? moments : [random.pick(moments)];
-    return [...triggers, ...random.pick([['one'], ['primaries'], selectors])];
+    if (triggers.length === 0) return selectors;
+    const chosen = random.chance(1, 2) ? triggers : [random.pick(triggers)];
+    return [...chosen, ...random.pick([['one'], ['primaries'], selectors])];
   };
   const usable = (names: readonly string[]) => names.filter((name) => hasPrimaries || name !== 'primaries');
-  const isolatesPrimaries = random.chance(1, moments.length === 0 ? 2 : 3);
+  const isolatesPrimaries = random.chance(1, triggers.length === 0 ? 2 : 3);
   const options: OptionValues = {
     partition: usable(isolatesPrimaries ? ['primaries'] : among('one', 'halves', 'primaries', 'swizzle')),
     direction: 'random',
@@ -237,7 +237,7 @@ function drawFaultOptions(random: Random, { moments, hasPrimaries }: SearchSpace
     restart: everyRestart,
     pause: usable(among('one', 'primaries')),
   };
-  return Object.fromEntries(Object.entries(options).filter(() => random.chance(moments.length === 0 ? 2 : 3, 4)));
+  return Object.fromEntries(Object.entries(options).filter(() => random.chance(triggers.length === 0 ? 2 : 3, 4)));
 }
 
 /** Removes the options of nemeses that the spec does not use. */

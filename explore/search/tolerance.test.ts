@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { tolerates } from './tolerance.ts';
 
-const kill = { name: 'kill', faults: ['kill', 'start'], usual: true };
+const kill = { name: 'kill', faults: ['kill', 'start'], isStandard: true };
 const power = { name: 'lose-unfsynced', faults: ['lose-unfsynced', 'start'] };
 const underKills = { property: 'a', under: ['kill'] };
 
@@ -13,6 +13,6 @@ test.each([
   ['no fault that voids a weaker form', 'server', [{ property: 'a', under: 'never', still: underKills }], power, false],
   ['power failures by default', 'server', [], power, true],
   ['no power failures by default', 'state-machine', [], power, false],
-])('allows %s (%s)', (_, kind, promises, nemesis, expected) => {
-  expect(tolerates({ system: { kind }, promises }, [nemesis], ['a'])).toBe(expected);
+])('allows %s (%s)', (_, kind, guarantees, nemesis, expected) => {
+  expect(tolerates({ system: { kind }, guarantees }, [nemesis], ['a'])).toBe(expected);
 });

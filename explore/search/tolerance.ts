@@ -15,16 +15,16 @@ export const isServerNemesis = ({ name }: Nemesis): boolean => serverNemeses.has
  * counts as that form. A target that declares no guarantees tolerates the faults that are standard for its kind.
  */
 export function tolerates(
-  { system, promises }: { readonly system: TestedSystem; readonly promises: readonly Guarantee[] },
+  { system, guarantees }: { readonly system: TestedSystem; readonly guarantees: readonly Guarantee[] },
   nemeses: readonly Nemesis[],
   properties: readonly string[],
 ): boolean {
-  if (promises.length === 0) {
+  if (guarantees.length === 0) {
     return nemeses.every(
-      (each) => each.usual || each.alone || (system.kind !== 'state-machine' && isServerNemesis(each)),
+      (each) => each.isStandard || each.alone || (system.kind !== 'state-machine' && isServerNemesis(each)),
     );
   }
-  const weakest = promises.map((each) => ({ ...each, under: each.still?.under ?? each.under }));
+  const weakest = guarantees.map((each) => ({ ...each, under: each.still?.under ?? each.under }));
   const faults = nemeses.flatMap((each) => each.faults).filter(beginsFault);
   return properties.every((name) => isKnownLimitation(weakest, name, []) || !isKnownLimitation(weakest, name, faults));
 }

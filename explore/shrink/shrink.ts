@@ -45,7 +45,7 @@ export interface Shrinking {
   record(spec: TestSpec): Promise<RecordedSchedule | undefined>;
   /**
    * Returns a workload that can check any subset of this workload's ops: the workload itself, or another one of the
-   * same service with `judgesAnyOps`. Violations such as broken invariants and outages do not depend on the choice.
+   * same service with `checksAnyOps`. Violations such as broken invariants and outages do not depend on the choice.
    */
   workloadOfGivenOps(workload: string): string | undefined;
   /** Whether shrinking must stop and return its best result so far. */

@@ -37,7 +37,7 @@ export type NodeState = 'running' | 'paused' | 'down';
 /** A node that is suspended at triggers until the nemeses that wait for them have acted. */
 export interface TriggeredNode {
   readonly node: string;
-  readonly moments: readonly string[];
+  readonly triggers: readonly string[];
 }
 
 /** A step in which one of a node's clients may send an op. */
@@ -86,7 +86,7 @@ export interface ClusterView {
   /** Whether kills and pauses should choose this node only if they are aimed at it by name. */
   isSpared?(node: string): boolean;
   /** The node that is suspended at a trigger, if there is one. */
-  readonly atMoment?: TriggeredNode | undefined;
+  readonly atTrigger?: TriggeredNode | undefined;
   /** Tells the runtime that a nemesis is waiting for this trigger. It may be called repeatedly. */
   awaitTrigger?(name: string): void;
   /**

@@ -8,7 +8,7 @@ export const nodeSelectors = ['leader', 'primaries', 'all', 'triggered'] as cons
 
 export const isSelector = (text: string): boolean => (nodeSelectors as readonly string[]).includes(text);
 
-type View = Pick<ClusterView, 'nodeIds' | 'primaries' | 'atMoment'>;
+type View = Pick<ClusterView, 'nodeIds' | 'primaries' | 'atTrigger'>;
 
 /** Resolves the selectors in a fault. Returns undefined if they match no node, as `leader` does during an election. */
 export function resolveSelectors(fault: Fault, view: View): Fault | undefined {
@@ -43,7 +43,7 @@ function resolveList(list: readonly (string | Link)[], view: View): readonly (st
 
 function resolveSelector(name: string, view: View): readonly string[] {
   if (name === 'leader') return view.primaries().slice(0, 1);
-  if (name === 'triggered') return view.atMoment === undefined ? [] : [view.atMoment.node];
+  if (name === 'triggered') return view.atTrigger === undefined ? [] : [view.atTrigger.node];
   if (name === 'primaries') return view.primaries();
   return name === 'all' ? view.nodeIds : [bareName(name)];
 }

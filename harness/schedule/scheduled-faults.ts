@@ -26,7 +26,7 @@ export interface ScheduledFaults {
   /** The names of the target's operations that it runs. */
   readonly operations: readonly string[];
   /** The triggers that faults wait for. */
-  readonly triggers: readonly string[];
+  readonly triggerNames: readonly string[];
   /** An upper bound on the number of nodes whose synced data is damaged. */
   readonly damagedMax: number;
 }
@@ -66,7 +66,7 @@ export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
     faults: [...new Set([...timed.map(({ fault }) => fault.f), ...undone])],
     asked: begun.map((f) => ({ name: f, faults: [f] })),
     operations: timed.flatMap(({ fault }) => (fault.f === 'operate' ? [fault.operation] : [])),
-    triggers: timed.flatMap(({ trigger }) => trigger ?? []),
+    triggerNames: timed.flatMap(({ trigger }) => trigger ?? []),
     damagedMax: countDamaged(timed, nodeIdsOf(spec)),
     versions: timed.flatMap(({ fault }) => ('to' in fault && fault.to !== undefined ? [fault.to] : [])),
   };
@@ -99,7 +99,7 @@ class Timetable implements Generator {
       const { at, fault, trigger } = this.#timed[i] as TimedFault;
       if (at > context.time) return [askAgainAt(at), this];
       if (!context.free.includes('nemesis')) return ['pending', this];
-      const isWaiting = trigger !== undefined && !context.view.atMoment?.moments.includes(trigger);
+      const isWaiting = trigger !== undefined && !context.view.atTrigger?.triggers.includes(trigger);
       const now = isWaiting ? undefined : resolveSelectors(fault, context.view);
       if (now !== undefined) return [injection(now), new Timetable(this.#timed, i + 1)];
       const nextAt = this.#timed[i + 1]?.at ?? Number.POSITIVE_INFINITY;

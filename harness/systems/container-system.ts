@@ -273,17 +273,21 @@ export interface ThirdPartySystem extends Target {
   /** The choices that `--target-option` can set. */
   readonly options: readonly TargetOption[];
   /**
-   * Returns the guarantees for one service under the given target options. Default: `promises`.
+   * Returns the guarantees for one service under the given target options. Default: `guarantees`.
    *
    * @param isBalanced whether `--balance` lets clients switch between nodes
    * @param nodes the size of the cluster
    */
-  promisesWith?(
+  guaranteesWith?(
     options: Readonly<Record<string, string>>,
     service: ServiceName,
     isBalanced?: boolean,
     nodes?: number,
   ): readonly Guarantee[];
+  /** @deprecated Use `guaranteesWith`. */
+  readonly promisesWith?: NonNullable<ThirdPartySystem['guaranteesWith']>;
+  /** @deprecated Use `guarantees`. */
+  readonly promises: readonly Guarantee[];
   /**
    * Whether the node is ready to serve. It is polled after each start. Default: the node is ready once its first client
    * port accepts connections.

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { expectedOutcome, guaranteesFor, isKnownLimitation, reasonsNeverGuaranteed } from './guarantees.ts';
 
-const promises = [
+const guarantees = [
   { property: 'linearizable', under: ['partition', 'kill'] },
   { property: 'linearizable', under: ['bump'] },
   { property: 'recovery', under: 'all' },
@@ -9,30 +9,30 @@ const promises = [
 
 describe('a known limitation', () => {
   test('applies if no guarantee for the property covers a fault', () => {
-    expect(isKnownLimitation(promises, 'linearizable', ['drift'])).toBe(true);
-    expect(isKnownLimitation(promises, 'linearizable', ['partition', 'drift'])).toBe(true);
+    expect(isKnownLimitation(guarantees, 'linearizable', ['drift'])).toBe(true);
+    expect(isKnownLimitation(guarantees, 'linearizable', ['partition', 'drift'])).toBe(true);
   });
 
   test('does not apply if one guarantee covers all injected faults', () => {
-    expect(isKnownLimitation(promises, 'linearizable', [])).toBe(false);
-    expect(isKnownLimitation(promises, 'linearizable', ['partition'])).toBe(false);
-    expect(isKnownLimitation(promises, 'linearizable', ['bump'])).toBe(false);
-    expect(isKnownLimitation(promises, 'recovery', ['drift', 'kill'])).toBe(false);
+    expect(isKnownLimitation(guarantees, 'linearizable', [])).toBe(false);
+    expect(isKnownLimitation(guarantees, 'linearizable', ['partition'])).toBe(false);
+    expect(isKnownLimitation(guarantees, 'linearizable', ['bump'])).toBe(false);
+    expect(isKnownLimitation(guarantees, 'recovery', ['drift', 'kill'])).toBe(false);
   });
 
   test('applies to a combination of faults that are only covered separately', () => {
-    expect(isKnownLimitation(promises, 'linearizable', ['partition', 'bump'])).toBe(true);
+    expect(isKnownLimitation(guarantees, 'linearizable', ['partition', 'bump'])).toBe(true);
   });
 
   test('applies to damage of durable data unless a guarantee names that fault', () => {
-    expect(isKnownLimitation(promises, 'recovery', ['truncate', 'kill'])).toBe(true);
-    expect(isKnownLimitation(promises, 'recovery', ['bitflip'])).toBe(true);
+    expect(isKnownLimitation(guarantees, 'recovery', ['truncate', 'kill'])).toBe(true);
+    expect(isKnownLimitation(guarantees, 'recovery', ['bitflip'])).toBe(true);
     const robust = [{ property: 'recovery', under: ['kill', 'truncate'] }];
     expect(isKnownLimitation(robust, 'recovery', ['truncate', 'kill'])).toBe(false);
   });
 
   test('does not apply to a property without guarantees', () => {
-    expect(isKnownLimitation(promises, 'invariants', ['drift'])).toBe(false);
+    expect(isKnownLimitation(guarantees, 'invariants', ['drift'])).toBe(false);
   });
 });
 
@@ -51,22 +51,22 @@ describe('the expected outcome', () => {
   const violated = { linearizable: { valid: false }, stats: { valid: true } } as const;
 
   test('is bug if a bug is enabled', () => {
-    expect(expectedOutcome('stale-read', promises, violated, [])).toBe('bug');
+    expect(expectedOutcome('stale-read', guarantees, violated, [])).toBe('bug');
   });
 
   test('is limit if every violation is a known limitation', () => {
-    expect(expectedOutcome(null, promises, violated, ['drift'])).toBe('limit');
-    expect(expectedOutcome(null, promises, { ...violated, recovery: { valid: false } }, ['drift'])).toBe(null);
+    expect(expectedOutcome(null, guarantees, violated, ['drift'])).toBe('limit');
+    expect(expectedOutcome(null, guarantees, { ...violated, recovery: { valid: false } }, ['drift'])).toBe(null);
   });
 
   test('is null if a guarantee is violated or there is no violation', () => {
-    expect(expectedOutcome(null, promises, violated, ['kill'])).toBe(null);
-    expect(expectedOutcome(null, promises, { linearizable: { valid: 'unknown' } }, ['drift'])).toBe(null);
+    expect(expectedOutcome(null, guarantees, violated, ['kill'])).toBe(null);
+    expect(expectedOutcome(null, guarantees, { linearizable: { valid: 'unknown' } }, ['drift'])).toBe(null);
   });
 });
 
 test('scheduled damage is a known limitation only if it can hit more than a minority', () => {
-  const system = { toleratesDiskDamage: true, promises: [{ property: 'linearizable', under: 'all' }] };
+  const system = { toleratesDiskDamage: true, guarantees: [{ property: 'linearizable', under: 'all' }] };
   const isLimit = (...faults) => {
     const spec = { nodes: 3, nemesis: [], options: {}, timeLimitMs: 9000, schedule: { faults } };
     return isKnownLimitation(guaranteesFor(system, {}, spec), 'linearizable', ['misdirect']);
@@ -79,7 +79,7 @@ test('scheduled damage is a known limitation only if it can hit more than a mino
 });
 
 test('damage to one of two nodes is a known limitation', () => {
-  const system = { toleratesDiskDamage: true, promises: [{ property: 'recovery', under: 'all' }] };
+  const system = { toleratesDiskDamage: true, guarantees: [{ property: 'recovery', under: 'all' }] };
   const promised = guaranteesFor(system, {}, { nodes: 2, nemesis: ['misdirect'], options: {} });
   expect(isKnownLimitation(promised, 'recovery', ['misdirect'])).toBe(true);
 });

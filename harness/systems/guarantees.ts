@@ -20,8 +20,12 @@ const detectableFaults = faultsWhere(({ loses }) => loses !== 'synced-silently')
  * Whether a violation of `property` is a known limitation: the target has guarantees for the property, but none of them
  * covers every injected fault. A property without any guarantee has no known limitations.
  */
-export function isKnownLimitation(promises: readonly Guarantee[], property: string, faults: Iterable<string>): boolean {
-  const relevant = promises.filter((promise) => promise.property === property);
+export function isKnownLimitation(
+  guarantees: readonly Guarantee[],
+  property: string,
+  faults: Iterable<string>,
+): boolean {
+  const relevant = guarantees.filter((guarantee) => guarantee.property === property);
   const happened = [...faults];
   const isCovered = (under: Guarantee['under'], fault: string): boolean =>
     under === 'all' ? !durabilityFaults.has(fault) : under.includes(fault === 'upgrade' ? 'kill' : fault);
@@ -39,9 +43,11 @@ export function guaranteesFor(
   options: Readonly<Record<string, string>>,
   spec: TestSpec,
 ): readonly Guarantee[] {
-  const promises = system.promisesWith?.(options) ?? system.promises;
-  if (!toleratesDiskDamage(system) || budgetOf(spec) === 'none' || !damagesOnlyMinority(spec)) return promises;
-  return promises.map((promise) => (promise.under === 'all' ? { ...promise, under: detectableFaults } : promise));
+  const guarantees = system.guaranteesWith?.(options) ?? system.guarantees ?? [];
+  if (!toleratesDiskDamage(system) || budgetOf(spec) === 'none' || !damagesOnlyMinority(spec)) return guarantees;
+  return guarantees.map((guarantee) =>
+    guarantee.under === 'all' ? { ...guarantee, under: detectableFaults } : guarantee,
+  );
 }
 
 /**
@@ -54,31 +60,31 @@ function damagesOnlyMinority(spec: TestSpec): boolean {
 }
 
 /** Extends guarantees to `drift` if the run's clock drift stayed within their `driftPpmMax`. */
-export function guaranteesUnderDrift(promises: readonly Guarantee[], history: History): readonly Guarantee[] {
-  if (promises.every(({ driftPpmMax }) => driftPpmMax === undefined)) return promises;
+export function guaranteesUnderDrift(guarantees: readonly Guarantee[], history: History): readonly Guarantee[] {
+  if (guarantees.every(({ driftPpmMax }) => driftPpmMax === undefined)) return guarantees;
   let [slowest, fastest] = [0, 0];
   for (const { value: fault } of faultOpsOf(history)) {
     if (fault.f !== 'drift') continue;
     const rates = Object.values(fault.partsPerMillion);
     [slowest, fastest] = [Math.min(slowest, ...rates), Math.max(fastest, ...rates)];
   }
-  return promises.map((promise) => {
-    const { under, driftPpmMax = -1 } = promise;
+  return guarantees.map((guarantee) => {
+    const { under, driftPpmMax = -1 } = guarantee;
     return typeof under === 'string' || fastest - slowest > driftPpmMax
-      ? promise
-      : { ...promise, under: [...under, 'drift'] };
+      ? guarantee
+      : { ...guarantee, under: [...under, 'drift'] };
   });
 }
 
 /** Returns, for each option value such as `acks=1`, the guarantees that differ from the default ones. */
 export function guaranteesByOption({
   options = [],
-  promises,
-  promisesWith,
+  guarantees = [],
+  guaranteesWith,
 }: NodeSystem): ReadonlyMap<string, readonly Guarantee[]> {
-  const defaults = new Set(promises.map((promise) => JSON.stringify(promise)));
+  const defaults = new Set(guarantees.map((guarantee) => JSON.stringify(guarantee)));
   const differing = (name: string, value: string): readonly Guarantee[] =>
-    promisesWith?.({ [name]: value }).filter((promise) => !defaults.has(JSON.stringify(promise))) ?? [];
+    guaranteesWith?.({ [name]: value }).filter((guarantee) => !defaults.has(JSON.stringify(guarantee))) ?? [];
   const all = options.flatMap(({ name, values }) =>
     values.map((value) => [`${name}=${value}`, differing(name, value)] as const),
   );
@@ -87,11 +93,11 @@ export function guaranteesByOption({
 
 /** Returns the documented reasons for the violated properties that the target never guarantees. */
 export const reasonsNeverGuaranteed = (
-  promises: readonly Guarantee[],
+  guarantees: readonly Guarantee[],
   verdicts: Readonly<Record<string, Verdict>>,
 ): readonly string[] => [
   ...new Set(
-    promises.flatMap(({ property, under, except }) =>
+    guarantees.flatMap(({ property, under, except }) =>
       under === 'never' && except !== undefined && verdicts[property]?.valid === false ? [except] : [],
     ),
   ),
@@ -100,7 +106,7 @@ export const reasonsNeverGuaranteed = (
 /** Returns `bug` if a bug is enabled, `limit` if every violation is a known limitation, and otherwise null. */
 export function expectedOutcome(
   bug: string | null,
-  promises: readonly LossyGuarantee[],
+  guarantees: readonly LossyGuarantee[],
   verdicts: Readonly<Record<string, Verdict>>,
   faults: Iterable<string>,
 ): 'bug' | 'limit' | null {
@@ -108,12 +114,12 @@ export function expectedOutcome(
   const violated = Object.keys(verdicts).filter((name) => verdicts[name]?.valid === false);
   const happened = [...faults];
   const ruledOut = (name: string): readonly unknown[] => [verdicts[name]?.not, verdicts[name]?.alsoNot].flat();
-  const weaker = promises.flatMap(({ property, still, signsOfLoss = [] }) => {
+  const weaker = guarantees.flatMap(({ property, still, signsOfLoss = [] }) => {
     if (still === undefined || !ruledOut(property).includes(still.model)) return [];
     const anomalies: readonly unknown[] = [verdicts[property]?.anomalies].flat();
-    return [{ property, under: signsOfLoss.some((sign) => anomalies.includes(sign)) ? [] : still.under }];
+    return [{ property, under: signsOfLoss.some((condition) => anomalies.includes(condition)) ? [] : still.under }];
   });
   const limits =
-    violated.length > 0 && violated.every((name) => isKnownLimitation([...promises, ...weaker], name, happened));
+    violated.length > 0 && violated.every((name) => isKnownLimitation([...guarantees, ...weaker], name, happened));
   return limits ? 'limit' : null;
 }

@@ -11,6 +11,7 @@ import { defaultSpec } from '../spec.ts';
 
 export interface ProgramSystem extends Target {
   readonly kind: 'program';
+  readonly guarantees: readonly [];
   readonly program: ProgramSpec;
 }
 
@@ -30,7 +31,7 @@ export const programSystem = (
   defaultWorkload: workload,
   bugs: [],
   invariants: [],
-  promises: [],
+  guarantees: [],
   program,
 });
 

@@ -6,7 +6,7 @@ import { checkTerms } from './raft-terms.ts';
  * Checks a sequence of events. `1F5` is a poll of n1 as a follower in term 5, and `1L5` as the leader. `1:kill` is a
  * fault on n1, after which it restarts. Returns the names of the violations, and then one `warning` for each warning.
  */
-function check(text: string, promises = []) {
+function check(text: string, guarantees = []) {
   const [polls, faults, incarnations] = [[], [], {}];
   for (const [time, [id, kind, ...rest]] of text.split(' ').entries()) {
     const [node, detail] = [`n${id}`, rest.join('')];
@@ -17,7 +17,11 @@ function check(text: string, promises = []) {
     } else
       polls.push({ time, node, term: Number(detail), primary: kind === 'L', incarnation: incarnations[node] ?? 0 });
   }
-  const { broken, warnings } = checkTerms(polls, History.from(faults.map((op, index) => ({ ...op, index }))), promises);
+  const { broken, warnings } = checkTerms(
+    polls,
+    History.from(faults.map((op, index) => ({ ...op, index }))),
+    guarantees,
+  );
   return [...broken.map(({ name }) => name), ...warnings.map(() => 'warning')];
 }
 

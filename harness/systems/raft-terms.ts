@@ -14,9 +14,12 @@ import type { BrokenInvariant, TermPoll } from '../ports.ts';
 import { isKnownLimitation } from './guarantees.ts';
 
 const rules = {
-  'monotonic-terms': { breach: 'Term decreased', rule: "A node's term never decreases while it runs." },
-  'durable-terms': { breach: 'Term lost in a restart', rule: 'A node syncs its term before it requests votes.' },
-  'election-safety': { breach: 'Two leaders in one term', rule: 'At most one leader is elected in a term.' },
+  'monotonic-terms': { violationTitle: 'Term decreased', rule: "A node's term never decreases while it runs." },
+  'durable-terms': {
+    violationTitle: 'Term lost in a restart',
+    rule: 'A node syncs its term before it requests votes.',
+  },
+  'election-safety': { violationTitle: 'Two leaders in one term', rule: 'At most one leader is elected in a term.' },
 } as const;
 
 export const termInvariants: readonly string[] = Object.keys(rules);
@@ -35,9 +38,9 @@ interface Loss {
 export function checkTerms(
   polls: readonly TermPoll[],
   history: History,
-  promises: readonly Guarantee[],
+  guarantees: readonly Guarantee[],
 ): { readonly broken: readonly BrokenInvariant[]; readonly warnings: readonly string[] } {
-  const losses = lossesIn(history, promises);
+  const losses = lossesIn(history, guarantees);
   const broken = new Map<string, BrokenInvariant>();
   const warnings = new Map<string, string>();
   const latest = new Map<string, TermPoll>();
@@ -83,10 +86,10 @@ export function checkTerms(
 }
 
 /** A power failure counts only if the target's guarantees show that it does not sync everything. */
-function lossesIn(history: History, promises: readonly Guarantee[]): readonly Loss[] {
+function lossesIn(history: History, guarantees: readonly Guarantee[]): readonly Loss[] {
   const isUnsafe = (f: string): boolean =>
-    promises.some(
-      ({ property }) => isKnownLimitation(promises, property, [f]) && !isKnownLimitation(promises, property, []),
+    guarantees.some(
+      ({ property }) => isKnownLimitation(guarantees, property, [f]) && !isKnownLimitation(guarantees, property, []),
     );
   const faults = new Set(['remove', ...durabilityFaults, ...diskErrors, ...powerFailures.filter(isUnsafe)]);
   return [...history.nemesisLines()].flatMap((line) => {

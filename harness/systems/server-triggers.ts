@@ -3,7 +3,7 @@
  * node selector, and its text is its name: `log:became leader`, `status:leader`, or `fsync:3`.
  */
 
-import type { Moment } from '../../node-contract/system.ts';
+import type { Trigger } from '../../node-contract/system.ts';
 import { specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { TestedSystem } from './target-kind.ts';
@@ -44,7 +44,7 @@ export const triggersInOptions = ({ options, roles = [] }: TestSpec): readonly s
   );
 
 /** Returns the triggers as coverage points, which nemeses can wait for. Throws a SpecError if one can never fire. */
-export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: readonly string[]): readonly Moment[] {
+export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: readonly string[]): readonly Trigger[] {
   return [...new Set(names)].map((name) => {
     const { on } = readServerTrigger(name);
     const refuse = (reason: string): never => {
@@ -53,9 +53,9 @@ export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: re
     if (system.kind !== 'server') return refuse(`applies only to servers that ftest starts, not to ${system.name}`);
     if (on === 'status' && system.status === undefined) refuse(`needs a status function, which ${system.name} lacks`);
     if (on === 'fsync' && spec.simulator !== undefined) refuse('needs --runtime namespace or docker');
-    return { name, summary: '', sign: { mark: name } };
+    return { name, summary: '', condition: { coveragePoint: name } };
   });
 }
 
-export const holdsSyncs = (triggers: readonly Moment[] = []): boolean =>
+export const holdsSyncs = (triggers: readonly Trigger[] = []): boolean =>
   triggers.some(({ name }) => name.startsWith('fsync:'));

@@ -2,6 +2,7 @@
 
 import { displayList } from '../../history/display.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
+import { type Defined, targetWithBothNames } from '../former-names.ts';
 import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
@@ -52,7 +53,7 @@ const known: Readonly<Record<keyof StackDefinition, true>> = {
 };
 
 /** Returns a target without nodes or ports. They are added when a test resolves the Compose files. */
-export function completeStack(definition: StackDefinition): ContainerSystem {
+export function completeStack(definition: StackDefinition): Defined<ContainerSystem> {
   const { compose, service, profile, quorums, allowNetwork, clients = {}, ...rest } = definition;
   checkName(rest.name);
   checkFields({ ...definition, clients }, known);
@@ -66,15 +67,14 @@ export function completeStack(definition: StackDefinition): ContainerSystem {
     );
   }
   const services = Object.keys(clients) as ServiceName[];
-  const system: ContainerSystem = {
+  const system: Defined<ContainerSystem> = {
     summary: `The Compose stack in ${[compose].flat().join(', ')}.`,
     sources: [],
     bugs: [],
     invariants: [],
-    promises: [],
     options: [],
     defaultWorkload: services[0] ?? testCommands,
-    ...rest,
+    ...targetWithBothNames(rest),
     services: [...new Set([...services, testCommands])],
     clients,
     clientPorts: [],

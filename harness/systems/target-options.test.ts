@@ -69,14 +69,14 @@ test('an option sets a configuration field and may change the guarantees', () =>
     ...raft,
     toleratesDiskDamage: undefined,
     options: [{ name: 'reads', values: ['confirm', 'lease'], summary: '', field: 'reads' }],
-    promisesWith: ({ reads = 'confirm' }) => (reads === 'confirm' ? raft.promises : [lenient]),
+    guaranteesWith: ({ reads = 'confirm' }) => (reads === 'confirm' ? raft.guarantees : [lenient]),
   };
   const registry = { ...createRegistry(), targets: registered([system]) };
   const testWith = (text) =>
     resolveTest({ ...defaultSpec('raft', 'register', 1), options: { 'target-option': text } }, registry);
   expect(describeOptions(system)).toContain('reads=confirm|lease');
-  expect(testWith('snapshot-every=30')).toMatchObject({ config: { reads: 'confirm' }, promises: raft.promises });
-  expect(testWith('reads=lease')).toMatchObject({ config: { reads: 'lease' }, promises: [lenient] });
+  expect(testWith('snapshot-every=30')).toMatchObject({ config: { reads: 'confirm' }, guarantees: raft.guarantees });
+  expect(testWith('reads=lease')).toMatchObject({ config: { reads: 'lease' }, guarantees: [lenient] });
   expect(() => testWith('reads=leas')).toThrow(errorWith('unknown-name', '"leas"', 'lease'));
 });
 
@@ -84,7 +84,7 @@ test('a tuning parameter takes effect and overrides the value that a bug sets', 
   const snapshots = async (options, bug = null) => {
     const spec = { ...defaultSpec('raft', 'register', 1, 3), timeLimitMs: 5000, options, bug };
     const { results } = await runTest(resolveTest(spec, createRegistry()), simRuntime(), unrecorded);
-    return results.marks['snapshot-taken'] ?? 0;
+    return results.coveragePoints['snapshot-taken'] ?? 0;
   };
   expect(await snapshots({ 'target-option': 'snapshot-every=10' })).toBeGreaterThan(20 * (await snapshots({})));
   const { config } = resolveTest(

@@ -1,6 +1,8 @@
 /** Validates the definition of an existing cluster, so that errors are reported before the cluster is touched. */
+
 import type { ServiceName } from '../../node-contract/service.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
+import { type Defined, targetWithBothNames } from '../former-names.ts';
 import { SpecError } from '../spec.ts';
 import type { Endpoint } from './container-system.ts';
 import {
@@ -54,7 +56,7 @@ const known: Readonly<Record<keyof ExternalCluster, true>> = {
 };
 
 /** Fills in the defaults and validates the definition. Throws a `SpecError` if it is invalid. */
-export function completeCluster(definition: ClusterDefinition<FaultDefinitions>): ExternalCluster {
+export function completeCluster(definition: ClusterDefinition<FaultDefinitions>): Defined<ExternalCluster> {
   const { name, clients, nodes, faults, removeData } = definition;
   checkName(name);
   const wrong = (what: string): SpecError =>
@@ -83,16 +85,15 @@ export function completeCluster(definition: ClusterDefinition<FaultDefinitions>)
     const { inject, undo, isActive } = parts;
     return [fault, { inject: inject.bind(control), undo: undo.bind(control), isThere: isActive.bind(control) }];
   });
-  const cluster: ExternalCluster = {
+  const cluster: Defined<ExternalCluster> = {
     summary: '',
     sources: [],
     services: Object.keys(clients) as ServiceName[],
     bugs: [],
     invariants: [],
-    promises: [],
     options: [],
     disposable: false,
-    ...definition,
+    ...targetWithBothNames(definition),
     faults: Object.fromEntries(controls),
     nodes: nodes.map((node, index) => endpointOf(name, node, index)),
   };

@@ -22,7 +22,7 @@ describe('a definition', () => {
       services: ['register'],
       bugs: [],
       invariants: [],
-      promises: [],
+      guarantees: [],
       options: [],
       peerPorts: [],
     });

@@ -37,9 +37,9 @@ test('the previous version has the same settings, so that an upgrade can be roll
 
 test('a mixed cluster records the guarantees of every version', () => {
   const changes = { runtime: 'docker', nemesis: ['upgrade'], options: { 'upgrade-to': 'reads=serializable' } };
-  const { promises, laterPromises } = testOf('etcd', changes);
+  const { guarantees, laterGuarantees } = testOf('etcd', changes);
   const underOf = (all) => all.find(({ property }) => property === 'linearizable').under;
-  expect([promises, ...laterPromises].map(underOf)).toEqual(['all', 'all', 'never']);
+  expect([guarantees, ...laterGuarantees].map(underOf)).toEqual(['all', 'all', 'never']);
 });
 
 test.each([

@@ -21,7 +21,7 @@ export interface Version {
   /** Every option of a third-party system, or the options and tuning parameters that were set for a state machine. */
   readonly targetOptions: Readonly<Record<string, string>>;
   /** The system's guarantees under these options. */
-  readonly promises: readonly Guarantee[];
+  readonly guarantees: readonly Guarantee[];
 }
 
 interface Versioned extends Version {
@@ -35,12 +35,12 @@ export function versionOf(system: TestedSystem, spec: TestSpec, service: Service
   const targetOptions = system.kind === 'program' ? {} : readTargetOptions(system, specOptions(spec).targetOption);
   if (system.kind === 'state-machine') {
     const config = configured(system, { service, bug: spec.bug, options: targetOptions });
-    return { spec, config, targetOptions, promises: guaranteesFor(system, targetOptions, spec) };
+    return { spec, config, targetOptions, guarantees: guaranteesFor(system, targetOptions, spec) };
   }
   const isBalanced = balanceOf(spec) !== 'own';
   const promised =
-    system.kind === 'program' ? undefined : system.promisesWith?.(targetOptions, service, isBalanced, spec.nodes);
-  return { spec, config: undefined, targetOptions, promises: promised ?? system.promises };
+    system.kind === 'program' ? undefined : system.guaranteesWith?.(targetOptions, service, isBalanced, spec.nodes);
+  return { spec, config: undefined, targetOptions, guarantees: promised ?? system.guarantees };
 }
 
 function checkBug(system: Target, bug: string | null): void {

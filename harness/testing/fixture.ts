@@ -24,8 +24,8 @@ const system: NodeSystem = {
   invariants: [
     { name: 'sanity', summary: 'Stays sane.', source: 'none', monitor: () => ({ observe: () => undefined }) },
   ],
-  promises: [{ property: 'agreeable', under: ['partition'] }],
-  marks: {},
+  guarantees: [{ property: 'agreeable', under: ['partition'] }],
+  coveragePoints: {},
   create: () => ({}),
   step: () => [],
   describe: () => ({ role: 'toy', primary: false, term: 0 }),
@@ -143,7 +143,12 @@ export function toyRuntime(options: ToyRuntime = {}): Runtime {
         }
         now = Math.min(decision.wakeAt, ...due.map(({ time }) => time));
       }
-      return { duration: now, marks: { asked: 1 }, nodeChanges: [], brokenInvariants: options.brokenInvariants ?? [] };
+      return {
+        duration: now,
+        coveragePoints: { asked: 1 },
+        nodeChanges: [],
+        brokenInvariants: options.brokenInvariants ?? [],
+      };
     },
   };
 }

@@ -207,7 +207,7 @@ test('reports an invariant violation if clients observed nothing', () => {
   const brokenInvariants = [
     {
       name: 'election-safety',
-      breach: 'Two leaders in one term',
+      violationTitle: 'Two leaders in one term',
       node: 'n2',
       time: 3e6,
       reason: 'n1 and n2 lead term 3',

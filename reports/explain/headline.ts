@@ -480,7 +480,7 @@ const leadersAt = (changes: readonly NodeChange[], timeNs: number): readonly str
 function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lines: Lines): Candidate | undefined {
   const [broken] = brokenInvariants;
   if (broken === undefined) return undefined;
-  const { name, breach, node, time, reason, rule } = broken;
+  const { name, violationTitle, node, time, reason, rule } = broken;
   const failed = Object.keys(checkers).filter(
     (checker) => checker !== 'invariants' && checkers[checker]?.valid === false,
   );
@@ -488,7 +488,7 @@ function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lin
     failed.length === 0 ? 'No client observed an effect in this run.' : `The run also failed ${displayList(failed)}.`;
   const at = lineAt(lines, time);
   return {
-    violationKind: { name: breach ?? `Invariant ${name} violated`, at: 'none' },
+    violationKind: { name: violationTitle ?? `Invariant ${name} violated`, at: 'none' },
     advice: rule === undefined ? unseen : `The rule is: ${rule} ${unseen}`,
     checker: 'invariants',
     code: name,

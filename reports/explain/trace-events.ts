@@ -216,7 +216,7 @@ function classify(step: NodeStep, isOfSafety: boolean): Pick<TraceEvent, 'weight
   const { event, effects, changes, role, arrival } = step;
   const hasEffect = changes.length > 0 || effects.some(isWrite);
   const oddity = arrival === 'duplicate' || isFromEarlierTerm(step) || (arrival === 'late' && hasEffect);
-  const marks = effects.flatMap((effect) => (effect.type === 'mark' ? effect.name : []));
+  const coveragePoints = effects.flatMap((effect) => (effect.type === 'mark' ? effect.name : []));
   const name = event.type === 'message' ? event.message.body.type : event.type === 'timer' ? event.name : '';
   // A step that changes nothing can explain why the cluster is stuck, but rarely a wrong state.
   const isIdle = isOfSafety && !hasEffect && !oddity;
@@ -224,8 +224,9 @@ function classify(step: NodeStep, isOfSafety: boolean): Pick<TraceEvent, 'weight
     effect.type === 'send' ? effect.body.type : isWrite(effect) ? effect.type : [],
   );
   return {
-    weight: marks.length > 0 || (oddity && hasEffect) ? weights.notable : isIdle ? weights.routine : weights.typical,
-    kind: JSON.stringify([role, name, oddity, hasEffect, marks, [...new Set(acts)]]),
+    weight:
+      coveragePoints.length > 0 || (oddity && hasEffect) ? weights.notable : isIdle ? weights.routine : weights.typical,
+    kind: JSON.stringify([role, name, oddity, hasEffect, coveragePoints, [...new Set(acts)]]),
   };
 }
 

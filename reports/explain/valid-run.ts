@@ -38,7 +38,7 @@ const familyNames: readonly (readonly [FaultFamily, string])[] = [
   ['disk', 'disk faults'],
 ];
 
-const marksMax = 6;
+const coveragePointsMax = 6;
 
 /** Describes a run whose verdict is valid. */
 export function describeValidRun(results: Results, lines: Lines): ValidRun {
@@ -93,10 +93,13 @@ function untestedBy({ faults: injected, nodeChanges, tested }: Results): readonl
   const happened = Object.entries(faults).flatMap(([f, count]) => (count > 0 && faultDescriptors.get(f)) || []);
   const families = new Set(happened.flatMap(({ family, alsoTests = [] }) => [family, ...alsoTests]));
   const missed = familyNames.filter(([family]) => !families.has(family));
-  const marks = tested?.marksNotReached ?? [];
-  const listed = marks.length > marksMax ? [...marks.slice(0, marksMax), `${marks.length - marksMax} more`] : marks;
+  const coveragePoints = tested?.coveragePointsNotReached ?? [];
+  const listed =
+    coveragePoints.length > coveragePointsMax
+      ? [...coveragePoints.slice(0, coveragePointsMax), `${coveragePoints.length - coveragePointsMax} more`]
+      : coveragePoints;
   return [
     ...(missed.length === 0 ? [] : [`Not tested: ${displayList(missed.map(([, name]) => name))}.`]),
-    ...(marks.length === 0 ? [] : [displayText(`Coverage points not reached: ${displayList(listed)}.`)]),
+    ...(coveragePoints.length === 0 ? [] : [displayText(`Coverage points not reached: ${displayList(listed)}.`)]),
   ];
 }

@@ -185,7 +185,7 @@ export function describeFaults(faults: Results['faults']): string {
 /** Summarizes the run's coverage: the situations that it exercised and the coverage points that it missed. */
 export function describeCoverage({ tested, checkers }: Results): string {
   if (tested === undefined) return '';
-  const { leadersLost = 0, crashesBeforeSync, conflicts = 0, marksReached, marksNotReached } = tested;
+  const { leadersLost = 0, crashesBeforeSync, conflicts = 0, coveragePointsReached, coveragePointsNotReached } = tested;
   const { quorumsLost = 0 } = (checkers.availability ?? {}) as Partial<AvailabilityVerdict>;
   const counts = [
     [leadersLost, 'leader loss', 'leader losses'],
@@ -196,17 +196,18 @@ export function describeCoverage({ tested, checkers }: Results): string {
   const met = counts.flatMap(([count, one, several]) =>
     count === 0 ? [] : `${displayCount(count)} ${count === 1 ? one : several}`,
   );
-  const marks = marksReached + marksNotReached.length;
-  const left = marksNotReached.length > marksMax ? '' : ` (missed ${displayList(marksNotReached)})`;
-  if (marks > 0)
+  const coveragePoints = coveragePointsReached + coveragePointsNotReached.length;
+  const left =
+    coveragePointsNotReached.length > coveragePointsMax ? '' : ` (missed ${displayList(coveragePointsNotReached)})`;
+  if (coveragePoints > 0)
     met.push(
-      `${marksReached} of ${plural(marks, 'coverage point')} reached${marksNotReached.length === 0 ? '' : left}`,
+      `${coveragePointsReached} of ${plural(coveragePoints, 'coverage point')} reached${coveragePointsNotReached.length === 0 ? '' : left}`,
     );
   return met.join(', ');
 }
 
 /** Missed coverage points are listed by name only if there are at most this many. */
-const marksMax = 4;
+const coveragePointsMax = 4;
 
 /** Summarizes the protocol's overhead: elections, and messages and bytes per op. */
 export function describeCost({ tested }: Results): string {

@@ -454,7 +454,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
     const { page, complaints } = await open(
       {
         ...sample,
-        results: { ...sample.results, stats, faults: {}, nodeChanges: [], marks: {} },
+        results: { ...sample.results, stats, faults: {}, nodeChanges: [], coveragePoints: {} },
         history: linesOf([]),
       },
       '#timeline',

@@ -16,28 +16,28 @@ export const coverageView = (results: Results, timeline: Timeline): Pane => ({
   content: [
     exercised(results, timeline),
     statistics(timeline.measured),
-    markup`<div class="columns">${marks(results)}${messageTypes(results)}</div>`,
+    markup`<div class="columns">${coveragePoints(results)}${messageTypes(results)}</div>`,
   ],
 });
 
 const spaced = (name: string): string => name.replaceAll('-', ' ');
 
 function exercised(results: Results, { concurrency, nodes }: Timeline): Part {
-  const { tested, faults, marks, warnings = [], checkers, stats, load } = results;
+  const { tested, faults, coveragePoints, warnings = [], checkers, stats, load } = results;
   if (tested === undefined) return null;
   const hasFaults = Object.values(faults).some((count) => count > 0);
   const done = [
     `${plural(stats.ok, 'successful op')} from ${plural(concurrency, 'client')} on ${plural(nodes.length, 'node')}`,
     ...(hasFaults ? [describeFaults(faults)] : []),
-    ...Object.keys(marks)
-      .filter((name) => (marks[name] ?? 0) > 0 && !tested.marksNotReached.includes(name))
+    ...Object.keys(coveragePoints)
+      .filter((name) => (coveragePoints[name] ?? 0) > 0 && !tested.coveragePointsNotReached.includes(name))
       .map(spaced),
   ];
   const left = [
     ...warnings,
     ...Object.keys(checkers).flatMap((name) => (checkers[name]?.valid === 'unknown' ? [`${name}: undecided`] : [])),
     ...(hasFaults ? [] : ['faults of any kind']),
-    ...tested.marksNotReached.map(spaced),
+    ...tested.coveragePointsNotReached.map(spaced),
   ];
   const list = (look: string, items: readonly string[]): Markup =>
     markup`<ul class="tags ${look}">${items.map((item) => markup`<li>${displayText(item)}</li>`)}</ul>`;
@@ -84,8 +84,8 @@ function messageTypes({ messages }: Results): Part {
   );
 }
 
-function marks({ marks }: Results): Part {
-  const rows = Object.entries(marks).map(([name, count]) => [spaced(name), displayCount(count)]);
+function coveragePoints({ coveragePoints }: Results): Part {
+  const rows = Object.entries(coveragePoints).map(([name, count]) => [spaced(name), displayCount(count)]);
   return rows.length === 0
     ? null
     : section('marks', 'Coverage points', table('Coverage points', ['Coverage point', 'Count'], rows, 1));

@@ -42,7 +42,7 @@ async function pictured(lines: readonly Line[], check: (history: History) => obj
   const { text } = markup`${renderEvidence('a', { checkers, headline }, bareBackdrop(history))}`;
   return {
     ops: all(text, /<code>(.*?)<\/code>/g),
-    marks: all(text, /<mark>(.*?)<\/mark>/g),
+    coveragePoints: all(text, /<mark>(.*?)<\/mark>/g),
     notes: all(text, /<b>✗ (.*?)<\/b>/g),
     lasting: all(text, /class="lasting">(.*?)</g),
   };
@@ -75,7 +75,7 @@ describe('the picture of a headline', () => {
     ];
     expect(await pictured(lines, checkSet)).toMatchObject({
       ops: ['add 20', 'read → [… 17 18 19 21 22 …] (39 elements)'],
-      marks: ['20'],
+      coveragePoints: ['20'],
       notes: ['20 is missing'],
     });
   });
@@ -102,8 +102,8 @@ describe('the picture of a headline', () => {
       offset === 20 ? [] : did(0, 'send', [['send', 'x', value!]], [['send', 'x', [offset!, value!]]]),
     );
     const lines = [...sends, ...did(1, 'poll', [['poll']], [['poll', { y: [], x: log }]])];
-    const { ops, marks } = await pictured(lines, checkKafka);
-    expect(marks).toEqual(['107', '107', '107']);
+    const { ops, coveragePoints } = await pictured(lines, checkKafka);
+    expect(coveragePoints).toEqual(['107', '107', '107']);
     expect(ops[1]).toMatch(/^poll key x → … offset 6 106 offset 7 107 offset 8 108 … offset 19 119 offset 20 107 /);
   });
 

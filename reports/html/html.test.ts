@@ -159,7 +159,7 @@ describe('the run report', () => {
           reproduce: hostile,
           store: hostile,
           checkers: { ...results.checkers, [hostile]: { valid: false, reason: hostile } },
-          marks: { [hostile]: 1 },
+          coveragePoints: { [hostile]: 1 },
           brokenInvariants: [{ name: hostile, node: hostile, time: 0, reason: hostile }],
         },
         spec: { ...sample.spec, target: hostile },

@@ -90,7 +90,7 @@ function ofNodes({ brokenInvariants = [], checkers, headline }: Explained): Page
   const { misdeeds = [] } = (checkers.nodes ?? {}) as { readonly misdeeds?: readonly ProgramFailure[] };
   if (headline?.checker === 'invariants') return [];
   return [
-    ...brokenInvariants.map(({ name, breach, time }) => ofMoment(breach ?? name, time)),
+    ...brokenInvariants.map(({ name, violationTitle, time }) => ofMoment(violationTitle ?? name, time)),
     ...misdeeds.map(({ node, time }) => ofMoment(`Error on ${node}`, time)),
   ].slice(0, 1);
 }

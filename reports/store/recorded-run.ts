@@ -1,9 +1,11 @@
 /** Reads a run from the store. */
+
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import type { RecordedMessages } from '../../harness/message-log.ts';
 import type { Results } from '../../harness/results.ts';
+import { resultsWithBothNames } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 
 /** The contents of test.json: the spec, and how and when the run was started. */
@@ -69,7 +71,7 @@ export function readRun(path: string): RecordedRun {
     throw new NotARun(`${path} has no history.jsonl or history.jsonl.gz`);
   }
   const resultsPath = join(folder, 'results.json');
-  const results = existsSync(resultsPath) ? { results: readJson(resultsPath) as Results } : {};
+  const results = existsSync(resultsPath) ? { results: resultsWithBothNames(readJson(resultsPath) as Results) } : {};
   const messagesPath = join(folder, 'messages.json');
   const messages = existsSync(messagesPath) ? { messages: readJson(messagesPath) as RecordedMessages } : {};
   return { ...(origin as unknown as RunOrigin), path: folder, historyPath, ...results, ...messages };

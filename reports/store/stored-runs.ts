@@ -1,8 +1,10 @@
 /** Summarizes all runs in a store, for the server's lists and trend charts. */
+
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Validity } from '../../checkers/checker.ts';
 import type { Results } from '../../harness/results.ts';
+import { resultsWithBothNames } from '../../harness/results.ts';
 import { describeNemeses } from '../../harness/spec.ts';
 import { describeVerdict } from '../explain/verdict.ts';
 import { findHistory, type RunOrigin } from './recorded-run.ts';
@@ -92,7 +94,8 @@ async function summaryOf(store: string, name: string): Promise<StoredRunSummary 
   const origin = await readJson<RunOrigin>(join(folder, 'test.json'));
   if (typeof origin?.spec?.target !== 'string') return undefined;
   const { spec, startedAt = '' } = origin;
-  const results = await readJson<Results>(join(folder, 'results.json'));
+  const stored = await readJson<Results>(join(folder, 'results.json'));
+  const results = stored && resultsWithBothNames(stored);
   const common = {
     name,
     series: name.slice(0, name.indexOf('/')),

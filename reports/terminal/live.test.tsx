@@ -65,7 +65,14 @@ test('the live search view shows speed, faults, missed coverage points, and find
   const chunks = [];
   stream.on('data', (chunk) => chunks.push(chunk));
   const display = startLiveSearch(stream);
-  const counts = { rounds: 1, shortRuns: 800, longRuns: 4, simulatedMs: 3_600_000, traits: 9, faults: { kill: 7 } };
+  const counts = {
+    rounds: 1,
+    shortRuns: 800,
+    longRuns: 4,
+    simulatedMs: 3_600_000,
+    coverageFeatures: 9,
+    faults: { kill: 7 },
+  };
   display.update({ ...counts, elapsedMs: 30_000, done: 0.5, unreached: ['snapshot'], findings: ['set: lost'] });
   await vi.waitFor(() => expect(chunks.join('')).toContain('set: lost'), 60_000);
   display.stop();

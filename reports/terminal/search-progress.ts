@@ -9,7 +9,7 @@ export interface SearchCounts {
   readonly simulatedMs: number;
   readonly realTime?: true;
   readonly versions?: readonly string[];
-  readonly traits: number;
+  readonly coverageFeatures: number;
   readonly faults: Readonly<Record<string, number>>;
 }
 
@@ -38,8 +38,8 @@ export const describeRuns = ({ rounds, shortRuns, longRuns, simulatedMs, realTim
     ? `${plural(longRuns, 'run')}, ${(simulatedMs / 60_000).toFixed(1)} minutes of testing`
     : `${plural(rounds, 'round')}, ${plural(shortRuns, 'short run')} and ${plural(longRuns, 'long run')}, ${hours(simulatedMs)}`;
 
-export const describeCoverageFeatures = ({ traits }: SearchCounts): string =>
-  traits === 1 ? '1 distinct state or event' : `${traits} distinct states and events`;
+export const describeCoverageFeatures = ({ coverageFeatures }: SearchCounts): string =>
+  coverageFeatures === 1 ? '1 distinct state or event' : `${coverageFeatures} distinct states and events`;
 
 /** Lists the fault counts, most frequent first. */
 export const describeFaultKinds = ({ faults }: SearchCounts): string =>

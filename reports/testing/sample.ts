@@ -247,7 +247,7 @@ export function sampleRun({ valid = true, ops: count = 600, seed = 7, hostile }:
     report: 'store/raft-register-partition+kill/20261121T040243.123Z-7/index.html',
     reproduce: `ftest raft --workload register --nemesis partition,kill --seed ${seed}${bug}`,
     interrupted: false,
-    marks: { elections: 9, truncations: 3, 'crash-between-write-and-sync': 2, messages: 48_210 },
+    coveragePoints: { elections: 9, truncations: 3, 'crash-between-write-and-sync': 2, messages: 48_210 },
     nodeChanges: nodeChanges(durationMs, random),
     brokenInvariants:
       valid === false

@@ -46,9 +46,9 @@ export class Observations {
 
   noteBrokenInvariant(name: string, node: string, reason: string): void {
     const { invariants } = nodeSystemOf(this.#session.test);
-    const { breach, violationTitle = breach, summary, source } = invariants.find((each) => each.name === name)!;
+    const { violationTitle, summary, source } = invariants.find((each) => each.name === name)!;
     const rule = `${summary.replace(/\.$/, '')}${source ? ` (${source})` : ''}.`;
-    const title = violationTitle === undefined ? {} : { breach: violationTitle };
+    const title = violationTitle === undefined ? {} : { violationTitle };
     const broken = { name, time: this.#nowNs(), node, reason, ...title, rule };
     this.brokenInvariants.push(broken);
     this.#session.journal.invariantBroken?.(broken);

@@ -210,8 +210,8 @@ export const puppet: NodeSystem = {
   configure: () => unaltered,
   bugs: [{ name: 'altered', summary: 'The puppet reports isAltered.', source: '', config: { isAltered: true } }],
   invariants: [],
-  promises: [],
-  marks: {},
+  guarantees: [],
+  coveragePoints: {},
   membership: {
     request: (change, node): ChangeBody => ({ type: 'change', add: change === 'add', node }),
     membersOf: (description) => (description as State['description'] & Pick<State, 'members'>).members,

@@ -150,7 +150,7 @@ function puppetTest(nodes: number, seed = 1): Test {
       options: {},
     },
     targetOptions: {},
-    promises: puppet.promises,
+    guarantees: puppet.guarantees,
     nodeIds: Array.from({ length: nodes }, (_, i) => `n${i + 1}`),
     system: withKind(puppet),
     config: puppet.configure('echo'),

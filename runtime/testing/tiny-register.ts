@@ -80,7 +80,7 @@ export function tinyRegister(
     defaultWorkload: 'register',
     bugs: [],
     invariants: [],
-    promises: [
+    guarantees: [
       { property: 'linearizable', under: 'all' },
       { property: 'recovery', under: 'all' },
     ],

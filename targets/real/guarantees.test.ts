@@ -6,7 +6,7 @@ import { History } from '../../history/history.ts';
 import { partsOf } from '../../workloads/testing/scripted.ts';
 import { realSystems } from './index.ts';
 
-const promisesOf = (target, options = {}) => createRegistry().targets.get(target).promisesWith(options);
+const guaranteesOf = (target, options = {}) => createRegistry().targets.get(target).guaranteesWith(options);
 
 /** Checks a history of concurrent transactions, each given as its outcome followed by its micro-ops. */
 function checkConcurrent(...transactions) {
@@ -19,17 +19,17 @@ function checkConcurrent(...transactions) {
 test.each(['postgres', 'patroni', 'mysql', 'mongodb', 'galera'])(
   '%s permits write skew but not an aborted read',
   (name) => {
-    const promises = promisesOf(name, { isolation: 'repeatable-read' });
+    const guarantees = guaranteesOf(name, { isolation: 'repeatable-read' });
     const skew = checkConcurrent(
       ['ok', ['r', 1, null], ['append', 2, 1]],
       ['ok', ['r', 2, null], ['append', 1, 1]],
       ['ok', ['r', 1, [1]], ['r', 2, [1]]],
     );
     const aborted = checkConcurrent(['fail', ['append', 1, 1]], ['ok', ['r', 1, [1]]]);
-    expect(expectedOutcome(null, promises, skew, ['kill'])).toBe('limit');
+    expect(expectedOutcome(null, guarantees, skew, ['kill'])).toBe('limit');
     expect(aborted['list-append'].valid).toBe(false);
-    expect(expectedOutcome(null, promises, aborted, ['kill'])).toBe(null);
-    expect(expectedOutcome(null, promises, aborted, ['bitflip'])).toBe('limit');
+    expect(expectedOutcome(null, guarantees, aborted, ['kill'])).toBe(null);
+    expect(expectedOutcome(null, guarantees, aborted, ['bitflip'])).toBe('limit');
   },
 );
 
@@ -38,7 +38,7 @@ const sqlTargets = [...realSystems.values()].filter(({ services }) => services.i
 test.each(sqlTargets)('$name guarantees predicates only if its transactions are serializable', ({ name, options }) => {
   for (const isolation of options.find((option) => option.name === 'isolation')?.values ?? ['repeatable-read']) {
     const expected = (checker) =>
-      expectedOutcome(null, promisesOf(name, { isolation }), { [checker]: { valid: false } }, []);
+      expectedOutcome(null, guaranteesOf(name, { isolation }), { [checker]: { valid: false } }, []);
     const ofPredicates = isolation === 'serializable' && name !== 'galera' ? null : 'limit';
     expect(['write-skew', 'monotonic', 'sequential'].map(expected)).toEqual([ofPredicates, ofPredicates, null]);
   }
@@ -58,7 +58,7 @@ test.each(['postgres', 'patroni', 'mysql', 'mongodb', 'galera'])(
   '%s does not permit reading an aborted register write',
   (name) => {
     const aborted = checkSequential('rw-register', ['fail', ['w', 1, 1]], ['ok', ['r', 1, 1]]);
-    expect(expectedOutcome(null, promisesOf(name, { isolation: 'repeatable-read' }), aborted, ['kill'])).toBe(null);
+    expect(expectedOutcome(null, guaranteesOf(name, { isolation: 'repeatable-read' }), aborted, ['kill'])).toBe(null);
   },
 );
 
@@ -68,7 +68,7 @@ test.each([
 ])('a lost append is a known limitation of %s only with %j', (name, unsafe) => {
   const lost = checkSequential('list-append', ['ok', ['append', 1, 1]], ['ok', ['r', 1, null]]);
   const expected = (options) =>
-    expectedOutcome(null, promisesOf(name, { isolation: 'repeatable-read', ...options }), lost, ['kill']);
+    expectedOutcome(null, guaranteesOf(name, { isolation: 'repeatable-read', ...options }), lost, ['kill']);
   expect(expected({})).toBe(null);
   expect(expected(unsafe)).toBe('limit');
 });
@@ -77,7 +77,7 @@ test.each([
   ['kafka', 'kafka'],
   ['nats', 'set'],
 ])('%s may lose data in a power failure, but not under milder faults', (name, checker) => {
-  const expected = (...faults) => expectedOutcome(null, promisesOf(name), { [checker]: { valid: false } }, faults);
+  const expected = (...faults) => expectedOutcome(null, guaranteesOf(name), { [checker]: { valid: false } }, faults);
   expect(expected('kill', 'duplicate', 'reorder', 'corrupt', 'hold', 'bump')).toBe(null);
   expect(expected('lose-unfsynced')).toBe('limit');
 });
@@ -88,13 +88,13 @@ test.each([
   ['postgres', { synchronous_commit: 'off' }, 'set', 'kill'],
 ])('%s with %j must tolerate duplicated and reordered packets', (name, options, checker, excuse) => {
   const expected = (...faults) =>
-    expectedOutcome(null, promisesOf(name, options), { [checker]: { valid: false } }, faults);
+    expectedOutcome(null, guaranteesOf(name, options), { [checker]: { valid: false } }, faults);
   expect(expected('duplicate', 'reorder')).toBe(null);
   expect(expected(excuse)).toBe('limit');
 });
 
 test('a paused patroni may serve a stale read but not an aborted one', () => {
-  const expected = (verdicts) => expectedOutcome(null, promisesOf('patroni'), verdicts, ['pause']);
+  const expected = (verdicts) => expectedOutcome(null, guaranteesOf('patroni'), verdicts, ['pause']);
   expect(expected(checkSequential('list-append', ['ok', ['append', 1, 1]], ['ok', ['r', 1, null]]))).toBe('limit');
   expect(expected(checkSequential('list-append', ['fail', ['append', 1, 1]], ['ok', ['r', 1, [1]]]))).toBe(null);
 });
@@ -106,8 +106,8 @@ test.each([
 ])(
   'data loss after a power failure on %d Redis nodes with appendfsync=%s is classified as %s',
   (nodes, appendfsync, expected) => {
-    const promises = createRegistry().targets.get('redis').promisesWith({ appendfsync }, 'set', false, nodes);
-    expect(expectedOutcome(null, promises, { set: { valid: false } }, ['kill', 'lose-unfsynced'])).toBe(expected);
+    const guarantees = createRegistry().targets.get('redis').guaranteesWith({ appendfsync }, 'set', false, nodes);
+    expect(expectedOutcome(null, guarantees, { set: { valid: false } }, ['kill', 'lose-unfsynced'])).toBe(expected);
   },
 );
 
@@ -115,7 +115,7 @@ test.each(['serializable', 'repeatable-read'])(
   'patroni at %s may lose a commit that was read, but not acknowledged',
   (isolation) => {
     const expected = (verdicts, faults = ['kill'], options = {}) =>
-      expectedOutcome(null, promisesOf('patroni', { isolation, ...options }), verdicts, faults);
+      expectedOutcome(null, guaranteesOf('patroni', { isolation, ...options }), verdicts, faults);
     const readThenLost = checkSequential(
       'list-append',
       ['info', ['append', 1, 1]],

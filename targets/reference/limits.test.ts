@@ -71,8 +71,8 @@ const runs = [
   ['map-reduce', 'recovery', damaged],
 ];
 
-const guaranteesOf = ({ promises, promisesWith }, choices = '') =>
-  promisesWith?.(Object.fromEntries(choices.split(',').map((choice) => choice.split('=')))) ?? promises;
+const guaranteesOf = ({ guarantees, guaranteesWith }, choices = '') =>
+  guaranteesWith?.(Object.fromEntries(choices.split(',').map((choice) => choice.split('=')))) ?? guarantees;
 
 /** Returns the known limitations that a run reproduces, or undefined if no seed makes the checker fail. */
 const reproducedLimitations = once(async ([target, checker, { seed: first = 1, ...run }]) => {

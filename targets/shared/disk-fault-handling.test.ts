@@ -47,9 +47,9 @@ describe.each(sampled(careful, 4).map((system) => [system.name, system]))('%s', 
       ).toThrow(mentioningError(system.name, 'misdirect', '--nemesis-budget none'));
       return;
     }
-    const { valid, marks } = await run(system, ['misdirect'], null);
+    const { valid, coveragePoints } = await run(system, ['misdirect'], null);
     expect(valid).toBe(true);
-    expect(marks.relayed).toBeGreaterThan(10);
+    expect(coveragePoints.relayed).toBeGreaterThan(10);
   });
 });
 

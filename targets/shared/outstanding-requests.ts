@@ -57,7 +57,7 @@ export class OutstandingRequests {
       const { id, request } = outstanding;
       outstanding.age++;
       if (isQuery(request) && outstanding.age >= unavailableAfter) {
-        this.#out.mark('unavailable');
+        this.#out.cover('unavailable');
         this.answer({ client, id }, errorReply('temporarilyUnavailable', unavailableMessage));
       } else if (outstanding.age >= forgottenAfter) this.#requests.delete(client);
       else if (outstanding.age > 1) this.#handling.ask({ client, id }, request, outstanding.age);

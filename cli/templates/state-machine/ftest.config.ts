@@ -40,7 +40,7 @@ export const myProtocol = defineStateMachine<Node, Message>({
   services: ['register'],
   defaultWorkload: 'register',
   // Edit: the guarantees. A violation under other faults is reported as a known limitation.
-  promises: [{ property: 'linearizable', under: 'all' }],
+  guarantees: [{ property: 'linearizable', under: 'all' }],
   create: ({ id, nodeIds }) => ({ id, primary: nodeIds[0]!, values: new Map(), out: new Outbox() }),
   describe: ({ id, primary }) => ({ role: id === primary ? 'primary' : 'relay', primary: id === primary, term: 0 }),
   /** Edit: the event handler, which is called when the node starts, a message arrives, or a timer fires. */

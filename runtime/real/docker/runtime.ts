@@ -53,7 +53,7 @@ export async function dockerRuntime(options: DockerOptions): Promise<Runtime> {
   return {
     name: 'docker',
     refuses: (fault, system) => refusalOf(fault, kernel, system),
-    refusesMoments: triggerRefusal,
+    refusesTriggers: triggerRefusal,
     execute: (session) => execute(session, engine, options),
   };
 }

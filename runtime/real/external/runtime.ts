@@ -28,7 +28,7 @@ export interface ExternalOptions {
 export const externalRuntime = (options: ExternalOptions = {}): Runtime => ({
   name: 'external',
   refuses: refusalOf,
-  refusesMoments: triggerRefusal,
+  refusesTriggers: triggerRefusal,
   execute: (session) => execute(session, options),
 });
 

@@ -57,7 +57,7 @@ export const diskFaults: ReadonlySet<FaultName> = new Set<FaultName>([
  */
 export async function disksFor(test: Test, program: string, labels: Labels): Promise<Disks | undefined> {
   const fault = test.system.kind === 'server' ? test.faults?.find((each) => diskFaults.has(each)) : undefined;
-  if (fault === undefined && !holdsSyncs(test.moments)) return undefined;
+  if (fault === undefined && !holdsSyncs(test.triggers)) return undefined;
   if (labels[keptLabel] === undefined) return Disks.open(program, labels, diskModelOf(test.spec));
   throw new SpecError(
     `--keep cannot be combined with ${fault === undefined ? 'fsync triggers' : `the fault ${fault}`}, because the disks disappear when ftest exits: omit one of them`,

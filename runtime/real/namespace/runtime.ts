@@ -43,7 +43,7 @@ export async function namespaceRuntime(options: NamespaceOptions): Promise<Runti
   return {
     name: 'namespace',
     refuses: (fault, system) => refusalOf(fault, kernel, system) ?? refusalWithoutRoot(fault, system),
-    refusesMoments: triggerRefusal,
+    refusesTriggers: triggerRefusal,
     execute: (session) => execute(session, options),
   };
 }

@@ -40,7 +40,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
 
   constructor(test: Test, maker: PodMaker, hosting: Hosting, observer: Observer) {
     super(test);
-    this.triggers = new Triggers((test.moments ?? []).map(({ name }) => name));
+    this.triggers = new Triggers((test.triggers ?? []).map(({ name }) => name));
     this.#maker = maker;
     this.#hosting = hosting;
     this.#observer = observer;
@@ -82,7 +82,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     return this.#hosting.isSpared?.(id) ?? false;
   }
 
-  get atMoment(): ClusterView['atMoment'] {
+  get atTrigger(): ClusterView['atTrigger'] {
     return this.triggers.current;
   }
 

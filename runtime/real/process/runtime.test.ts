@@ -162,7 +162,7 @@ test('a run that is interrupted during startup ends immediately, without any ops
   const { execution } = await runScript(interrupted, 2, function* () {
     yield* recall('n1');
   });
-  expect(execution).toMatchObject({ duration: 0, marks: {} });
+  expect(execution).toMatchObject({ duration: 0, coveragePoints: {} });
 });
 
 describe('nothing is left behind', () => {

@@ -29,7 +29,7 @@ export function processRuntime(command: NodeCommand, options: Omit<ClusterOption
         : (undeclaredRefusal(fault, system) ??
           refusals[fault] ??
           (system?.kind === 'program' ? programRefusals[fault] : undefined)),
-    refusesMoments: triggerRefusal,
+    refusesTriggers: triggerRefusal,
     execute: (session) =>
       session.test.system.kind === 'server'
         ? executeOnLoopback(session, session.test.system)

@@ -14,7 +14,7 @@ export const machineNs = (): number => Math.round(performance.now() * 1_000_000)
 export class Observer {
   readonly assertions = new AssertionLog();
   readonly #journal: Journal;
-  readonly #marks = new Map<string, number>();
+  readonly #coveragePoints = new Map<string, number>();
   readonly #nodeChanges: NodeChange[] = [];
   readonly #lastChange = new Map<string, NodeChange>();
   #begunNs: number | undefined;
@@ -37,7 +37,7 @@ export class Observer {
   }
 
   mark(name: string): void {
-    this.#marks.set(name, (this.#marks.get(name) ?? 0) + 1);
+    this.#coveragePoints.set(name, (this.#coveragePoints.get(name) ?? 0) + 1);
   }
 
   changed({ id: node, role, description }: Observed): void {
@@ -56,7 +56,7 @@ export class Observer {
       isReached ? [[name, 1] as const] : [],
     );
     return {
-      marks: Object.fromEntries([...this.#marks, ...reached].sort(([a], [b]) => (a < b ? -1 : 1))),
+      coveragePoints: Object.fromEntries([...this.#coveragePoints, ...reached].sort(([a], [b]) => (a < b ? -1 : 1))),
       nodeChanges: [...this.#nodeChanges],
       brokenInvariants: [],
       ...this.asserted(),

@@ -52,17 +52,17 @@ export class Triggers {
 
   /** Returns the current triggers if the fault involves their node. The fault's completion records them. */
   of(fault: Fault): { readonly moments?: readonly string[] } {
-    const { node, moments } = this.current ?? {};
-    return moments !== undefined && JSON.stringify(fault).includes(JSON.stringify(node)) ? { moments } : {};
+    const { node, triggers } = this.current ?? {};
+    return triggers !== undefined && JSON.stringify(fault).includes(JSON.stringify(node)) ? { moments: triggers } : {};
   }
 
   #fire(node: string, matches: (trigger: ServerTrigger) => boolean): void {
     if (this.#triggers.size === 0) return;
-    const moments = [...this.#triggers].filter(([, trigger]) => matches(trigger)).map(([name]) => name);
-    if (moments.length === 0) return;
+    const triggers = [...this.#triggers].filter(([, trigger]) => matches(trigger)).map(([name]) => name);
+    if (triggers.length === 0) return;
     // The event may be a direct result of a fault, in which case the nemeses are being asked right now.
     queueMicrotask(() => {
-      this.current = { node, moments };
+      this.current = { node, triggers };
       this.react();
       this.current = undefined;
     });

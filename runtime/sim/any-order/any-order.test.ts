@@ -100,14 +100,14 @@ describe('the any-order simulator', () => {
   });
 
   test('nodes leave the cluster and rejoin it', async () => {
-    const marks = new Set();
+    const coveragePoints = new Set();
     for (const seed of seeds(20)) {
-      const { checkers, marks: set } = await run('raft', seed);
+      const { checkers, coveragePoints: set } = await run('raft', seed);
       expect(checkers.recovery.valid).toBe(true);
-      for (const name of Object.keys(set)) marks.add(name);
-      if (marks.has('server-removed') && marks.has('server-added')) return;
+      for (const name of Object.keys(set)) coveragePoints.add(name);
+      if (coveragePoints.has('server-removed') && coveragePoints.has('server-added')) return;
     }
-    expect.fail(`expected a node to be removed and added, but reached only ${[...marks]}`);
+    expect.fail(`expected a node to be removed and added, but reached only ${[...coveragePoints]}`);
   });
 
   test('the same seed gives the same history', async () => {

@@ -161,18 +161,25 @@ class AnyOrderRun {
     const duration = this.#now;
     const rest = this.#session.signal?.aborted ? {} : { rest: this.#awaitQuiescence() };
     const { nodeChanges, brokenInvariants, messageLog } = this.#observations;
-    const marks = sortedCounts(this.#cluster.marks);
-    return { duration, ...(messageLog && { messages: messageLog }), marks, nodeChanges, brokenInvariants, ...rest };
+    const coveragePoints = sortedCounts(this.#cluster.coveragePoints);
+    return {
+      duration,
+      ...(messageLog && { messages: messageLog }),
+      coveragePoints,
+      nodeChanges,
+      brokenInvariants,
+      ...rest,
+    };
   }
 
   /** Runs until simulated time `ns` and then stops immediately. */
   runUntil(ns: number): Execution {
     const decider = this.#session.begin(this.#view());
     while (!this.#runBatch(decider, ns));
-    const marks: Record<string, number> = {};
-    for (const [name, count] of this.#cluster.marks) marks[name] = count;
+    const coveragePoints: Record<string, number> = {};
+    for (const [name, count] of this.#cluster.coveragePoints) coveragePoints[name] = count;
     const { nodeChanges, brokenInvariants } = this.#observations;
-    return { duration: this.#now, marks, nodeChanges, brokenInvariants };
+    return { duration: this.#now, coveragePoints, nodeChanges, brokenInvariants };
   }
 
   /** Runs a batch of steps. Returns true if the run is done or has reached `until`. */

@@ -99,7 +99,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   readonly network: Message<B>[] = [];
   /** The messages sent to clients, in order. */
   readonly replies: Message[] = [];
-  readonly marks = new Map<string, number>();
+  readonly coveragePoints = new Map<string, number>();
   /** The first violation of each invariant, by name. */
   readonly broken = new Map<string, string>();
   observer: Observer<B> | undefined;
@@ -339,7 +339,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
           node.timers.delete(effect.name);
           break;
         case 'mark':
-          this.marks.set(effect.name, (this.marks.get(effect.name) ?? 0) + 1);
+          this.coveragePoints.set(effect.name, (this.coveragePoints.get(effect.name) ?? 0) + 1);
           this.observer?.reached(node.id, effect.name);
           break;
         case 'log':

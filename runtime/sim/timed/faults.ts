@@ -58,7 +58,7 @@ export class FaultInjector {
   inject(fault: Fault, atTriggers: readonly TriggeredNode[]): Completion {
     const done = this.#apply(fault);
     const [held] = atTriggers;
-    const value = held !== undefined && affects(done, held.node) ? { ...done, moments: held.moments } : done;
+    const value = held !== undefined && affects(done, held.node) ? { ...done, moments: held.triggers } : done;
     return { process: 'nemesis', type: 'info', value };
   }
 

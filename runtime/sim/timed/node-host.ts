@@ -74,7 +74,7 @@ export interface SimulationCallbacks {
   log(node: NodeHost, text: string): void;
   mark(name: string): void;
   /** Called when the node reaches watched triggers. It stays suspended until `goOn`. */
-  reached(node: NodeHost, moments: readonly string[]): void;
+  reached(node: NodeHost, triggers: readonly string[]): void;
   /** Called after each step, once all its effects have been performed. */
   stepped(node: NodeHost, description: Description): void;
   /** Called after the node has died and its unsynced writes have been kept or lost. */
@@ -147,7 +147,7 @@ export class NodeHost {
     /** A separate random stream for disk faults. */
     readonly diskFaultRandom: Random;
     readonly surroundings: SimulationCallbacks;
-    readonly moments: TriggerWatch | undefined;
+    readonly triggers: TriggerWatch | undefined;
     /** Whether to freeze all effects, to catch a node that mutates them later. */
     readonly paranoid: boolean;
   }) {
@@ -162,7 +162,7 @@ export class NodeHost {
     this.#diskRandom = options.diskRandom;
     this.#diskFaultRandom = options.diskFaultRandom;
     this.#surroundings = options.surroundings;
-    this.#triggers = options.moments;
+    this.#triggers = options.triggers;
     this.#paranoid = options.paranoid;
   }
 
@@ -406,16 +406,16 @@ export class NodeHost {
   }
 
   #step(event: Event): void {
-    const moments = this.isStandIn ? undefined : this.#triggers;
-    moments?.before(this.description);
+    const triggers = this.isStandIn ? undefined : this.#triggers;
+    triggers?.before(this.description);
     const effects = this.#stepOrThrow(event);
     const { now, trace } = this.#surroundings;
     trace?.stepped(now, this.id, event, effects, this.#machine.describe(this.#state));
-    this.#applyStep(effects, moments);
+    this.#applyStep(effects, triggers);
   }
 
   /** Performs a step's effects, unless the node dies or reaches a trigger partway through. */
-  #applyStep(effects: readonly Effect[], moments?: TriggerWatch): void {
+  #applyStep(effects: readonly Effect[], triggers?: TriggerWatch): void {
     const count = effects.length;
     if (this.#dying && count > 1) {
       this.#surroundings.mark('crash-between-effects');
@@ -423,8 +423,8 @@ export class NodeHost {
       this.kill();
       return;
     }
-    if (moments !== undefined && !this.#dying) {
-      this.#performUntilStop({ effects, from: 0, stops: moments.after(this.#machine.describe(this.#state), effects) });
+    if (triggers !== undefined && !this.#dying) {
+      this.#performUntilStop({ effects, from: 0, stops: triggers.after(this.#machine.describe(this.#state), effects) });
       return;
     }
     if (count > 0) this.#perform(effects, 0, count);
@@ -439,7 +439,7 @@ export class NodeHost {
       return;
     }
     this.#held = { effects, from: stop.effects, stops };
-    this.#surroundings.reached(this, stop.moments);
+    this.#surroundings.reached(this, stop.triggers);
   }
 
   #endStep(): void {

@@ -85,8 +85,8 @@ test('an invariant violation is reported once, with the node, the time, and the 
 test('crashes occur between a write and its sync, and between two effects', async () => {
   const spec: TestSpec = { ...defaultSpec('raft', 'register', 5), nemesis: ['kill'], nemesisIntervalMs: 500 };
   const { results } = await runTest(resolveTest(spec, createRegistry()), simRuntime(), journal);
-  expect(results.marks['crash-between-write-and-sync']).toBeGreaterThan(0);
-  expect(results.marks['crash-between-effects']).toBeGreaterThan(0);
+  expect(results.coveragePoints['crash-between-write-and-sync']).toBeGreaterThan(0);
+  expect(results.coveragePoints['crash-between-effects']).toBeGreaterThan(0);
 });
 
 test('the history before the first fault does not depend on the choice of nemesis', async () => {

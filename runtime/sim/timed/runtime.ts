@@ -69,7 +69,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
   #completions: Completion[] = [];
   /** The nodes that are suspended at triggers. The nemesis sees them one at a time, starting with the first. */
   readonly #atTriggers: TriggeredNode[] = [];
-  readonly #marks = new Map<string, number>();
+  readonly #coveragePoints = new Map<string, number>();
   readonly #invariants: InvariantMonitors<Description>;
   /** The highest progress of any node at the last nemesis op. All nodes must reach it before the final reads. */
   #goal = 0;
@@ -102,10 +102,10 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
           diskRandom: randomStream(seed, `disk-${id}`),
           diskFaultRandom: randomStream(seed, `disk-faults-${id}`),
           surroundings: this,
-          moments:
-            test.moments === undefined || test.moments.length === 0
+          triggers:
+            test.triggers === undefined || test.triggers.length === 0
               ? undefined
-              : new TriggerWatch(test.moments, () => randomStream(seed, `moments-${id}`)),
+              : new TriggerWatch(test.triggers, () => randomStream(seed, `moments-${id}`)),
           paranoid: specOptions(test.spec).paranoid === true,
         }),
     );
@@ -127,7 +127,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
       stateOf: (id) => this.node(id).condition,
       primaries: () => this.#primaries(),
       hasConverged: () => describeLag(this.nodes, this.#goal) === undefined,
-      get atMoment() {
+      get atTrigger() {
         return atTriggers[0];
       },
     });
@@ -157,7 +157,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
     const beforeQuiescence = {
       duration: this.now,
       traffic: { messages, bytes },
-      marks: sortedCounts(this.#marks),
+      coveragePoints: sortedCounts(this.#coveragePoints),
       nodeChanges: [...nodeChanges],
     };
     return {
@@ -317,8 +317,8 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
     this.queue.push(at, eventKinds.stepEnd, node.index, incarnation);
   }
 
-  reached({ id: node }: NodeHost, moments: readonly string[]): void {
-    this.#atTriggers.push({ node, moments });
+  reached({ id: node }: NodeHost, triggers: readonly string[]): void {
+    this.#atTriggers.push({ node, triggers });
   }
 
   log(node: NodeHost, text: string): void {
@@ -326,7 +326,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
   }
 
   mark(name: string): void {
-    this.#marks.set(name, (this.#marks.get(name) ?? 0) + 1);
+    this.#coveragePoints.set(name, (this.#coveragePoints.get(name) ?? 0) + 1);
   }
 
   stepped(node: NodeHost, description: Description): void {

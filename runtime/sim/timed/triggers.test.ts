@@ -10,7 +10,7 @@ import { defaultSpec, SpecError, type TestSpec } from '../../../harness/spec.ts'
 import { registered } from '../../../harness/systems/target-kind.ts';
 import type { Op } from '../../../history/op.ts';
 import type { Description, Effect } from '../../../node-contract/node.ts';
-import { type Moment, type NodeSystem, tuningParametersOf } from '../../../node-contract/system.ts';
+import { type NodeSystem, type Trigger, tuningParametersOf } from '../../../node-contract/system.ts';
 import { targets } from '../../../targets/reference/index.ts';
 import { processRuntime } from '../../real/process/runtime.ts';
 import { simRuntime } from './runtime.ts';
@@ -27,7 +27,7 @@ async function run(system: NodeSystem, settings: Partial<TestSpec>) {
 }
 
 const stated = [...targets.values()].flatMap((system) =>
-  (system.moments ?? []).map((moment) => ({ target: system.name, name: moment.name, system, moment })),
+  (system.triggers ?? []).map((moment) => ({ target: system.name, name: moment.name, system, moment })),
 );
 
 const killed = sampled(stated, 7);
@@ -50,14 +50,16 @@ describe.each(stated)('$target at the trigger $name', ({ system, name, moment })
   );
 
   test('refers to a declared coverage point, or to a number or list in the description', () => {
-    const { sign } = moment;
-    if ('mark' in sign) {
-      expect(Object.keys(system.marks)).toContain(sign.mark);
+    const { condition } = moment;
+    if ('coveragePoint' in condition) {
+      expect(Object.keys(system.coveragePoints)).toContain(condition.coveragePoint);
       return;
     }
     const config = system.configure(system.services[0]!);
     const description = system.describe(system.create({ id: 'n1', nodeIds: ['n1'], config }));
-    const value = (description as unknown as Record<string, unknown>)['grows' in sign ? sign.grows : sign.during];
+    const value = (description as unknown as Record<string, unknown>)[
+      'grows' in condition ? condition.grows : condition.during
+    ];
     expect(Array.isArray(value) || typeof value === 'number').toBe(true);
   });
 });
@@ -72,7 +74,7 @@ const counting = {
     return effects;
   },
   describe: (state: Description) => state,
-  moments: [{ name: 'answer', summary: 'It is about to answer.', sign: { grows: 'served' } }],
+  triggers: [{ name: 'answer', summary: 'It is about to answer.', condition: { grows: 'served' } }],
 } as unknown as NodeSystem;
 
 test("a kill at a trigger discards the step's effects, so the client gets no reply", async () => {
@@ -98,20 +100,23 @@ test('a node that is paused at a trigger finishes its step when it resumes', asy
 });
 
 test('a step stops at each of its triggers, and coinciding triggers share one stop', () => {
-  const sign = (name: string, sign: Moment['sign']): Moment => ({ name, summary: '', sign });
-  const moments = [sign('a', { mark: 'm' }), sign('b', { grows: 'n' }), sign('c', { during: 'n' })];
-  const watching = new TriggerWatch(moments, () => randomStream(1, 'moments'));
+  const trigger = (name: string, condition: Trigger['condition']): Trigger => ({ name, summary: '', condition });
+  const triggers = [trigger('a', { coveragePoint: 'm' }), trigger('b', { grows: 'n' }), trigger('c', { during: 'n' })];
+  const watching = new TriggerWatch(triggers, () => randomStream(1, 'moments'));
   const description = (n: number) => ({ role: '', term: 0, primary: false, n }) as Description;
   watching.before(description(1));
   expect(watching.after(description(2), [{ type: 'sync' }, { type: 'mark', name: 'm' }])).toEqual([
-    { effects: 0, moments: ['b', 'c'] },
-    { effects: 2, moments: ['a'] },
+    { effects: 0, triggers: ['b', 'c'] },
+    { effects: 2, triggers: ['a'] },
   ]);
 });
 
 test('a trigger that never fires does not block other triggers', async () => {
-  const moments = [{ name: 'never', summary: '', sign: { mark: 'never' } }, ...(counting.moments ?? [])];
-  const system = { ...counting, moments } as NodeSystem;
+  const triggers = [
+    { name: 'never', summary: '', condition: { coveragePoint: 'never' } },
+    ...(counting.triggers ?? []),
+  ];
+  const system = { ...counting, triggers } as NodeSystem;
   for (const seed of [1, 2, 3, 4]) {
     const { hits } = await run(system, {
       seed,
@@ -124,7 +129,10 @@ test('a trigger that never fires does not block other triggers', async () => {
 });
 
 test('a trigger that never fires makes the run unknown, with a reason', async () => {
-  const never = { ...counting, moments: [{ name: 'never', summary: '', sign: { mark: 'never' } }] } as NodeSystem;
+  const never = {
+    ...counting,
+    triggers: [{ name: 'never', summary: '', condition: { coveragePoint: 'never' } }],
+  } as NodeSystem;
   const { results } = await run(never, { timeLimitMs: 5000, nemesis: ['kill'], options: { kill: 'never' } });
   expect(results.valid).toBe('unknown');
   expect(results.checkers.faults?.reason).toEqual(mentioning('kill', 'never'));
@@ -150,11 +158,11 @@ test('the process runtime refuses triggers', async () => {
 describe('a trigger is detected', () => {
   const description = (fields: object) => ({ role: '', term: 0, primary: false, ...fields }) as Description;
   const mark = (name: string): Effect => ({ type: 'mark', name });
-  const watch = (moment: Pick<Moment, 'sign' | 'primary'>) =>
+  const watch = (moment: Pick<Trigger, 'condition' | 'primary'>) =>
     new TriggerWatch([{ name: 'it', summary: '', ...moment }], () => randomStream(1, 'moments'));
 
   test('by a coverage point, and the step stops at a random effect after it', () => {
-    const watching = watch({ sign: { mark: 'won' } });
+    const watching = watch({ condition: { coveragePoint: 'won' } });
     const effects = [mark('other'), mark('won'), { type: 'sync' }, { type: 'sync' }] as const;
     const counts = new Set<number | undefined>();
     for (let i = 0; i < 100; i++) counts.add(watching.after(description({}), effects)[0]?.effects);
@@ -163,21 +171,21 @@ describe('a trigger is detected', () => {
   });
 
   test('by a growing number, only on a primary if it requires one', () => {
-    const watching = watch({ sign: { grows: 'commitIndex' }, primary: true });
+    const watching = watch({ condition: { grows: 'commitIndex' }, primary: true });
     watching.before(description({ commitIndex: 3 }));
     expect(watching.after(description({ commitIndex: 3, primary: true }), [])).toEqual([]);
     expect(watching.after(description({ commitIndex: 4 }), [])).toEqual([]);
     expect(watching.after(description({ commitIndex: 4, primary: true }), [])).toEqual([
-      { moments: ['it'], effects: 0 },
+      { triggers: ['it'], effects: 0 },
     ]);
   });
 
   test('by a list that was nonempty before the step', () => {
-    const watching = watch({ sign: { during: 'uncertain' } });
+    const watching = watch({ condition: { during: 'uncertain' } });
     watching.before(undefined);
     expect(watching.after(description({ uncertain: ['t'] }), [])).toEqual([]);
     watching.before(description({ uncertain: ['t'] }));
-    expect(watching.after(description({ uncertain: [] }), [])).toEqual([{ moments: ['it'], effects: 0 }]);
+    expect(watching.after(description({ uncertain: [] }), [])).toEqual([{ triggers: ['it'], effects: 0 }]);
   });
 });
 

@@ -79,7 +79,7 @@ test('a lock has one holder, and any connection can release it for that holder',
 });
 
 test('antietcd guarantees fresh reads with stale_read=0, as its README states', () => {
-  const promises = (stale: string) => antietcd.promisesWith!({ stale_read: stale }, 'register');
-  expect(isKnownLimitation(promises('0'), 'linearizable', ['partition', 'kill', 'pause'])).toBe(false);
-  expect(isKnownLimitation(promises('1'), 'linearizable', [])).toBe(true);
+  const guarantees = (stale: string) => antietcd.guaranteesWith!({ stale_read: stale }, 'register');
+  expect(isKnownLimitation(guarantees('0'), 'linearizable', ['partition', 'kill', 'pause'])).toBe(false);
+  expect(isKnownLimitation(guarantees('1'), 'linearizable', [])).toBe(true);
 });

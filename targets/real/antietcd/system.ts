@@ -21,7 +21,7 @@ const firstElectionMs = 30_000;
 const freshReadCheckers = ['linearizable', 'list-append', 'rw-register', 'causal'];
 
 /** Guarantees from antietcd's README: strict serializability, or serializability with `stale_read`. */
-const promisesWith = ({ stale_read: stale }: Options): readonly Guarantee[] => [
+const guaranteesWith = ({ stale_read: stale }: Options): readonly Guarantee[] => [
   ...guaranteeing(
     stale === '1' ? never('followers serve reads from their local state') : durable,
     ...freshReadCheckers,
@@ -42,7 +42,7 @@ export const antietcd = defineServer({
       summary: 'The election timeout in milliseconds. With default, the flag is omitted and antietcd uses 5000.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [clientPort],
   peerPorts: [clientPort],

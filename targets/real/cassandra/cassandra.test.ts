@@ -34,7 +34,7 @@ test('a write fails if the connection is refused', async () => {
 
 test('cassandra guarantees ordering only for lightweight transactions, and durability for quorums', () => {
   const isLimit = (options: Record<string, string>, property: string, ...faults: string[]): boolean =>
-    isKnownLimitation(cassandra.promisesWith!(options, 'set'), property, faults);
+    isKnownLimitation(cassandra.guaranteesWith!(options, 'set'), property, faults);
   expect(isLimit({}, 'linearizable', 'partition', 'kill', 'bump')).toBe(false);
   expect(isLimit({ consistency: 'QUORUM' }, 'linearizable')).toBe(true);
   expect(isLimit({ consistency: 'QUORUM' }, 'set', 'partition', 'kill', 'bump')).toBe(false);

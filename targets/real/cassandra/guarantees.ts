@@ -13,7 +13,7 @@ const lastWriteWins = never(
 );
 const unorderedRows = never('without lightweight transactions a read merges replica states from different times');
 
-export function promisesWith(options: Options, service = 'register'): readonly Guarantee[] {
+export function guaranteesWith(options: Options, service = 'register'): readonly Guarantee[] {
   const { consistency = 'SERIAL', commitlog_sync: sync } = options;
   const kept = sync === 'periodic' ? untilCrash : durable;
   const found = consistency === 'ONE' ? singleReplica : kept;

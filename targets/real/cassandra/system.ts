@@ -5,7 +5,7 @@ import { defineServer } from '../define-server.ts';
 import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
 import { type Connection, connect, nativePort } from './connection.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { plan, storagePort } from './plan.ts';
 import { register, schema, set } from './rows.ts';
 
@@ -43,7 +43,7 @@ export const cassandra = defineServer({
       summary: 'Whether a replica syncs its commit log before acknowledging a write, or every 10 s.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [nativePort],
   peerPorts: [storagePort],

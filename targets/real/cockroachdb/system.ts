@@ -5,15 +5,15 @@ import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import type { Options } from '../guarantees.ts';
 import { connect as connectPostgres, isolationOption, isRolledBack } from '../postgres/connection.ts';
-import { promisesAt } from '../postgres/guarantees.ts';
+import { guaranteesAt } from '../postgres/guarantees.ts';
 import { askOnce, askValue, using } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/guarantees.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { peerPort, plan, sqlPort } from './plan.ts';
 
-const promisesWith = (options: Options): readonly Guarantee[] => [
-  ...promisesAt(options, whileClocksAgree),
+const guaranteesWith = (options: Options): readonly Guarantee[] => [
+  ...guaranteesAt(options, whileClocksAgree),
   { property: 'recovery', ...whileClocksAgree },
 ];
 
@@ -32,7 +32,7 @@ export const cockroachdb = defineServer({
   ],
   defaultWorkload: 'list-append',
   options: [{ ...isolationOption, values: ['serializable', 'read-committed'] }],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [sqlPort],
   peerPorts: [peerPort],

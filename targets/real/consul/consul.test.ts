@@ -96,7 +96,7 @@ test('only errors raised before a request reaches the log are definite', () => {
 test('consul guarantees fresh reads in consistent mode, and locks without health checks', () => {
   const isLimit = (options: Record<string, string>, property: string, ...faults: string[]): boolean =>
     isKnownLimitation(
-      consul.promisesWith!(options, property === 'lock-ownership' ? 'lock' : 'register'),
+      consul.guaranteesWith!(options, property === 'lock-ownership' ? 'lock' : 'register'),
       property,
       faults,
     );

@@ -34,7 +34,7 @@ function readsWith({ reads }: Options): Terms {
 const locksWith = ({ NodeChecks }: Options): Terms =>
   NodeChecks === 'serfHealth' ? withoutFaults('a lock is lost when its node is declared dead') : durable;
 
-function promisesWith(options: Options, service?: ServiceName): readonly Guarantee[] {
+function guaranteesWith(options: Options, service?: ServiceName): readonly Guarantee[] {
   const fresh = service === 'lock' ? locksWith(options) : readsWith(options);
   return [
     ...guaranteeing(fresh, 'linearizable'),
@@ -66,7 +66,7 @@ export const consul = defineServer({
       summary: 'Whether a session and its lock end when the node is declared dead.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5, 1],
   clientPorts: [httpPort],
   peerPorts: [rpcPort, serfPort],

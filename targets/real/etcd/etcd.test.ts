@@ -322,7 +322,7 @@ describe.skipIf(etcdBinary === undefined)('a single etcd member', () => {
 describe('the etcd target', () => {
   test('has known limitations only if an option gives up a guarantee', () => {
     const isLimit = (options: Options, service: ServiceName, property: string, ...faults: string[]): boolean =>
-      isKnownLimitation(etcd.promisesWith?.(options, service) ?? [], property, faults);
+      isKnownLimitation(etcd.guaranteesWith?.(options, service) ?? [], property, faults);
     for (const property of ['linearizable', 'list-append', 'rw-register', 'set', 'set-full']) {
       const faults = ['partition', 'kill', 'pause', 'loss', 'rate', 'delay'];
       expect(isLimit(agreed, 'register', property, ...faults), property).toBe(false);
@@ -337,7 +337,7 @@ describe('the etcd target', () => {
       expect(isLimit(leased, 'lock', property), property).toBe(false);
       expect(isLimit(leased, 'lock', property, 'partition'), property).toBe(true);
     }
-    expect(etcd.promisesWith?.(agreed, 'register')).toEqual(etcd.promises);
+    expect(etcd.guaranteesWith?.(agreed, 'register')).toEqual(etcd.guarantees);
   });
 
   test('plans a node that stores data in its volume and knows its peers', () => {

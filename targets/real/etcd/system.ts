@@ -41,7 +41,7 @@ const monotonicReadCheckers = ['long-fork', 'causal', 'causal-reverse'];
 const lockCheckers = ['lock-ownership', 'linearizable'];
 
 /** Returns the guarantees. Each option weakens only those of the services that it affects. */
-function promisesWith({ reads, lease }: Options, service?: ServiceName, isBalanced = false): readonly Guarantee[] {
+function guaranteesWith({ reads, lease }: Options, service?: ServiceName, isBalanced = false): readonly Guarantee[] {
   const all = [...freshReadCheckers, ...monotonicReadCheckers, 'lock-ownership', 'watch', 'recovery', 'convergence'];
   const expiring = withoutFaults('a lock is lost when its lease is not renewed in time');
   const stale = never('a member serves reads from its local state, which may be stale');
@@ -81,7 +81,7 @@ export const etcd = defineServer({
     },
   ],
   tuningParameters: [...tuningParameters, valueSize],
-  promisesWith,
+  guaranteesWith,
   clientPorts: [clientPort, healthPort],
   peerPorts: [peerPort],
   membership: { remove: removeMember, add: addMember },

@@ -74,7 +74,7 @@ describe.skipIf(!isInstalled)('galera clients', () => {
 
 test('lost updates are a known limitation, and lost transactions are one only without syncing', () => {
   const isLimit = (options: Record<string, string>, property: string, ...faults: string[]): boolean =>
-    isKnownLimitation(galera.promisesWith!(options, 'txn'), property, faults);
+    isKnownLimitation(galera.guaranteesWith!(options, 'txn'), property, faults);
   expect(isLimit({}, 'list-append')).toBe(true);
   expect(isLimit({}, 'bank')).toBe(true);
   expect(isLimit({ innodb_snapshot_isolation: 'ON' }, 'bank', 'pause')).toBe(false);

@@ -35,7 +35,7 @@ const needsOperator: Terms = {
   except: 'after a majority has crashed, an operator must choose a node to bootstrap from',
 };
 
-export function promisesWith(options: Options): readonly Guarantee[] {
+export function guaranteesWith(options: Options): readonly Guarantee[] {
   const kept = options.innodb_flush_log_at_trx_commit === '0' ? unsynced : durable;
   // MariaDB added this setting so that repeatable read provides snapshot isolation.
   const hasSnapshots = options.innodb_snapshot_isolation === 'ON' && options.isolation !== 'read-committed';

@@ -6,7 +6,7 @@ import { askOnce, askValue, using } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, database, isRolledBack, mariadbPort } from './connection.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { peerPorts, plan } from './plan.ts';
 
 /** Returns the node's status variables, such as `wsrep_ready`. */
@@ -56,7 +56,7 @@ export const galera = defineServer({
       summary: 'With 1, a transaction is synced to disk before it is acknowledged.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [mariadbPort],
   peerPorts,

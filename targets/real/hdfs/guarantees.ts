@@ -9,7 +9,7 @@ const unsynced: Terms = {
 };
 const deposed = 'a deposed name node serves reads until it tries to write';
 
-export function promisesWith({ flush, reads }: Options): readonly Guarantee[] {
+export function guaranteesWith({ flush, reads }: Options): readonly Guarantee[] {
   const kept = flush === 'hflush' ? unsynced : durable;
   // Kills are tolerated, because a dead name node cannot serve stale reads.
   const ofPlainReads: Terms =

@@ -7,14 +7,14 @@ import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
 import { jarsOf } from '../hadoop/program.ts';
 import { canRun, planOf, runUnder } from '../hadoop/testing/cluster.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { restartAfterLostJournals } from './plan.ts';
 import { hdfs } from './system.ts';
 
 test('hflush gives up the guarantee only in power failures, and plain reads only if a deposed name node may be alive', () => {
   const excusing = (options: Record<string, string>) =>
     ['partition', 'kill', 'pause', 'lose-unfsynced'].filter((fault) =>
-      isKnownLimitation(promisesWith(options), 'prefix', [fault]),
+      isKnownLimitation(guaranteesWith(options), 'prefix', [fault]),
     );
   expect(excusing({})).toEqual([]);
   expect(excusing({ flush: 'hflush' })).toEqual(['lose-unfsynced']);

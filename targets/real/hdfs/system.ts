@@ -5,7 +5,7 @@ import { defineServer } from '../define-server.ts';
 import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { peerPorts, plan } from './plan.ts';
 
 const firstWriteMs = 55_000;
@@ -37,7 +37,7 @@ export const hdfs = defineServer({
       summary: 'Whether each read first makes the name node write to the journals, which proves that it is active.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   roles: { data: { nodes: 3 }, name: { nodes: 2, clients: false } },
   sizes: [3, 5],
   clientPorts: [gatewayPort],

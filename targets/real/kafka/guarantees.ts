@@ -12,7 +12,7 @@ const unsynced: Terms = {
 const unclean = withoutFaults('an unclean election can choose a leader that lacks committed messages');
 
 /** Applies the client options to `replicated`, the brokers' guarantee for messages acknowledged with `acks=all`. */
-export function promisesToClients(replicated: Terms, options: Options, service?: string): readonly Guarantee[] {
+export function guaranteesToClients(replicated: Terms, options: Options, service?: string): readonly Guarantee[] {
   const acknowledged: Terms =
     options.acks === '1'
       ? withoutFaults('with acks=1 a leader acknowledges unreplicated messages, which a failover loses')
@@ -29,5 +29,5 @@ export function promisesToClients(replicated: Terms, options: Options, service?:
   ];
 }
 
-export const promisesWith = (options: Options, service?: string): readonly Guarantee[] =>
-  promisesToClients(options['unclean.leader.election.enable'] === 'true' ? unclean : unsynced, options, service);
+export const guaranteesWith = (options: Options, service?: string): readonly Guarantee[] =>
+  guaranteesToClients(options['unclean.leader.election.enable'] === 'true' ? unclean : unsynced, options, service);

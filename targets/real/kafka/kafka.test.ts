@@ -162,17 +162,17 @@ test('a produce error is definite only if the response has no offset', async () 
 
 test('kafka guarantees durability except with acks=1 or unclean elections', () => {
   const losesUnderKills = (chosen: Readonly<Record<string, string>>) =>
-    isKnownLimitation(kafka.promisesWith!({ ...options, ...chosen }, 'log'), 'kafka', ['kill']);
+    isKnownLimitation(kafka.guaranteesWith!({ ...options, ...chosen }, 'log'), 'kafka', ['kill']);
   expect(losesUnderKills({})).toBe(false);
   expect(losesUnderKills({ acks: '1' })).toBe(true);
   expect(losesUnderKills({ 'unclean.leader.election.enable': 'true' })).toBe(true);
 });
 
 test('power failures and transactions at read_uncommitted are known limitations of kafka', () => {
-  expect(isKnownLimitation(kafka.promises, 'kafka', ['lose-unfsynced'])).toBe(true);
+  expect(isKnownLimitation(kafka.guarantees, 'kafka', ['lose-unfsynced'])).toBe(true);
   const dirty = { 'isolation.level': 'read_uncommitted' };
-  expect(isKnownLimitation(kafka.promisesWith!(dirty, 'stream'), 'kafka', [])).toBe(true);
-  expect(isKnownLimitation(kafka.promisesWith!(dirty, 'log'), 'kafka', [])).toBe(false);
+  expect(isKnownLimitation(kafka.guaranteesWith!(dirty, 'stream'), 'kafka', [])).toBe(true);
+  expect(isKnownLimitation(kafka.guaranteesWith!(dirty, 'log'), 'kafka', [])).toBe(false);
 });
 
 test('a commit definitely fails only if its producer was fenced', () => {

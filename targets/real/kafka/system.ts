@@ -5,7 +5,7 @@ import { defineServer } from '../define-server.ts';
 import { clientPort, openLog } from './client.ts';
 import { acks, isolationLevel } from './client-options.ts';
 import { settled, setUpWith } from './cluster.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { brokerPort, controllerPort, kafkaVersion, plan } from './plan.ts';
 import { openStream } from './stream.ts';
 
@@ -33,7 +33,7 @@ export const kafka = defineServer({
     },
     isolationLevel,
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [clientPort],
   peerPorts: [brokerPort, controllerPort],

@@ -20,7 +20,7 @@ function writesWith({ w, j = 'true' }: Options): Terms {
 
 const skewed = never('transactions have snapshot isolation, and may miss each other’s writes (G2-item)');
 
-export function promisesWith(options: Options): readonly Guarantee[] {
+export function guaranteesWith(options: Options): readonly Guarantee[] {
   const { readConcern = 'linearizable', readPreference } = options;
   const writes = writesWith(options);
   const isSnapshot = ['linearizable', 'snapshot'].includes(readConcern);

@@ -78,7 +78,7 @@ describe.skipIf(!isInstalled)('mongodb clients', () => {
 
 test('mongodb’s guarantees follow its read and write concerns', () => {
   const isLimit = (options: Record<string, string>, property: string, ...faults: string[]): boolean =>
-    isKnownLimitation(mongodb.promisesWith!(options, 'register'), property, faults);
+    isKnownLimitation(mongodb.guaranteesWith!(options, 'register'), property, faults);
   expect(isLimit({}, 'linearizable', 'partition', 'kill', 'pause')).toBe(false);
   expect(isLimit({ readConcern: 'majority' }, 'linearizable')).toBe(true);
   expect(isLimit({ readPreference: 'nearest' }, 'linearizable')).toBe(true);

@@ -14,7 +14,7 @@ import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
 import { ask, closeInBackground, connectPrimary, database, mongodPort } from './connection.ts';
 import { bank, counter, idOf, register, type Stored, set, txn } from './documents.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 
 const replicaSet = 'ftest';
 const volume = '/data';
@@ -52,7 +52,7 @@ export const mongodb = defineServer({
       summary: 'Whether reads outside transactions go to the primary or to the client’s own node.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [mongodPort],
   peerPorts: [mongodPort],

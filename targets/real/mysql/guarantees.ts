@@ -2,7 +2,7 @@
 
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { durable, type Options, type Terms, withoutCrashes, withoutPowerFailure } from '../guarantees.ts';
-import { promisesAt } from '../postgres/guarantees.ts';
+import { guaranteesAt } from '../postgres/guarantees.ts';
 import { withLostUpdates, without } from '../sql/guarantees.ts';
 
 const freshReadCheckers = ['list-append', 'rw-register', 'linearizable', 'causal', 'set-full', 'counter'];
@@ -15,10 +15,10 @@ function durabilityWith({ innodb_flush_log_at_trx_commit: flush = '1', sync_binl
   return { under: withoutPowerFailure, except: 'transactions are acknowledged before they are synced' };
 }
 
-export function promisesWith(options: Options): readonly Guarantee[] {
+export function guaranteesWith(options: Options): readonly Guarantee[] {
   const kept = durabilityWith(options);
   // A replica never converges if it has transactions that its source has lost.
-  const all = [...promisesAt(options, kept), { property: 'recovery', ...kept }];
+  const all = [...guaranteesAt(options, kept), { property: 'recovery', ...kept }];
   const ofSource = options.isolation === 'repeatable-read' ? withLostUpdates(all) : all;
   return options.reads === 'replica'
     ? without(ofSource, freshReadCheckers, 'a replica serves reads from its local state')

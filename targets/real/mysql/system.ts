@@ -9,7 +9,7 @@ import { askOnce, askValue, using } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { until } from '../until.ts';
 import { makeDatabase } from './database.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { plan } from './plan.ts';
 
 /** The time limit for the tables to reach the replicas. */
@@ -38,7 +38,7 @@ export const mysql = defineServer({
       summary: 'Whether the binary log is synced before a commit is acknowledged.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 1, 2, 5],
   clientPorts: [port],
   peerPorts: [port],

@@ -83,9 +83,9 @@ describe.skipIf(!isInstalled)('nats clients', () => {
 });
 
 test('nats tolerates power failures only with sync_interval=always, and never guarantees fresh reads', () => {
-  const promises = (interval: string) => nats.promisesWith!({ sync_interval: interval }, 'set');
-  expect(isKnownLimitation(promises('2m'), 'set', ['partition', 'kill'])).toBe(false);
-  expect(isKnownLimitation(promises('2m'), 'set', ['lose-unfsynced'])).toBe(true);
-  expect(isKnownLimitation(promises('always'), 'set', ['lose-unfsynced'])).toBe(false);
-  expect(isKnownLimitation(promises('always'), 'set-full', [])).toBe(true);
+  const guarantees = (interval: string) => nats.guaranteesWith!({ sync_interval: interval }, 'set');
+  expect(isKnownLimitation(guarantees('2m'), 'set', ['partition', 'kill'])).toBe(false);
+  expect(isKnownLimitation(guarantees('2m'), 'set', ['lose-unfsynced'])).toBe(true);
+  expect(isKnownLimitation(guarantees('always'), 'set', ['lose-unfsynced'])).toBe(false);
+  expect(isKnownLimitation(guarantees('always'), 'set-full', [])).toBe(true);
 });

@@ -28,7 +28,7 @@ const unsynced: Terms = {
   except: 'messages are acknowledged up to two minutes before they are synced',
 };
 
-const promisesWith = ({ sync_interval: interval }: Options): readonly Guarantee[] => [
+const guaranteesWith = ({ sync_interval: interval }: Options): readonly Guarantee[] => [
   ...guaranteeing(interval === 'always' ? durable : unsynced, 'set', 'final-reads', 'recovery', 'convergence'),
   ...guaranteeing(never('a replica serves reads from its local state'), 'set-full', 'linearizable', 'causal-reverse'),
 ];
@@ -49,7 +49,7 @@ export const nats = defineServer({
       summary: 'How often a server syncs to disk. With always, it syncs before acknowledging.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5, 1],
   clientPorts: [clientPort, monitoringPort],
   peerPorts: [clusterPort],

@@ -3,7 +3,7 @@
 import type { LossyGuarantee } from '../../../harness/systems/guarantees.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { durable, never, type Options, withoutFaults } from '../guarantees.ts';
-import { promisesAt } from '../postgres/guarantees.ts';
+import { guaranteesAt } from '../postgres/guarantees.ts';
 
 const transactionCheckers = ['list-append', 'rw-register'];
 /** Checkers that a stale read violates. */
@@ -29,8 +29,8 @@ function guaranteeOf(property: string, { synchronous_mode, synchronous_commit, r
   return { property, ...(isFresh ? unreplicated : durable) };
 }
 
-export const promisesWith = (options: Options): readonly LossyGuarantee[] => [
-  ...promisesAt(options, durable).map((guarantee): LossyGuarantee => {
+export const guaranteesWith = (options: Options): readonly LossyGuarantee[] => [
+  ...guaranteesAt(options, durable).map((guarantee): LossyGuarantee => {
     const replicated = guaranteeOf(guarantee.property, options);
     const { under, still } = guarantee;
     const stated = under === 'never' ? guarantee : replicated;

@@ -9,7 +9,7 @@ import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { until } from '../until.ts';
 import { apiPort, areCaughtUp, askMember, isPrimary, knowsPrimary } from './api.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { etcdPeerPort, plan } from './plan.ts';
 import { connectOwn, connectPrimary, replicasPort } from './primary.ts';
 
@@ -46,7 +46,7 @@ export const patroni = defineServer({
       summary: 'Whether read-only transactions go to the primary or to the client’s own node.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [postgresPort, apiPort],
   // Use OPTIONS, because HAProxy does not read the body of a GET, which makes Patroni log a stack trace under TLS.

@@ -36,7 +36,7 @@ const weakerLevels: Readonly<Record<string, { readonly lacks: readonly string[];
  *
  * @param otherwise the conditions for properties that the isolation level provides.
  */
-export function promisesAt({ isolation = 'serializable' }: Options, otherwise: Terms): readonly Guarantee[] {
+export function guaranteesAt({ isolation = 'serializable' }: Options, otherwise: Terms): readonly Guarantee[] {
   const level = weakerLevels[isolation];
   // Use the strong variant, because a lost write looks like an old snapshot, which only real-time order rules out.
   const model = isolation === 'repeatable-read' ? 'strong-snapshot-isolation' : isolation;

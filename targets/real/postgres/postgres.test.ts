@@ -73,7 +73,7 @@ describe.skipIf(!isInstalled)('postgres clients', () => {
 
 test('write skew is a known limitation below serializable, and so is data loss without synchronous_commit', () => {
   const isLimit = (options: Record<string, string>, property: string, ...faults: string[]): boolean =>
-    isKnownLimitation(postgres.promisesWith!(options, 'txn'), property, faults);
+    isKnownLimitation(postgres.guaranteesWith!(options, 'txn'), property, faults);
   expect(isLimit({}, 'list-append', 'kill', 'pause')).toBe(false);
   expect(isLimit({ isolation: 'repeatable-read' }, 'list-append')).toBe(true);
   expect(isLimit({ isolation: 'repeatable-read' }, 'bank', 'kill')).toBe(false);

@@ -9,15 +9,15 @@ import { askValue, using } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, isolationOption, isRolledBack, postgresPort } from './connection.ts';
-import { promisesAt } from './guarantees.ts';
+import { guaranteesAt } from './guarantees.ts';
 import { addToPath, asPostgres, hbaLine, machineImage, serverSettings, tlsSettings } from './installation.ts';
 
 const volume = '/data';
 
 const unsynced = { under: withoutCrashes, except: 'with synchronous_commit=off a crash loses the latest transactions' };
 
-const promisesWith = (options: Options): readonly Guarantee[] => [
-  ...promisesAt(options, options.synchronous_commit === 'off' ? unsynced : durable),
+const guaranteesWith = (options: Options): readonly Guarantee[] => [
+  ...guaranteesAt(options, options.synchronous_commit === 'off' ? unsynced : durable),
   { property: 'recovery', ...durable },
 ];
 
@@ -49,7 +49,7 @@ export const postgres = defineServer({
     },
   ],
   tuningParameters: [naptime, valueSize],
-  promisesWith,
+  guaranteesWith,
   sizes: [1],
   clientPorts: [postgresPort],
   peerPorts: [],

@@ -106,8 +106,8 @@ describe.skipIf(!isInstalled)('rabbitmq clients', () => {
 });
 
 test('rabbitmq guarantees no loss for quorum queues, and for mirrored queues only without faults', () => {
-  const promises = (type: string) => rabbitmq.promisesWith!({ 'x-queue-type': type }, 'queue');
-  expect(isKnownLimitation(promises('quorum'), 'total-queue', ['partition', 'kill'])).toBe(false);
-  expect(isKnownLimitation(promises('classic'), 'total-queue', ['partition'])).toBe(true);
-  expect(isKnownLimitation(promises('classic'), 'total-queue', [])).toBe(false);
+  const guarantees = (type: string) => rabbitmq.guaranteesWith!({ 'x-queue-type': type }, 'queue');
+  expect(isKnownLimitation(guarantees('quorum'), 'total-queue', ['partition', 'kill'])).toBe(false);
+  expect(isKnownLimitation(guarantees('classic'), 'total-queue', ['partition'])).toBe(true);
+  expect(isKnownLimitation(guarantees('classic'), 'total-queue', [])).toBe(false);
 });

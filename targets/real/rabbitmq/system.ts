@@ -19,7 +19,7 @@ const mirrored = withoutFaults(
   'the partitioned master of a mirrored queue keeps accepting messages, which are later lost',
 );
 
-const promisesWith = (options: Options): readonly Guarantee[] => [
+const guaranteesWith = (options: Options): readonly Guarantee[] => [
   ...guaranteeing(options['x-queue-type'] === 'classic' ? mirrored : durable, 'total-queue', 'linearizable'),
   { property: 'recovery', ...durable },
 ];
@@ -46,7 +46,7 @@ export const rabbitmq = defineServer({
       summary: 'How nodes react to a network partition.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [amqpPort, managementPort],
   peerPorts,

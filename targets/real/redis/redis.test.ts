@@ -92,6 +92,6 @@ describe.skipIf(!isInstalled)('redis clients', () => {
 });
 
 test('losing acknowledged writes in a failover is a known limitation of redis', () => {
-  expect(isKnownLimitation(redis.promises, 'set', ['partition'])).toBe(true);
-  expect(isKnownLimitation(redis.promises, 'set', [])).toBe(false);
+  expect(isKnownLimitation(redis.guarantees, 'set', ['partition'])).toBe(true);
+  expect(isKnownLimitation(redis.guarantees, 'set', [])).toBe(false);
 });

@@ -28,7 +28,12 @@ const replicated = withoutFaults('replication is asynchronous, so a failover los
 const unsynced: Terms = { under: withoutCrashes, except: 'writes are acknowledged before they are on disk' };
 
 /** A single Redis has no failover, so its guarantees depend only on syncing. */
-const promisesWith: NonNullable<ContainerSystem['promisesWith']> = ({ appendfsync }, _service, _isBalanced, nodes) => {
+const guaranteesWith: NonNullable<ContainerSystem['guaranteesWith']> = (
+  { appendfsync },
+  _service,
+  _isBalanced,
+  nodes,
+) => {
   const terms = nodes !== 1 ? replicated : appendfsync === 'always' ? durable : unsynced;
   return [...guaranteeing(terms, ...dataCheckers), { property: 'recovery', ...durable }];
 };
@@ -72,7 +77,7 @@ export const redis = defineServer({
     },
   ],
   tuningParameters: [rewriteMinSize],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5, 1],
   roles: ({ sentinels }) =>
     sentinels === 'apart' ? { redis: { nodes: 3 }, sentinel: { nodes: 3, clients: false } } : undefined,

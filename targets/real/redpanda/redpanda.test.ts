@@ -16,8 +16,8 @@ test('all nodes are seeds of one cluster, and each advertises its own address', 
 });
 
 test('redpanda tolerates power failures unless write caching is on', () => {
-  expect(isKnownLimitation(redpanda.promises, 'kafka', ['lose-unfsynced'])).toBe(false);
-  expect(isKnownLimitation(redpanda.promisesWith!({ write_caching_default: 'true' }, 'log'), 'kafka', ['kill'])).toBe(
+  expect(isKnownLimitation(redpanda.guarantees, 'kafka', ['lose-unfsynced'])).toBe(false);
+  expect(isKnownLimitation(redpanda.guaranteesWith!({ write_caching_default: 'true' }, 'log'), 'kafka', ['kill'])).toBe(
     true,
   );
 });

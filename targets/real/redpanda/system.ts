@@ -6,7 +6,7 @@ import { durable, type Options, withoutCrashes } from '../guarantees.ts';
 import { clientPort, openLog } from '../kafka/client.ts';
 import { acks, isolationLevel } from '../kafka/client-options.ts';
 import { settled, setUpWith } from '../kafka/cluster.ts';
-import { promisesToClients } from '../kafka/guarantees.ts';
+import { guaranteesToClients } from '../kafka/guarantees.ts';
 import { openStream } from '../kafka/stream.ts';
 import { plan, rpcPort } from './plan.ts';
 
@@ -15,8 +15,8 @@ const cached = {
   except: 'write caching acknowledges messages that are only in the brokers’ memory',
 };
 
-const promisesWith = (options: Options, service?: string) =>
-  promisesToClients(options.write_caching_default === 'true' ? cached : durable, options, service);
+const guaranteesWith = (options: Options, service?: string) =>
+  guaranteesToClients(options.write_caching_default === 'true' ? cached : durable, options, service);
 
 /**
  * Treats every broker error as indeterminate. The list of definite errors comes from Kafka's source and may not apply
@@ -38,7 +38,7 @@ export const redpanda = defineServer({
       summary: 'Whether replicas acknowledge a message before they have synced it.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [clientPort],
   peerPorts: [rpcPort],

@@ -9,7 +9,7 @@ import { spark } from './system.ts';
 
 test('a wrong result is a known limitation only under faults, with random keys or without the marker', () => {
   const isExcused = (options: Record<string, string>, ...faults: string[]) =>
-    isKnownLimitation(spark.promisesWith!(options, 'jobs'), 'exactly-once-result', faults);
+    isKnownLimitation(spark.guaranteesWith!(options, 'jobs'), 'exactly-once-result', faults);
   expect(isExcused({ [committer]: '2' }, 'partition', 'kill', 'pause', 'kill-process')).toBe(false);
   expect(isExcused({ spread: 'random' }, 'kill')).toBe(true);
   expect(isExcused({ marker: 'none' }, 'kill')).toBe(true);

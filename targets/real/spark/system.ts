@@ -17,7 +17,7 @@ function termsOfResults({ spread, marker }: Options): Terms {
   return marker === 'none' ? withoutFaults('a failed job may leave partial output') : durable;
 }
 
-const promisesWith = (options: Options): readonly Guarantee[] => [
+const guaranteesWith = (options: Options): readonly Guarantee[] => [
   { property: 'exactly-once-result', ...termsOfResults(options) },
   { property: 'recovery', ...durable },
 ];
@@ -49,7 +49,7 @@ export const spark = defineServer({
       summary: 'Whether readers require the marker of a committed job, or read any files that a job left.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   roles: { worker: { nodes: 2, clients: false }, driver: { nodes: 1 } },
   clientPorts: [gatewayPort, workerWebPort],
   clientPortsOf: (id) => [id.startsWith('worker') ? workerWebPort : gatewayPort],

@@ -12,21 +12,21 @@ export const whileClocksAgree: Terms = {
 
 /** Withdraws the guarantees for `properties`, with `except` as the reason. */
 export const without = (
-  promises: readonly Guarantee[],
+  guarantees: readonly Guarantee[],
   properties: readonly string[],
   except: string,
 ): readonly Guarantee[] =>
-  promises.map((promise) =>
-    properties.includes(promise.property) ? { property: promise.property, under: 'never', except } : promise,
+  guarantees.map((guarantee) =>
+    properties.includes(guarantee.property) ? { property: guarantee.property, under: 'never', except } : guarantee,
   );
 
 /** Weakens guarantees to InnoDB's repeatable read, which permits lost updates, unlike snapshot isolation. */
-export const withLostUpdates = (promises: readonly Guarantee[]): readonly Guarantee[] =>
+export const withLostUpdates = (guarantees: readonly Guarantee[]): readonly Guarantee[] =>
   without(
-    promises,
+    guarantees,
     ['list-append', 'rw-register', 'bank'],
     'SELECT reads a snapshot, but UPDATE overwrites later commits (lost update)',
-  ).map((promise, i) => {
-    const still = promises[i]?.still;
-    return still === undefined ? promise : { ...promise, still: { ...still, model: 'read-committed' } };
+  ).map((guarantee, i) => {
+    const still = guarantees[i]?.still;
+    return still === undefined ? guarantee : { ...guarantee, still: { ...still, model: 'read-committed' } };
   });

@@ -8,15 +8,18 @@ import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, type Options } from '../guarantees.ts';
 import { makeDatabase } from '../mysql/database.ts';
-import { promisesAt } from '../postgres/guarantees.ts';
+import { guaranteesAt } from '../postgres/guarantees.ts';
 import { askOnce, askValue, using } from '../sql/connection.ts';
 import { withLostUpdates } from '../sql/guarantees.ts';
 import { clientsOf } from '../sql/services.ts';
 import { connect, connectClient, isRolledBack } from './connection.ts';
 import { pdPeerPort, plan, ports, type Role } from './plan.ts';
 
-function promisesWith({ tidb_txn_mode: mode }: Options): readonly Guarantee[] {
-  const ofSnapshots = [...promisesAt({ isolation: 'repeatable-read' }, durable), { property: 'recovery', ...durable }];
+function guaranteesWith({ tidb_txn_mode: mode }: Options): readonly Guarantee[] {
+  const ofSnapshots = [
+    ...guaranteesAt({ isolation: 'repeatable-read' }, durable),
+    { property: 'recovery', ...durable },
+  ];
   return mode === 'pessimistic' ? withLostUpdates(ofSnapshots) : ofSnapshots;
 }
 
@@ -42,7 +45,7 @@ export const tidb = defineServer({
       summary: 'Whether the second of two transactions that write a row aborts, or waits and overwrites it.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   roles: { tikv: { nodes: 3, clients: false }, pd: { nodes: 3, clients: false }, tidb: { nodes: 2 } },
   clientPorts: Object.values(ports),

@@ -7,7 +7,7 @@ import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { clockFaults, type Options, withoutPowerFailure } from '../guarantees.ts';
 import { connect as connectPostgres, isolationOption } from '../postgres/connection.ts';
-import { promisesAt } from '../postgres/guarantees.ts';
+import { guaranteesAt } from '../postgres/guarantees.ts';
 import { askValue, using } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/guarantees.ts';
 import { clientsOf } from '../sql/services.ts';
@@ -19,9 +19,9 @@ const unsynced = {
   except: 'transactions are acknowledged before they are synced',
 };
 
-function promisesWith(options: Options): readonly Guarantee[] {
+function guaranteesWith(options: Options): readonly Guarantee[] {
   const kept = options.durable_wal_write === 'false' ? unsynced : whileClocksAgree;
-  return [...promisesAt(options, kept), { property: 'recovery', ...kept }];
+  return [...guaranteesAt(options, kept), { property: 'recovery', ...kept }];
 }
 
 const connect = (endpoint: Endpoint, options?: Options) =>
@@ -49,7 +49,7 @@ export const yugabyte = defineServer({
       summary: 'Whether tablet servers sync their log before acknowledging, or periodically.',
     },
   ],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [sqlPort],
   peerPorts: Object.values(peerPorts),

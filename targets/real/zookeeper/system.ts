@@ -52,7 +52,7 @@ const afterSync: Terms = {
 };
 const plain = never('a server serves reads from its local state, which may be stale');
 
-function promisesWith({ reads }: Options, service?: ServiceName, isBalanced = false): readonly Guarantee[] {
+function guaranteesWith({ reads }: Options, service?: ServiceName, isBalanced = false): readonly Guarantee[] {
   const fresh = service === 'lock' ? durable : reads === 'plain' ? plain : afterSync;
   return [
     ...guaranteeing(fresh, ...freshReadCheckers),
@@ -95,7 +95,7 @@ export const zookeeper = defineServer({
     },
   ],
   tuningParameters: [snapCount, maxBatchSize],
-  promisesWith,
+  guaranteesWith,
   sizes: [3, 5],
   clientPorts: [clientPort],
   peerPorts: [quorumPort, electionPort],

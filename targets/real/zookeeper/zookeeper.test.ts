@@ -120,9 +120,9 @@ describe.skipIf(!isInstalled)('zookeeper clients', () => {
 });
 
 test('zookeeper guarantees fresh reads only with sync, and not under partitions', () => {
-  const promises = (reads: string) => zookeeper.promisesWith!({ reads }, 'register');
-  expect(isKnownLimitation(promises('plain'), 'linearizable', [])).toBe(true);
-  expect(isKnownLimitation(promises('sync'), 'linearizable', ['kill'])).toBe(false);
-  expect(isKnownLimitation(promises('sync'), 'linearizable', ['partition'])).toBe(true);
-  expect(isKnownLimitation(promises('plain'), 'causal', ['partition'])).toBe(false);
+  const guarantees = (reads: string) => zookeeper.guaranteesWith!({ reads }, 'register');
+  expect(isKnownLimitation(guarantees('plain'), 'linearizable', [])).toBe(true);
+  expect(isKnownLimitation(guarantees('sync'), 'linearizable', ['kill'])).toBe(false);
+  expect(isKnownLimitation(guarantees('sync'), 'linearizable', ['partition'])).toBe(true);
+  expect(isKnownLimitation(guarantees('plain'), 'causal', ['partition'])).toBe(false);
 });

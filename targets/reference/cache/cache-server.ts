@@ -57,12 +57,12 @@ export class CacheServer {
     const entry = this.#entries.get(key);
     const { ttlMs, expired } = this.#config;
     if (entry !== undefined && (this.nowMs - entry.sinceMs < ttlMs || expired === 'kept')) {
-      this.#out.mark('hit');
+      this.#out.cover('hit');
       if (this.#config.bug === 'renews-on-hit') this.#entries.set(key, { ...entry, sinceMs: this.nowMs });
       this.#out.send(src, { type: 'hit', origin, row: entry.row });
       return;
     }
-    if (entry !== undefined) this.#out.mark('expired');
+    if (entry !== undefined) this.#out.cover('expired');
     if (entry !== undefined && expired === 'renewed') {
       this.#out.send(this.#storeId, { type: 'renew', key, askedMs: this.nowMs });
       this.#out.send(src, { type: 'miss', key, origin, lease: null });
@@ -83,7 +83,7 @@ export class CacheServer {
     if (this.#config.leases === 'none') return noLease;
     const current = this.#leases.get(key);
     if (current !== undefined && this.nowMs - current.grantedMs < this.#config.leaseMs) {
-      this.#out.mark('lease-refused');
+      this.#out.cover('lease-refused');
       return null;
     }
     const lease = { key, number: ++this.#lastLease, grantedMs: this.nowMs };
@@ -97,7 +97,7 @@ export class CacheServer {
     const lease = this.#leases.get(key);
     const counts = lease !== undefined && lease.number === number;
     if (!counts && number !== noLease) {
-      this.#out.mark('late-fill');
+      this.#out.cover('late-fill');
       if (bug !== 'fills-without-lease') return;
     }
     this.#leases.delete(key);

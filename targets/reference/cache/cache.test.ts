@@ -9,9 +9,9 @@ describe('a read', () => {
     const cluster = new Cluster();
     cluster.write(1);
     expect(cluster.read()).toBe(1);
-    expect(cluster.marks.has('hit')).toBe(false);
+    expect(cluster.coveragePoints.has('hit')).toBe(false);
     expect(cluster.read(['n1'])).toBe(1);
-    expect(cluster.marks.get('hit')).toBe(1);
+    expect(cluster.coveragePoints.get('hit')).toBe(1);
   });
 
   test('falls back to the store if the cache is down, and fails if the store is down', () => {
@@ -83,7 +83,7 @@ describe('a lease', () => {
     cluster.sendRequest('n1', 'read');
     cluster.pass('get');
     if (late !== undefined) cluster.receive(late);
-    expect(cluster.marks.get('late-fill')).toBe(1);
+    expect(cluster.coveragePoints.get('late-fill')).toBe(1);
   });
 });
 
@@ -94,7 +94,7 @@ test('a full cache server evicts its oldest entry', () => {
     cluster.settle();
   };
   for (const key of [1, 2, 3, 2, 3]) read(key);
-  expect(cluster.marks.get('hit')).toBe(2);
+  expect(cluster.coveragePoints.get('hit')).toBe(2);
   read(1);
-  expect(cluster.marks.get('hit')).toBe(2);
+  expect(cluster.coveragePoints.get('hit')).toBe(2);
 });

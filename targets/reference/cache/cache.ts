@@ -197,7 +197,7 @@ export class Cache implements CacheDescription {
       this.#out.send(this.#serverOf(key), { type: 'get', key, origin });
     } else {
       // The cache server may be down, so retries go straight to the store.
-      this.#out.mark('cache-passed-over');
+      this.#out.cover('cache-passed-over');
       this.#out.send(this.#storeId, { type: 'query', key, origin, lease: null });
     }
   }

@@ -21,7 +21,7 @@ const withoutLeases: Bounds = {
   except: 'without leases, a stale fill can arrive after its invalidation and is served until it expires or is evicted',
 };
 
-export function promisesWith({ expired, leases }: Readonly<Record<string, string>>): readonly Guarantee[] {
+export function guaranteesWith({ expired, leases }: Readonly<Record<string, string>>): readonly Guarantee[] {
   const staleness = leases === 'none' ? withoutLeases : expired === 'kept' ? byInvalidations : byClocks;
   return [
     { property: 'bounded-staleness', ...staleness },

@@ -15,13 +15,13 @@ const run = {
 };
 
 test.each([1, 2, 3, 5])('%i nodes preserve the invariants and bounded staleness', async (nodes) => {
-  const marks = new Set<string>();
+  const coveragePoints = new Set<string>();
   for (const seed of seeds(nodes === 1 ? 20 : 5)) {
     const { results } = await runOnRaft({ ...run, nodes, seed });
     expect([seed, results.valid === false]).toEqual([seed, false]);
-    for (const mark of Object.keys(results.marks)) marks.add(mark);
+    for (const mark of Object.keys(results.coveragePoints)) coveragePoints.add(mark);
   }
-  expect([...marks]).toEqual(expect.arrayContaining(['hit', 'expired', 'unavailable']));
+  expect([...coveragePoints]).toEqual(expect.arrayContaining(['hit', 'expired', 'unavailable']));
 });
 
 describe('the bounded-staleness checker detects', () => {

@@ -2,7 +2,7 @@ import type { NodeSystem } from '../../../node-contract/system.ts';
 import { bugs } from './bugs.ts';
 import { Cache, type CacheDescription } from './cache.ts';
 import { type CacheConfig, correct } from './config.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { invariants } from './invariants.ts';
 import type { CacheBody } from './messages.ts';
 
@@ -52,9 +52,9 @@ export const cache: NodeSystem<Cache, CacheConfig, CacheBody, CacheDescription> 
   ],
   trustsClocks: true,
   invariants,
-  promises: promisesWith({}),
-  promisesWith,
-  marks: {
+  guarantees: guaranteesWith({}),
+  guaranteesWith,
+  coveragePoints: {
     hit: 'A read hit the cache.',
     expired: 'A read found a value whose TTL had expired.',
     'lease-refused': 'A lease was refused because another node held it.',

@@ -64,7 +64,7 @@ describe('a primary that is partitioned from the name node', () => {
     const cluster = new Cluster();
     cluster.append([1]);
     expect(cluster.append([2], [primary])).toEqual(ok(1));
-    expect(cluster.marks.get('lease-lapsed')).toBe(1);
+    expect(cluster.coveragePoints.get('lease-lapsed')).toBe(1);
     expect(cluster.read()).toEqual([1, 2]);
   });
 
@@ -94,14 +94,14 @@ test('a retried append is not duplicated', () => {
   cluster.crash('n3');
   cluster.elapse(40);
   expect(cluster.answerTo(id)?.type).toBe('append_ok');
-  expect(cluster.marks.get('append-found')).toBe(1);
+  expect(cluster.coveragePoints.get('append-found')).toBe(1);
   expect(cluster.read()).toEqual([1]);
 });
 
 test('a restarted name node recovers all files from its checkpoint and log', () => {
   const cluster = new Cluster({ config: { blockSize: 2, editsPerCheckpoint: 3 } });
   cluster.append([1, 2, 3, 4, 5]);
-  expect(cluster.marks.get('checkpoint')).toBe(1);
+  expect(cluster.coveragePoints.get('checkpoint')).toBe(1);
   cluster.crash('n1');
   cluster.start('n1');
   expect(cluster.read()).toEqual([1, 2, 3, 4, 5]);

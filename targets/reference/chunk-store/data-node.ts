@@ -274,7 +274,7 @@ export class DataNode {
       else if (replica.shown < replica.records.length) {
         lease.idleTicks++;
         if (lease.idleTicks > stalledTicks) {
-          this.#out.mark('pipeline-stalled');
+          this.#out.cover('pipeline-stalled');
           this.#out.send(this.#nameNode, { type: 'stalled', block });
         } else if (lease.idleTicks > 1) this.#forward(replica, replica.shown);
       }

@@ -203,7 +203,7 @@ export class FileClient {
     if (value === undefined) {
       this.#answer(outstanding, { type: 'read_ok', values: records.map((record) => record.value) });
     } else if (records.some((record) => record.id === id && record.client === client)) {
-      this.#out.mark('append-found');
+      this.#out.cover('append-found');
       this.#answer(outstanding, { type: 'append_ok' });
     } else if (!search.blocks.some((each) => each.block === block && each.length === null)) {
       // The block is closed, so it will never contain the record.
@@ -218,7 +218,7 @@ export class FileClient {
       const { client, key, value, block } = outstanding;
       const age = ++outstanding.age;
       if (age >= unavailableTicks && (value === undefined || block === undefined)) {
-        this.#out.mark('unavailable');
+        this.#out.cover('unavailable');
         this.#answer(outstanding, errorReply('temporarilyUnavailable', 'the name node or a block is out of reach'));
       } else if (age >= forgottenTicks) this.#outstanding.delete(client);
       else if (age >= outstanding.retryAge) {

@@ -5,7 +5,7 @@ import { withoutCrashes } from '../../shared/steady-faults.ts';
 const unsyncedLoss =
   'with hflush, an acknowledged record is lost if its whole pipeline crashes, and a pipeline can be a single node';
 
-export const promisesWith = ({ flush }: Readonly<Record<string, string>>): readonly Guarantee[] =>
+export const guaranteesWith = ({ flush }: Readonly<Record<string, string>>): readonly Guarantee[] =>
   ['prefix', 'invariants', 'recovery'].map((property) =>
     flush === 'hflush' && property !== 'recovery'
       ? { property, under: withoutCrashes, except: unsyncedLoss }

@@ -171,7 +171,7 @@ export class NameNode {
     const isEnough = isComplete || (whole.length > 0 && this.#tick - since >= this.#config.sealTicks);
     if (!isEnough) return;
     const length = whole.length > 0 ? Math.min(...lengths(whole)) : Math.max(...lengths(all));
-    this.#out.mark('block-recovered');
+    this.#out.cover('block-recovered');
     const holders = [...answers].flatMap(([node, answer]) => (answer.length >= length ? [node] : []));
     this.#close(block, length, holders);
   }
@@ -206,7 +206,7 @@ export class NameNode {
     if (from === undefined || holders.length >= this.#config.replication) return;
     const to = alive.find((node) => !holders.includes(node));
     if (to === undefined) return;
-    this.#out.mark('re-replicated');
+    this.#out.cover('re-replicated');
     this.#out.send(from, { type: 'replicate', block, length, to });
   }
 
@@ -218,7 +218,7 @@ export class NameNode {
         this.#closeSealed(block, lease.sealing);
         if (this.#leases.has(block)) this.#seal(block, lease);
       } else if (this.#tick - lease.renewed > leaseTicks) {
-        this.#out.mark('lease-lapsed');
+        this.#out.cover('lease-lapsed');
         this.#seal(block, lease);
       }
     }

@@ -73,7 +73,7 @@ export class Namespace {
   }
 
   #checkpoint(): void {
-    this.#out.mark('checkpoint');
+    this.#out.cover('checkpoint');
     this.#editsInImage = this.#edits;
     const files = [...this.#files].map(([key, blocks]): Files[number] => [
       key,

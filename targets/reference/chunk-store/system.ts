@@ -3,7 +3,7 @@ import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { bugs } from './bugs.ts';
 import { ChunkStore, type ChunkStoreDescription } from './chunk-store.ts';
 import { type ChunkStoreConfig, correct } from './config.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { invariants } from './invariants.ts';
 import type { ChunkStoreBody } from './messages.ts';
 
@@ -57,16 +57,16 @@ export const chunkStore: NodeSystem<ChunkStore, ChunkStoreConfig, ChunkStoreBody
       },
     ],
     invariants,
-    promises: promisesWith({}),
-    promisesWith,
-    moments: [
+    guarantees: guaranteesWith({}),
+    guaranteesWith,
+    triggers: [
       {
         name: 'checkpoint',
         summary: 'The name node has started a checkpoint, and may or may not have compacted its log.',
-        sign: { mark: 'checkpoint' },
+        condition: { coveragePoint: 'checkpoint' },
       },
     ],
-    marks: {
+    coveragePoints: {
       'lease-lapsed': "The lease of a block's primary expired at the name node.",
       'pipeline-stalled': 'A primary abandoned a block because its pipeline did not respond.',
       'block-recovered': 'The name node closed a partial block at the length of the replicas that it could reach.',

@@ -237,7 +237,7 @@ export class Dynamo implements DynamoDescription {
     for (const name in objects) {
       if (objects[name] !== null) this.#place(JSON.parse(name) as Scalar, objects[name] as ObjectRecord);
     }
-    if (this.objects.size > 0) this.#out.mark('restored');
+    if (this.objects.size > 0) this.#out.cover('restored');
     this.#repairRound();
   }
 
@@ -324,7 +324,7 @@ export class Dynamo implements DynamoDescription {
     const range = this.#store.rangeOf(key);
     const healthy = this.#healthy(range);
     if (healthy.size < this.#quorum(kind === 'command', range)) {
-      this.#out.mark('unavailable');
+      this.#out.cover('unavailable');
       this.#reply(client, id, errorReply('temporarilyUnavailable', 'too few nodes can be reached'));
     } else if (kind === 'query') this.#coordinate({ client, id, key, isWrite: false, versions: noVersions });
     else if (healthy.has(this.#id)) this.#coordinateWrite(client, request as unknown as WriteRequest);
@@ -341,7 +341,7 @@ export class Dynamo implements DynamoDescription {
    * the client.
    */
   #forward(client: string, request: Request, to: string): void {
-    this.#out.mark('forwarded');
+    this.#out.cover('forwarded');
     const number = ++this.#number;
     this.#send(to, { type: 'forward', life: this.#peerIncarnations.get(to) ?? 1, number, client, request });
     this.#forwards.set(number, { client, id: request.msg_id as number, to, age: 0 });
@@ -414,7 +414,7 @@ export class Dynamo implements DynamoDescription {
   }
 
   #onStore(src: string, { number, key, versions, hint }: Store): void {
-    if (hint !== null) this.#out.mark('stood-in');
+    if (hint !== null) this.#out.cover('stood-in');
     this.#merge(key, versions, hint);
     this.#send(src, { type: 'stored', number });
   }
@@ -449,7 +449,7 @@ export class Dynamo implements DynamoDescription {
 
   #readReply({ versions, answers }: Coordinated): Reply {
     const { service, bug } = this.#config;
-    if (versions.length > 1) this.#out.mark('siblings');
+    if (versions.length > 1) this.#out.cover('siblings');
     const reply = readReply(service, versions);
     if (bug !== 'context-beyond-values') return reply;
     const [first = noVersions] = answers.values();
@@ -463,7 +463,7 @@ export class Dynamo implements DynamoDescription {
     const range = this.#store.rangeOf(key);
     for (const [node, had] of answers) {
       if (!this.#placement.isReplica(node, range) || this.#reconciled(had, versions) === had) continue;
-      this.#out.mark('read-repaired');
+      this.#out.cover('read-repaired');
       if (node === this.#id) this.#merge(key, versions);
       else this.#send(node, { type: 'repair', key, versions });
     }
@@ -507,7 +507,7 @@ export class Dynamo implements DynamoDescription {
       return;
     }
     if (!request.isAnswered) {
-      this.#out.mark('given-up');
+      this.#out.cover('given-up');
       request.isAnswered = true;
       // A write is indefinite, because this node has stored it and will propagate it.
       this.#reply(
@@ -563,7 +563,7 @@ export class Dynamo implements DynamoDescription {
     const object = this.objects.get(key);
     if (object === undefined || !object.hints.includes(src) || epoch !== this.#placement.epoch) return;
     if (object.digest !== digest && this.#config.bug !== 'deletes-what-came-since') return;
-    this.#out.mark('handed-off');
+    this.#out.cover('handed-off');
     this.#out.log(`${object.name}: completed the hinted handoff to ${src}`);
     const hints = object.hints.filter((node) => node !== src);
     const { versions, server } = object;
@@ -590,7 +590,7 @@ export class Dynamo implements DynamoDescription {
   #onRingChange({ type, node }: RingChange): void {
     const { members, changes } = this.#placement;
     if (members.includes(node) === (type === 'join') || (type === 'leave' && members.length === 1)) return;
-    this.#out.mark(type === 'join' ? 'node-joined' : 'node-left');
+    this.#out.cover(type === 'join' ? 'node-joined' : 'node-left');
     this.#learn(changes.map((count, i) => (this.#nodeIds[i] === node ? count + 1 : count)));
   }
 
@@ -656,7 +656,7 @@ export class Dynamo implements DynamoDescription {
     if (children.length > 0) this.#send(src, this.#compareMessage(children));
     else if (hasRestarted) this.#send(src, this.#rootsFor(src));
     if (leaves.length === 0) return;
-    this.#out.mark('trees-differed');
+    this.#out.cover('trees-differed');
     this.#send(src, { type: 'exchange', epoch: this.#placement.epoch, leaves, objects: this.#inLeaves(leaves) });
   }
 

@@ -16,7 +16,7 @@ describe('with delayed, lost, and duplicated messages, and crashes', () => {
 
   test('every coverage point is reached', () => {
     const outcomes = sizes.flatMap(outcomesOf);
-    expect([...new Set(outcomes.flatMap(({ marks }) => marks))].sort()).toEqual([
+    expect([...new Set(outcomes.flatMap(({ coveragePoints }) => coveragePoints))].sort()).toEqual([
       'forwarded',
       'given-up',
       'handed-off',

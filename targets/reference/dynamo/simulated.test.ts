@@ -35,7 +35,9 @@ describe('no sibling is lost under membership changes, partitions, and kills', (
     const options = { 'target-option': choices };
     const { results } = await runOnRaft({ system, workload, nodes, seed: nodes, nemesis, nemesisIntervalMs, options });
     expect(results.valid).toBe(true);
-    expect(Object.keys(results.marks)).toEqual(expect.arrayContaining(['node-joined', 'node-left', 'handed-off']));
+    expect(Object.keys(results.coveragePoints)).toEqual(
+      expect.arrayContaining(['node-joined', 'node-left', 'handed-off']),
+    );
   });
 });
 

@@ -8,7 +8,7 @@ import type { DynamoBody, RingChange } from './messages.ts';
 
 const except = 'faults that lose or change what was synced to disk';
 
-const promises: readonly Guarantee[] = [
+const guarantees: readonly Guarantee[] = [
   { property: 'siblings', under: 'all', except },
   { property: 'recovery', under: 'all', except },
   { property: 'invariants', under: 'all', except },
@@ -92,12 +92,12 @@ export const dynamo: NodeSystem<Dynamo, DynamoConfig, DynamoBody, DynamoDescript
       field: 'conflicts',
     },
   ],
-  promises,
-  promisesWith: ({ conflicts }) =>
+  guarantees,
+  guaranteesWith: ({ conflicts }) =>
     conflicts === 'last-write-wins'
-      ? promises.map((promise) => (promise.property === 'siblings' ? lastWriteWins : promise))
-      : promises,
-  marks: {
+      ? guarantees.map((guarantee) => (guarantee.property === 'siblings' ? lastWriteWins : guarantee))
+      : guarantees,
+  coveragePoints: {
     restored: 'A restarted node recovered keys from its disk.',
     forwarded: "A node forwarded a write to one of the key's replicas (§4.5).",
     siblings: 'A read returned several values.',

@@ -155,12 +155,12 @@ export class Library {
   /** Flushes the cache, because the master may have ended the session. */
   #enterJeopardy(): void {
     this.#isInJeopardy = true;
-    this.#out.mark('jeopardy');
+    this.#out.cover('jeopardy');
     this.#flush();
   }
 
   graceTimerFired(): void {
-    this.#out.mark('session-given-up');
+    this.#out.cover('session-given-up');
     this.#openSession();
   }
 
@@ -173,7 +173,7 @@ export class Library {
       this.keepAlive();
     } else if (reply.type === 'keep-alive_ok') this.#onLease(reply.epoch as number);
     else if (reply.code === errorCodes.keyDoesNotExist.code) {
-      this.#out.mark('session-lost');
+      this.#out.cover('session-lost');
       this.#openSession();
     }
   }
@@ -182,7 +182,7 @@ export class Library {
     const { leaseMs, graceMs, bug } = this.#config;
     this.#answered = this.#sent;
     this.#out.setTimer(graceTimer, leaseMs + graceMs);
-    if (this.#isInJeopardy) this.#out.mark('safe');
+    if (this.#isInJeopardy) this.#out.cover('safe');
     this.#isInJeopardy = false;
     this.#resumeWaiting();
     if (epoch === this.#epoch) return;
@@ -240,7 +240,7 @@ export class Library {
   #cached(key: Scalar): Reply | undefined {
     const reply = this.cache.get(key);
     if (reply === undefined || !this.#isSafe()) return undefined;
-    this.#out.mark('read-from-cache');
+    this.#out.cover('read-from-cache');
     return reply;
   }
 

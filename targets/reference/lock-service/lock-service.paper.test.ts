@@ -44,9 +44,9 @@ describe('§2.4, locks and sequencers', () => {
 
 describe('§2.7, caching', () => {
   const isAskedOfMaster = (cluster: Cluster, node: string): boolean => {
-    const before = cluster.marks.get('read-from-cache') ?? 0;
+    const before = cluster.coveragePoints.get('read-from-cache') ?? 0;
     cluster.ask('c1', node, read);
-    return (cluster.marks.get('read-from-cache') ?? 0) === before;
+    return (cluster.coveragePoints.get('read-from-cache') ?? 0) === before;
   };
 
   test('"the modification is blocked while the master sends invalidations", until "the client acknowledged"', () => {
@@ -95,7 +95,7 @@ describe('§2.8, sessions and KeepAlives', () => {
     expect(cluster.ask('c1', 'n2', use(1))).toBeUndefined();
     cluster.keepAlive(['n2']);
     expect(cluster.replies.at(-1)).toMatchObject({ dest: 'c1', body: { type: 'use_ok' } });
-    expect([cluster.marks.get('jeopardy'), cluster.marks.get('safe')]).toEqual([1, 1]);
+    expect([cluster.coveragePoints.get('jeopardy'), cluster.coveragePoints.get('safe')]).toEqual([1, 1]);
   });
 
   test('after the grace period "the client assumes that the session has expired"', () => {

@@ -109,7 +109,7 @@ export class Master {
   /** §2.9: extends each session by the longest lease that an earlier master may have granted. */
   #begin(): void {
     this.#epoch = this.#ballot;
-    this.#out.mark('epoch-begun');
+    this.#out.cover('epoch-begun');
     const leaseMs = this.#config.bug === 'impatient-master' ? this.#config.heartbeatMs : this.#config.leaseMs;
     for (const node of this.#cell.state.sessions.keys()) {
       this.#unflushed.add(node);
@@ -149,7 +149,7 @@ export class Master {
 
   sessionTimerFired(node: string): void {
     if (this.#epoch === 0 || !this.#cell.state.sessions.has(node)) return;
-    this.#out.mark('session-expired');
+    this.#out.cover('session-expired');
     this.#out.log(`has not heard from ${node} for a lease period`);
     this.#expired.add(node);
     this.#endSession(node);

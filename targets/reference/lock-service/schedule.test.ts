@@ -117,13 +117,15 @@ describe('when time advances uniformly', () => {
   };
 
   test.each(['fencing', 'register'])('clients of %s can trust leases', async (workload) => {
-    const marks = new Set<string>();
+    const coveragePoints = new Set<string>();
     for (const seed of seeds(3)) {
       const { results } = await runOnRaft({ ...timed, workload, seed });
       expect([seed, results.valid === false]).toEqual([seed, false]);
-      for (const mark of Object.keys(results.marks)) marks.add(mark);
+      for (const mark of Object.keys(results.coveragePoints)) coveragePoints.add(mark);
     }
-    expect([...marks]).toEqual(expect.arrayContaining(['jeopardy', 'safe', 'session-expired', 'session-lost']));
+    expect([...coveragePoints]).toEqual(
+      expect.arrayContaining(['jeopardy', 'safe', 'session-expired', 'session-lost']),
+    );
   });
 
   // The search for a rare bug starts at a seed that is known to show it.

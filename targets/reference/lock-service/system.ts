@@ -19,7 +19,7 @@ const driftPercentMax = 11;
 /** The largest difference between two clock rates without any fault. */
 const naturalDriftPpm = 100;
 
-function promisesWith(options: Readonly<Record<string, string>>): readonly Guarantee[] {
+function guaranteesWith(options: Readonly<Record<string, string>>): readonly Guarantee[] {
   const always = (property: string): Guarantee => ({ property, under: 'all', except: untoleratedDamage });
   const percent = Number(options['clock-drift'] ?? correct.clockDriftPercent);
   const toleratesDrift = percent >= driftPercentMax;
@@ -92,12 +92,12 @@ export const lockService: NodeSystem<LockService, LockServiceConfig, LockService
     ],
     invariants,
     servesMajority: { afterMs: 8000 },
-    promises: promisesWith({}),
-    promisesWith,
-    ...(paxos.countedMarks === undefined ? {} : { countedMarks: paxos.countedMarks }),
-    moments: paxos.moments ?? [],
-    marks: {
-      ...paxos.marks,
+    guarantees: guaranteesWith({}),
+    guaranteesWith,
+    ...(paxos.countedCoveragePoints === undefined ? {} : { countedCoveragePoints: paxos.countedCoveragePoints }),
+    triggers: paxos.triggers ?? [],
+    coveragePoints: {
+      ...paxos.coveragePoints,
       'epoch-begun': 'A new master began its epoch (§2.9).',
       'session-expired': 'The master ended a session whose lease had expired (§2.8).',
       'session-lost': 'A client learned that its session had ended.',

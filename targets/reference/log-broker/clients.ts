@@ -132,7 +132,7 @@ export class BrokerClients {
     const age = ++outstanding.age;
     // A definite failure is safe only for a poll, or for a send that was never submitted to a leader.
     if (age >= unavailableTicks && !(isSend && isSubmitted)) {
-      this.#context.out.mark('unavailable');
+      this.#context.out.cover('unavailable');
       // A poll can succeed with the results of only some partitions.
       if (Object.keys(msgs).length > 0) this.#answerPoll(client, outstanding);
       else this.#answer(client, outstanding, errorReply('temporarilyUnavailable', 'a partition has no leader'));
@@ -140,7 +140,7 @@ export class BrokerClients {
       this.#outstanding.delete(client);
       this.#producers.delete(client);
     } else if (age % retryTicks === 0) {
-      this.#context.out.mark('request-retried');
+      this.#context.out.cover('request-retried');
       this.#submit(outstanding);
     }
   }

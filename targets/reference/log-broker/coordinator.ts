@@ -134,7 +134,7 @@ export class Coordinator {
         if (partitions.size === 0) this.#decide({ does: 'forget', transaction });
         else this.#sendMarkers(transaction, commits, partitions);
       } else if (tick - sinceTick > config.transactionTicks) {
-        this.#context.out.mark('transaction-timed-out');
+        this.#context.out.cover('transaction-timed-out');
         this.#decide({ does: 'end', transaction, commits: false, generation: 0, offsets: {} });
       }
     }

@@ -55,7 +55,7 @@ export class Follower {
    */
   #truncate(replica: Replica, { epoch, endOffset }: EpochEnd): void {
     const own = replica.endOfEpoch(epoch);
-    this.#context.out.mark('log-truncated');
+    this.#context.out.cover('log-truncated');
     replica.truncate(own.epoch === epoch ? Math.min(own.endOffset, endOffset) : own.endOffset);
   }
 

@@ -164,7 +164,7 @@ export class GroupMember {
   }
 
   #answer({ job, polled, sent }: Transaction, isCommitted: boolean): void {
-    if (!isCommitted) this.#context.out.mark('transaction-aborted');
+    if (!isCommitted) this.#context.out.cover('transaction-aborted');
     this.#reply(
       job,
       isCommitted

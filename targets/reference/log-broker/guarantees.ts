@@ -4,7 +4,7 @@ import { withoutCrashes } from '../../shared/steady-faults.ts';
 import { neverFlushed } from './config.ts';
 
 /** If several options weaken a guarantee, reports the one that takes the fewest faults to violate it. */
-export function promisesWith(options: Readonly<Record<string, string>>): readonly Guarantee[] {
+export function guaranteesWith(options: Readonly<Record<string, string>>): readonly Guarantee[] {
   const except = 'faults that lose or change what was synced to disk';
   const all: Omit<Guarantee, 'property'> = { under: 'all', except };
   const neverSynced: Omit<Guarantee, 'property'> = {

@@ -130,7 +130,7 @@ describe('§3: after a fetch whose last record is not in the leader\'s log, a fo
     cluster.start('n1');
     cluster.elapse(12);
     expect(cluster.log('n1')).toEqual([1, 3]);
-    expect(cluster.marks.get('log-truncated')).toBe(1);
+    expect(cluster.coveragePoints.get('log-truncated')).toBe(1);
   });
 });
 

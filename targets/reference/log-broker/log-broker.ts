@@ -205,7 +205,7 @@ export class LogBroker implements BrokerDescription {
     if (controller === id) this.#propose(this.#controller.onHeartbeat(id, brokerEpoch));
     else if (controller !== null) out.send(controller, { type: 'heartbeat', brokerEpoch });
     for (const change of this.#controller.fenceSilentBrokers()) {
-      out.mark('broker-fenced');
+      out.cover('broker-fenced');
       this.#propose(change);
     }
     for (const leader of this.#leaders.values()) this.#propose(leader.proposal());
@@ -264,7 +264,7 @@ export class LogBroker implements BrokerDescription {
     if (leaderEpoch !== replica.leaderEpoch) {
       replica.leaderEpoch = leaderEpoch;
       if (leader === id) {
-        out.mark('became-leader');
+        out.cover('became-leader');
         out.log(`leads partition ${partition} in epoch ${leaderEpoch}, from offset ${replica.endOffset}`);
         this.#leaders.set(partition, new PartitionLeader(this.#context, replica));
       } else if (config.bug === 'truncates-to-high-watermark') replica.truncate(replica.highWatermark);

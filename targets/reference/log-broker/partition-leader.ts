@@ -90,7 +90,7 @@ export class PartitionLeader {
     const isIdempotent =
       this.#context.config.enableIdempotence === 'true' || transaction !== null || this.coordinator !== undefined;
     if (isIdempotent && last !== undefined && sequence <= last.sequence) {
-      this.#context.out.mark('record-deduplicated');
+      this.#context.out.cover('record-deduplicated');
       // The producer has already received the replies for older sequence numbers.
       if (sequence === last.sequence) this.#acknowledgeOnceCommitted({ offset: last.offset, broker, request });
       return;
@@ -100,7 +100,7 @@ export class PartitionLeader {
     // A record after the marker would start a hanging transaction and block consumers forever (KIP-890).
     if (transaction === 'open' && this.#transactions.endOf(producer) !== undefined) return;
     if (!this.#acksAlone && !this.#hasEnoughInSync()) {
-      this.#context.out.mark('not-enough-replicas');
+      this.#context.out.cover('not-enough-replicas');
       return;
     }
     this.#acknowledgeOnceCommitted({ offset: this.#append(request.record), broker, request });

@@ -21,7 +21,7 @@ describe('with delayed, lost, and duplicated messages, and crashes', () => {
 
   test('every coverage point is reached', () => {
     const outcomes = sizes.flatMap(outcomesOf);
-    expect([...new Set(outcomes.flatMap(({ marks }) => marks))].sort()).toEqual([
+    expect([...new Set(outcomes.flatMap(({ coveragePoints }) => coveragePoints))].sort()).toEqual([
       'became-leader',
       'broker-fenced',
       'log-truncated',
@@ -53,16 +53,16 @@ describe('transactions of a consumer group', () => {
   };
 
   test('process each message exactly once, in any order of events', async () => {
-    const marks = new Set<string>();
+    const coveragePoints = new Set<string>();
     let processed = 0;
     for (const seed of seeds(3)) {
       const { results } = await runOnRaft({ ...run, seed });
       expect([seed, results.valid === false]).toEqual([seed, false]);
       if (results.checkers['processed-once']?.valid === true) processed++;
-      for (const mark of Object.keys(results.marks)) marks.add(mark);
+      for (const mark of Object.keys(results.coveragePoints)) coveragePoints.add(mark);
     }
     expect(processed).toBeGreaterThan(0);
-    expect([...marks]).toEqual(expect.arrayContaining(['transaction-aborted', 'transaction-timed-out']));
+    expect([...coveragePoints]).toEqual(expect.arrayContaining(['transaction-aborted', 'transaction-timed-out']));
   });
 
   test.each([

@@ -2,7 +2,7 @@ import type { NodeSystem } from '../../../node-contract/system.ts';
 import { withDiskFaultHandling } from '../../shared/disk-fault-handling.ts';
 import { bugs } from './bugs.ts';
 import { type BrokerConfig, correct, neverFlushed } from './config.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { invariants } from './invariants.ts';
 import { type BrokerDescription, LogBroker } from './log-broker.ts';
 import type { BrokerBody } from './messages.ts';
@@ -76,17 +76,17 @@ export const logBroker: NodeSystem<LogBroker, BrokerConfig, BrokerBody, BrokerDe
     },
   ],
   invariants,
-  promises: promisesWith({}),
-  promisesWith,
-  countedMarks: { elections: 'became-leader', conflicts: ['log-truncated'] },
-  moments: [
+  guarantees: guaranteesWith({}),
+  guaranteesWith,
+  countedCoveragePoints: { elections: 'became-leader', conflicts: ['log-truncated'] },
+  triggers: [
     {
       name: 'election',
       summary: 'A broker has just learned that it leads a partition, and its followers may not know yet.',
-      sign: { mark: 'became-leader' },
+      condition: { coveragePoint: 'became-leader' },
     },
   ],
-  marks: {
+  coveragePoints: {
     'became-leader': 'A broker became the leader of a partition.',
     'broker-fenced': 'The active controller fenced a broker whose session had timed out.',
     'log-truncated': "A follower removed records that diverged from the leader's log (KIP-101).",

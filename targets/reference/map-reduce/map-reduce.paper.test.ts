@@ -28,7 +28,7 @@ describe('worker failure (§3.3)', () => {
     const [busy] = cluster.nodes.filter(({ timers }) => timers.has('work'));
     cluster.crash(busy!.id);
     cluster.elapse(6);
-    expect(cluster.marks.get('worker-failed')).toBe(1);
+    expect(cluster.coveragePoints.get('worker-failed')).toBe(1);
     expect(cluster.result()).toBe('a=1');
   });
 
@@ -98,7 +98,7 @@ test('"If the master receives a completion message for an already completed map 
   const [completed] = cluster.inFlight('completed');
   cluster.settle();
   cluster.receive(completed!);
-  expect(cluster.marks.get('copy-ignored')).toBe(1);
+  expect(cluster.coveragePoints.get('copy-ignored')).toBe(1);
   cluster.finish();
   expect(cluster.result()).toBe('a=1');
 });
@@ -109,7 +109,7 @@ test('"The task is marked as completed whenever either the primary or the backup
   cluster.settle();
   cluster.wait('n1', 2);
   cluster.settle();
-  expect(cluster.marks.get('backup-begun')).toBe(1);
+  expect(cluster.coveragePoints.get('backup-begun')).toBe(1);
   cluster.fire('n3', 'work');
   cluster.pass('completed');
   expect(assigned(cluster).map(({ stage }) => stage)).toEqual([1, 1]);

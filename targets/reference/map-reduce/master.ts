@@ -104,7 +104,7 @@ export class Master {
         this.#broadcastEnded(job);
       }
     }
-    if (this.#running.size > 0) this.#out.mark('recovered');
+    if (this.#running.size > 0) this.#out.cover('recovered');
     for (const job of this.#running.values()) this.#schedule(job);
   }
 
@@ -202,7 +202,7 @@ export class Master {
       const [first, backup] = attempts;
       if (first === undefined) this.#assign(job, stage, number);
       else if (backup === undefined && first.ticks > this.#config.backupTicks) {
-        if (this.#assign(job, stage, number)) this.#out.mark('backup-begun');
+        if (this.#assign(job, stage, number)) this.#out.cover('backup-begun');
       }
     }
   }
@@ -253,7 +253,7 @@ export class Master {
       task.attempts.splice(0);
     } else {
       // "If the master receives a completion message for an already completed map task, it ignores the message" (§3.3).
-      this.#out.mark('copy-ignored');
+      this.#out.cover('copy-ignored');
       if (this.#config.bug !== 'counts-copies' || task.output.attempt === attempt) return;
       stage.copies++;
     }
@@ -268,7 +268,7 @@ export class Master {
     if (job === undefined || job.state === 'failed') return;
     const file = job.files[partition];
     if (file !== undefined) {
-      this.#out.mark('copy-ignored');
+      this.#out.cover('copy-ignored');
       if (this.#config.bug !== 'commits-each-attempt' || file.attempt === attempt) return;
     }
     const committed: Committed = { type: 'committed', job: name, partition, attempt, output };
@@ -318,7 +318,7 @@ export class Master {
    * the failed machine and is therefore inaccessible" (§3.3).
    */
   #fail(worker: string): void {
-    this.#out.mark('worker-failed');
+    this.#out.cover('worker-failed');
     this.#failed.add(worker);
     for (const task of this.#tasks()) {
       endAttempts(task, (attempt) => attempt.worker === worker);

@@ -58,19 +58,19 @@ export const mapReduce: NodeSystem<MapReduce, MapReduceConfig, MapReduceBody, Ma
       },
     ],
     invariants,
-    promises: ['exactly-once-result', 'recovery', 'invariants'].map((property) => ({
+    guarantees: ['exactly-once-result', 'recovery', 'invariants'].map((property) => ({
       property,
       under: 'all',
       except: durable,
     })),
-    moments: [
+    triggers: [
       {
         name: 'commit',
         summary: "The master has committed a task's output, but it is not yet durable.",
-        sign: { grows: 'commits' },
+        condition: { grows: 'commits' },
       },
     ],
-    marks: {
+    coveragePoints: {
       recovered: 'A restarted master resumed unfinished jobs (§3.3).',
       'worker-failed': 'The master marked a silent worker as failed and reset its tasks (§3.3).',
       'input-lost': 'A worker could not fetch the output of an earlier task.',

@@ -108,7 +108,7 @@ export class Worker {
   #giveUp({ task, master }: Attempt, source: Location): void {
     const { attempt, job, stage, task: number } = task;
     this.#attempts.delete(attempt);
-    this.#out.mark('input-lost');
+    this.#out.cover('input-lost');
     this.#out.send(master, { type: 'unfetched', attempt, job, stage, task: number, source });
   }
 

@@ -258,7 +258,7 @@ describe('Paxos Made Simple, §2.4: progress', () => {
     receive(cluster, 'n3', 'n2', prepare);
     receive(cluster, 'n3', 'n1', prepare);
     expect(sent(cluster, 'promise')).toEqual([]);
-    expect(cluster.marks.get('prepare-ignored')).toBe(2);
+    expect(cluster.coveragePoints.get('prepare-ignored')).toBe(2);
     // The current leader may always raise its ballot. After that, the node no longer has a leader to protect.
     const own: Prepare = { type: 'prepare', ballot: cluster.ballot(2, 'n1'), from: 1 };
     expect(replyTo(cluster, 'n1', 'n2', own).type).toBe('promise');
@@ -424,7 +424,7 @@ describe('Paxos Made Simple, §3: a state machine', () => {
       cluster.settle();
     }
     expect(cluster.state('n2').chosen).toBe(10);
-    expect(cluster.marks.get('leader-elected')).toBe(2);
+    expect(cluster.coveragePoints.get('leader-elected')).toBe(2);
   });
 
   test('"… a special "no-op" command that leaves the state unchanged" fills gaps so that later commands can execute', () => {
@@ -440,7 +440,7 @@ describe('Paxos Made Simple, §3: a state machine', () => {
       [5, null, ballot],
       [6, 140, ballot],
     ]);
-    expect(cluster.marks.get('gap-filled')).toBe(4);
+    expect(cluster.coveragePoints.get('gap-filled')).toBe(4);
     cluster.settle();
     expect(cluster.state('n1')).toMatchObject({ chosen: 6, applied: 6 });
   });
@@ -495,7 +495,7 @@ describe('catching up', () => {
     }
     for (let i = 0; i < 2; i++) cluster.heartbeat('n1');
     expect(cluster.state('n3')).toMatchObject({ snapshotSlot: 4, chosen: 6, applied: 6 });
-    expect(cluster.marks.get('snapshot-installed')).toBe(1);
+    expect(cluster.coveragePoints.get('snapshot-installed')).toBe(1);
   });
 
   test('a proposer that needs compacted slots gets a snapshot with the promise', () => {
@@ -589,7 +589,7 @@ describe('reads', () => {
     const cluster = leaderlessCluster(3);
     proposerWith(cluster, 'n1', { n2: [proposal(2, 1, 7)] });
     const id = cluster.request('c2', 'n1', read('x'));
-    expect(cluster.marks.get('ballot-confirmed')).toBeUndefined();
+    expect(cluster.coveragePoints.get('ballot-confirmed')).toBeUndefined();
     cluster.settle();
     expect(cluster.reply('c2', id)).toMatchObject({ type: 'read_ok', value: 7 });
   });
@@ -597,9 +597,9 @@ describe('reads', () => {
   test('reads that arrive during a round share the next round', () => {
     const cluster = led();
     const ids = ['c2', 'c3', 'c4'].map((client) => cluster.request(client, 'n1', read('x')));
-    expect(cluster.marks.get('ballot-confirmed')).toBe(1);
+    expect(cluster.coveragePoints.get('ballot-confirmed')).toBe(1);
     cluster.settle();
-    expect(cluster.marks.get('ballot-confirmed')).toBe(2);
+    expect(cluster.coveragePoints.get('ballot-confirmed')).toBe(2);
     expect(ids.map((id, i) => cluster.reply(`c${i + 2}`, id)?.type)).toEqual(Array(3).fill('read_ok'));
   });
 });

@@ -299,7 +299,7 @@ export class Paxos implements PaxosDescription {
   #onLeaderTimeout(): void {
     if (!this.#leaderTimeout.isOver()) return;
     if (this.role === 'proposer') {
-      this.#out.mark('prepare-repeated');
+      this.#out.cover('prepare-repeated');
       this.#sendPrepare();
     } else {
       this.#beginPhase1();
@@ -333,7 +333,7 @@ export class Paxos implements PaxosDescription {
     if (this.#leadership.hasQuorum()) {
       this.#out.setTimer('check-quorum', this.#config.leaderTimeoutMaxMs);
     } else {
-      this.#out.mark('stepped-down');
+      this.#out.cover('stepped-down');
       this.#stepDown();
     }
   }
@@ -353,7 +353,7 @@ export class Paxos implements PaxosDescription {
   #onPreempted({ ballot }: Preempted): void {
     this.#highestSeen = Math.max(this.#highestSeen, ballot);
     if (this.role === 'follower' || ballot <= this.#ballot) return;
-    this.#out.mark('preempted');
+    this.#out.cover('preempted');
     this.#out.log(`is preempted by ballot ${this.#formatBallot(ballot)}`);
     this.#stepDown();
     this.#out.setTimer('leader', this.#config.backoffMinMs, this.#config.backoffMaxMs);
@@ -393,7 +393,7 @@ export class Paxos implements PaxosDescription {
   #onPrepare(src: string, { ballot, from }: Prepare): void {
     const isBound = this.role === 'leader' || (this.#leaderTimeout.hasActiveLeader && src !== this.leader);
     if (this.#config.leaderStickiness && ballot > this.promised && isBound) {
-      this.#out.mark('prepare-ignored');
+      this.#out.cover('prepare-ignored');
       return;
     }
     if (ballot < this.promised) {
@@ -432,14 +432,14 @@ export class Paxos implements PaxosDescription {
   #lead(): void {
     this.role = 'leader';
     this.leader = this.#id;
-    this.#out.mark('leader-elected');
+    this.#out.cover('leader-elected');
     let last = this.chosen;
     for (const slot of this.#reported.keys()) last = Math.max(last, slot);
     const pvalues: PValue[] = [];
     for (let slot = this.chosen + 1; slot <= last; slot++) {
       const found = this.#reported.get(slot);
       if (found === undefined && this.#config.bug === 'gap-skipped') continue;
-      this.#out.mark(found === undefined ? 'gap-filled' : 'value-adopted');
+      this.#out.cover(found === undefined ? 'gap-filled' : 'value-adopted');
       pvalues.push({ ballot: this.#ballot, slot, command: found?.command ?? null });
     }
     this.#out.log(`leads in ballot ${this.#formatBallot(this.#ballot)} with slots to ${last}`);
@@ -590,7 +590,7 @@ export class Paxos implements PaxosDescription {
     if (this.#resent[to] === slot) return;
     this.#resent[to] = slot;
     this.#sent[to] = slot - 1;
-    this.#out.mark('slots-resent');
+    this.#out.cover('slots-resent');
     this.#sendAccept(to);
   }
 
@@ -680,7 +680,7 @@ export class Paxos implements PaxosDescription {
   #takeSnapshot(): void {
     const slot = this.applied;
     this.#snapshot = { slot, state: this.#clients.snapshot() };
-    this.#out.mark('snapshot-taken');
+    this.#out.cover('snapshot-taken');
     this.#out.log(`takes snapshot ${slot}`);
     // Write the snapshot before compacting, so that any prefix of these writes is recoverable. No message depends on
     // them.
@@ -702,7 +702,7 @@ export class Paxos implements PaxosDescription {
 
   /** Installs a snapshot and keeps the acceptances for later slots. */
   #installSnapshot(snapshot: Snapshot): void {
-    this.#out.mark('snapshot-installed');
+    this.#out.cover('snapshot-installed');
     this.#out.log(`installs snapshot ${snapshot.slot}`);
     this.#restoreState(snapshot);
     this.#out.write({ type: 'put', key: snapshotKey, value: snapshot });
@@ -744,7 +744,7 @@ export class Paxos implements PaxosDescription {
    * other leader can have chosen anything and our state is current. PML §5.2 explains why a local read alone is unsafe.
    */
   #sendReadRound(): void {
-    this.#out.mark('ballot-confirmed');
+    this.#out.cover('ballot-confirmed');
     // This round doubles as a heartbeat, because a stream of reads can postpone the heartbeat timer indefinitely.
     this.#resent.fill(0);
     this.#broadcast();

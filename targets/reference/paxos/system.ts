@@ -38,27 +38,27 @@ export const paxos: NodeSystem<Paxos, PaxosConfig, PaxosBody, PaxosDescription> 
   ],
   invariants,
   servesMajority: { afterMs: 2000 },
-  promises: replicatedGuarantees,
-  countedMarks: { elections: 'leader-elected', conflicts: ['preempted', 'value-adopted'] },
-  moments: [
+  guarantees: replicatedGuarantees,
+  countedCoveragePoints: { elections: 'leader-elected', conflicts: ['preempted', 'value-adopted'] },
+  triggers: [
     {
       name: 'election',
       summary: 'A quorum has promised, and the new leader may have sent its first proposals.',
-      sign: { mark: 'leader-elected' },
+      condition: { coveragePoint: 'leader-elected' },
     },
     {
       name: 'commit',
       summary: 'A leader has learned that slots are chosen but has not yet announced it.',
-      sign: { grows: 'chosen' },
+      condition: { grows: 'chosen' },
       primary: true,
     },
     {
       name: 'snapshot',
       summary: 'A node has taken a snapshot that is not yet durable.',
-      sign: { mark: 'snapshot-taken' },
+      condition: { coveragePoint: 'snapshot-taken' },
     },
   ],
-  marks: {
+  coveragePoints: {
     'leader-elected': 'A proposer received a quorum of promises and started phase 2 (Paxos Made Simple, §3).',
     'prepare-repeated': 'A proposer timed out waiting for promises and resent its prepare request.',
     'prepare-ignored': 'A node ignored a prepare request because it had an active leader (Paxos Made Live, §5.2).',

@@ -11,7 +11,7 @@ const limits: Readonly<Record<string, string>> = {
     'a failover loses acknowledged writes that the new primary has not received, and a deposed primary still serves requests',
 };
 
-export function promisesWith({ replication }: Readonly<Record<string, string>>): readonly Guarantee[] {
+export function guaranteesWith({ replication }: Readonly<Record<string, string>>): readonly Guarantee[] {
   const limit = limits[replication ?? ''];
   return replicatedGuarantees.map(({ property }) =>
     limit === undefined || property === 'recovery'

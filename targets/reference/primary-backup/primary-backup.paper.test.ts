@@ -31,7 +31,7 @@ describe('"The primary will send its complete database to the new backup, and th
     cluster.check('n1', ['n3']);
     for (let value = 1; value <= 12; value++) cluster.write('n1', value, ['n3']);
     cluster.heartbeat('n1');
-    expect(cluster.marks.get('state-transferred')).toBe(1);
+    expect(cluster.coveragePoints.get('state-transferred')).toBe(1);
     cluster.write('n1', 13);
     cluster.elect('n3');
     expect(cluster.read('n3')).toBe(13);
@@ -43,7 +43,7 @@ describe('"The primary will send its complete database to the new backup, and th
     cluster.check('n1', ['n3']);
     cluster.write('n1', 1, ['n3']);
     cluster.heartbeat('n1');
-    expect(cluster.marks.has('state-transferred')).toBe(false);
+    expect(cluster.coveragePoints.has('state-transferred')).toBe(false);
     expect(cluster.state('n1').view.backups).toEqual(['n2', 'n3']);
   });
 });
@@ -76,7 +76,7 @@ test('with asynchronous replication the primary waits for no backup, and a failo
   cluster.elect('n2', ['n1']);
   cluster.write('n2', 2, ['n1']);
   cluster.heartbeat('n2');
-  expect(cluster.marks.get('acknowledged-lost')).toBe(1);
+  expect(cluster.coveragePoints.get('acknowledged-lost')).toBe(1);
   expect(cluster.read('n1')).toBe(2);
 });
 
@@ -93,7 +93,7 @@ test('an ineligible candidate gets promises but does not delay an eligible one',
   // n3 makes no promises until its minimum timeout has passed.
   cluster.fire('n3', 'silence');
   waits.length = 0;
-  while (!cluster.marks.has('not-in-view')) {
+  while (!cluster.coveragePoints.has('not-in-view')) {
     cluster.fire('n2', 'silence');
     cluster.settle();
   }

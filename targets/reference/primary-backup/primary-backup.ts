@@ -300,7 +300,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
    */
   #viewAfter(number: number, last: View): View | undefined {
     if (!this.#mayTakeOver(this.#id, last)) {
-      this.#out.mark('not-in-view');
+      this.#out.cover('not-in-view');
       return undefined;
     }
     const isLeftOut = (id: string): boolean =>
@@ -318,7 +318,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     this.role = 'primary';
     this.#primary = this.#id;
     this.#out.log(`becomes the primary of term ${view.term}, with ${namesOf(view.backups)}`);
-    this.#out.mark('took-over');
+    this.#out.cover('took-over');
     this.#nextIndex.fill(this.#log.lastIndex + 1);
     this.#matchIndex.fill(0);
     this.#heard.fill(0);
@@ -367,7 +367,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     const isMissed = isVoter.some((needed, i) => needed > (this.#heard[i] as number));
     if (isMissed && countOf(this.#heard) < majorityOf(this.#nodeIds.length)) {
       // Removing the silent backups needs a majority, and the other nodes may already have a new primary.
-      this.#out.mark('stepped-down');
+      this.#out.cover('stepped-down');
       this.#stopServing('it reached neither all its backups nor a majority');
       return;
     }
@@ -413,7 +413,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
 
   #changeBackups(view: View): void {
     this.#out.log(`continues with ${namesOf(view.backups)}`);
-    this.#out.mark('backups-changed');
+    this.#out.cover('backups-changed');
     this.#waitForOnly(view);
     this.#advanceCommitIndex();
     this.#leadership.electorateChanged();
@@ -504,7 +504,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   #backUp(from: number, { prevIndex, index, conflictTerm }: UpdateReply): void {
     // Ignore a stale rejection: the replica has since advanced, or we have already backed up further.
     if (prevIndex < (this.#matchIndex[from] as number) || prevIndex >= (this.#nextIndex[from] as number)) return;
-    this.#out.mark('backed-up');
+    this.#out.cover('backed-up');
     if (index < 0) {
       this.#transferState(from);
       return;
@@ -611,7 +611,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   }
 
   #truncate(index: number): void {
-    this.#out.mark('log-truncated');
+    this.#out.cover('log-truncated');
     const { commitIndex } = this;
     if (index <= commitIndex) this.#rollBack(index);
     this.#log.truncate(index);
@@ -624,7 +624,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
   #rollBack(index: number): void {
     const lost = this.#log.entriesFrom(index, this.commitIndex + 1 - index).flatMap(({ command }) => command ?? []);
     const names = lost.map(({ client, request }) => `${client} ${JSON.stringify(request)}`);
-    this.#out.mark('acknowledged-lost');
+    this.#out.cover('acknowledged-lost');
     this.#out.log(`loses acknowledged writes (${lost.length}) that the primary does not have: ${names.join(', ')}`);
     this.#restoreState(this.#snapshot);
     this.commitIndex = index - 1;
@@ -675,7 +675,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
     const index = this.lastApplied;
     const term = this.#log.termAt(index) as number;
     this.#snapshot = { index, term, state: this.#clients.snapshot() };
-    this.#out.mark('snapshot-taken');
+    this.#out.cover('snapshot-taken');
     this.#log.compact(index, term, this.#config.snapshotTail);
     // Write the snapshot before compacting, so that any prefix of these writes is recoverable. No message depends on
     // them.
@@ -703,7 +703,7 @@ export class PrimaryBackup implements PrimaryBackupDescription, Replica {
 
   #installState(src: string, snapshot: Snapshot): void {
     const { firstIndex, lastIndex } = this.#log;
-    this.#out.mark('state-transferred');
+    this.#out.cover('state-transferred');
     this.#out.log(`installs snapshot ${snapshot.index} from ${src}`);
     this.#restoreState(snapshot);
     this.#out.write({ type: 'put', key: snapshotKey, value: snapshot });

@@ -23,7 +23,7 @@ describe('random schedules with delayed, lost, and duplicated messages and crash
 
   test('the schedules reach the expected coverage points', () => {
     const outcomes = sizes.flatMap(outcomesOf);
-    expect([...new Set(outcomes.flatMap(({ marks }) => marks))].sort()).toEqual([
+    expect([...new Set(outcomes.flatMap(({ coveragePoints }) => coveragePoints))].sort()).toEqual([
       'backed-up',
       'backups-changed',
       'command-deduplicated',

@@ -4,7 +4,7 @@ import { machineFor, machines } from '../../shared/machines/index.ts';
 import { logParameters } from '../../shared/replicated-log/tuning-parameters.ts';
 import { bugs } from './bugs.ts';
 import { correct, type PrimaryBackupConfig } from './config.ts';
-import { promisesWith } from './guarantees.ts';
+import { guaranteesWith } from './guarantees.ts';
 import { invariants } from './invariants.ts';
 import type { PrimaryBackupBody } from './messages.ts';
 import { PrimaryBackup, type PrimaryBackupDescription } from './primary-backup.ts';
@@ -39,33 +39,33 @@ export const primaryBackup: NodeSystem<
   ],
   tuningParameters: logParameters,
   invariants,
-  promises: promisesWith({}),
-  promisesWith,
-  countedMarks: { elections: 'took-over', conflicts: ['log-truncated'] },
-  moments: [
+  guarantees: guaranteesWith({}),
+  guaranteesWith,
+  countedCoveragePoints: { elections: 'took-over', conflicts: ['log-truncated'] },
+  triggers: [
     {
       name: 'fail-over',
       summary: 'A node has just become primary, and may have notified some of the other nodes.',
-      sign: { mark: 'took-over' },
+      condition: { coveragePoint: 'took-over' },
     },
     {
       name: 'view-change',
       summary: 'A primary has just gained or lost a backup.',
-      sign: { mark: 'backups-changed' },
+      condition: { coveragePoint: 'backups-changed' },
     },
     {
       name: 'commit',
       summary: 'A primary has committed writes but has not yet announced it.',
-      sign: { grows: 'commitIndex' },
+      condition: { grows: 'commitIndex' },
       primary: true,
     },
     {
       name: 'snapshot',
       summary: 'A node has taken a snapshot that is not yet durable.',
-      sign: { mark: 'snapshot-taken' },
+      condition: { coveragePoint: 'snapshot-taken' },
     },
   ],
-  marks: {
+  coveragePoints: {
     'took-over': 'A node became the primary.',
     'not-in-view': 'A candidate did not take over because it was not in the latest view.',
     'backups-changed': 'A primary changed its set of backups.',

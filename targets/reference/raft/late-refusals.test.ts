@@ -79,5 +79,5 @@ test('the rejection of entries from an earlier term does not move nextIndex back
   cluster.network.length = 0;
   cluster.receive(late);
   cluster.receive(held(cluster, 'n2', 'n1'));
-  expect(cluster.marks.get('backed-up')).toBeUndefined();
+  expect(cluster.coveragePoints.get('backed-up')).toBeUndefined();
 });

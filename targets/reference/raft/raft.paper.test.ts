@@ -265,9 +265,9 @@ describe('§3.5 log replication', () => {
     const cluster = new Cluster();
     cluster.elect('n1');
     for (let i = 1; i <= 30; i++) cluster.request('c1', 'n1', write('x', i)) && cluster.settle(['n3']);
-    cluster.marks.clear();
+    cluster.coveragePoints.clear();
     cluster.heartbeat('n1');
-    expect(cluster.marks.get('backed-up')).toBe(1);
+    expect(cluster.coveragePoints.get('backed-up')).toBe(1);
     expect(termsOf(cluster, 'n3')).toEqual(termsOf(cluster, 'n1'));
   });
 
@@ -423,7 +423,7 @@ describe('§5 log compaction', () => {
     written(cluster, 9, ['n3']);
     cluster.heartbeat('n1');
     cluster.heartbeat('n1');
-    expect(cluster.marks.get('snapshot-installed')).toBe(1);
+    expect(cluster.coveragePoints.get('snapshot-installed')).toBe(1);
     expect(cluster.raft('n3')).toMatchObject({ snapshotIndex: 10, lastApplied: 10, lastIndex: 10 });
     cluster.elect('n3', ['n1']);
     const id = cluster.request('c2', 'n3', read('x'));
@@ -509,7 +509,7 @@ describe('§6 clients', () => {
     cluster.request('c1', 'n1', write('x', 1), first);
     cluster.settle();
     expect(cluster.replies.filter(({ dest }) => dest === 'c1')).toHaveLength(2);
-    expect(cluster.marks.get('command-deduplicated')).toBe(1);
+    expect(cluster.coveragePoints.get('command-deduplicated')).toBe(1);
     const id = cluster.request('c3', 'n1', read('x'));
     cluster.settle();
     expect(cluster.reply('c3', id)).toMatchObject({ value: 2 });
@@ -524,7 +524,7 @@ describe('§6 clients', () => {
     cluster.deliver(forward);
     cluster.settle();
     expect(termsOf(cluster, 'n1')).toEqual([1, 1, 1]);
-    expect(cluster.marks.get('command-deduplicated')).toBe(1);
+    expect(cluster.coveragePoints.get('command-deduplicated')).toBe(1);
     expect(cluster.reply('c1', id)).toMatchObject({ type: 'write_ok' });
   });
 
@@ -558,9 +558,9 @@ describe('§6 clients', () => {
       for (const id of cluster.nodeIds) cluster.sync(id);
       cluster.deliver(0);
     }
-    expect(cluster.marks.get('read-index')).toBeUndefined();
+    expect(cluster.coveragePoints.get('read-index')).toBeUndefined();
     cluster.settle();
-    expect(cluster.marks.get('read-index')).toBe(1);
+    expect(cluster.coveragePoints.get('read-index')).toBe(1);
     expect(cluster.reply('c1', readEarly)).toMatchObject({ code: 20 });
   });
 
@@ -583,10 +583,10 @@ describe('§6 clients', () => {
   test('reads that arrive during a round share the next round: "It can use a single round of heartbeats for any number of read-only queries that it has accumulated." (§6.4)', () => {
     const cluster = new Cluster();
     cluster.elect('n1');
-    cluster.marks.clear();
+    cluster.coveragePoints.clear();
     for (const client of ['c1', 'c2', 'c3', 'c4']) cluster.request(client, 'n1', read('x'));
     cluster.settle();
-    expect(cluster.marks.get('read-index')).toBe(2);
+    expect(cluster.coveragePoints.get('read-index')).toBe(2);
     expect(cluster.replies).toHaveLength(4);
   });
 

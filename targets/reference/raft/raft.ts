@@ -272,7 +272,7 @@ export class Raft implements RaftDescription {
 
   #onElectionTimeout(): void {
     if (!this.#electionTimeout.isOver()) return;
-    if (this.role === 'candidate') this.#out.mark('split-vote');
+    if (this.role === 'candidate') this.#out.cover('split-vote');
     this.leader = null;
     // §4.2.2: a removed server keeps campaigning until its removal is committed, because it may still be needed.
     if (this.#isRemoved()) this.#electionTimeout.restart();
@@ -313,7 +313,7 @@ export class Raft implements RaftDescription {
     if (leaderStickiness && term > this.term && (this.#electionTimeout.hasActiveLeader || this.role === 'leader')) {
       // §4.2.3: the leader is active, so keep our term and withhold the vote. Send no reply either, because the sender
       // would act on the term in it.
-      if (preVote) this.#out.mark('pre-vote-refused');
+      if (preVote) this.#out.cover('pre-vote-refused');
       return;
     }
     if (!preVote && term > this.term) this.#becomeFollower(term);
@@ -323,7 +323,7 @@ export class Raft implements RaftDescription {
     const mayVote = this.#votedFor === null || this.#votedFor === src || bug === 'split-vote-double';
     const voteGranted =
       (upToDate || bug === 'no-log-check') && ((preVote && term > this.term) || (term === this.term && mayVote));
-    if (preVote && !voteGranted) this.#out.mark('pre-vote-refused');
+    if (preVote && !voteGranted) this.#out.cover('pre-vote-refused');
     if (voteGranted && !preVote) {
       this.#setTermAndVote(term, src);
       this.#electionTimeout.restart();
@@ -352,7 +352,7 @@ export class Raft implements RaftDescription {
     this.role = 'leader';
     this.leader = this.#id;
     this.#out.log(`becomes leader in term ${this.term} with entries to ${this.#log.lastIndex}`);
-    this.#out.mark('election-won');
+    this.#out.cover('election-won');
     this.#nextIndex.fill(this.#log.lastIndex + 1);
     this.#matchIndex.fill(0);
     this.#probing.fill(0);
@@ -372,7 +372,7 @@ export class Raft implements RaftDescription {
     if (this.#leadership.hasQuorum()) {
       this.#out.setTimer('check-quorum', this.#config.electionTimeoutMaxMs);
     } else {
-      this.#out.mark('stepped-down-check-quorum');
+      this.#out.cover('stepped-down-check-quorum');
       this.#becomeFollower(this.term);
     }
   }
@@ -511,7 +511,7 @@ export class Raft implements RaftDescription {
     const shared = conflictTerm === 0 ? undefined : this.#log.lastOfTerm(conflictTerm, prevLogIndex);
     this.#nextIndex[from] = Math.max(1, Math.min(prevLogIndex, shared === undefined ? conflictIndex : shared + 1));
     this.#probing[from] = 1;
-    this.#out.mark('backed-up');
+    this.#out.cover('backed-up');
     this.#sendAppendEntries(from, false);
   }
 
@@ -553,7 +553,7 @@ export class Raft implements RaftDescription {
       ? ids.filter((id) => id !== server)
       : this.#nodeIds.filter((id) => id === server || ids.includes(id));
     this.#out.log(`${isMember ? 'removes' : 'adds'} ${server}: the cluster is ${members.join(', ')}`);
-    this.#out.mark(isMember ? 'server-removed' : 'server-added');
+    this.#out.cover(isMember ? 'server-removed' : 'server-added');
     this.#joining = -1;
     this.#replicate([{ term: this.term, command: null, members }]);
   }
@@ -639,7 +639,7 @@ export class Raft implements RaftDescription {
 
   #truncate(index: number): void {
     if (index > this.#log.lastIndex) return;
-    this.#out.mark('log-truncated');
+    this.#out.cover('log-truncated');
     this.#out.log(`truncates entries ${index} to ${this.#log.lastIndex}`);
     this.#log.truncate(index);
     this.#out.write({ type: 'truncate', log: logName, from: index });
@@ -719,7 +719,7 @@ export class Raft implements RaftDescription {
     const members = this.#config.bug === 'snapshot-forgets-members' ? this.#nodeIds : this.#members.at(index);
     this.#members.beginAt(index, members);
     this.#snapshot = { index, term, members, state: this.#clients.snapshot() };
-    this.#out.mark('snapshot-taken');
+    this.#out.cover('snapshot-taken');
     this.#out.log(`takes snapshot ${index}`);
     // Write the snapshot before compacting, so that any prefix of these writes is recoverable. No message depends on
     // them.
@@ -764,7 +764,7 @@ export class Raft implements RaftDescription {
   /** Figure 5.3: if the log contains the snapshot's last entry, the entries after it are retained. */
   #installSnapshot(snapshot: Snapshot): void {
     const { index, term } = snapshot;
-    this.#out.mark('snapshot-installed');
+    this.#out.cover('snapshot-installed');
     this.#out.log(`installs snapshot ${index}`);
     const continues = this.#log.termAt(index) === term;
     this.#restoreState(snapshot);
@@ -791,7 +791,7 @@ export class Raft implements RaftDescription {
 
   /** §6.4, step 3: sends a round of heartbeats to confirm leadership. */
   #sendReadRound(): void {
-    this.#out.mark('read-index');
+    this.#out.cover('read-index');
     // The cached message carries an earlier round, so replies to it would not confirm these reads.
     this.#lastAppend = null;
     this.#broadcast(this.#config.sendsAtOnce);

@@ -41,27 +41,27 @@ export const raft: NodeSystem<Raft, RaftConfig, RaftBody, RaftDescription> = wit
     request: (change, server): ChangeServer => ({ type: `${change}-server`, server }),
     membersOf: ({ members }) => members,
   },
-  promises: replicatedGuarantees,
-  countedMarks: { elections: 'election-won', conflicts: ['log-truncated'] },
-  moments: [
+  guarantees: replicatedGuarantees,
+  countedCoveragePoints: { elections: 'election-won', conflicts: ['log-truncated'] },
+  triggers: [
     {
       name: 'election',
       summary: 'A node has just won an election, and may have notified some of the other nodes.',
-      sign: { mark: 'election-won' },
+      condition: { coveragePoint: 'election-won' },
     },
     {
       name: 'commit',
       summary: 'A leader has committed entries but has not yet announced it.',
-      sign: { grows: 'commitIndex' },
+      condition: { grows: 'commitIndex' },
       primary: true,
     },
     {
       name: 'snapshot',
       summary: 'A node has taken a snapshot that is not yet durable.',
-      sign: { mark: 'snapshot-taken' },
+      condition: { coveragePoint: 'snapshot-taken' },
     },
   ],
-  marks: {
+  coveragePoints: {
     'election-won': 'A candidate became leader (§3.4).',
     'split-vote': 'An election timed out without a winner, and the candidate campaigned again (§3.4).',
     'pre-vote-refused': 'A node refused a pre-vote because it had an active leader or the candidate was behind (§9.6).',

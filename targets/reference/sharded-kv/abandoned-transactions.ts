@@ -40,14 +40,14 @@ export class AbandonedTransactions {
       }
       for (const [tx, participants] of state.committed) {
         if (!isAbandoned(group, tx)) continue;
-        this.#out.mark('commit-repeated');
+        this.#out.cover('commit-repeated');
         this.#transactions.conclude(tx, group, participants);
       }
     }
   }
 
   #resolve(group: number, tx: string, coordinator: number): void {
-    this.#out.mark('in-doubt');
+    this.#out.cover('in-doubt');
     if (this.#config.bug === 'aborts-in-doubt') {
       this.#groups.ask(group, { type: 'conclude', txs: [tx], decision: 'abort' }, () => {});
       return;

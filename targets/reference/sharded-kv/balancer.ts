@@ -48,7 +48,7 @@ export class Balancer {
     this.#groups.ask(from, { type: 'freeze', ...move }, (answer) => {
       if (answer.type === 'locked') {
         // Retry soon: the locks are short-lived, and the frozen shard is unavailable in the meantime.
-        this.#out.mark('shard-locked');
+        this.#out.cover('shard-locked');
         this.#retrySoon();
       } else if (answer.type === 'frozen') {
         const { contents } = answer;
@@ -56,7 +56,7 @@ export class Balancer {
         else {
           this.#groups.ask(to, { type: 'install', ...move, contents }, ({ type }) => {
             if (type === 'error') return;
-            this.#out.mark('shard-moved');
+            this.#out.cover('shard-moved');
             this.#groups.ask(from, { type: 'delete', ...move }, end);
           });
         }

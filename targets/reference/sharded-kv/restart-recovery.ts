@@ -48,7 +48,7 @@ export class RestartRecovery {
       for (const decision of ['commit', 'abort'] as const satisfies readonly Decision[]) {
         const txs = prepared.filter((tx) => committed.has(tx) === (decision === 'commit'));
         if (txs.length === 0) continue;
-        this.#out.mark('former-life-ended');
+        this.#out.cover('former-life-ended');
         left++;
         this.#groups.ask(group, { type: 'conclude', txs, decision }, ({ type }) => {
           if (type !== 'error') concluded();

@@ -64,7 +64,7 @@ describe('cross-group transactions', () => {
     look(cluster, 'n2');
     cluster.network.push(...late);
     cluster.settle();
-    expect(cluster.marks.get('aborted-by-others')).toBe(1);
+    expect(cluster.coveragePoints.get('aborted-by-others')).toBe(1);
     expect(cluster.results('c1', id)).toBeUndefined();
     cluster.beat();
     expect([cluster.results('c1', id), results(cluster, 'n2', readBoth)]).toEqual([

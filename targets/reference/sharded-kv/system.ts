@@ -13,7 +13,7 @@ const services = ['register', 'txn', 'bank'] as const;
 
 const except = 'faults that lose or change what was synced to disk';
 
-const { 'server-added': _, 'server-removed': __, ...raftMarks } = raft.marks;
+const { 'server-added': _, 'server-removed': __, ...raftCoveragePoints } = raft.coveragePoints ?? {};
 
 export const shardedKv: NodeSystem<ShardedStore, ShardedConfig, ShardedBody, ShardedDescription> =
   withDiskFaultHandling({
@@ -66,7 +66,7 @@ export const shardedKv: NodeSystem<ShardedStore, ShardedConfig, ShardedBody, Sha
       },
     ],
     invariants,
-    promises: [
+    guarantees: [
       'linearizable',
       'list-append',
       'rw-register',
@@ -76,22 +76,22 @@ export const shardedKv: NodeSystem<ShardedStore, ShardedConfig, ShardedBody, Sha
       'recovery',
       'invariants',
     ].map((property) => ({ property, under: 'all' as const, except })),
-    countedMarks: { elections: 'election-won', conflicts: ['waited-for-lock'] },
-    moments: [
-      ...(raft.moments ?? []).filter(({ name }) => name !== 'commit'),
+    countedCoveragePoints: { elections: 'election-won', conflicts: ['waited-for-lock'] },
+    triggers: [
+      ...(raft.triggers ?? []).filter(({ name }) => name !== 'commit'),
       {
         name: 'prepared',
         summary: "A node has applied a transaction's prepare entry, but not its decision.",
-        sign: { during: 'inDoubt' },
+        condition: { during: 'inDoubt' },
       },
       {
         name: 'move',
         summary: 'A shard is installed in its new group, but not yet deleted from the old one.',
-        sign: { mark: 'shard-moved' },
+        condition: { coveragePoint: 'shard-moved' },
       },
     ],
-    marks: {
-      ...raftMarks,
+    coveragePoints: {
+      ...raftCoveragePoints,
       'shard-moved': 'A shard was installed in another group.',
       'shard-locked': "A shard's move was delayed because transactions held locks on it.",
       'shard-elsewhere': 'A request reached a group that did not own the shard or had frozen it.',

@@ -42,7 +42,7 @@ interface Part {
 export const retryTimer = 'retry';
 
 /** The coverage point for each reason to retry. */
-const marks: Readonly<Partial<Record<Answer['type'], string>>> = {
+const coveragePoints: Readonly<Partial<Record<Answer['type'], string>>> = {
   'wrong-group': 'shard-elsewhere',
   decided: 'aborted-by-others',
 };
@@ -124,7 +124,7 @@ export class Transactions {
   #execute(group: number, share: Share, then: (answer: Answer) => void): void {
     this.#expected.set(share.tx, { group, goOn: then });
     this.#groups.ask(group, share, (answer) => {
-      if (answer.type === 'waits') this.#out.mark('waited-for-lock');
+      if (answer.type === 'waits') this.#out.cover('waited-for-lock');
       else this.onExecuted(group, share.tx, answer);
     });
   }
@@ -204,7 +204,7 @@ export class Transactions {
     } else if (++asked.tries >= this.#config.triesMax) {
       this.#answer(asked, errorReply('txnConflict', `${asked.tries} attempts; last error: ${answer.type}`));
     } else {
-      this.#out.mark(marks[answer.type] as string);
+      this.#out.cover(coveragePoints[answer.type] as string);
       this.#waiting.push(asked);
       if (this.#waiting.length === 1) this.#setTimer();
     }

@@ -12,7 +12,7 @@ describe('random schedules with delayed, lost, and duplicated messages and crash
 
   test('the schedules reach the expected coverage points', () => {
     const outcomes = sizes.flatMap(outcomesOf);
-    expect([...new Set(outcomes.flatMap(({ marks }) => marks))].sort()).toEqual([
+    expect([...new Set(outcomes.flatMap(({ coveragePoints }) => coveragePoints))].sort()).toEqual([
       'accept-repeated',
       'acceptor-restored',
       'learned-by-proposing',

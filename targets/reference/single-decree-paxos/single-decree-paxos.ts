@@ -179,7 +179,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
       instance.accepted = accepted;
       this.term = Math.max(this.term, promised);
     }
-    if (this.instances.size > 0) this.#out.mark('acceptor-restored');
+    if (this.instances.size > 0) this.#out.cover('acceptor-restored');
     // Decisions are not persisted. A node that is asked for one runs the protocol again, which yields the same value.
     this.touched = null;
   }
@@ -261,7 +261,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   #endPhase1(instance: Instance): void {
     const { reported, waiting } = instance;
     if (reported !== null) {
-      this.#out.mark(waiting.some(({ value }) => value !== null) ? 'value-adopted' : 'learned-by-proposing');
+      this.#out.cover(waiting.some(({ value }) => value !== null) ? 'value-adopted' : 'learned-by-proposing');
       if (this.#config.bug === 'learns-from-report') this.#decide(instance, reported);
       else this.#propose(instance, reported.value);
       return;
@@ -280,7 +280,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
    * because a higher ballot may have chosen a value in the meantime.
    */
   #answerNothing(instance: Instance): void {
-    this.#out.mark('nothing-chosen');
+    this.#out.cover('nothing-chosen');
     const { waiting } = instance;
     instance.waiting = waiting.filter(({ isAsked }) => !isAsked);
     for (const { client, id, isAsked } of waiting) {
@@ -365,7 +365,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
   /** Abandons the current proposal and backs off if `ballot` is higher than its ballot. */
   #backOffIfPreempted(instance: Instance, ballot: number): void {
     if ((instance.phase !== 'prepare' && instance.phase !== 'accept') || ballot <= instance.ballot) return;
-    this.#out.mark('preempted');
+    this.#out.cover('preempted');
     this.#note(instance, `is preempted by ballot ${this.#formatBallot(ballot)}`);
     instance.phase = 'backoff';
     const { backoffMinMs: minMs, backoffMaxMs, backoffDoublingsMax } = this.#config;
@@ -381,12 +381,12 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
     const { key, ballot } = instance;
     switch (instance.phase) {
       case 'prepare':
-        this.#out.mark('prepare-repeated');
+        this.#out.cover('prepare-repeated');
         this.#sendToOthers({ type: 'prepare', instance: key, ballot }, instance.promises);
         this.#setRepeatTimer(instance);
         break;
       case 'accept': {
-        this.#out.mark('accept-repeated');
+        this.#out.cover('accept-repeated');
         const { value } = instance.proposal as Proposal;
         this.#sendToOthers({ type: 'accept', instance: key, ballot, value }, instance.acceptors);
         this.#setRepeatTimer(instance);
@@ -464,7 +464,7 @@ export class SingleDecreePaxos implements SingleDecreeDescription {
       if (age + 1 < (isProposed ? forgottenAfterLooks : unavailableAfterLooks)) continue;
       isOver = true;
       if (isProposed) continue;
-      this.#out.mark('unavailable');
+      this.#out.cover('unavailable');
       this.#reply(client, id, errorReply('temporarilyUnavailable', 'no quorum has answered'));
     }
     if (isOver) {

@@ -31,13 +31,13 @@ export const singleDecreePaxos: NodeSystem<
   toleratesDiskDamage: true,
   invariants,
   servesMajority: { afterMs: 2000 },
-  promises: [
+  guarantees: [
     { property: 'consensus', under: 'all', except },
     { property: 'recovery', under: 'all', except },
     { property: 'invariants', under: 'all', except },
   ],
-  countedMarks: { conflicts: ['preempted', 'value-adopted'] },
-  marks: {
+  countedCoveragePoints: { conflicts: ['preempted', 'value-adopted'] },
+  coveragePoints: {
     'acceptor-restored': 'A restarted node recovered its promises and acceptances from disk (§2.2).',
     'prepare-repeated': 'A proposer timed out waiting for promises and resent its prepare request.',
     'accept-repeated': 'A proposer timed out waiting for acceptances and resent its accept request.',

@@ -130,7 +130,7 @@ export class Decisions {
 
   #forget({ txs, upTo }: Batch): void {
     this.#batch = null;
-    this.#out.mark('forgotten');
+    this.#out.cover('forgotten');
     for (const each of upTo) raise(this.#forgotten, each);
     for (const tx of txs) {
       const record = this.#records.get(tx)!;

@@ -15,7 +15,7 @@ describe('random crashes, with message delays within the timeouts', () => {
 
   test('the schedules reach the expected coverage points', () => {
     const outcomes = sizes.flatMap(outcomesOf);
-    expect([...new Set(outcomes.flatMap(({ marks }) => marks))].sort()).toEqual([
+    expect([...new Set(outcomes.flatMap(({ coveragePoints }) => coveragePoints))].sort()).toEqual([
       'aborted-before-vote',
       'acknowledgement-missing',
       'checkpoint-taken',

@@ -43,29 +43,29 @@ export const threePhaseCommit = withDiskFaultHandling<
   bugs,
   tuningParameters: [checkpointParameter],
   invariants: agreement,
-  promises: [
+  guarantees: [
     { property: 'atomic-commitment', under: toleratedFaults, except },
     { property: 'invariants', under: toleratedFaults, except },
     { property: 'recovery', under: 'all', except },
   ],
-  moments: [
+  triggers: [
     {
       name: 'prepared',
       summary: 'A site has voted yes and does not yet know the decision.',
-      sign: { during: 'uncertain' },
+      condition: { during: 'uncertain' },
     },
     {
       name: 'commit',
       summary: 'A coordinator has decided to commit but has not yet announced it.',
-      sign: { grows: 'commits' },
+      condition: { grows: 'commits' },
     },
     {
       name: 'snapshot',
       summary: 'A node has taken a checkpoint that is not yet durable.',
-      sign: { mark: 'checkpoint-taken' },
+      condition: { coveragePoint: 'checkpoint-taken' },
     },
   ],
-  marks: {
+  coveragePoints: {
     'voted-no': 'A site voted no.',
     'vote-missing': 'A coordinator aborted because a vote timed out.',
     'acknowledgement-missing': 'A coordinator committed without acknowledgements from sites that it presumed failed.',

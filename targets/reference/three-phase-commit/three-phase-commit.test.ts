@@ -224,7 +224,7 @@ describe('recovery', () => {
     }
     cluster.transact('n1');
     cluster.pass('vote-request', 'vote', 'precommit');
-    expect(cluster.marks.get('checkpoint-taken')).toBeGreaterThan(3);
+    expect(cluster.coveragePoints.get('checkpoint-taken')).toBeGreaterThan(3);
     for (const id of cluster.nodeIds) cluster.crash(id);
     cluster.network.length = 0;
     for (const id of cluster.nodeIds) cluster.start(id);

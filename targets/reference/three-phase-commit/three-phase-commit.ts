@@ -238,7 +238,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     const led = this.#coordinated.get(tx);
     if (led?.phase !== 'voting') return;
     if (vote === 'no') {
-      this.#out.mark('voted-no');
+      this.#out.cover('voted-no');
       this.#decide(led, 'abort', errorReply('abort', `${src} voted no`));
       return;
     }
@@ -283,7 +283,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     if (this.#decisions.get(tx) !== undefined || this.#decisions.isForgotten(tx)) {
       this.#out.send(src, { type: 'vote', tx, vote: 'no' });
     } else if (against.includes(this.#id)) {
-      this.#out.mark('voted-no-on-request');
+      this.#out.cover('voted-no-on-request');
       this.#trace.add(tx, 'voted-no');
       this.#conclude({ tx, name, vote: 'no', decision: 'abort' });
       this.#out.send(src, { type: 'vote', tx, vote: 'no' });
@@ -362,7 +362,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
 
   #takeOver(open: Open): void {
     const { tx } = open;
-    this.#out.mark('took-over');
+    this.#out.cover('took-over');
     this.#out.log(`takes over ${tx} in ${open.state}`);
     open.ticksLeft = this.#config.terminationTicks;
     const answers = new Map([[this.#id, open.state]]);
@@ -394,7 +394,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
   /** Aborts a transaction that this site has not voted on. Without its vote, no site can ever commit. */
   #abortUnvoted(src: string, tx: string): void {
     if (this.#decisions.isForgotten(tx)) return;
-    this.#out.mark('aborted-before-vote');
+    this.#out.cover('aborted-before-vote');
     this.#settle(tx, 'abort');
     this.#out.send(src, { type: 'decide', tx, decision: 'abort' });
   }
@@ -420,7 +420,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     if (bug === 'precommit-aborts' || !commits) {
       this.#decide(led, 'abort', errorReply('abort', 'the sites that are up have aborted'));
     } else {
-      this.#out.mark('terminated-by-commit');
+      this.#out.cover('terminated-by-commit');
       this.#precommitAll(led, [...led.answers.keys()]);
     }
   }
@@ -440,7 +440,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     this.#out.log(`starts with ${this.#open.size} undecided transactions`);
     this.#updateRole();
     for (const open of [...this.#open.values()]) {
-      this.#out.mark('recovering');
+      this.#out.cover('recovering');
       if (this.#config.bug === 'recovers-by-abort') this.#settle(open.tx, 'abort');
       else this.#inquire(open);
     }
@@ -483,7 +483,7 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
    */
   #decideTogether(open: Open): void {
     if (open.standings.size < this.#others.length) return;
-    this.#out.mark('decided-after-total-failure');
+    this.#out.cover('decided-after-total-failure');
     const states = [open.state, ...open.standings.values()];
     this.#settle(open.tx, states.includes('precommit') ? 'commit' : 'abort');
   }
@@ -514,14 +514,14 @@ export class ThreePhaseCommit implements ThreePhaseDescription {
     if (led.waited < this.#config.answerTicks) return;
     switch (led.phase) {
       case 'voting':
-        this.#out.mark('vote-missing');
+        this.#out.cover('vote-missing');
         this.#decide(led, 'abort', errorReply('temporarilyUnavailable', 'timed out collecting votes'));
         break;
       case 'polling':
         this.#terminate(led);
         break;
       case 'precommitting':
-        this.#out.mark('acknowledgement-missing');
+        this.#out.cover('acknowledgement-missing');
         this.#decide(led, 'commit', { type: 'transact_ok' });
         break;
     }

@@ -80,6 +80,6 @@ export class RecordLog<LogRecord extends Json, Checkpoint extends { readonly nex
     const value = { next: this.#next, ...checkpoint };
     this.#out.writeLazily({ type: 'put', key: checkpointKey, value: value as unknown as Json });
     this.#out.writeLazily({ type: 'compact', log: logName, before: this.#next });
-    this.#out.mark('checkpoint-taken');
+    this.#out.cover('checkpoint-taken');
   }
 }

@@ -18,7 +18,7 @@ describe('random schedules with delayed, lost, and duplicated messages and crash
 
   test('the schedules reach the expected coverage points', () => {
     const outcomes = sizes.flatMap(outcomesOf);
-    expect([...new Set(outcomes.flatMap(({ marks }) => marks))].sort()).toEqual([
+    expect([...new Set(outcomes.flatMap(({ coveragePoints }) => coveragePoints))].sort()).toEqual([
       'abort-presumed',
       'checkpoint-taken',
       'commit-repeated',
@@ -66,7 +66,13 @@ describe('multi-step transactions on shared keys', () => {
     seeds(50).map((seed) => {
       const { cluster, transactions, isSerializable } = runOne(seed, nodes, { checkpointRecords: 4 + (seed % 40) });
       const long = transactions.filter(({ steps, results }) => results !== null && steps.length > 1);
-      return { seed, broken: [...cluster.broken], isSerializable, succeeded: long.length, marks: cluster.marks };
+      return {
+        seed,
+        broken: [...cluster.broken],
+        isSerializable,
+        succeeded: long.length,
+        coveragePoints: cluster.coveragePoints,
+      };
     }),
   );
 
@@ -80,7 +86,7 @@ describe('multi-step transactions on shared keys', () => {
     const outcomes = sizes.flatMap(outcomesOf);
     expect(outcomes.reduce((sum, { succeeded }) => sum + succeeded, 0)).toBeGreaterThan(100);
     for (const mark of ['wounded', 'read-only-vote', 'commit-resumed', 'prepared-restored', 'checkpoint-taken']) {
-      const times = outcomes.reduce((sum, { marks }) => sum + (marks.get(mark) ?? 0), 0);
+      const times = outcomes.reduce((sum, { coveragePoints }) => sum + (coveragePoints.get(mark) ?? 0), 0);
       expect(times, mark).toBeGreaterThan(10);
     }
   });

@@ -38,7 +38,7 @@ export const twoPhaseCommit: NodeSystem<TwoPhaseCommit, CommitConfig, CommitBody
     tuningParameters: [checkpointParameter],
     invariants,
     blocks: true,
-    promises: [
+    guarantees: [
       'atomic-commitment',
       'list-append',
       'rw-register',
@@ -49,25 +49,25 @@ export const twoPhaseCommit: NodeSystem<TwoPhaseCommit, CommitConfig, CommitBody
       'recovery',
       'invariants',
     ].map((property) => ({ property, under: 'all', except })),
-    countedMarks: { conflicts: ['waited-for-lock'] },
-    moments: [
+    countedCoveragePoints: { conflicts: ['waited-for-lock'] },
+    triggers: [
       {
         name: 'prepared',
         summary: 'A participant has voted yes and does not yet know the decision.',
-        sign: { during: 'uncertain' },
+        condition: { during: 'uncertain' },
       },
       {
         name: 'commit',
         summary: 'A coordinator has decided to commit but has not yet announced it.',
-        sign: { grows: 'commits' },
+        condition: { grows: 'commits' },
       },
       {
         name: 'snapshot',
         summary: 'A node has taken a checkpoint that is not yet durable.',
-        sign: { mark: 'checkpoint-taken' },
+        condition: { coveragePoint: 'checkpoint-taken' },
       },
     ],
-    marks: {
+    coveragePoints: {
       'waited-for-lock': 'A transaction had to wait for a lock.',
       wounded: 'An older transaction took the locks of a younger one (wound-wait).',
       'voted-no': 'A participant voted no.',

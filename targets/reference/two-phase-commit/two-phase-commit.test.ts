@@ -91,7 +91,7 @@ describe('locks', () => {
       isWhole: false,
     });
     expect(cluster.inFlight('wounded')).toEqual([]);
-    expect(cluster.marks.get('waited-for-lock')).toBe(1);
+    expect(cluster.coveragePoints.get('waited-for-lock')).toBe(1);
   });
 
   test('transactions that lock the same keys in different orders do not deadlock', () => {
@@ -253,7 +253,7 @@ describe('voting and deciding', () => {
     expect(answerTo(cluster, 'c1')).toMatchObject({ code: 11 });
     cluster.network.length = 0;
     cluster.wait('n2', 20);
-    expect(cluster.marks.get('participant-timed-out')).toBe(1);
+    expect(cluster.coveragePoints.get('participant-timed-out')).toBe(1);
     tell(cluster, 'n1', 'n2', { type: 'prepare', tx, execution: '1.1' });
     expect(cluster.inFlight('vote')).toMatchObject([{ body: { vote: 'no' } }]);
   });
@@ -358,7 +358,7 @@ test('recovers the same state from a checkpoint as from the log', () => {
   }
   cluster.txn('c1', 'n1', steps);
   cluster.pass('execute', 'executed', 'prepare');
-  expect(cluster.marks.get('checkpoint-taken')).toBeGreaterThan(5);
+  expect(cluster.coveragePoints.get('checkpoint-taken')).toBeGreaterThan(5);
   for (const id of cluster.nodeIds) {
     cluster.crash(id);
     cluster.start(id);

@@ -253,11 +253,11 @@ export class TwoPhaseCommit implements CommitDescription {
     if (this.#config.bug === 'forgets-prepared-on-restart') this.#cohorts.clear();
     for (const cohort of this.#cohorts.values()) {
       this.#locks.take(cohort);
-      this.#out.mark('prepared-restored');
+      this.#out.cover('prepared-restored');
       this.#out.send(cohort.coordinator, { type: 'inquire', tx: cohort.tx });
     }
     for (const coordinated of this.#coordinated.values()) {
-      this.#out.mark('commit-resumed');
+      this.#out.cover('commit-resumed');
       this.#sendCommit(coordinated);
     }
     this.#out.log(
@@ -413,7 +413,7 @@ export class TwoPhaseCommit implements CommitDescription {
     if (this.#config.bug === 'commit-before-all-votes') {
       if (parts.filter((part) => part.vote !== null).length * 2 > parts.length) this.#commit(coordinated, parts);
     } else if (vote === 'no') {
-      this.#out.mark('voted-no');
+      this.#out.cover('voted-no');
       this.#abort(coordinated, errorReply('abort', `${src} voted no`));
     } else if (parts.every((part) => part.vote !== null)) {
       this.#commit(
@@ -515,7 +515,7 @@ export class TwoPhaseCommit implements CommitDescription {
     if (coordinated === undefined) {
       // Presumed abort: a commit would have been remembered until this participant acknowledged it.
       const decision = this.#config.bug === 'lost-decision-presumed-commit' ? 'commit' : 'abort';
-      this.#out.mark('abort-presumed');
+      this.#out.cover('abort-presumed');
       this.#out.send(src, { type: 'decide', tx, decision });
     } else if (coordinated.phase === 'committing') {
       this.#out.send(src, { type: 'decide', tx, decision: 'commit' });
@@ -550,7 +550,7 @@ export class TwoPhaseCommit implements CommitDescription {
     this.#cohorts.set(tx, cohort);
     this.#locks.ask(cohort);
     this.#grant();
-    if (cohort.state === 'waiting') this.#out.mark('waited-for-lock');
+    if (cohort.state === 'waiting') this.#out.cover('waited-for-lock');
   }
 
   /** Executes every waiting transaction that can now get its locks. */
@@ -559,7 +559,7 @@ export class TwoPhaseCommit implements CommitDescription {
   }
 
   #wound(younger: Cohort): void {
-    this.#out.mark('wounded');
+    this.#out.cover('wounded');
     this.#drop(younger);
     this.#out.send(younger.coordinator, { type: 'wounded', tx: younger.tx });
   }
@@ -605,12 +605,12 @@ export class TwoPhaseCommit implements CommitDescription {
       this.#drop(cohort);
       this.#grant();
     } else if (cohort.isAgainst) {
-      this.#out.mark('voted-no-on-request');
+      this.#out.cover('voted-no-on-request');
       this.#voteNo(cohort);
     } else if (cohort.writes.length === 0) {
       // Every participant already holds its locks, so releasing ours preserves two-phase locking. We need no decision.
       this.#drop(cohort);
-      this.#out.mark('read-only-vote');
+      this.#out.cover('read-only-vote');
       this.#out.send(src, { type: 'vote', tx, vote: 'read-only' });
       this.#grant();
     } else {
@@ -708,11 +708,11 @@ export class TwoPhaseCommit implements CommitDescription {
     coordinated.waited++;
     if (coordinated.phase === 'committing') {
       if (coordinated.waited % repeatTicks !== 0) return;
-      this.#out.mark('commit-repeated');
+      this.#out.cover('commit-repeated');
       this.#sendCommit(coordinated);
     } else if (coordinated.waited >= (coordinated.phase === 'executing' ? executionTicks : votingTicks)) {
       // The coordinator may abort for any reason until it has logged a commit.
-      this.#out.mark('coordinator-timed-out');
+      this.#out.cover('coordinator-timed-out');
       const what = coordinated.phase === 'executing' ? 'the steps' : 'the votes';
       this.#abort(coordinated, errorReply('temporarilyUnavailable', `not all of ${what} came in time`));
     }
@@ -723,7 +723,7 @@ export class TwoPhaseCommit implements CommitDescription {
     cohort.waited++;
     if (cohort.state !== 'prepared') {
       if (cohort.waited < unvotedTicks) return;
-      this.#out.mark('participant-timed-out');
+      this.#out.cover('participant-timed-out');
       this.#drop(cohort);
       this.#grant();
       return;
@@ -735,7 +735,7 @@ export class TwoPhaseCommit implements CommitDescription {
       this.#grant();
       return;
     }
-    this.#out.mark('decision-inquired');
+    this.#out.cover('decision-inquired');
     this.#out.send(cohort.coordinator, { type: 'inquire', tx: cohort.tx });
   }
 }

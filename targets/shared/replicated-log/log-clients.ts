@@ -142,7 +142,7 @@ export class LogClients {
     const status = this.#statusOf(command);
     if (status === 'new' && this.#log.backlog() >= backlogMessagesMax) return false;
     if (status === 'applied') {
-      this.#out.mark('command-deduplicated');
+      this.#out.cover('command-deduplicated');
       this.#answer(command, this.#sessions.remembered(command.client));
     }
     if (status === 'new') this.#log.propose(command);
@@ -157,7 +157,7 @@ export class LogClients {
   /** Applies a decided command. Every node calls this in log order. */
   apply(command: Command, index: number): void {
     const status = this.#statusOf(command);
-    if (status === 'applied' || status === 'superseded') this.#out.mark('command-deduplicated');
+    if (status === 'applied' || status === 'superseded') this.#out.cover('command-deduplicated');
     if (status === 'superseded') return;
     const reply = this.#execute(command, status, index);
     if (this.#log.leader() === this.#id) this.#answer(command, reply);
@@ -206,13 +206,13 @@ export class LogClients {
     outstanding.age++;
     // Only queries and unsubmitted commands are certain to have had no effect.
     if (outstanding.age >= unavailableAfterRetries && (isQuery || !isSubmitted)) {
-      this.#out.mark('unavailable');
+      this.#out.cover('unavailable');
       const reply = errorReply('temporarilyUnavailable', leader === null ? 'no leader is known' : 'no answer');
       this.#reply(command.client, command.id, reply);
     } else if (outstanding.age >= forgottenAfterRetries) {
       this.#outstanding.delete(command.client);
     } else if (outstanding.age > 1 && leader !== null && (leader !== this.#id || isDeferred)) {
-      this.#out.mark('request-retried');
+      this.#out.cover('request-retried');
       this.#submit(outstanding);
     }
   }

@@ -43,4 +43,4 @@ const commandsOf = ({ entrypoint = [], command = [], processes = { only: { comma
   Object.values(processes).map((each) => [...entrypoint, ...each.command]);
 
 export const isLimit = (system: ContainerSystem, options: Options, property: string, ...faults: string[]): boolean =>
-  isKnownLimitation(system.promisesWith!(options, 'txn'), property, faults);
+  isKnownLimitation(system.guaranteesWith!(options, 'txn'), property, faults);

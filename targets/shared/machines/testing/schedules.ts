@@ -4,14 +4,14 @@ import { once } from '../../../../dev/testing/once.ts';
 /** A cluster that can run a random schedule and return the violations. */
 interface Scheduled {
   run(seed: number, steps: number): readonly string[];
-  readonly marks: ReadonlyMap<string, number>;
+  readonly coveragePoints: ReadonlyMap<string, number>;
   readonly replies: readonly unknown[];
 }
 
 interface Outcome {
   readonly seed: number;
   readonly wrong: readonly string[];
-  readonly marks: readonly string[];
+  readonly coveragePoints: readonly string[];
   readonly replies: number;
 }
 
@@ -28,7 +28,7 @@ export const outcomesWith = (
     seeds.map((seed) => {
       const cluster = create(nodes, seed);
       const wrong = cluster.run(seed, steps);
-      return { seed, wrong, marks: [...cluster.marks.keys()], replies: cluster.replies.length };
+      return { seed, wrong, coveragePoints: [...cluster.coveragePoints.keys()], replies: cluster.replies.length };
     }),
   );
 
