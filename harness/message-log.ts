@@ -33,7 +33,7 @@ export const allClients = 'clients';
 const recordedMax = 500_000;
 
 /** Interns names as small integers. */
-class Names {
+export class Names {
   readonly all: string[] = [];
   readonly #places = new Map<string, number>();
 

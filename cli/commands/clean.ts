@@ -2,7 +2,7 @@
 
 import { type Cleaned, clean } from '../../engine/machine/clean.ts';
 import type { Options } from '../../engine/options/table.ts';
-import { plural } from '../../history/display.ts';
+import { displayList, plural } from '../../history/display.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
 import { printJson } from '../terminal/output.ts';
 
@@ -15,14 +15,9 @@ export async function cleanCommand({ run, json }: Options<'clean'>): Promise<Exi
   return exitCodes.valid;
 }
 
-const describe = ({ clusters, ...others }: Cleaned): string =>
-  `${describeRemoved(others)}${clusters === 0 ? '' : `; undid the faults of ${plural(clusters, 'killed run')} in existing clusters`}`;
-
-const describeRemoved = ({ containers, volumes, networks, images, folders }: Omit<Cleaned, 'clusters'>): string =>
-  [
-    plural(containers, 'container'),
-    plural(volumes, 'volume'),
-    plural(networks, 'network'),
-    plural(images, 'image'),
-    `and ${plural(folders, 'node folder')}`,
-  ].join(', ');
+function describe({ containers, volumes, networks, images, folders, clusters }: Cleaned): string {
+  const counts = { container: containers, volume: volumes, network: networks, image: images, 'node folder': folders };
+  const removed = displayList(Object.entries(counts).map(([noun, count]) => plural(count, noun)));
+  if (clusters === 0) return removed;
+  return `${removed}; undid the faults of ${plural(clusters, 'killed run')} in existing clusters`;
+}

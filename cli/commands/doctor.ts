@@ -1,5 +1,6 @@
 /** `ftest doctor`: prints what this machine can do. */
 
+import { groupBy } from '../../checkers/group-by.ts';
 import {
   type Finding,
   inspectMachine,
@@ -8,8 +9,9 @@ import {
 } from '../../engine/machine/inspect-machine.ts';
 import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
+import { wrap } from '../../reports/terminal/summary-writer.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import { indented, lineWidth, table, wrap } from '../terminal/layout.ts';
+import { indented, lineWidth, table } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';
 
 /** The exit code is 0 if tests can run in containers, and otherwise 1. */
@@ -112,8 +114,5 @@ const remediesOf = (findings: readonly Finding[]): readonly Row[] =>
   grouped(findings.filter(isMissing).map(({ name, otherwise }) => [name, otherwise]));
 
 /** Merges the rows that have the same text, and lists their labels. */
-function grouped(rows: readonly Row[]): readonly Row[] {
-  const labels = new Map<string, string[]>();
-  for (const [label, text] of rows) labels.set(text, [...(labels.get(text) ?? []), label]);
-  return [...labels].map(([text, all]) => [all.join(', '), text]);
-}
+const grouped = (rows: readonly Row[]): readonly Row[] =>
+  [...groupBy(rows, ([, text]) => text)].map(([text, group]) => [group.map(([label]) => label).join(', '), text]);

@@ -6,8 +6,9 @@ import type { Options } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { currentName, withBothNames } from '../../harness/former-names.ts';
 import { oneOf } from '../../harness/options/value-types.ts';
+import { wrap } from '../../reports/terminal/summary-writer.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import { indented, lineWidth, shortened, table, wrap } from '../terminal/layout.ts';
+import { indented, lineWidth, shortened, table } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';
 
 /** The manual's terms for the kinds and fields that have other names in `--json`. */

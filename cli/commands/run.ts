@@ -1,7 +1,7 @@
 /** `ftest TARGET` and `ftest --bin PROGRAM`: one run, or many with `--runs` or `--for`. */
 
 import { type GivenOptions, libraryOptions, withDefaults } from '../../engine/options/table.ts';
-import type { ProgressEvent, StartEvent } from '../../engine/progress.ts';
+import type { Controls, ProgressEvent, StartEvent } from '../../engine/progress.ts';
 import { type ProgramRunSpec, run } from '../../engine/runs/run.ts';
 import { runMany } from '../../engine/runs/run-many.ts';
 import { checkStore } from '../../engine/runs/writable.ts';
@@ -48,10 +48,17 @@ async function test(fields: object, options: RunOptions): Promise<ExitCode> {
 
 const stopping = 'stopping: healing faults and checking the history so far; press Ctrl-C again to quit immediately';
 
-async function prepare(start: StartEvent, { store }: RunOptions): Promise<void> {
-  await obtainPrivileges(start);
-  // The library checks the store only after this event, but a refusal must be the only output.
-  checkStore(withDefaults('test', { store }).store);
+/** Runs `work` in the terminal, with the privileges that its runtime needs. */
+function inSession<Result>(
+  work: (controls: Controls) => Promise<Result>,
+  { store }: RunOptions,
+  onEvent: (event: ProgressEvent) => unknown,
+): Promise<Result> {
+  return inTerminal(work, stopping, onEvent, async (start) => {
+    await obtainPrivileges(start);
+    // The library checks the store only after this event, but a refusal must be the only output.
+    checkStore(withDefaults('test', { store }).store);
+  });
 }
 
 /** Announces the test, so that a run that never ends can be repeated. */
@@ -92,12 +99,8 @@ async function one(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode
     } else if (event.type === 'runtime') display.print(event.message);
     else if (event.type === 'violation' && !interactive) printProgress(`violation: ${displayText(event.reason)}`);
   };
-  const outcome = await inTerminal(
-    (controls) => run({ ...input, ...controls }),
-    stopping,
-    onEvent,
-    (event) => prepare(event, options),
-  ).finally(() => display.stop());
+  const running = inSession((controls) => run({ ...input, ...controls }), options, onEvent);
+  const outcome = await running.finally(() => display.stop());
   const { results } = outcome;
   if (options.json) printJson(results);
   else process.stdout.write(renderSummary(outcome, terminal()));
@@ -128,13 +131,5 @@ async function many(input: ProgramRunSpec, options: RunOptions): Promise<ExitCod
     const { seed, valid } = event.results;
     return valid === true || printProgress(`seed ${seed}: ${valid === false ? 'invalid' : 'unknown'}`);
   };
-  return report.print(
-    await inTerminal(
-      (controls) => runMany({ ...input, ...controls }),
-      stopping,
-      onEvent,
-      (event) => prepare(event, options),
-    ),
-    options,
-  );
+  return report.print(await inSession((controls) => runMany({ ...input, ...controls }), options, onEvent), options);
 }

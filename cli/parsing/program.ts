@@ -1,10 +1,12 @@
 /** Builds the Commander program from the tables of commands and options. */
+
 import { type Argument, Command, type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
 import { commandNames } from '../../engine/command-names.ts';
 import { type CommandName, optionGroups } from '../../engine/options/definition.ts';
 import { type GivenOptions, helpOf, optionsOf } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import { indented, lineWidth, table, wrap } from '../terminal/layout.ts';
+import { wrap } from '../../reports/terminal/summary-writer.ts';
+import { indented, lineWidth, table } from '../terminal/layout.ts';
 import { type CommandDefinition, commandTable } from './command-table.ts';
 import { refuseOptionsAsValues } from './refusal.ts';
 

@@ -1,9 +1,11 @@
 /** Turns Commander's parse errors into messages that suggest a fix. */
+
 import type { CommandUnknownOpts as Command, CommanderError, Option } from '@commander-js/extra-typings';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 import { nearMatches, orList } from '../../harness/diagnostics/did-you-mean.ts';
 import { synonymsOf } from '../../harness/diagnostics/synonyms.ts';
+import { withArticle } from '../../history/display.ts';
 
 /**
  * Converts a parse error of the command `name`. `program` must have all commands, because a misplaced option may belong
@@ -24,7 +26,7 @@ function messageOf({ code, message }: CommanderError, name: string, program: Com
       return missingValue(command.options.find(({ flags }) => quoted === `'${flags}'`) as Option);
     case 'commander.missingArgument': {
       const [argument] = command.registeredArguments;
-      return `${called(command)} needs ${article(argument?.name() ?? '')}: ${argument?.description}`;
+      return `${called(command)} needs ${withArticle(argument?.name() ?? '')}: ${argument?.description}`;
     }
     case 'commander.excessArguments': {
       const [expected] = command.registeredArguments;
@@ -68,8 +70,6 @@ const values: Readonly<Record<string, string>> = {
 
 const missingValue = ({ flags, long }: Option): string =>
   `${long} needs ${values[/<(.*)>/.exec(flags)?.[1] ?? ''] ?? 'a value'}`;
-
-const article = (name: string): string => `${/^[aeiou]/.test(name) ? 'an' : 'a'} ${name}`;
 
 /** Prevents an option from consuming the next option as its value, as in `--html --quiet`. */
 export function refuseOptionsAsValues(command: Command): void {

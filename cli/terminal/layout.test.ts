@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { table, wrap } from './layout.ts';
+import { wrap } from '../../reports/terminal/summary-writer.ts';
+import { table } from './layout.ts';
 
 describe('a table', () => {
   const rows = [

@@ -1,4 +1,5 @@
-/** Word wrapping and tables for the terminal. */
+/** Tables and indentation for the terminal. */
+import { wrap } from '../../reports/terminal/summary-writer.ts';
 
 /** Longer lines are hard to read, even on a wide terminal. */
 const widthMax = 110;
@@ -7,22 +8,6 @@ const widthMax = 110;
 export const lineWidth = (): number => Math.min(process.stdout.columns || 80, widthMax);
 
 const gap = '  ';
-
-/** Wraps text at `width` characters without breaking words. */
-export function wrap(text: string, width: number): string[] {
-  const lines: string[] = [];
-  let line = '';
-  for (const word of text.split(' ')) {
-    if (line !== '' && line.length + 1 + word.length > width) {
-      lines.push(line);
-      line = word;
-    } else {
-      line = line === '' ? word : `${line} ${word}`;
-    }
-  }
-  lines.push(line);
-  return lines;
-}
 
 /** Formats rows as aligned columns. If the table is too wide, the widest columns wrap. */
 export function table(rows: readonly (readonly string[])[], width: number): string {

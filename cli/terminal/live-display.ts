@@ -1,11 +1,6 @@
 /** A progress display on stderr that is loaded only when it is needed. */
+import type { Display } from '../../reports/terminal/progress.ts';
 import { printProgress } from './output.ts';
-
-interface Display<Snapshot> {
-  update(snapshot: Snapshot): void;
-  print?(line: string): void;
-  stop(): void;
-}
 
 export class LiveDisplay<Snapshot> {
   #starting: Promise<void> | undefined;
@@ -25,7 +20,7 @@ export class LiveDisplay<Snapshot> {
 
   /** Prints a line that stays, without disturbing the display. */
   print(line: string): void {
-    if (this.#display?.print === undefined) printProgress(line);
+    if (this.#display === undefined) printProgress(line);
     else this.#display.print(line);
   }
 

@@ -67,7 +67,7 @@ export class FindingExplainer implements Explainer {
       '',
       ...describeStates(run.log, run.past, scaleInFile),
     ];
-    const file = stored.writeTrace(`${whole.join('\n').trimEnd()}\n`);
+    const file = stored.writeFile('trace.txt', `${whole.join('\n').trimEnd()}\n`);
     const rest = omitted === 0 ? [] : [`This omits ${plural(omitted, 'event')}. A longer trace is in ${file}`];
     this.explanation = { trace: [...lines, ...rest], states };
     const headline = { ...results.headline, ...shrunkFacts(run, this.#isMinimal) };

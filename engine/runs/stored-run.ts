@@ -103,11 +103,11 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
     report: options.report ? `${run.path}/index.html` : null,
   };
   run.writeResults(results);
-  run.writeJunit(renderJunit([{ results, spec }]));
+  run.writeFile('junit.xml', renderJunit([{ results, spec }]));
   const scheduled = capabilitiesOf(spec.runtime).deterministic ? spec : scheduledTestOf(outcome);
   if (scheduled.schedule !== undefined) {
     const { scheduleOf } = await import('../../harness/schedule/schedule-of.ts');
-    run.writeSchedule(scheduleOf(scheduled));
+    run.writeFile('schedule.yaml', scheduleOf(scheduled));
   }
   if (options.report) {
     const [{ renderHtml, timeOfInterest: momentOfInterest }, { messagesAround }, { readNodeLogs }] = await Promise.all([
@@ -118,8 +118,8 @@ export async function store(run: StoredRun, outcome: TestedRun, options: StoreOp
     const input = { results, spec: maskedSpec(spec), history };
     const messages =
       outcome.messages === undefined ? undefined : messagesAround(outcome.messages, momentOfInterest(input));
-    if (messages !== undefined) run.writeMessages(messages);
-    run.writeHtml(renderHtml({ ...input, messages, logs: readNodeLogs(run.path) }));
+    if (messages !== undefined) run.writeFile('messages.json', `${JSON.stringify(messages)}\n`);
+    run.writeFile('index.html', renderHtml({ ...input, messages, logs: readNodeLogs(run.path) }));
   }
   return { ...outcome, results };
 }

@@ -25,23 +25,16 @@ import {
   violationsOf,
   worstAnomaly,
 } from '../explain/verdict.ts';
-
-const entities: Readonly<Record<string, string>> = {
-  '&': '&amp;',
-  '<': '&lt;',
-  '>': '&gt;',
-  '"': '&quot;',
-  "'": '&apos;',
-};
+import { escapeHtml } from '../html/markup.ts';
 
 /** Escapes text for XML 1.0. Characters that XML forbids even as references become U+FFFD. */
 export function escapeXml(text: string): string {
   return (
-    text
+    escapeHtml(text)
       .replace(/\p{Surrogate}/gu, '\ufffd')
       // biome-ignore lint/suspicious/noControlCharactersInRegex: XML forbids them
       .replace(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g, '\ufffd')
-      .replace(/[&<>"']/g, (character: string) => entities[character] as string)
+      .replaceAll('&#39;', '&apos;')
       .replace(/\r/g, '&#13;')
   );
 }

@@ -3,7 +3,7 @@
  * relation. One backward pass gives the same set as comparing vector clocks.
  */
 import { type CheckedResults, evidenceExtent } from './headline.ts';
-import { type Lines, readSpans, type Span } from './spans.ts';
+import { type Lines, type Span, spansOf } from './spans.ts';
 import type { LogEntry, NodeStep } from './step-log.ts';
 
 export interface CausalPast {
@@ -38,8 +38,7 @@ export function lastSteps(log: readonly LogEntry[], position: number): readonly 
 /** Linear in the length of the log times the number of ops in the evidence. */
 export function causalPastOf(results: CheckedResults, history: Lines, log: readonly LogEntry[]): CausalPast {
   const { lines = [], endNs } = evidenceExtent(results, history) ?? {};
-  const shown = new Set(lines);
-  const ops = readSpans(history).filter(({ index, completion = index }) => shown.has(index) || shown.has(completion));
+  const ops = spansOf(history, lines);
   const broken = log.find((entry) => entry.is === 'broken');
   const lastLine = ops.reduce((last, { index, completion = index }) => Math.max(last, completion), -1);
   const lastPosition = ops.length > 0 ? lastLine : broken && positionOf(broken);

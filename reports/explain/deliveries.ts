@@ -1,4 +1,5 @@
 /** Determines which of a step's messages had arrived at the time of a violation, and says so for those that had not. */
+import { addTo } from '../../checkers/group-by.ts';
 import { displayList, displayTime } from '../../history/display.ts';
 import type { Body } from '../../node-contract/message.ts';
 import { clientOf, isDuring, positionOf } from './causal-past.ts';
@@ -28,8 +29,7 @@ export function receiptsOf(
   const ops = new Map(spans.map((span) => [span.index, span]));
   const add = (entry: LogEntry, sentBy: NodeStep, to: string, body: Body): void => {
     const isLate = deadlines.some((deadline) => positionOf(sentBy) < deadline && deadline < positionOf(entry));
-    if (!receipts.has(sentBy)) receipts.set(sentBy, []);
-    receipts.get(sentBy)!.push({ to, body, lateNs: isLate ? entry.atNs : undefined });
+    addTo(receipts, sentBy, { to, body, lateNs: isLate ? entry.atNs : undefined });
   };
   for (const entry of log) {
     if (positionOf(entry) > end) break;
@@ -55,7 +55,7 @@ export function describeDelivery(sends: readonly Pick<Receipt, 'to' | 'body'>[],
     const lateNs = receipts.flatMap((receipt) => receipt.lateNs ?? []);
     const add = (count: number, until: string): void => {
       const key = `${count === bodies.length ? '' : `${count} of ${bodies.length} `}not received|${until}`;
-      if (count > 0) groups.set(key, [...(groups.get(key) ?? []), receiver]);
+      if (count > 0) addTo(groups, key, receiver);
     };
     add(bodies.length - receipts.length, '');
     add(lateNs.length, ` until ${displayTime(lateNs[0] ?? 0)}`);

@@ -2,7 +2,7 @@
 
 import type { Verdict } from '../../checkers/checker.ts';
 import { explanationOf } from '../../checkers/explained.ts';
-import type { LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
+import type { KeyFailure, LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { displayText, displayValue } from '../../history/display.ts';
 import { describeAnomaly } from './anomaly-definitions.ts';
@@ -25,15 +25,13 @@ function explanationLines(verdict: Verdict): readonly string[] {
   }
   const { failures = [], findings } = verdict as Partial<LinearizableVerdict> & Verdict;
   const [failure] = failures;
-  if (failure !== undefined) {
-    const of =
-      failure.key === null
-        ? 'Why the history is not linearizable'
-        : `Why key ${displayValue(failure.key, 40)} is not linearizable`;
-    return [`${of}:`, ...numbered(explanationOf(failure))];
-  }
+  if (failure !== undefined) return [`${whyNotLinearizable(failure)}:`, ...numbered(explanationOf(failure))];
   if (!Array.isArray(findings)) return [];
   return numbered((findings as readonly Finding[]).slice(0, findingsMax).map(({ sentence }) => sentence));
 }
 
 const numbered = (sentences: readonly string[]): string[] => sentences.map((one, i) => `  ${i + 1}. ${one}`);
+
+/** Returns the title of a counterexample's explanation. */
+export const whyNotLinearizable = ({ key }: KeyFailure): string =>
+  `Why ${key === null ? 'the history' : `key ${displayValue(key, 40)}`} is not linearizable`;

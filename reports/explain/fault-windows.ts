@@ -1,7 +1,9 @@
 /** Derives the time intervals of faults and phases from a history's nemesis entries. */
-import { inverses } from '../../harness/fault.ts';
+
+import { inverses, type Link } from '../../harness/fault.ts';
 import { displayList, displayMs } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
+import { type Fields, isRecord } from './field-text.ts';
 import type { Lines } from './spans.ts';
 
 export interface FaultWindow {
@@ -28,31 +30,23 @@ export interface Phase {
   readonly endNs: number;
 }
 
-type Fields = Readonly<Record<string, unknown>>;
-
-const fieldsOf = (value: unknown): Fields =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? (value as Fields) : {};
+const fieldsOf = (value: unknown): Fields => (isRecord(value) ? value : {});
 
 const strings = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item): item is string => typeof item === 'string') : [];
 
-interface Cut {
-  readonly from: string;
-  readonly to: string;
-}
-
-const cuts = (value: unknown): Cut[] =>
+const cuts = (value: unknown): Link[] =>
   Array.isArray(value)
     ? value
         .map(fieldsOf)
-        .filter((link): link is Fields & Cut => typeof link.from === 'string' && typeof link.to === 'string')
+        .filter((link): link is Fields & Link => typeof link.from === 'string' && typeof link.to === 'string')
     : [];
 
 /**
  * Returns the groups into which the blocked links split the nodes, or undefined if the split is not clean and
  * symmetric.
  */
-function groups(cut: readonly Cut[], nodeIds: readonly string[]): string[][] | undefined {
+function groups(cut: readonly Link[], nodeIds: readonly string[]): string[][] | undefined {
   const isCut = new Set(cut.map(({ from, to }) => `${from} ${to}`));
   const cutBoth = (a: string, b: string): boolean => isCut.has(`${a} ${b}`) && isCut.has(`${b} ${a}`);
   const result: string[][] = [];
@@ -72,7 +66,7 @@ function groups(cut: readonly Cut[], nodeIds: readonly string[]): string[][] | u
 /**
  * Describes a partition by its sides (`n1 n2 | n3 n4 n5`), or otherwise per node (`n1 cannot hear from n2 and n3; …`).
  */
-export function describeCut(cut: readonly Cut[], known: readonly string[]): string {
+export function describeCut(cut: readonly Link[], known: readonly string[]): string {
   // A history names only the nodes that clients contacted, so add the others.
   const others = [...new Set(cut.flatMap(({ from, to }) => [from, to]))].filter((id) => !known.includes(id));
   const nodeIds =
@@ -125,13 +119,7 @@ function describeVersions(versions: ReadonlyMap<string, string>): string {
   return all.map((version) => `${running(version).sort().join(' ')} with ${version}`).join(', ');
 }
 
-interface Open {
-  readonly f: string;
-  readonly label: string;
-  readonly detail: string;
-  readonly startNs: number;
-  readonly from: number;
-  readonly nodes: readonly string[];
+interface Open extends Omit<FaultWindow, 'endNs' | 'to' | 'healed'> {
   /** The nodes that are still affected. Empty if the fault is healed all at once. */
   readonly left: Set<string>;
   /** For an upgrade, the version of each node restarted so far. */
@@ -218,14 +206,8 @@ export class FaultTracker {
       const { label, detail } = describe(invoked.f, fields, this.#nodeIds);
       const moments = strings(fieldsOf(completed.value).moments);
       const said = { label: moments.length === 0 ? label : `${label} at ${moments.join(', ')}`, detail };
-      this.#open.push({
-        f: invoked.f,
-        ...said,
-        startNs: invoked.time,
-        from: invoked.index,
-        nodes,
-        left: new Set(nodes),
-      });
+      const { f, time: startNs, index: from } = invoked;
+      this.#open.push({ f, ...said, startNs, from, nodes, left: new Set(nodes) });
       return;
     }
     this.#close((open) => endedBy(open, invoked.f, nodes), completed);

@@ -3,7 +3,6 @@
  * window. It states only what the history and the nodes' reports show. The terminal, HTML, JUnit, GitHub, and JSON outputs all use it.
  */
 
-import { firstWhere } from '../../checkers/binary-search.ts';
 import type { Verdict } from '../../checkers/checker.ts';
 import { explanationOf } from '../../checkers/explained.ts';
 import type { Clash, KeyFailure } from '../../checkers/linearizable/evidence.ts';
@@ -11,7 +10,6 @@ import type { ConvergenceVerdict } from '../../checkers/properties/convergence.t
 import type { Finding } from '../../checkers/properties/findings.ts';
 import type { ViolationKind } from '../../checkers/properties/headlines.ts';
 import type { Outage } from '../../checkers/properties/outages.ts';
-import type { Evidence } from '../../checkers/transactional/evidence.ts';
 import { type AssertionsVerdict, describeViolation } from '../../harness/assertions.ts';
 import { inverses } from '../../harness/fault.ts';
 import type { NodeChange } from '../../harness/ports.ts';
@@ -26,7 +24,7 @@ import { nodesIn } from './finding-trace.ts';
 import { missedWrite } from './missed-write.ts';
 import { describeRecentEvents, type TimeRange } from './recent-events.ts';
 import { certainUntilNs, instantNs, primariesAt, titlesOf } from './roles.ts';
-import { invocationOf, type Lines, readSpans, type Span } from './spans.ts';
+import { invocationOf, type Lines, lastLineAt, linesOfSpans, readSpans, type Span, spansOf } from './spans.ts';
 import { casesOf, isTransactional, violationsOf } from './verdict.ts';
 import {
   failedWriteSeen,
@@ -91,7 +89,7 @@ export function headlineOf(results: CheckedResults, lines: Lines): Headline | un
   const hasWindow = from !== undefined && to !== undefined;
   const context = hasWindow && windows.length > 0 && describeContext(faultsWithin(windows, from, to));
   const stretch = timeRangeOf(found, lines);
-  const certainNs = stretch && (found.timeNs ?? certainUntilNs(lines, lineAt(lines, stretch.toNs)));
+  const certainNs = stretch && (found.timeNs ?? certainUntilNs(lines, Math.max(0, lastLineAt(lines, stretch.toNs))));
   const before = stretch && describeRecentEvents(nodes, stretch, results.nodeChanges ?? [], windows, certainNs);
   return {
     line: `${violation.name}${named}${on}`,
@@ -108,14 +106,8 @@ export function headlineOf(results: CheckedResults, lines: Lines): Headline | un
 }
 
 /** Returns the client ops of the evidence, in order of invocation. */
-function opsOf({ lines: shown, timeNs }: Candidate, lines: Lines): readonly Span[] {
-  if (timeNs !== undefined) return [];
-  const known = shown.filter((line) => line >= 0 && line < lines.length && lines.op(line).process !== 'nemesis');
-  const invocations = new Set(
-    known.map((line) => (lines.op(line).type === 'invoke' ? line : invocationOf(lines, line))),
-  );
-  return invocations.size === 0 ? [] : readSpans(lines, ({ index }) => invocations.has(index));
-}
+const opsOf = (candidate: Candidate, lines: Lines): readonly Span[] =>
+  candidate.timeNs === undefined ? spansOf(lines, candidate.lines) : [];
 
 /**
  * Returns the history indexes behind the headline and the time at which the evidence is complete. `endNs` is undefined
@@ -283,23 +275,18 @@ function fromTransactions(
     return { violationKind: violation, checker, code: anomaly, evidence, lines: shownBy, nodes };
   }
   const { base } = partsOf(anomaly);
+  const opLines = linesOfSpans(spansOf(lines, shown.ops));
   const key = shown.key === undefined ? '' : `Key ${displayValue(shown.key as never, 40)}: `;
   // A transactional model may also check single register ops, which need different wording.
   if (shown.ops.every((line) => ['read', 'write', 'cas'].includes(lines.op(line).f)) && base !== 'garbage-read') {
     const [violation, sentence] = registerAnomalies[base] ?? [noCausalOrder, noOrderSentence];
-    return {
-      violationKind: violation,
-      checker,
-      code: anomaly,
-      evidence: `${key}${sentence}`,
-      lines: endsOf(shown, lines),
-      needsRest: true,
-    };
+    const evidence = `${key}${sentence}`;
+    return { violationKind: violation, checker, code: anomaly, evidence, lines: opLines, needsRest: true };
   }
   const evidence = `${key}${describeAnomaly(anomaly)?.replace(/^[^:.]+: (\w)/, (_, letter) => letter.toUpperCase()) ?? explanationOf(shown).at(-1) ?? anomaly}`;
   const violation = violationKindOfAnomaly(base, shown.steps);
   // The version order may have been inferred from any later read.
-  return { violationKind: violation, checker, code: anomaly, evidence, lines: endsOf(shown, lines), needsRest: true };
+  return { violationKind: violation, checker, code: anomaly, evidence, lines: opLines, needsRest: true };
 }
 
 const noOrderSentence = 'No order of the writes respects causality and explains these reads.';
@@ -312,14 +299,6 @@ const registerAnomalies: Readonly<Record<string, readonly [ViolationKind, string
     'A read missed a write that causally precedes it.',
   ],
 };
-
-/** Returns the history indexes of the transactions' invocations and completions, ascending. */
-function endsOf({ ops }: Evidence, lines: Lines): readonly number[] {
-  const wanted = new Set(ops);
-  return readSpans(lines, ({ index }) => wanted.has(index))
-    .flatMap(({ index, completion }) => (completion === undefined ? [index] : [index, completion]))
-    .sort((a, b) => a - b);
-}
 
 /** Describes a linearizability violation. It gets a specific name if the checker identified the conflicting ops. */
 function fromLinearizability(results: CheckedResults, lines: Lines): Candidate | undefined {
@@ -486,7 +465,7 @@ function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lin
   );
   const unseen =
     failed.length === 0 ? 'No client observed an effect in this run.' : `The run also failed ${displayList(failed)}.`;
-  const at = lineAt(lines, time);
+  const at = Math.max(0, lastLineAt(lines, time));
   return {
     violationKind: { name: violationTitle ?? `Invariant ${name} violated`, at: 'none' },
     advice: rule === undefined ? unseen : `The rule is: ${rule} ${unseen}`,
@@ -498,10 +477,6 @@ function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lin
     nodes: [node],
   };
 }
-
-/** Returns the index of the last entry at or before `timeNs`. */
-const lineAt = (lines: Lines, timeNs: number): number =>
-  Math.max(0, firstWhere(0, lines.length, (line) => lines.op(line).time > timeNs) - 1);
 
 /** Headlines for checkers that report only a reason. */
 const failures: Readonly<Record<string, string>> = {
@@ -578,18 +553,12 @@ const customNameMax = 120;
 /** Uses the reason of a custom checker as the headline, and its `ops`, which are calls or indexes, as the evidence. */
 function fromCustomVerdict(checker: string, { reason, ops }: Verdict, sentence: string, lines: Lines): Candidate {
   const name = reason ? truncate(displayText(sentence.slice(0, -1)), customNameMax) : `The ${checker} check failed`;
-  const indexes = new Set((Array.isArray(ops) ? ops : []).map((op) => op?.index ?? op));
-  const spans =
-    indexes.size === 0
-      ? []
-      : readSpans(lines).filter(
-          ({ index, completion }) => indexes.has(index) || (completion !== undefined && indexes.has(completion)),
-        );
+  const indexes = (Array.isArray(ops) ? ops : []).map((op) => op?.index ?? op);
   return {
     violationKind: { name, at: 'none' },
     checker,
     evidence: reason && sentence.length > customNameMax ? sentence : '',
-    lines: spans.flatMap(({ index, completion = index }) => [index, completion]).sort((a, b) => a - b),
+    lines: linesOfSpans(spansOf(lines, indexes)),
     nodes: [],
     needsRest: true,
   };

@@ -1,4 +1,5 @@
 /** A node's description as a flat map from paths to short texts, so that any two states can be compared. */
+import { getOrInsert } from '../../checkers/group-by.ts';
 import { truncate } from '../../history/display.ts';
 import type { Description } from '../../node-contract/node.ts';
 
@@ -121,13 +122,10 @@ export class StateReader {
 
   #gettersOf(prototype: object | null): readonly string[] {
     if (prototype === null || prototype === Object.prototype) return [];
-    let names = this.#getters.get(prototype);
-    if (names === undefined) {
-      const own = Object.entries(Object.getOwnPropertyDescriptors(prototype)).filter(([, { get }]) => get);
-      names = [...own.map(([name]) => name), ...this.#gettersOf(Object.getPrototypeOf(prototype))];
-      this.#getters.set(prototype, names);
-    }
-    return names;
+    return getOrInsert(this.#getters, prototype, () => {
+      const getters = Object.entries(Object.getOwnPropertyDescriptors(prototype)).filter(([, { get }]) => get);
+      return [...getters.map(([name]) => name), ...this.#gettersOf(Object.getPrototypeOf(prototype))];
+    });
   }
 }
 

@@ -1,4 +1,5 @@
 /** A span is one client op, from its invocation to its completion. */
+import { firstWhere } from '../../checkers/binary-search.ts';
 import { displayTime, displayValue } from '../../history/display.ts';
 import type { History } from '../../history/history.ts';
 import type { Op } from '../../history/op.ts';
@@ -65,19 +66,15 @@ export function spanAt(history: History, invocation: number): Span {
   return span(history.op(invocation), completion < 0 ? undefined : history.op(completion));
 }
 
-/**
- * Returns the spans of the client ops that `keep` accepts, in invocation order. `ordinal` is the zero-based number of
- * the invocation. Linear in the length of the history.
- */
-export function readSpans(lines: Lines, keep: (invocation: Op, ordinal: number) => boolean = () => true): Span[] {
+/** Returns the spans of the client ops that `keep` accepts, in invocation order. Linear in the length of the history. */
+export function readSpans(lines: Lines, keep: (invocation: Op) => boolean = () => true): Span[] {
   const spans: Span[] = [];
   const pending = new Map<number, { readonly place: number; readonly invocation: Op }>();
-  let ordinal = 0;
   for (let index = 0; index < lines.length; index++) {
     const op = lines.op(index);
     if (op.process === 'nemesis') continue;
     if (op.type === 'invoke') {
-      if (!keep(op, ordinal++)) continue;
+      if (!keep(op)) continue;
       pending.set(op.process, { place: spans.length, invocation: op });
       spans.push(span(op, undefined));
       continue;
@@ -120,6 +117,14 @@ export function invocationOf(lines: Lines, completion: number): number | undefin
   }
   return undefined;
 }
+
+/** Returns the index of the last entry at or before `timeNs`, or -1. */
+export const lastLineAt = (lines: Lines, timeNs: number): number =>
+  firstWhere(0, lines.length, (line) => lines.op(line).time > timeNs) - 1;
+
+/** Returns the indexes of the ops' invocations and completions, ascending. */
+export const linesOfSpans = (spans: readonly Span[]): number[] =>
+  [...new Set(spans.flatMap(({ index, completion = index }) => [index, completion]))].sort((a, b) => a - b);
 
 /** Formats an op, as in `write 3`, `read → 4`, `cas [1 2]`, or `txn r 3 → [1], append 3 2`. */
 export function describeSpan(span: Span): string {

@@ -1,6 +1,8 @@
 /** Shows how the nodes' states differ at a violation. */
+
 import { displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { type CausalPast, isStep, lastSteps, positionOf } from './causal-past.ts';
+import { alignColumns } from './field-text.ts';
 import { appliedName, changesBetween, type NodeState } from './node-state.ts';
 import { type LogEntry, type NodeStep, stateAfter } from './step-log.ts';
 import { isHiddenField } from './step-text.ts';
@@ -40,13 +42,7 @@ export function describeStates(log: readonly LogEntry[], { end, steps }: CausalP
 /** Compares the applied state after a step with an earlier one that has the same progress but another digest. */
 function divergedStates(log: readonly LogEntry[], step: NodeStep, scale: number): readonly string[] | undefined {
   const state = stateAfter(step);
-  const prefixes = step.changes.flatMap(
-    ({ path }) =>
-      /^(.*\.)?progress$/
-        .exec(path)
-        ?.slice(1, 2)
-        .map((p) => p ?? '') ?? [],
-  );
+  const prefixes = step.changes.flatMap(({ path }) => /^(.*\.|)progress$/.exec(path)?.[1] ?? []);
   for (const prefix of prefixes) {
     const appliedOf = (all: NodeState): NodeState =>
       new Map([...all].filter(([path]) => path.startsWith(`${prefix}${appliedName}`)));
@@ -81,10 +77,9 @@ function table(
       .slice(0, scale * rowsMax)
       .map((path) => [path, ...states.map((state) => truncate(state.get(path) ?? '–', scale * cellMax))]),
   ].map((row) => row.map(displayText));
-  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
   return [
     title,
-    ...rows.map((row) => `  ${row.map((cell, column) => cell.padEnd(widths[column]!)).join('  ')}`.trimEnd()),
+    ...alignColumns(rows).map((line) => `  ${line}`),
     ...(paths.length > scale * rowsMax ? [`  and ${plural(paths.length - scale * rowsMax, 'more field')}`] : []),
   ];
 }

@@ -1,21 +1,14 @@
 /** Measures a history's throughput and latency in a single pass. */
-import { displayMs } from '../../history/display.ts';
+import { getOrInsert } from '../../checkers/group-by.ts';
+import { type Quantiles, quantilesOf } from '../../checkers/properties/quantiles.ts';
 import type { PageThroughput } from '../html/page-data.ts';
-import { type Lines, outcomeOf } from './spans.ts';
+import { type Lines, type Outcome, outcomeOf } from './spans.ts';
 
-/** Outcome counts and latency quantiles for one `f`. The quantiles cover only ok ops. */
-export interface Latency {
+/** Outcome counts and latency quantiles for one `f`. */
+export interface Latency extends Readonly<Record<Outcome | 'invoke', number>> {
   readonly f: string;
-  readonly invoke: number;
-  readonly ok: number;
-  readonly fail: number;
-  readonly info: number;
-  readonly refused: number;
-  /** The formatted quantiles are empty if no op was ok. */
-  readonly p50: string;
-  readonly p95: string;
-  readonly p99: string;
-  readonly highest: string;
+  /** The quantiles cover only ok ops, and are undefined if there are none. */
+  readonly quantilesNs: Quantiles | undefined;
 }
 
 export interface Measurements {
@@ -35,25 +28,6 @@ class Tally {
   readonly okNs: number[] = [];
 }
 
-/** Returns the nearest-rank quantile of a sorted, non-empty array. */
-const quantileNs = (sorted: Float64Array, share: number): number =>
-  sorted[Math.max(0, Math.ceil(sorted.length * share) - 1)] as number;
-
-const quantile = (sorted: Float64Array, share: number): string =>
-  sorted.length === 0 ? '' : displayMs(quantileNs(sorted, share) / 1e6);
-
-function latency(f: string, { counts, okNs }: Tally): Latency {
-  const sorted = Float64Array.from(okNs).sort();
-  return {
-    f,
-    ...counts,
-    p50: quantile(sorted, 0.5),
-    p95: quantile(sorted, 0.95),
-    p99: quantile(sorted, 0.99),
-    highest: quantile(sorted, 1),
-  };
-}
-
 export function measure(lines: Lines): Measurements {
   let durationNs = 0;
   for (let index = Math.max(0, lines.length - 1000); index < lines.length; index++) {
@@ -68,11 +42,7 @@ export function measure(lines: Lines): Measurements {
   for (let index = 0; index < lines.length; index++) {
     const op = lines.op(index);
     if (op.process === 'nemesis') continue;
-    let tally = tallies.get(op.f);
-    if (tally === undefined) {
-      tally = new Tally();
-      tallies.set(op.f, tally);
-    }
+    const tally = getOrInsert(tallies, op.f, () => new Tally());
     if (op.type === 'invoke') {
       tally.counts.invoke++;
       begun.set(op.process, op.time);
@@ -89,11 +59,12 @@ export function measure(lines: Lines): Measurements {
     tally.okNs.push(tookNs);
     okNs[bin]?.push(tookNs);
   }
-  const sorted = okNs.map((all) => Float64Array.from(all).sort());
-  const quantiles = (share: number): (number | null)[] =>
-    sorted.map((all) => (all.length === 0 ? null : Number((quantileNs(all, share) / 1e6).toPrecision(3))));
-  const throughput = { ...counts, medianMs: quantiles(0.5), p99Ms: quantiles(0.99) };
-  return { durationNs, throughput, latencies: [...tallies].map(([f, tally]) => latency(f, tally)) };
+  const quantiles = okNs.map(quantilesOf);
+  const inMs = (name: keyof Quantiles): (number | null)[] =>
+    quantiles.map((ofBin) => (ofBin === undefined ? null : Number((ofBin[name] / 1e6).toPrecision(3))));
+  const throughput = { ...counts, medianMs: inMs('p50'), p99Ms: inMs('p99') };
+  const latencies = [...tallies].map(([f, tally]) => ({ f, ...tally.counts, quantilesNs: quantilesOf(tally.okNs) }));
+  return { durationNs, throughput, latencies };
 }
 
 const zeros = (length: number): number[] => Array.from({ length }, () => 0);

@@ -2,10 +2,10 @@
 import type { AvailabilityPhase } from '../../checkers/properties/availability.ts';
 import type { Outage } from '../../checkers/properties/outages.ts';
 import { displayCount, displayMs, displayText, truncate } from '../../history/display.ts';
-import { lineText } from '../explain/field-text.ts';
+import { isRecord, lineText } from '../explain/field-text.ts';
 import type { Lines } from '../explain/spans.ts';
 import { type Markup, markup, type Part } from './markup.ts';
-import { table } from './page.ts';
+import { round, table, truncationHint } from './page.ts';
 
 const phasesMax = 100;
 const barWidth = 180;
@@ -25,30 +25,18 @@ export function renderPhases(phases: readonly unknown[], outage: unknown, lines:
     `${lineText(phase.from, lines)} to ${lineText(phase.to, lines)}`,
   ]);
   const title = 'Availability by phase';
-  return markup`${isOutage(outage) ? describeOutage(outage, lines) : null}<h3>${title}</h3>${table(title, ['After', 'Outcomes', 'Success rate', 'Ok', 'Fail', 'Info', 'Duration', 'Lines'], rows, 2)}${
-    all.length > shown.length
-      ? markup`<p class="hint">Showing the first ${phasesMax} of ${displayCount(all.length)}.</p>`
-      : null
-  }`;
+  return markup`${isOutage(outage) ? describeOutage(outage, lines) : null}<h3>${title}</h3>${table(title, ['After', 'Outcomes', 'Success rate', 'Ok', 'Fail', 'Info', 'Duration', 'Lines'], rows, 2)}${truncationHint(shown.length, all.length)}`;
 }
 
-function isPhase(phase: unknown): phase is AvailabilityPhase {
-  if (typeof phase !== 'object' || phase === null) return false;
-  const { ok, fail, info, from, to, share, after, durationNs } = phase as { readonly [name: string]: unknown };
-  const isNumber = (field: unknown): boolean => typeof field === 'number' && Number.isFinite(field);
-  return (
-    [ok, fail, info, from, to].every(isNumber) &&
-    (share === null || isNumber(share)) &&
-    (after === null || typeof after === 'string') &&
-    (durationNs === undefined || isNumber(durationNs))
-  );
-}
+const isPhase = (phase: unknown): phase is AvailabilityPhase =>
+  isRecord(phase) &&
+  [phase.ok, phase.fail, phase.info, phase.from, phase.to].every(Number.isFinite) &&
+  (phase.share === null || Number.isFinite(phase.share)) &&
+  (phase.after === null || typeof phase.after === 'string') &&
+  (phase.durationNs === undefined || Number.isFinite(phase.durationNs));
 
-function isOutage(outage: unknown): outage is Outage {
-  if (typeof outage !== 'object' || outage === null) return false;
-  const { from, to } = outage as Partial<Outage>;
-  return typeof from === 'number' && typeof to === 'number';
-}
+const isOutage = (outage: unknown): outage is Outage =>
+  isRecord(outage) && typeof outage.from === 'number' && typeof outage.to === 'number';
 
 function describeOutage({ from, to, durationNs }: Outage, lines: Lines): Markup {
   const lasted = durationNs === undefined ? 'ran' : `lasted ${displayMs(durationNs / 1e6)},`;
@@ -59,16 +47,10 @@ function describeOutage({ from, to, durationNs }: Outage, lines: Lines): Markup 
 function bar({ ok, fail, info }: AvailabilityPhase): Markup {
   const total = Math.max(1, ok + fail + info);
   let x = 0;
-  const parts = (
-    [
-      ['ok', ok],
-      ['info', info],
-      ['fail', fail],
-    ] as const
-  ).map(([type, count]) => {
-    const width = Math.round((count / total) * barWidth * 10) / 10;
+  const parts = Object.entries({ ok, info, fail }).map(([type, count]) => {
+    const width = round((count / total) * barWidth);
     const part = markup`<rect class="${type}" x="${x}" y="0" width="${width}" height="${barHeight}"/>`;
-    x = Math.round((x + width) * 10) / 10;
+    x = round(x + width);
     return width === 0 ? null : part;
   });
   const text = `${displayCount(ok)} ok, ${displayCount(info)} info, ${displayCount(fail)} fail`;

@@ -2,7 +2,8 @@
  * Lays out ops as bars in history order, with one lane per process. The time axis is not to scale: it stretches to fit
  * the labels and preserves only which ops overlap.
  */
-import { describeSpan, type Span } from '../explain/spans.ts';
+import { truncate } from '../../history/display.ts';
+import { describeSpan, linesOfSpans, type Span } from '../explain/spans.ts';
 
 export interface Bar {
   readonly span: Span;
@@ -37,10 +38,8 @@ const dedicatedLanesMax = 16;
  * @param spaceAfter The minimum space after an entry, by history index.
  */
 export function placeBars(spans: readonly Span[], spaceAfter: ReadonlyMap<number, number> = new Map()): Bars {
-  const labels = spans.map(labelOf);
-  const lines = [
-    ...new Set(spans.flatMap(({ index, completion }) => (completion === undefined ? [index] : [index, completion]))),
-  ].sort((a, b) => a - b);
+  const labels = spans.map((span) => truncate(describeSpan(span), longestLabel));
+  const lines = linesOfSpans(spans);
   const xs = placeLines(spans, labels, lines, spaceAfter);
   const starts = spans.map(({ index }, i) => xs.get(index)! + labelWidth(labels[i]!));
   const width = Math.max(200, ...xs.values(), ...starts) + gap;
@@ -58,11 +57,6 @@ export function placeBars(spans: readonly Span[], spaceAfter: ReadonlyMap<number
   }
   bars.reverse();
   return { bars, lanes, width, xOf: (line) => xs.get(line) ?? xs.get(lines.find((one) => one >= line) ?? -1) ?? width };
-}
-
-function labelOf(span: Span): string {
-  const text = describeSpan(span);
-  return text.length <= longestLabel ? text : `${text.slice(0, longestLabel - 1)}…`;
 }
 
 const labelWidth = (label: string): number => label.length * charWidth + 14;

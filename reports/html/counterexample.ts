@@ -1,4 +1,5 @@
 /** Renders a counterexample: its explanation, the conflicting ops, and a frame for the interactive drawing. */
+
 import { explanationOf } from '../../checkers/explained.ts';
 import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import { displayCount, displayText, displayValue } from '../../history/display.ts';
@@ -6,6 +7,7 @@ import { spansOf } from '../explain/spans.ts';
 import { annotate } from './evidence-notes.ts';
 import { type Backdrop, renderOps } from './evidence-picture.ts';
 import { type Markup, markup, type Part } from './markup.ts';
+import { explanationItems } from './page.ts';
 import { conflictOf } from './problems.ts';
 import { panes } from './shell.ts';
 
@@ -74,12 +76,7 @@ function renderCounterexample(
   const conflict = annotate(spansOf(backdrop.lines, conflictOf(failure)), { impossible: failure.completion });
   const id = `violation-${name}`;
   const around = 'Surrounding ops and the longest valid orders';
-  return markup`<article aria-labelledby="${id}"><h3 id="${id}">${title}</h3><ol class="story">${explanationOf(
-    failure,
-  ).map(
-    (sentence, i) =>
-      markup`<li${i === explanationOf(failure).length - 1 ? markup` class="contradiction"` : null}>${displayText(sentence)}</li>`,
-  )}</ol>${
+  return markup`<article aria-labelledby="${id}"><h3 id="${id}">${title}</h3><ol class="story">${explanationItems(explanationOf(failure).map(displayText))}</ol>${
     between.length === 0
       ? null
       : markup`<h4>Cluster events during these ops</h4><ul class="between">${between.map((event) => markup`<li>${event}</li>`)}</ul>`

@@ -1,13 +1,15 @@
 /** The coverage view: what the run did and did not exercise, which qualifies its verdict. */
+
 import { describeLoad } from '../../harness/load.ts';
 import type { Results } from '../../harness/results.ts';
-import { displayCount, displayText, plural } from '../../history/display.ts';
+import { displayCount, displayMs, displayText, plural } from '../../history/display.ts';
+import { asSentence } from '../explain/field-text.ts';
 import type { Measurements } from '../explain/throughput.ts';
 import { describeCost, describeCoverage, describeFaults } from '../explain/verdict.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';
 import { facts, type Pane } from './shell.ts';
-import { asSentence, outcomeMeanings } from './summary.ts';
+import { outcomeMeanings } from './summary.ts';
 import type { Timeline } from './timeline-view.ts';
 
 export const coverageView = (results: Results, timeline: Timeline): Pane => ({
@@ -54,10 +56,10 @@ function exercised(results: Results, { concurrency, nodes }: Timeline): Part {
 }
 
 export function statistics({ latencies }: Measurements): Markup {
-  const rows = latencies.map(({ f, invoke, ok, refused, fail, info, p50, p95, p99, highest }) => [
+  const rows = latencies.map(({ f, invoke, ok, refused, fail, info, quantilesNs }) => [
     markup`<code>${f}</code>`,
     ...[invoke, ok, refused, fail, info].map(displayCount),
-    ...[p50, p95, p99, highest],
+    ...(['p50', 'p95', 'p99', 'max'] as const).map((name) => (quantilesNs ? displayMs(quantilesNs[name] / 1e6) : '')),
   ]);
   const head = ['Op', 'Invoked', 'Ok', 'Refused', 'Fail', 'Info', 'Median', 'p95', 'p99', 'Max'];
   return section(

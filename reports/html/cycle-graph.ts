@@ -1,9 +1,12 @@
 /** Renders a transaction dependency cycle as an inline, static SVG. */
+
 import type { Evidence, StepEvidence, StepKind } from '../../checkers/transactional/evidence.ts';
 import { truncate } from '../../history/display.ts';
+import { lineText } from '../explain/field-text.ts';
 import type { Lines, Span } from '../explain/spans.ts';
 import { displayJson, keyText, microOpsOf } from '../explain/transaction-text.ts';
 import { type Markup, markup, type Part } from './markup.ts';
+import { round, scrollable } from './page.ts';
 import { type Arrow, type Box, layOutRing, type Size } from './ring-layout.ts';
 
 /** Larger cycles are not drawn, because their list of steps is easier to read. */
@@ -56,7 +59,7 @@ export function renderCycle(
 ): Markup {
   const nodes = steps.map((step, place) => nodeOf(place, step, steps.at(place - 1)!, spans, lines, steps.length));
   const graph = draw(id, anomaly, steps, nodes);
-  return markup`<div class="scroll" tabindex="0" role="group" aria-label="${anomaly} cycle">${graph}</div>${legend(steps)}`;
+  return markup`${scrollable(`${anomaly} cycle`, graph)}${legend(steps)}`;
 }
 
 function nodeOf(
@@ -80,7 +83,7 @@ function nodeOf(
   const shown = all.filter((_, i) => (isRelevant[i] ? slotsLeft-- > 0 : others-- > 0));
   const left = all.length - shown.length;
   return sized([
-    `${title}  process ${span.process}, line ${lines.line?.(span.index) ?? span.index + 1}`,
+    `${title}  process ${span.process}, line ${lineText(span.index, lines)}`,
     ...shown.map(({ text }) => truncate(text, longestLine)),
     ...(left > 0 ? [`… and ${left} more`] : []),
   ]);
@@ -130,8 +133,6 @@ function drawEdge(step: StepEvidence, { x, fromY, toY }: Arrow): Markup {
   const { name } = kinds[step.kind];
   return markup`<g class="edge ${step.kind}"><path d="${path}"/><polygon points="${at(0, 0)} ${at(arrowLength, arrowLength / 2.2)} ${at(arrowLength, -arrowLength / 2.2)}"/><rect class="ground" x="${round(label.x - width / 2)}" y="${round(label.y - labelHeight / 2)}" width="${round(width)}" height="${labelHeight}" rx="4"/><text x="${round(label.x - width / 2 + 5)}" y="${round(label.y + 4)}" xml:space="preserve"><tspan class="name">${name}</tspan>${text.slice(name.length)}</text></g>`;
 }
-
-const round = (x: number): number => Math.round(x * 10) / 10;
 
 function legend(steps: readonly StepEvidence[]): Markup {
   const shown = (Object.keys(kinds) as StepKind[]).filter((kind) => steps.some((step) => step.kind === kind));

@@ -7,9 +7,8 @@ import { checkPerf } from '../../checkers/properties/perf.ts';
 import { historyOf } from '../../checkers/testing/history-of.ts';
 import { numRuns } from '../../dev/testing/cases.ts';
 import { History } from '../../history/history.ts';
-import { sampleRun } from '../testing/sample.ts';
+import { bareBackdrop, sampleRun } from '../testing/sample.ts';
 import { hasDetails, renderDetails } from './details.ts';
-import { bareBackdrop } from './evidence-picture.ts';
 
 const none = History.from([]);
 const render = (verdict: Verdict, history = none): string => renderDetails('d', verdict, bareBackdrop(history)).text;

@@ -3,12 +3,22 @@
  * pictures and sentences. Formatting follows the field names (see explain/field-text.ts); for example, `lostCount` is the total for
  * the list `lost`. The output's size is bounded for any verdict.
  */
+
 import type { Verdict } from '../../checkers/checker.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
-import { capitalize, displayCount, displayMs, displayText, plural, truncate } from '../../history/display.ts';
+import type { Quantiles } from '../../checkers/properties/quantiles.ts';
+import { capitalize, displayCount, displayMs, displayText, truncate } from '../../history/display.ts';
 import { fromJson, type Json } from '../../history/value.ts';
-import { isScalar, labelOf, lineFields, type Scalar, scalarText } from '../explain/field-text.ts';
+import {
+  type Fields,
+  isRecord,
+  isScalar,
+  labelOf,
+  lineFields,
+  type Scalar,
+  scalarText,
+} from '../explain/field-text.ts';
 import { hasTrace, traceOfFinding } from '../explain/finding-trace.ts';
 import { type Lines, spansOf } from '../explain/spans.ts';
 import { displayJson } from '../explain/transaction-text.ts';
@@ -17,8 +27,8 @@ import { annotate } from './evidence-notes.ts';
 import { type Backdrop, renderOps } from './evidence-picture.ts';
 import { renderWindows } from './latency-charts.ts';
 import { type Markup, markup, type Part } from './markup.ts';
-import { classOf, table, wordOf } from './page.ts';
-import { counted, panes } from './shell.ts';
+import { classOf, explanationItems, omissionHint, table, truncationHint, wordOf } from './page.ts';
+import { counted, facts as factList, panes } from './shell.ts';
 
 /** Limits on the size of the output. */
 const factsMax = 40;
@@ -44,8 +54,6 @@ const specialFields: ReadonlySet<string> = new Set([
   'windowNs',
 ]);
 
-type Fields = { readonly [name: string]: unknown };
-
 /** Whether a verdict has more to show than its one-line summary. Counterexamples are rendered separately. */
 export function hasDetails(verdict: Verdict): boolean {
   if (Array.isArray(verdict.failures) || verdict.failure !== undefined) return false;
@@ -65,9 +73,7 @@ export function renderDetails(id: string, verdict: Verdict, backdrop: Backdrop):
   const tables = Object.entries(verdict)
     .filter(([name]) => !specialFields.has(name))
     .flatMap(([name, field]) => renderField(name, field, lines) ?? []);
-  const fields = markup`${renderFacts(factsOf(verdict, lines))}${latencies(verdict)}${tables.slice(0, tablesMax)}${
-    tables.length > tablesMax ? hint(tables.length - tablesMax, 'more table') : null
-  }`;
+  const fields = markup`${renderFacts(factsOf(verdict, lines))}${latencies(verdict)}${tables.slice(0, tablesMax)}${omissionHint(tables.length - tablesMax, 'table')}`;
   const findings = renderFindings(id, verdict, backdrop);
   return markup`${findings}${
     findings === null || fields.text === ''
@@ -85,15 +91,14 @@ function factsOf(verdict: Verdict, lines: Lines): [string, Part][] {
   for (const [name, field] of Object.entries(verdict)) {
     if (specialFields.has(name) || field === undefined) continue;
     if (isScalar(field)) {
-      const listed = verdict[name.replace(/Count$/, '')];
-      if (!name.endsWith('Count')) facts.push([labelOf(name), scalarText(name, field, lines)]);
-      else if (isListOfScalars(listed) && listed.length > 0) {
-        const base = name.replace(/Count$/, '');
-        facts.push([
-          labelOf(base),
-          markup`${scalarText(name, field, lines)}: ${listText(base, listed, lines, Number(field))}`,
-        ]);
-      } else facts.push([labelOf(name), scalarText(name, field, lines)]);
+      const base = name.replace(/Count$/, '');
+      const listed = verdict[base];
+      const text = scalarText(name, field, lines);
+      const hasList = isListOfScalars(listed) && listed.length > 0;
+      facts.push([
+        labelOf(hasList ? base : name),
+        hasList ? [text, ': ', listText(base, listed, lines, Number(field))] : text,
+      ]);
     } else if (isListOfScalars(field) && field.length > 0 && !isScalar(verdict[`${name}Count`])) {
       facts.push([labelOf(name), listText(name, field, lines)]);
     } else if (isShort(field)) facts.push([labelOf(name), cellText(name, field, lines)]);
@@ -112,9 +117,8 @@ const isShort = (field: unknown): field is Fields =>
 function renderFacts(facts: readonly [string, Part][]): Part {
   if (facts.length === 0) return null;
   const shown = facts.slice(0, factsMax);
-  return markup`<dl class="facts">${shown.map(
-    ([name, text]) => markup`<div><dt>${truncate(displayText(name), 2 * longestElement)}</dt><dd>${text}</dd></div>`,
-  )}</dl>${facts.length > shown.length ? hint(facts.length - shown.length, 'more field') : null}`;
+  const labeled = shown.map(([name, text]) => [truncate(displayText(name), 2 * longestElement), text] as const);
+  return [factList(labeled), omissionHint(facts.length - shown.length, 'field')];
 }
 
 /** @param total The full length of the list, if the checker truncated it. */
@@ -138,14 +142,6 @@ function latencies(verdict: Verdict): Part {
     rows.map(([name, { min, p50, p95, p99, max }]) => [labelOf(name), ...[min, p50, p95, p99, max].map(ms)]),
     1,
   );
-}
-
-interface Quantiles {
-  readonly min: number;
-  readonly p50: number;
-  readonly p95: number;
-  readonly p99: number;
-  readonly max: number;
 }
 
 const isQuantiles = (field: unknown): field is Quantiles =>
@@ -179,9 +175,7 @@ function renderField(name: string, field: unknown, lines: Lines): Part {
     title,
     head,
     shown.map(([key, row], i) => [key === null ? i + 1 : truncate(displayText(key), longestElement), ...cells(row)]),
-  )}${rows.length > shown.length ? markup`<p class="hint">Showing the first ${shown.length} of ${displayCount(rows.length)}.</p>` : null}${
-    fields.size > columns.length ? hint(fields.size - columns.length, 'more column') : null
-  }`;
+  )}${truncationHint(shown.length, rows.length)}${omissionHint(fields.size - columns.length, 'column')}`;
 }
 
 function cellText(name: string, field: unknown, lines: Lines): Part {
@@ -224,10 +218,7 @@ function renderFindings(id: string, verdict: Verdict, backdrop: Backdrop): Part 
       ],
     };
   });
-  return [
-    panes(`Kinds of ${id}`, 'row', shown),
-    kinds.length > kindsMax ? hint(kinds.length - kindsMax, 'more kind') : null,
-  ];
+  return [panes(`Kinds of ${id}`, 'row', shown), omissionHint(kinds.length - kindsMax, 'kind')];
 }
 
 const sentenceOf = ({ sentence }: Fields): string => truncate(displayText(String(sentence)), 2 * longestText);
@@ -247,18 +238,13 @@ function findingList(findings: readonly Fields[], total: number, lines: Lines): 
       sentenceOf(finding),
       isListOfScalars(finding.lines) ? listText('lines', finding.lines, lines) : '',
     ]);
-  return markup`${table('Findings', ['#', 'Description', 'Lines'], rows)}${
-    total > rows.length ? markup`<p class="hint">Showing the first ${rows.length} of ${displayCount(total)}.</p>` : null
-  }`;
+  return markup`${table('Findings', ['#', 'Description', 'Lines'], rows)}${truncationHint(rows.length, total)}`;
 }
 
 function renderTrace(finding: Fields | undefined, lines: Lines): Part {
   if (finding === undefined) return null;
   const sentences = traceOfFinding(finding as unknown as Finding, lines);
-  return markup`<h3>Trace: ${displayText(truncate(String(finding.kind), longestElement))}</h3><ol class="story">${sentences.map(
-    (sentence, i) =>
-      markup`<li${i === sentences.length - 1 ? markup` class="contradiction"` : null}>${truncate(displayText(sentence), 2 * longestText)}</li>`,
-  )}</ol>`;
+  return markup`<h3>Trace: ${displayText(truncate(String(finding.kind), longestElement))}</h3><ol class="story">${explanationItems(sentences.map((sentence) => truncate(displayText(sentence), 2 * longestText)))}</ol>`;
 }
 
 function renderKeys(id: string, results: readonly unknown[], backdrop: Backdrop): Markup {
@@ -273,15 +259,10 @@ function renderKeys(id: string, results: readonly unknown[], backdrop: Backdrop)
       reason === '' ? null : markup`<p>${truncate(displayText(reason), longestText)}</p>`
     }${renderDetails(`${id}-${i + 1}`, { ...verdict, results: undefined }, backdrop)}</details>`;
   });
-  return markup`${shown}${keyed.length > shown.length ? hint(keyed.length - shown.length, 'more key') : null}`;
+  return markup`${shown}${omissionHint(keyed.length - shown.length, 'key')}`;
 }
 
-const hint = (count: number, noun: string): Markup => markup`<p class="hint">${plural(count, noun)} omitted.</p>`;
-
 const isListOfScalars = (field: unknown): field is readonly Scalar[] => Array.isArray(field) && field.every(isScalar);
-
-const isRecord = (field: unknown): field is Fields =>
-  typeof field === 'object' && field !== null && !Array.isArray(field);
 
 function plainText(field: unknown): string {
   try {

@@ -6,10 +6,20 @@ import { displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
 import { type Value, valueKey } from '../../history/value.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
-import { describeOutcome, describeSpan, describeWhen, type Lines, readSpans, type Span } from '../explain/spans.ts';
+import {
+  describeOutcome,
+  describeSpan,
+  describeWhen,
+  type Lines,
+  linesOfSpans,
+  readSpans,
+  type Span,
+} from '../explain/spans.ts';
 import { type Bars, placeBars } from './bars.ts';
 import type { Drawing, DrawnOp, DrawnOrder } from './drawing-data.ts';
+import type { Backdrop } from './evidence-picture.ts';
 import { faultColor } from './fault-color.ts';
+import { round } from './page.ts';
 
 /** The maximum number of ops in one drawing. */
 export const drawnMax = 1_000;
@@ -123,7 +133,7 @@ function ofKey(key: Value, everyKey: boolean): (op: Op) => boolean {
 }
 
 /** Lays out all drawings of a history in one pass over it. `faults` covers the whole history. */
-export function drawAll(lines: Lines, subjects: readonly Subject[], faults: readonly FaultWindow[]): Drawn[] {
+function drawAll(lines: Lines, subjects: readonly Subject[], faults: readonly FaultWindow[]): Drawn[] {
   const matchers = subjects.map(({ key, everyKey, from, to, wanted }) => {
     const isOfKey = ofKey(key, everyKey);
     const set = new Set(wanted.slice(0, drawnMax));
@@ -145,9 +155,7 @@ function draw(lines: Lines, subject: Subject, all: readonly Span[], faults: read
     .slice(0, drawnMax)
     .sort((a, b) => a.index - b.index);
   const placeOf = new Map(spans.map(({ index }, place) => [index, place]));
-  const eventLines = [...new Set(spans.flatMap(({ index, completion }) => [index, completion ?? index]))].sort(
-    (a, b) => a - b,
-  );
+  const eventLines = linesOfSpans(spans);
   const slots = subject.orders.map(({ steps }) => slotsOf(steps, eventLines, placeOf));
   const placed = placeBars(spans, spaceNeeded(slots, eventLines));
   const from = spans.find(({ index }) => index >= subject.from)?.index;
@@ -251,8 +259,6 @@ function pointsOf(slots: readonly Slot[], lines: readonly number[], placed: Bars
   });
 }
 
-const round = (x: number): number => Math.round(x * 10) / 10;
-
 function detailsOf(span: Span, lines: Lines, { impossible, why }: Subject): string {
   return [
     describeSpan(span),
@@ -283,17 +289,24 @@ function timesOf({ bars }: Bars): Drawing['times'] {
 /** The maximum total size of a page's drawings before compression. */
 const bytesMax = 900_000;
 
-/** Keeps drawings in order while they fit in the page's budget, and replaces the others with undefined. */
-export function withinBudget(drawn: readonly Drawn[]): (Drawn | undefined)[] {
-  let space = bytesMax;
-  return drawn.map((one) => {
-    const length = Buffer.byteLength(JSON.stringify(one.drawing));
-    if (length > space) return undefined;
-    space -= length;
-    return one;
-  });
-}
+/** Collects the drawings of a page while they fit in its budget. */
+export class DrawingBudget {
+  readonly #drawings: Drawing[] = [];
+  #bytesLeft = bytesMax;
 
-/** Serializes the drawings for the client script. */
-export const encodeDrawings = (drawn: readonly (Drawn | undefined)[]): Uint8Array =>
-  new TextEncoder().encode(JSON.stringify(drawn.flatMap((one) => one?.drawing ?? [])));
+  /** Adds the subjects' drawings, and returns them. One that does not fit is undefined. */
+  draw({ lines, faults }: Backdrop, subjects: readonly Subject[]): (Drawn | undefined)[] {
+    return drawAll(lines, subjects, faults).map((drawn) => {
+      const bytes = Buffer.byteLength(JSON.stringify(drawn.drawing));
+      if (bytes > this.#bytesLeft) return undefined;
+      this.#bytesLeft -= bytes;
+      this.#drawings.push(drawn.drawing);
+      return drawn;
+    });
+  }
+
+  /** Serializes the drawings for the client script. */
+  encode(): Uint8Array {
+    return new TextEncoder().encode(JSON.stringify(this.#drawings));
+  }
+}

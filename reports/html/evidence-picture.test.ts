@@ -8,8 +8,9 @@ import { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { headlineOf } from '../explain/headline.ts';
 import { spansOf } from '../explain/spans.ts';
+import { bareBackdrop } from '../testing/sample.ts';
 import { annotate } from './evidence-notes.ts';
-import { bareBackdrop, renderMoment, renderOps } from './evidence-picture.ts';
+import { renderMoment, renderOps } from './evidence-picture.ts';
 import { markup } from './markup.ts';
 import { renderEvidence } from './summary.ts';
 

@@ -1,14 +1,8 @@
-/**
- * Draws the evidence of any violation: its ops in one lane per process, below the faults and leaders of that time. Time
- * runs from left to right and is not to scale. The picture is a table with a column between each two events, so the
- * browser fits the bars to their text at any width, without a script.
- */
-import { firstWhere } from '../../checkers/binary-search.ts';
 import { groupBy } from '../../checkers/group-by.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
-import { describeOutcome, describeWhen, type Lines, type Span } from '../explain/spans.ts';
+import { describeOutcome, describeWhen, type Lines, lastLineAt, type Span } from '../explain/spans.ts';
 import type { Annotated } from './evidence-notes.ts';
 import { faultColor } from './fault-color.ts';
 import { type Markup, markup, type Part } from './markup.ts';
@@ -21,8 +15,6 @@ export interface Backdrop {
   /** Whether the page has a timeline that ops can link to. */
   readonly hasTimeline: boolean;
 }
-
-export const bareBackdrop = (lines: Lines): Backdrop => ({ lines, faults: [], nodeChanges: [], hasTimeline: false });
 
 /**
  * A bar between two positions in the history. A position is an index, or a fraction for an event between two entries.
@@ -61,7 +53,7 @@ export function renderOps(all: readonly Annotated[], backdrop: Backdrop, fromNs 
   if (all.length === 0) return null;
   const ops = all.length <= opsMax ? all : [...all.slice(0, opsMax / 2), ...all.slice(-opsMax / 2)];
   const spans = ops.map(({ span }) => span);
-  const from = fromNs < spans[0]!.startNs ? positionAt(backdrop.lines, fromNs) : spans[0]!.index;
+  const from = fromNs < spans[0]!.startNs ? lastLineAt(backdrop.lines, fromNs) : spans[0]!.index;
   const to = Math.max(...spans.map(({ index, completion = index }) => completion));
   const leaders = roleLanes(backdrop, from, to, ({ primary }) => primary);
   const lanes = [
@@ -78,7 +70,7 @@ export function renderMoment(timeNs: number, nodes: readonly string[], label: st
   const past = backdrop.nodeChanges.filter(({ time }) => time <= timeNs);
   const before = { ...backdrop, nodeChanges: past };
   const positions = positionsOf(before);
-  const at = positionAt(backdrop.lines, timeNs) + 0.9;
+  const at = lastLineAt(backdrop.lines, timeNs) + 0.9;
   const from = positions.at(-changesMax) ?? positions[0] ?? at;
   const changed = new Set([...nodes, ...past.slice(-changesMax).map(({ node }) => node)]);
   const where = nodes.length === 0 ? '' : ` on ${displayText(nodes.join(', '))}`;
@@ -130,13 +122,9 @@ function faultLanes({ faults }: Backdrop, from: number, to: number): Lane[] {
   });
 }
 
-/** Returns the index of the last entry at or before `timeNs`. */
-const positionAt = (lines: Lines, timeNs: number): number =>
-  firstWhere(0, lines.length, (line) => lines.op(line).time > timeNs) - 1;
-
 /** Places the role changes between the history's entries, in their order. */
 const positionsOf = ({ lines, nodeChanges }: Backdrop): number[] =>
-  nodeChanges.map(({ time }, i) => positionAt(lines, time) + 0.1 + (0.7 * i) / nodeChanges.length);
+  nodeChanges.map(({ time }, i) => lastLineAt(lines, time) + 0.1 + (0.7 * i) / nodeChanges.length);
 
 /** Returns a lane for each node that had a wanted role between two positions. */
 function roleLanes(backdrop: Backdrop, from: number, to: number, isWanted: (change: NodeChange) => boolean): Lane[] {

@@ -10,19 +10,29 @@ import { displayCount, displayMs, displayText, displayValue, plural, truncate } 
 import type { History } from '../../history/history.ts';
 import type { Value } from '../../history/value.ts';
 import { readFaults } from '../explain/fault-windows.ts';
+import { asSentence } from '../explain/field-text.ts';
 import { nodesIn } from '../explain/finding-trace.ts';
 import { isTransactional, summarizeVerdict } from '../explain/verdict.ts';
 import { type Counterexample, drawingFrame, drawingId, renderCounterexamples, titleOf } from './counterexample.ts';
 import { statistics } from './coverage-view.ts';
 import { hasDetails, hasFindings, renderDetails } from './details.ts';
-import { type Drawn, drawAll, drawnMax, encodeDrawings, subjectOf, subjectOfOrder, withinBudget } from './drawing.ts';
+import { DrawingBudget, type Drawn, drawnMax, subjectOf, subjectOfOrder } from './drawing.ts';
 import type { Backdrop } from './evidence-picture.ts';
-import { timelineOf } from './history-timeline.ts';
+import { importedTimelineOf } from './history-timeline.ts';
 import { type Markup, markup, type Part } from './markup.ts';
-import { builtAssets, type PageAssets, renderPage, section, table, wordOf } from './page.ts';
+import {
+  builtAssets,
+  omissionHint,
+  type PageAssets,
+  renderPage,
+  section,
+  table,
+  truncationHint,
+  wordOf,
+} from './page.ts';
 import type { Explained } from './problems.ts';
 import { facts, type Pane, panes, renderShell, signed, verdictLabel } from './shell.ts';
-import { actions, asSentence, figures, renderEvidence, renderHeadline } from './summary.ts';
+import { actions, figures, renderEvidence, renderHeadline } from './summary.ts';
 import { embeddedOps, encodeTimeline, timelineView } from './timeline-view.ts';
 import { ByteBudget, renderTransactional } from './transactional.ts';
 
@@ -68,46 +78,34 @@ interface Shown {
 /** Renders the report, by default with the built assets. Linear in the total length of the histories. */
 export function historyReport(files: readonly CheckedFile[], assets: PageAssets = builtAssets()): string {
   const only = files.length === 1 ? files[0] : undefined;
-  const timeline = only && timelineOf(only.history, explained(only));
+  const timeline = only && importedTimelineOf(only.history, explained(only));
   let examplesLeft = counterexamplesMax;
   let ordersLeft = ordersMax;
   let undecidedLeft = undecidedFilesMax;
-  const prepared = files.map((file, number) => {
+  let findingsLeft = findingsFilesMax;
+  const budget = new ByteBudget();
+  const drawings = new DrawingBudget();
+  const shown = files.map((file, i): Shown => {
+    const number = i + 1;
+    const backdrop = timeline ?? backdropOf(file);
     const failures = failuresOf(file.verdict);
     const linearizations = (file.verdict as Partial<LinearizableVerdict>).linearizations ?? [];
-    const shownFailures = failures.slice(0, examplesLeft);
-    const shownOrders = linearizations.slice(0, ordersLeft);
-    examplesLeft -= shownFailures.length;
-    ordersLeft -= shownOrders.length;
-    const backdrop = timeline ?? backdropOf(file);
-    return {
-      file,
-      backdrop,
-      failures,
-      linearizations,
-      drawn: drawnOf(backdrop, `${number + 1}`, shownFailures, shownOrders),
-    };
-  });
-  const drawings = withinBudget(prepared.flatMap(({ drawn }) => drawn.map((one) => one.drawn)));
-  let at = 0;
-  const budget = new ByteBudget();
-  let findingsLeft = findingsFilesMax;
-  const shown: Shown[] = [];
-  for (const [number, { file, backdrop, failures, linearizations, drawn }] of prepared.entries()) {
-    const examples: Counterexample[] = [];
-    const orders: { name: string; of: Linearization; drawn: Drawn | undefined }[] = [];
-    for (const { name, failure, linearization } of drawn) {
-      const fits = drawings[at++];
-      if (linearization !== undefined) orders.push({ name, of: linearization, drawn: fits });
-      if (failure === undefined) continue;
-      examples.push({ name, title: titleOf(file.model, failure), failure, drawn: fits });
-    }
+    const named = failures.slice(0, examplesLeft).map((failure, j) => ({ name: `${number}-${j + 1}`, failure }));
+    const ordered = linearizations.slice(0, ordersLeft).map((of, j) => ({ name: `${number}-order-${j + 1}`, of }));
+    examplesLeft -= named.length;
+    ordersLeft -= ordered.length;
+    const drawn = drawings.draw(backdrop, [
+      ...named.map(({ name, failure }) => subjectOf(drawingId(name), backdrop.lines, failure)),
+      ...ordered.map(({ name, of }) => subjectOfOrder(drawingId(name), of)),
+    ]);
+    const examples = named.map((each, j) => ({ ...each, title: titleOf(file.model, each.failure), drawn: drawn[j] }));
+    const orders = ordered.map((each, j) => ({ ...each, drawn: drawn[named.length + j] }));
     const undecided = undecidedLeft > 0 ? undecidedOf(file.verdict) : [];
     if (undecided.length > 0) undecidedLeft--;
-    const findings = findingsLeft > 0 ? findingsOf(number + 1, file, backdrop, budget) : noFindings;
+    const findings = findingsLeft > 0 ? findingsOf(number, file, backdrop, budget) : noFindings;
     if (findings.found !== null || findings.sections.length > 0) findingsLeft--;
-    shown.push({ file, backdrop, failures, examples, linearizations, orders, undecided, findings });
-  }
+    return { file, backdrop, failures, examples, linearizations, orders, undecided, findings };
+  });
   const valid = worst(files.map(({ verdict }) => verdict.valid));
   const undrawn = shown.filter(({ failures, examples }) => failures.length > 0 && examples.length === 0).length;
   const details = new Map<CheckedFile, Pane>();
@@ -150,7 +148,7 @@ export function historyReport(files: readonly CheckedFile[], assets: PageAssets 
       : [timelineView(timeline, false), { id: 'coverage', label: 'Coverage', content: statistics(timeline.measured) }]),
     { id: 'setup', label: 'Setup', content: section('check', 'Check', setup) },
   ];
-  const data = new Map([['drawings', encodeDrawings(drawings)]]);
+  const data = new Map([['drawings', drawings.encode()]]);
   if (timeline !== undefined) data.set('data', encodeTimeline(timeline, embeddedOps(timeline)));
   const shell = renderShell({ valid, identity: [name, workloads, models], views });
   return renderPage({ title: `${wordOf[`${valid}`]}: ${name}`, ...shell, data }, assets);
@@ -179,32 +177,6 @@ function renderTop(id: string, file: CheckedFile, backdrop: Backdrop): Markup {
   const line = headline?.line ?? (verdict.valid === true ? `No violation found${why && `: ${why}`}` : why);
   const picture = headline === undefined ? null : renderEvidence(id, explained(file), backdrop);
   return markup`${renderHeadline(`${id}-headline`, line, file)}${picture}`;
-}
-
-interface Named {
-  readonly name: string;
-  readonly failure?: KeyFailure;
-  readonly linearization?: Linearization;
-  readonly drawn: Drawn;
-}
-
-function drawnOf(
-  { lines: history, faults }: Backdrop,
-  number: string,
-  failures: readonly KeyFailure[],
-  linearizations: readonly Linearization[],
-): Named[] {
-  if (failures.length + linearizations.length === 0) return [];
-  const named = [
-    ...failures.map((failure, i) => ({ name: `${number}-${i + 1}`, failure })),
-    ...linearizations.map((linearization, i) => ({ name: `${number}-order-${i + 1}`, linearization })),
-  ];
-  const subjects = named.map((one) =>
-    'failure' in one
-      ? subjectOf(drawingId(one.name), history, one.failure)
-      : subjectOfOrder(drawingId(one.name), one.linearization),
-  );
-  return drawAll(history, subjects, faults).map((drawn, i) => ({ ...named[i]!, drawn }));
 }
 
 /**
@@ -277,9 +249,7 @@ function fileList(files: readonly CheckedFile[], details: ReadonlyMap<CheckedFil
     'files',
     'Histories',
     table('Histories', ['History', 'Verdict', 'Workload', 'Model', 'Findings', 'Time'], rows, 5),
-    files.length > filesMax
-      ? markup`<p class="hint">Showing the first ${filesMax} of ${displayCount(files.length)}.</p>`
-      : null,
+    truncationHint(filesMax, files.length),
     undrawn > 0
       ? markup`<p class="hint">Only the first invalid histories are drawn. The table lists ${displayCount(undrawn)} more; check one on its own to see its counterexample.</p>`
       : null,
@@ -299,9 +269,7 @@ function renderFile(
     `file-${number}`,
     only ? describeFound(failures.length, orders.length, found !== null) : nameOf(file),
     renderCounterexamples(examples, backdrop),
-    failures.length > examples.length
-      ? markup`<p class="hint">${plural(failures.length - examples.length, 'more counterexample')} omitted.</p>`
-      : null,
+    omissionHint(failures.length - examples.length, 'counterexample'),
     ...orders.map(({ name, of, drawn }) => renderOrder(name, of, drawn)),
     linearizations.length > orders.length
       ? markup`<p class="hint">The orders of ${plural(linearizations.length - orders.length, 'more key')} are omitted.</p>`
@@ -381,9 +349,5 @@ function renderUndecided(undecided: Undecided): Markup {
       key === null ? 'the object' : displayValue(key, 60),
       truncate(displayText(reason), reasonMax),
     ]);
-  return markup`<h3>Undecided</h3>${table('Undecided', ['Key', 'Reason'], rows)}${
-    undecided.length > undecidedMax
-      ? markup`<p class="hint">Showing the first ${undecidedMax} of ${displayCount(undecided.length)}.</p>`
-      : null
-  }`;
+  return markup`<h3>Undecided</h3>${table('Undecided', ['Key', 'Reason'], rows)}${truncationHint(undecidedMax, undecided.length)}`;
 }

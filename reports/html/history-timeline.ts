@@ -1,36 +1,21 @@
 /** Prepares the timeline of an imported history, which comes without a test that says how many clients it had. */
 import type { History } from '../../history/history.ts';
-import { readFaults } from '../explain/fault-windows.ts';
 import { nodesIn } from '../explain/finding-trace.ts';
 import { readSpans, type Span } from '../explain/spans.ts';
-import { measure } from '../explain/throughput.ts';
-import { type Explained, problemsIn } from './problems.ts';
-import type { Timeline } from './timeline-view.ts';
+import type { Explained } from './problems.ts';
+import { type Timeline, timelineOf } from './timeline-view.ts';
 
 /** The limits that keep the page small and the timeline legible. */
 const linesMax = 60_000;
 const clientsMax = 200;
 
 /** Returns undefined if the history is too long, or its times or processes do not fit on a timeline. */
-export function timelineOf(history: History, results: Explained): Timeline | undefined {
+export function importedTimelineOf(history: History, results: Explained): Timeline | undefined {
   if (history.length > linesMax || !hasRelativeTimes(history)) return undefined;
   const spans = readSpans(history);
   const concurrency = clientsOf(spans);
   if (concurrency === undefined) return undefined;
-  const nodes = nodesIn(history);
-  const { windows: faults, phases } = readFaults(history, nodes);
-  return {
-    lines: history,
-    faults,
-    phases,
-    nodeChanges: [],
-    hasTimeline: true,
-    measured: measure(history),
-    problems: problemsIn(results, history),
-    nodes,
-    concurrency,
-    opsTotal: spans.length,
-  };
+  return timelineOf(history, results, { nodes: nodesIn(history), concurrency, opsTotal: spans.length });
 }
 
 /** Whether every entry has a time that counts from the start of the run, in the order of the lines. */

@@ -8,11 +8,10 @@ import type { Results } from '../../harness/results.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { type FaultWindow, readFaults } from '../explain/fault-windows.ts';
 import type { Lines } from '../explain/spans.ts';
-import { measure } from '../explain/throughput.ts';
 import { violationsOf } from '../explain/verdict.ts';
 import { drawingId } from './counterexample.ts';
 import { coverageView } from './coverage-view.ts';
-import { drawAll, encodeDrawings, subjectOf, withinBudget } from './drawing.ts';
+import { DrawingBudget, subjectOf } from './drawing.ts';
 import { findingsView } from './findings-view.ts';
 import type { NodeLogs } from './node-logs.ts';
 import { nodesView } from './nodes-view.ts';
@@ -21,7 +20,7 @@ import type { PageProblem } from './page-data.ts';
 import { problemsIn } from './problems.ts';
 import { setupView } from './setup-view.ts';
 import { renderShell } from './shell.ts';
-import { embeddedOps, encodeTimeline, type Timeline, timelineView } from './timeline-view.ts';
+import { embeddedOps, encodeTimeline, timelineOf, timelineView } from './timeline-view.ts';
 
 export interface ReportInput {
   readonly results: Results;
@@ -44,25 +43,14 @@ export function renderHtml(input: ReportInput, assets: PageAssets = builtAssets(
   const { results, spec, history, messages } = input;
   const { valid, target, workload, seed, bug } = results;
   const nodes = nodeIdsOf(spec);
-  const { windows: faults, phases } = readFaults(history, nodes);
-  const timeline: Timeline = {
-    lines: history,
-    faults,
-    phases,
-    nodeChanges: results.nodeChanges,
-    hasTimeline: true,
-    measured: measure(history),
-    problems: problemsIn(results, history),
-    nodes,
-    concurrency: spec.concurrency,
-    opsTotal: results.stats.invoke,
-    messages,
-  };
+  const { concurrency } = spec;
+  const timeline = timelineOf(history, results, { nodes, concurrency, opsTotal: results.stats.invoke, messages });
   const spans = embeddedOps(timeline);
   const isSampled = spans.length < timeline.opsTotal;
   const subjects = violationsOf(results).map(({ failure }, i) => subjectOf(drawingId(`${i + 1}`), history, failure));
-  const drawn = withinBudget(drawAll(history, subjects, faults));
-  const logs = input.logs?.near(focusTimeOf(timeline.problems, faults) * 1e6);
+  const drawings = new DrawingBudget();
+  const drawn = drawings.draw(timeline, subjects);
+  const logs = input.logs?.near(focusTimeOf(timeline.problems, timeline.faults) * 1e6);
   const views = [
     findingsView(results, spec, timeline, drawn),
     timelineView(timeline, isSampled),
@@ -77,7 +65,7 @@ export function renderHtml(input: ReportInput, assets: PageAssets = builtAssets(
       ...renderShell({ valid, identity, views }),
       data: new Map([
         ['data', encodeTimeline(timeline, spans)],
-        ['drawings', encodeDrawings(drawn)],
+        ['drawings', drawings.encode()],
       ]),
       isPart: isSampled || logs?.isAll === false,
     },

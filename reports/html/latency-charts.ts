@@ -1,7 +1,10 @@
 /** Renders the perf checker's latency and rate windows as static SVG line charts. */
+
 import type { PerfWindow } from '../../checkers/properties/perf.ts';
 import { displayMs, displayText, plural, truncate } from '../../history/display.ts';
+import { isRecord } from '../explain/field-text.ts';
 import { markup, type Part } from './markup.ts';
+import { round } from './page.ts';
 
 /** The maximum number of op kinds to chart, and of points per line. */
 const fsMax = 6;
@@ -20,6 +23,8 @@ interface Series {
   readonly style: 'first' | 'second' | 'third';
   readonly points: readonly (readonly [timeNs: number, value: number])[];
 }
+
+type Measure = PerfWindow['byF'][string];
 
 interface Chart {
   readonly id: string;
@@ -43,16 +48,20 @@ export function renderWindows(id: string, given: readonly unknown[], windowNs: n
   const fs = [...new Set(windows.flatMap(({ byF }) => Object.keys(byF)))];
   const middle = (fromNs: number): number => Math.min(endNs, fromNs + windowNs / 2);
   const charts = fs.slice(0, fsMax).flatMap((f, i): Chart[] => {
-    const measures = windows.flatMap(({ fromNs, byF }) =>
-      Object.hasOwn(byF, f) ? [[middle(fromNs), byF[f]!] as const] : [],
-    );
-    const latency = (name: string, style: Series['style'], of: 'p50' | 'p95' | 'p99'): Series => ({
+    const seriesOf = (
+      name: string,
+      style: Series['style'],
+      select: (measure: Measure) => number | undefined,
+    ): Series => ({
       name,
       style,
-      points: measures.flatMap(([at, { latencyNs }]) =>
-        latencyNs === undefined ? [] : [[at, latencyNs[of]] as const],
-      ),
+      points: windows.flatMap(({ fromNs, byF }) => {
+        const value = Object.hasOwn(byF, f) ? select(byF[f]!) : undefined;
+        return value === undefined ? [] : [[middle(fromNs), value] as const];
+      }),
     });
+    const latency = (name: string, style: Series['style'], quantile: 'p50' | 'p95' | 'p99'): Series =>
+      seriesOf(name, style, ({ latencyNs }) => latencyNs?.[quantile]);
     const named = truncate(displayText(f), 40);
     const span = { startNs, endNs };
     return [
@@ -67,15 +76,7 @@ export function renderWindows(id: string, given: readonly unknown[], windowNs: n
       {
         id: `${id}-rate-${i + 1}`,
         title: `Rate of ${named}`,
-        series: [
-          {
-            name: 'ok',
-            style: 'first',
-            points: measures.flatMap(([at, { okPerSecond }]) =>
-              okPerSecond === undefined ? [] : [[at, okPerSecond] as const],
-            ),
-          },
-        ],
+        series: [seriesOf('ok', 'first', ({ okPerSecond }) => okPerSecond)],
         ...span,
         logarithmic: false,
         textOf: (rate) => `${Number(rate.toPrecision(3))} /s`,
@@ -89,21 +90,16 @@ export function renderWindows(id: string, given: readonly unknown[], windowNs: n
 }
 
 function isWindow(window: unknown): window is PerfWindow {
-  if (!isRecord(window) || !isNumber(window.fromNs) || !isRecord(window.byF)) return false;
+  if (!isRecord(window) || !Number.isFinite(window.fromNs) || !isRecord(window.byF)) return false;
   return Object.values(window.byF).every(
     (measure) => isRecord(measure) && isNumberOrNone(measure.okPerSecond) && isLatency(measure.latencyNs),
   );
 }
 
 const isLatency = (latency: unknown): boolean =>
-  latency === undefined || (isRecord(latency) && [latency.p50, latency.p95, latency.p99].every(isNumber));
+  latency === undefined || (isRecord(latency) && [latency.p50, latency.p95, latency.p99].every(Number.isFinite));
 
-const isNumber = (field: unknown): boolean => typeof field === 'number' && Number.isFinite(field);
-
-const isNumberOrNone = (field: unknown): boolean => field === undefined || isNumber(field);
-
-const isRecord = (field: unknown): field is { readonly [name: string]: unknown } =>
-  typeof field === 'object' && field !== null && !Array.isArray(field);
+const isNumberOrNone = (field: unknown): boolean => field === undefined || Number.isFinite(field);
 
 function renderChart({ id, title, series, startNs, endNs, logarithmic, textOf }: Chart): Part {
   const values = series.flatMap(({ points }) => points.map(([, value]) => value));
@@ -148,5 +144,3 @@ function placeNames(ends: readonly { readonly one: Series; readonly y: number }[
 }
 
 const seconds = (ns: number): string => `${Number((ns / 1e9).toFixed(1))} s`;
-
-const round = (x: number): number => Math.round(x * 10) / 10;

@@ -4,7 +4,7 @@ import { displayCount, displayText, displayTime, plural } from '../../history/di
 import type { Span } from '../explain/spans.ts';
 import { markup, type Part } from './markup.ts';
 import { type Near, renderNodeLogs } from './node-logs.ts';
-import { section, table } from './page.ts';
+import { section, table, truncationHint } from './page.ts';
 import { counted, type Pane, panes } from './shell.ts';
 import { type Timeline, timelineLink } from './timeline-view.ts';
 
@@ -72,8 +72,6 @@ function roleChanges({ nodeChanges }: Timeline): Part {
     'role-changes',
     'Role changes',
     table('Role changes', ['Time', 'Node', 'New role', 'Term'], rows),
-    nodeChanges.length > rows.length
-      ? markup`<p class="hint">Showing the first ${rows.length} of ${displayCount(nodeChanges.length)}.</p>`
-      : null,
+    truncationHint(rows.length, nodeChanges.length),
   );
 }

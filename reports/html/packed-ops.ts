@@ -1,27 +1,15 @@
 /** Packs ops into integer columns and a string table. */
+import { Names } from '../../harness/message-log.ts';
 import { displayValue } from '../../history/display.ts';
 import type { Span } from '../explain/spans.ts';
 import { describeTransaction } from '../explain/transaction-text.ts';
 import { makeColumns, neverUs, opTypes, type PageColumns } from './page-data.ts';
 
-/** A string table. Index 0 is the empty string. */
-class Texts {
-  readonly all: string[] = [''];
-  readonly #places = new Map<string, number>([['', 0]]);
-  place(text: string): number {
-    let place = this.#places.get(text);
-    if (place === undefined) {
-      place = this.all.length;
-      this.all.push(text);
-      this.#places.set(text, place);
-    }
-    return place;
-  }
-}
-
 /** @param spans The ops, in invocation order. */
 export function packOps(spans: readonly Span[]): { readonly texts: readonly string[]; readonly columns: PageColumns } {
-  const texts = new Texts();
+  const texts = new Names();
+  // Index 0 stands for no text.
+  texts.place('');
   const columns = makeColumns(spans.length);
   let lastUs = 0;
   spans.forEach((span, row) => {

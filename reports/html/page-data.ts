@@ -6,20 +6,17 @@
 import type { RecordedMessages } from '../../harness/message-log.ts';
 import type { FaultColor } from './fault-color.ts';
 
-export interface PageFault {
+export interface TimeRangeMs {
+  readonly startMs: number;
+  readonly endMs: number;
+}
+
+export interface PageFault extends TimeRangeMs {
   readonly f: string;
   readonly color: FaultColor;
   readonly label: string;
   readonly detail: string;
-  readonly startMs: number;
-  readonly endMs: number;
   readonly healed: boolean;
-}
-
-export interface PagePhase {
-  readonly name: string;
-  readonly startMs: number;
-  readonly endMs: number;
 }
 
 export interface PageNodeChange {
@@ -43,11 +40,9 @@ export interface PageThroughput {
 }
 
 /** The location of a counterexample, an anomaly, or a node error on the timeline. */
-export interface PageProblem {
+export interface PageProblem extends TimeRangeMs {
   /** The label of its button, such as `Counterexample 2` or `G2-item`. */
   readonly label: string;
-  readonly startMs: number;
-  readonly endMs: number;
   /** When the impossible op completed. */
   readonly atMs: number;
   /** The invocation indexes of the ops involved. */
@@ -86,7 +81,7 @@ export interface PageHead extends ColumnsHead {
   readonly nodes: readonly string[];
   readonly throughput: PageThroughput;
   readonly faults: readonly PageFault[];
-  readonly phases: readonly PagePhase[];
+  readonly phases: readonly (TimeRangeMs & { readonly name: string })[];
   readonly nodeChanges: readonly PageNodeChange[];
   readonly problems: readonly PageProblem[];
   /** Absent if the runtime did not record messages. */
@@ -104,29 +99,12 @@ export const opTypes = ['ok', 'fail', 'info', 'refused'] as const;
 /** The sentinel duration of an op that never completed. */
 export const neverUs = 0xffffffff;
 
-/** One row per op, in invocation order. */
-export interface PageColumns {
-  /** The history index of the invocation. */
-  readonly index: Uint32Array;
-  /** The low 32 bits of the time since the previous row's start, in microseconds. */
-  readonly startDeltaUs: Uint32Array;
-  /** The high bits of that delta. Sampled ops can be more than 2^32 µs (71 minutes) apart. */
-  readonly startDeltaHigh: Uint32Array;
-  readonly durationUs: Uint32Array;
-  readonly process: Uint32Array;
-  readonly key: Uint32Array;
-  readonly input: Uint32Array;
-  readonly output: Uint32Array;
-  readonly error: Uint32Array;
-  readonly f: Uint32Array;
-  readonly node: Uint32Array;
-  /** An index into `opTypes`. */
-  readonly type: Uint32Array;
-}
-
 export const columnNames = [
+  // The history index of the invocation.
   'index',
+  // The low 32 bits of the time since the previous row's start, in microseconds.
   'startDeltaUs',
+  // The high bits of that delta. Sampled ops can be more than 2^32 µs (71 minutes) apart.
   'startDeltaHigh',
   'durationUs',
   'process',
@@ -136,8 +114,12 @@ export const columnNames = [
   'error',
   'f',
   'node',
+  // An index into `opTypes`.
   'type',
-] as const satisfies readonly (keyof PageColumns)[];
+] as const;
+
+/** One row per op, in invocation order. */
+export type PageColumns = Readonly<Record<(typeof columnNames)[number], Uint32Array>>;
 
 export const makeColumns = (rows: number): PageColumns =>
   Object.fromEntries(columnNames.map((name) => [name, new Uint32Array(rows)])) as unknown as PageColumns;

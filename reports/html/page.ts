@@ -2,12 +2,14 @@
  * The shell of every HTML page: a self-contained file whose Content-Security-Policy allows only its own script and
  * style, by hash.
  */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import { gzipSync } from 'node:zlib';
+import { displayCount, plural } from '../../history/display.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 
-/** A page's bundled script and style, as produced by `client/build.js`. */
+/** A page's bundled script and style, as produced by dev/packaging/browser-bundle.js. */
 export interface PageAssets {
   readonly script: string;
   readonly style: string;
@@ -117,10 +119,34 @@ export function table(
     column === 0
       ? markup`<th scope="row">${part}</th>`
       : markup`<td${column >= numbersFrom ? markup` class="number"` : null}>${part}</td>`;
-  return markup`<div class="scroll" tabindex="0" role="group" aria-label="${caption}"><table><caption class="hidden">${caption}</caption><thead><tr>${head.map(
-    (title, column) => markup`<th scope="col"${column >= numbersFrom ? markup` class="number"` : null}>${title}</th>`,
-  )}</tr></thead><tbody>${rows.map((row) => markup`<tr>${row.map(cell)}</tr>`)}</tbody></table></div>`;
+  return scrollable(
+    caption,
+    markup`<table><caption class="hidden">${caption}</caption><thead><tr>${head.map(
+      (title, column) => markup`<th scope="col"${column >= numbersFrom ? markup` class="number"` : null}>${title}</th>`,
+    )}</tr></thead><tbody>${rows.map((row) => markup`<tr>${row.map(cell)}</tr>`)}</tbody></table>`,
+  );
 }
 
 export const section = (id: string, title: string, ...content: readonly Part[]): Markup =>
   markup`<section aria-labelledby="${id}"><h2 id="${id}">${title}</h2>${content}</section>`;
+
+/** Wraps wide content in a box that can be scrolled with the keyboard. */
+export const scrollable = (label: string, content: Part): Markup =>
+  markup`<div class="scroll" tabindex="0" role="group" aria-label="${label}">${content}</div>`;
+
+/** Renders a note if a list is truncated. */
+export const truncationHint = (shown: number, total: number): Part =>
+  total > shown ? markup`<p class="hint">Showing the first ${shown} of ${displayCount(total)}.</p>` : null;
+
+/** Renders a note such as `2 more tables omitted.` if `count` is positive. */
+export const omissionHint = (count: number, noun: string): Part =>
+  count > 0 ? markup`<p class="hint">${plural(count, `more ${noun}`)} omitted.</p>` : null;
+
+/** Renders the items of an explanation. The last one states the contradiction. */
+export const explanationItems = (sentences: readonly string[]): Part =>
+  sentences.map(
+    (text, i) => markup`<li${i === sentences.length - 1 ? markup` class="contradiction"` : null}>${text}</li>`,
+  );
+
+/** Rounds a coordinate to a tenth of a pixel. */
+export const round = (x: number): number => Math.round(x * 10) / 10;

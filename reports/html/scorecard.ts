@@ -83,31 +83,18 @@ export function renderScorecard(card: Scorecard, terminal: Terminal): string {
     const others = row.otherFailures.length === 0 ? '' : `; also failed: ${displayList(row.otherFailures)}`;
     writer.line(`${row.nemesis.padEnd(width)}  ${cells}  ${strongestOf(row)}${others}`);
   }
-  const witnesses = witnessesOf(card);
+  // A run that violated several models is listed once.
+  const witnesses = card.rows.flatMap(({ nemesis, cells }) =>
+    cells
+      .filter(({ seed }, i) => seed !== undefined && i === cells.findIndex((cell) => cell.seed === seed))
+      .map((cell) => ({ nemesis, ...cell })),
+  );
   if (witnesses.length > 0) writer.line();
-  for (const { nemesis, seed, why, report } of witnesses) {
+  for (const { nemesis, seed, why = '', report } of witnesses) {
     writer.paragraph(`${nemesis}, seed ${seed}: ${why}`, '', '  ');
-    if (report !== null) writer.line(`  ${report}`);
+    if (report) writer.line(`  ${report}`);
   }
   return writer.toString();
-}
-
-interface Witness {
-  readonly nemesis: string;
-  readonly seed: number;
-  readonly why: string;
-  readonly report: string | null;
-}
-
-/** Returns each run that violated a model, without duplicates. */
-function witnessesOf({ rows }: Scorecard): readonly Witness[] {
-  return rows.flatMap(({ nemesis, cells }) => {
-    const bySeed = new Map<number, Witness>();
-    for (const { seed, why = '', report = null } of cells) {
-      if (seed !== undefined && !bySeed.has(seed)) bySeed.set(seed, { nemesis, seed, why: displayText(why), report });
-    }
-    return [...bySeed.values()];
-  });
 }
 
 /** @param linkTo Converts a report's path to a URL relative to the page. */

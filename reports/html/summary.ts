@@ -1,7 +1,9 @@
 /** The first screen of a report: the headline, its sentences, and the picture of its evidence. */
+
 import type { Verdict } from '../../checkers/checker.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { displayText } from '../../history/display.ts';
+import { asSentence } from '../explain/field-text.ts';
 import { sentencesOf } from '../explain/headline.ts';
 import { type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { casesOf, isTransactional } from '../explain/verdict.ts';
@@ -10,9 +12,6 @@ import { annotate } from './evidence-notes.ts';
 import { type Backdrop, renderMoment, renderOps } from './evidence-picture.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { type Explained, evidenceOps, headlineFailure } from './problems.ts';
-
-export const asSentence = (text: string): string =>
-  text === '' ? '' : `${text.charAt(0).toUpperCase()}${text.slice(1).replace(/\.$/, '')}.`;
 
 /** Renders `line` as the headline. The evidence and its context follow. */
 export function renderHeadline(id: string, line: string, { headline }: Pick<Explained, 'headline'>): Markup {

@@ -1,17 +1,19 @@
 /** The timeline view, and the data from which the script draws it. */
+
 import { firstWhere } from '../../checkers/binary-search.ts';
 import type { RecordedMessages } from '../../harness/message-log.ts';
 import { displayCount, displayMs, displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
-import type { FaultWindow, Phase } from '../explain/fault-windows.ts';
-import { readSpans, type Span } from '../explain/spans.ts';
-import type { Measurements } from '../explain/throughput.ts';
+import { type FaultWindow, type Phase, readFaults } from '../explain/fault-windows.ts';
+import { type Lines, readSpans, type Span } from '../explain/spans.ts';
+import { type Measurements, measure } from '../explain/throughput.ts';
 import type { Backdrop } from './evidence-picture.ts';
 import { faultColor } from './fault-color.ts';
 import { type Markup, markup } from './markup.ts';
 import { packOps } from './packed-ops.ts';
-import { section, table } from './page.ts';
+import { section, table, truncationHint } from './page.ts';
 import { columnNames, encodePage, neverUs, opTypes, type PageHead, type PageProblem } from './page-data.ts';
+import { type Explained, problemsIn } from './problems.ts';
 import { counted, type Pane, panes } from './shell.ts';
 
 export interface Timeline extends Backdrop {
@@ -22,6 +24,18 @@ export interface Timeline extends Backdrop {
   readonly concurrency: number;
   readonly opsTotal: number;
   readonly messages?: RecordedMessages | undefined;
+}
+
+/** Reads the faults, measurements, and problems of a history. */
+export function timelineOf(
+  lines: Lines,
+  results: Explained,
+  cluster: Pick<Timeline, 'nodes' | 'concurrency' | 'opsTotal' | 'messages'>,
+): Timeline {
+  const { windows: faults, phases } = readFaults(lines, cluster.nodes);
+  const problems = problemsIn(results, lines);
+  const { nodeChanges = [] } = results;
+  return { ...cluster, lines, faults, phases, nodeChanges, problems, hasTimeline: true, measured: measure(lines) };
 }
 
 /** If a history has more ops, the page embeds only those around violations and faults. */
@@ -68,13 +82,7 @@ export function encodeTimeline(timeline: Timeline, spans: readonly Span[]): Uint
       return { f, color: faultColor(f), label, detail, healed, ...between(fault) };
     }),
     phases: phases.map((phase) => ({ name: phase.name, ...between(phase) })),
-    nodeChanges: nodeChanges.map(({ time, node, role, term, primary }) => ({
-      timeMs: time / 1e6,
-      node,
-      role,
-      term,
-      primary,
-    })),
+    nodeChanges: nodeChanges.map(({ time, ...change }) => ({ timeMs: time / 1e6, ...change })),
     problems,
     ...(messages === undefined ? {} : { messages }),
     opsTotal,
@@ -148,9 +156,7 @@ function faultList(faults: readonly FaultWindow[]): Markup {
     'faults',
     'Faults',
     table('Faults', ['Fault', 'From', 'To', 'Duration', ...(hasDetail ? ['Detail'] : [])], rows),
-    faults.length > shown.length
-      ? markup`<p class="hint">Showing the first ${shown.length} of ${displayCount(faults.length)}.</p>`
-      : null,
+    truncationHint(shown.length, faults.length),
   );
 }
 

@@ -2,16 +2,18 @@
  * Renders a transactional verdict: the models that it rules out and, for each anomaly, the definition, explanation,
  * cycle graph, conflicting reads, and transactions involved. The output's size is bounded for any verdict.
  */
+
 import { explanationOf } from '../../checkers/explained.ts';
 import type { Evidence, TransactionalVerdict } from '../../checkers/transactional/evidence.ts';
 import { displayCount, displayText, plural, truncate } from '../../history/display.ts';
 import { describeAnomaly, worstFirst } from '../explain/anomaly-definitions.ts';
-import { describeOutcome, describeWhen, type Lines, readSpans, type Span } from '../explain/spans.ts';
+import { listAtMost } from '../explain/field-text.ts';
+import { describeOutcome, describeWhen, type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { microOpsOf } from '../explain/transaction-text.ts';
 import { casesOf } from '../explain/verdict.ts';
 import { canBeDrawn, drawnTransactionsMax, renderCycle } from './cycle-graph.ts';
 import { type Markup, markup, type Part } from './markup.ts';
-import { table } from './page.ts';
+import { explanationItems, omissionHint, table, truncationHint } from './page.ts';
 import { renderReads } from './read-matrix.ts';
 import { counted, facts, panes } from './shell.ts';
 
@@ -74,8 +76,10 @@ export function renderTransactional(
       .slice(0, casesMax)
       .map((evidence, place): Case => ({ id: `${id}-${number + 1}-${place + 1}`, anomaly, evidence })),
   );
-  const wanted = new Set(cases.flat().flatMap(({ evidence }) => linesShown(evidence)));
-  const told = wanted.size === 0 ? [] : readSpans(lines, ({ index }) => wanted.has(index));
+  const told = spansOf(
+    lines,
+    cases.flat().flatMap(({ evidence }) => linesShown(evidence)),
+  );
   const spans = new Map(told.map((span) => [span.index, span]));
   const rendered = cases.map((): (Markup | null)[] => []);
   // Spend the budget on the first example of every anomaly before the second of any.
@@ -113,11 +117,11 @@ function renderModels({ models, not, alsoNot, undecided, transactions }: Transac
   return facts(rows);
 }
 
-function nameList(names: readonly string[]): string {
-  const shown = names.slice(0, namesMax).map((name) => truncate(displayText(name), 60));
-  const left = names.length - shown.length;
-  return `${shown.join(', ')}${left > 0 ? `, and ${displayCount(left)} more` : ''}`;
-}
+const nameList = (names: readonly string[]): string =>
+  listAtMost(
+    names.map((name) => truncate(displayText(name), 60)),
+    namesMax,
+  );
 
 function renderAnomaly(
   id: string,
@@ -137,7 +141,7 @@ function renderAnomaly(
       : markup`<details><summary>${plural(more.length, 'more example')}</summary>${more.map(
           (one, i) => markup`<h4>Example ${i + 2}</h4>${one}`,
         )}</details>`
-  }${left > 0 ? markup`<p class="hint">${plural(left, 'more example')} omitted.</p>` : null}</article>`;
+  }${omissionHint(left, 'example')}</article>`;
 }
 
 function renderCase({ id, anomaly, evidence }: Case, spans: ReadonlyMap<number, Span>, lines: Lines): Markup {
@@ -148,18 +152,12 @@ function renderCase({ id, anomaly, evidence }: Case, spans: ReadonlyMap<number, 
 }
 
 function renderExplanation(evidence: Evidence): Markup {
-  const explanation = explanationOf(evidence);
-  const sentence = (text: string, last: boolean): Markup =>
-    markup`<li${last ? markup` class="contradiction"` : null}>${truncate(displayText(text), sentenceMax)}</li>`;
-  const left = explanation.length - sentencesMax;
-  if (left <= 0) {
-    return markup`<ol class="story">${explanation.map((text, i) => sentence(text, i === explanation.length - 1))}</ol>`;
-  }
-  const head = explanation.slice(0, sentencesMax - lastSentences);
-  const tail = explanation.slice(-lastSentences);
-  return markup`<ol class="story">${head.map((text) => sentence(text, false))}</ol><p class="hint">${plural(left, 'more sentence')} omitted.</p><ol class="story" start="${
-    explanation.length - lastSentences + 1
-  }">${tail.map((text, i) => sentence(text, i === lastSentences - 1))}</ol>`;
+  const sentences = explanationOf(evidence).map((text) => truncate(displayText(text), sentenceMax));
+  if (sentences.length <= sentencesMax) return markup`<ol class="story">${explanationItems(sentences)}</ol>`;
+  const head = sentences.slice(0, sentencesMax - lastSentences).map((text) => markup`<li>${text}</li>`);
+  const tail = explanationItems(sentences.slice(-lastSentences));
+  const omitted = omissionHint(sentences.length - sentencesMax, 'sentence');
+  return markup`<ol class="story">${head}</ol>${omitted}<ol class="story" start="${sentences.length - lastSentences + 1}">${tail}</ol>`;
 }
 
 /** Renders a note in place of a cycle that is too long to draw. */
@@ -193,15 +191,12 @@ function renderMinimal(
     markup`<code>${transactionText(span)}</code>`,
     describeOutcome(span),
   ]);
-  const left = minimal.length - shown.length;
   const title = 'Transactions involved';
   const head = [
     ...['Transaction', 'Process', ...(hasNodes ? ['Node'] : []), 'Lines', ...(hasTimes ? ['When'] : [])],
     ...['Micro-ops', 'Outcome'],
   ];
-  return markup`<h4>${title}</h4>${table(title, head, rows)}${
-    left > 0 ? markup`<p class="hint">Showing the first ${shown.length} of ${displayCount(minimal.length)}.</p>` : null
-  }`;
+  return markup`<h4>${title}</h4>${table(title, head, rows)}${truncationHint(shown.length, minimal.length)}`;
 }
 
 function lineText({ index, completion }: Span, lines: Lines): string {

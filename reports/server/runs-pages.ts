@@ -1,10 +1,12 @@
 /** The server's pages: a searchable list of runs, a test's trend, a comparison of two runs, and a run's progress. */
+
 import type { Results } from '../../harness/results.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { displayCount, displayMs, displayText, plural, truncate } from '../../history/display.ts';
 import { checkerSummary, describeCounts, describeFaults, describeVerdict, verdictSign } from '../explain/verdict.ts';
 import { type Markup, markup, type Part } from '../html/markup.ts';
 import { classOf, section, table } from '../html/page.ts';
+import { facts } from '../html/shell.ts';
 import type { State, StoredRunSummary } from '../store/stored-runs.ts';
 import type { ProgressSnapshot } from '../terminal/progress.ts';
 import { renderTrend } from './trend-chart.ts';
@@ -34,8 +36,10 @@ const stateLabels: Readonly<Record<State, string>> = {
 const signOf = (state: State): string =>
   state === 'running' ? '…' : state === 'ended' ? '–' : verdictSign(state === 'unknown' ? state : state === 'true');
 
+const classOfState = (state: State) => (state === 'true' || state === 'false' ? classOf[state] : 'unknown');
+
 const stateMark = (state: State): Markup =>
-  markup`<span class="verdict ${state === 'true' || state === 'false' ? classOf[state] : 'unknown'}"><span aria-hidden="true">${signOf(state)}</span> ${stateLabels[state]}</span>`;
+  markup`<span class="verdict ${classOfState(state)}"><span aria-hidden="true">${signOf(state)}</span> ${stateLabels[state]}</span>`;
 
 /** Encodes each path segment separately, because names may contain any character. */
 const pathTo = (name: string): string => name.split('/').map(encodeURIComponent).join('/');
@@ -131,14 +135,7 @@ export function testPage(series: string, runs: readonly StoredRunSummary[]): Mar
         const value = measure(run);
         if (value === undefined) return [];
         const name = `${whenOf(run)}, seed ${run.seed}, ${stateLabels[run.state]}: ${unit(value)}`;
-        return [
-          {
-            value,
-            name,
-            url: runUrl(run),
-            kind: run.state === 'true' ? 'valid' : run.state === 'false' ? 'invalid' : 'unknown',
-          },
-        ];
+        return [{ value, name, url: runUrl(run), kind: classOfState(run.state) }];
       }),
       unit,
     );
@@ -175,7 +172,7 @@ export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
     const differs = markup`${left}`.text !== markup`${right}`.text;
     return [name, left, right, differs ? 'differs' : ''];
   };
-  const facts = [
+  const rows = [
     row('Verdict', ({ summary }) => stateMark(summary.state)),
     row('Reason', ({ results }) =>
       results.valid === true ? '' : truncate(displayText(describeVerdict(results)), 2 * whyMax),
@@ -209,14 +206,14 @@ export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
     ),
     'Difference',
   ];
-  return markup`${back}<header><h1>Compare runs</h1></header>${section('facts', 'Summary', table('Summary', head, facts))}${section('checks', 'Checks', table('Checks', head, checks))}`;
+  return markup`${back}<header><h1>Compare runs</h1></header>${section('facts', 'Summary', table('Summary', head, rows))}${section('checks', 'Checks', table('Checks', head, checks))}`;
 }
 
 /** Renders the progress of a run that is still going, or that ended without a verdict. */
 export function progressPage(run: StoredRunSummary, spec: TestSpec, snapshot: ProgressSnapshot): Markup {
   const { simulatedMs, counts, activeFaults, phase, throughputPerSecond } = snapshot;
   const { ok, refused, fail, info, pending } = counts;
-  const facts: readonly (readonly [string, string])[] = [
+  const rows: readonly (readonly [string, string])[] = [
     ['Time', `${displayMs(simulatedMs)} of ${displayMs(spec.timeLimitMs)}`],
     ['Phase', phase ?? 'start'],
     ['Active faults', activeFaults.length === 0 ? 'none' : activeFaults.join(', ')],
@@ -234,7 +231,7 @@ export function progressPage(run: StoredRunSummary, spec: TestSpec, snapshot: Pr
     run.state === 'running'
       ? markup`<p class="hint">This page updates automatically and switches to the report when the run ends.</p>`
       : null
-  }</header><dl class="facts">${facts.map(([name, text]) => markup`<div><dt>${name}</dt><dd>${displayText(text)}</dd></div>`)}</dl>${section('rate', 'Throughput', renderTrend('Ok ops per second', rates, displayCount))}`;
+  }</header>${facts(rows.map(([name, text]) => [name, displayText(text)]))}${section('rate', 'Throughput', renderTrend('Ok ops per second', rates, displayCount))}`;
 }
 
 /** Renders the list of a run's files. */

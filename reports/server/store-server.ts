@@ -19,7 +19,7 @@ import { type StoredRunSummary, StoredRuns } from '../store/stored-runs.ts';
 import { FollowedRun } from './followed-run.ts';
 import { notPlayable, renderPlayground } from './playground-page.ts';
 import { RunQueries } from './run-queries.ts';
-import { comparePage, filesPage, messagePage, progressPage, runsPage, testPage } from './runs-pages.ts';
+import { comparePage, filesPage, messagePage, progressPage, runsPage, runUrl, testPage } from './runs-pages.ts';
 
 const htmlType = 'text/html; charset=utf-8';
 const jsonType = 'application/json; charset=utf-8';
@@ -63,23 +63,17 @@ const notFound = (what: string): HttpError => new HttpError(404, `There is no ${
 /** Creates the server. The caller must listen on 127.0.0.1 only. */
 export function createStoreServer(store: string): Server {
   const pages = new StorePages(store);
-  const server = createServer((request, response) => {
+  return createServer((request, response) => {
     pages.answer(request, response).catch((error: unknown) => {
       if (response.headersSent) {
         response.destroy();
         return;
       }
-      const status = error instanceof HttpError ? error.status : 500;
       const text = error instanceof Error ? error.message : String(error);
-      pages.send(
-        response,
-        status,
-        'Cannot show this page',
-        messagePage(status === 500 ? `Internal error: ${text}` : text),
-      );
+      const [status, message] = error instanceof HttpError ? [error.status, text] : [500, `Internal error: ${text}`];
+      pages.send(response, status, 'Cannot show this page', messagePage(message));
     });
   });
-  return server;
 }
 
 class StorePages {
@@ -96,12 +90,7 @@ class StorePages {
 
   send(response: ServerResponse, status: number, title: string, body: Markup, isLive = false): void {
     const { html, policy } = renderServedPage({ title: displayText(title), body, isLive }, this.#style);
-    response.writeHead(status, {
-      ...common,
-      'Content-Type': htmlType,
-      'Content-Security-Policy': policy,
-    });
-    response.end(html);
+    sendHtml(response, html, status, policy);
   }
 
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
@@ -156,11 +145,7 @@ class StorePages {
     const { summary, folder } = await this.#find(name);
     if (summary.state !== 'running' && summary.state !== 'ended') {
       this.#followed.delete(name);
-      response.writeHead(302, {
-        ...common,
-        Location: `/runs/${name.split('/').map(encodeURIComponent).join('/')}/index.html`,
-      });
-      response.end();
+      response.writeHead(302, { ...common, Location: runUrl(summary) }).end();
       return;
     }
     const { spec } = readRun(folder);
@@ -187,20 +172,17 @@ class StorePages {
     const file = wanted.join('/');
     const rest = await this.#rest.answer(folder, file, asked, () => !response.destroyed);
     if (rest !== undefined) {
-      response.writeHead(200, {
-        ...common,
-        'Content-Type': typeof rest === 'string' ? jsonType : 'application/octet-stream',
-      });
-      response.end(rest);
+      const type = typeof rest === 'string' ? jsonType : 'application/octet-stream';
+      response.writeHead(200, { ...common, 'Content-Type': type }).end(rest);
       return;
     }
     if (file === 'playground.html') {
-      this.#sendPage(response, playgroundOf(folder));
+      sendHtml(response, playgroundOf(folder));
       return;
     }
     const path = await this.#within(folder, ...wanted);
     if (file === 'index.html') {
-      this.#sendPage(response, asServed(path === undefined ? await reportOf(folder) : await readFile(path, 'utf8')));
+      sendHtml(response, asServed(path === undefined ? await reportOf(folder) : await readFile(path, 'utf8')));
       return;
     }
     const type = typeOf(file);
@@ -208,12 +190,6 @@ class StorePages {
     response.writeHead(200, { ...common, 'Content-Type': type, 'Content-Security-Policy': noFramingPolicy });
     // `pipeline` also closes the file if the client disconnects early.
     await pipeline(createReadStream(path), response).catch(() => response.destroy());
-  }
-
-  /** Sends a page that carries its own Content-Security-Policy in a meta tag. */
-  #sendPage(response: ServerResponse, html: string): void {
-    response.writeHead(200, { ...common, 'Content-Type': htmlType, 'Content-Security-Policy': noFramingPolicy });
-    response.end(html);
   }
 
   async #find(name: string): Promise<{ readonly summary: StoredRunSummary; readonly folder: string }> {
@@ -231,6 +207,11 @@ class StorePages {
     const [root, store] = [await realpath(folder), await realpath(this.#store)];
     return path?.startsWith(root + sep) && path.startsWith(store + sep) ? path : undefined;
   }
+}
+
+/** Sends a page. Without `policy`, the page must carry its own in a meta tag. */
+function sendHtml(response: ServerResponse, html: string, status = 200, policy = noFramingPolicy): void {
+  response.writeHead(status, { ...common, 'Content-Type': htmlType, 'Content-Security-Policy': policy }).end(html);
 }
 
 async function reportOf(folder: string): Promise<string> {

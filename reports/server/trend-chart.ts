@@ -1,5 +1,7 @@
 /** Renders a series of values as a static SVG chart whose points can be links. */
+
 import { type Markup, markup } from '../html/markup.ts';
+import { round, scrollable } from '../html/page.ts';
 
 export interface TrendPoint {
   readonly value: number;
@@ -27,7 +29,5 @@ export function renderTrend(title: string, all: readonly TrendPoint[], unit: (va
         : markup`<g><title>${name}</title><circle class="trend-${kind}" cx="${x(place)}" cy="${y(value)}" r="8"/><text class="trend-sign" x="${x(place)}" y="${y(value) + 4}">${signs[kind]}</text></g>`;
     return url === undefined ? mark : markup`<a href="${url}" aria-label="${name}">${mark}</a>`;
   });
-  return markup`<h3>${title}</h3><div class="scroll" tabindex="0" role="group" aria-label="${title}"><svg class="trend" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="group" aria-label="${title}"><text class="trend-label" x="12" y="${top + 4}">${unit(highest)}</text><text class="trend-label" x="12" y="${height - 4}">0</text><line class="trend-line" x1="${left}" x2="${width}" y1="${height - 6}" y2="${height - 6}"/><polyline class="trend-line" points="${line}"/>${marks}</svg></div>`;
+  return markup`<h3>${title}</h3>${scrollable(title, markup`<svg class="trend" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="group" aria-label="${title}"><text class="trend-label" x="12" y="${top + 4}">${unit(highest)}</text><text class="trend-label" x="12" y="${height - 4}">0</text><line class="trend-line" x1="${left}" x2="${width}" y1="${height - 6}" y2="${height - 6}"/><polyline class="trend-line" points="${line}"/>${marks}</svg>`)}`;
 }
-
-const round = (value: number): number => Math.round(value * 10) / 10;

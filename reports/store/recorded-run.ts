@@ -7,6 +7,7 @@ import type { RecordedMessages } from '../../harness/message-log.ts';
 import type { Results } from '../../harness/results.ts';
 import { resultsWithBothNames } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
+import { isRecord } from '../explain/field-text.ts';
 
 /** The contents of test.json: the spec, and how and when the run was started. */
 export interface RunOrigin {
@@ -51,9 +52,6 @@ function readJson(path: string): unknown {
     throw new NotARun(`${path} is not valid JSON: ${reason}`);
   }
 }
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Reads a run's folder, or a symlink to one such as `store/latest`. Throws NotARun. */
 export function readRun(path: string): RecordedRun {

@@ -130,8 +130,8 @@ describe('a stored run', () => {
     const run = createRun(folder, origin);
     run.close();
     run.writeResults(results);
-    run.writeHtml('<p>report');
-    run.writeJunit('<testsuites/>');
+    run.writeFile('index.html', '<p>report');
+    run.writeFile('junit.xml', '<testsuites/>');
     const read = readRun(join(folder, 'latest'));
     expect(read).toEqual({ ...origin, results, path: run.path, historyPath: run.historyPath });
     expect(readFileSync(rewriteReports(read, { html: '<p>again', junit: '<testsuites/>' }), 'utf8')).toBe('<p>again');
@@ -211,7 +211,7 @@ describe('a full disk', () => {
   test('leaves no partial report', () => {
     const run = createRun(folder, origin, diskOf(10));
     run.close();
-    expect(() => run.writeHtml('<p>longer than that')).toThrow(DiskFull);
+    expect(() => run.writeFile('index.html', '<p>longer than that')).toThrow(DiskFull);
     expect(existsSync(join(run.path, 'index.html'))).toBe(false);
     expect(existsSync(join(run.path, 'index.html.partial'))).toBe(false);
   });

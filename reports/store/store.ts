@@ -20,7 +20,6 @@ import {
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
-import type { RecordedMessages } from '../../harness/message-log.ts';
 import type { Journal } from '../../harness/ports.ts';
 import type { Results } from '../../harness/results.ts';
 import { encodeOp } from '../../history/jsonl.ts';
@@ -171,6 +170,9 @@ const fileName = (name: string): string => name.replace(/[^A-Za-z0-9._+-]/g, '_'
 const logTime = (timeNs: number): string =>
   `${Math.floor(timeNs / 1e9)}.${String(Math.floor(timeNs % 1e9)).padStart(9, '0')}`;
 
+/** The files that are written after a run. messages.json keeps the report's messages, so that it can be regenerated. */
+type RunFile = 'results.json' | 'messages.json' | 'index.html' | 'junit.xml' | 'trace.txt' | 'schedule.yaml';
+
 /** A run that is being written. Its methods throw StoreFailed or DiskFull if a write fails. */
 export class StoredRun implements Journal {
   /** The run's folder. */
@@ -232,29 +234,15 @@ export class StoredRun implements Journal {
     return findHistory(this.path) ?? this.#history.path;
   }
 
-  writeResults(results: Results): string {
-    return this.#replace('results.json', `${JSON.stringify(results, null, 2)}\n`);
+  /** Replaces a file of the run atomically, and returns its path. */
+  writeFile(name: RunFile, content: string): string {
+    const path = join(this.path, name);
+    replaceFile(path, content, this.#write);
+    return path;
   }
 
-  /** Stores the messages that index.html shows, so that the report can be regenerated. */
-  writeMessages(messages: RecordedMessages): string {
-    return this.#replace('messages.json', `${JSON.stringify(messages)}\n`);
-  }
-
-  writeHtml(html: string): string {
-    return this.#replace('index.html', html);
-  }
-
-  writeTrace(text: string): string {
-    return this.#replace('trace.txt', text);
-  }
-
-  writeJunit(xml: string): string {
-    return this.#replace('junit.xml', xml);
-  }
-
-  writeSchedule(yaml: string): string {
-    return this.#replace('schedule.yaml', yaml);
+  writeResults(results: Results): void {
+    this.writeFile('results.json', `${JSON.stringify(results, null, 2)}\n`);
   }
 
   #openLog(path: string): LineFile {
@@ -263,12 +251,6 @@ export class StoredRun implements Journal {
     } catch (error) {
       throw failure(path, error);
     }
-  }
-
-  #replace(name: string, content: string): string {
-    const path = join(this.path, name);
-    replaceFile(path, content, this.#write);
-    return path;
   }
 }
 

@@ -1,7 +1,7 @@
 /** The live terminal view of `ftest explore`. Import it lazily, like live.tsx. */
 import { Box, Text } from 'ink';
 import { displayText } from '../../history/display.ts';
-import { label, liveDisplay, progressBar } from './live.tsx';
+import { liveDisplay, progressBar, Row } from './live.tsx';
 import {
   describeCoverageFeatures,
   describeFaultKinds,
@@ -22,24 +22,21 @@ function SearchView({ snapshot, columns }: { readonly snapshot: SearchSnapshot; 
   };
   return (
     <Box flexDirection="column">
-      <Box>
-        {label('time')}
+      <Row label="time">
         <Text color="cyan">{progressBar(done, Math.max(4, Math.min(60, columns - 20)))}</Text>
         <Text> {Math.round(elapsedMs / 1000)} s</Text>
-      </Box>
+      </Row>
       {Object.entries(rows).map(([name, text]) => (
-        <Box key={name}>
-          {label(name)}
+        <Row key={name} label={name}>
           <Text>{displayText(text)}</Text>
-        </Box>
+        </Row>
       ))}
       {findings.map((finding) => (
-        <Box key={finding}>
-          {label('found')}
+        <Row key={finding} label="found">
           <Text color="red" wrap="truncate-end">
             {displayText(finding)}
           </Text>
-        </Box>
+        </Row>
       ))}
     </Box>
   );

@@ -3,7 +3,7 @@ import { Box, render, Static, Text } from 'ink';
 import type { ReactNode } from 'react';
 import { describeNemeses, type TestSpec } from '../../harness/spec.ts';
 import { displayCount, displayText } from '../../history/display.ts';
-import { isLoadOver, type NodeState, type Progress, type ProgressSnapshot, startingLine } from './progress.ts';
+import { type Display, isLoadOver, type NodeState, type ProgressSnapshot, startingLine } from './progress.ts';
 
 const sparks = '▁▂▃▄▅▆▇█';
 const redrawEveryMs = 50;
@@ -31,11 +31,16 @@ export function progressBar(done: number, width: number): string {
 
 const seconds = (ms: number): string => (ms / 1000).toFixed(1);
 
-export const label = (text: string) => (
-  <Box width={10} flexShrink={0}>
-    <Text dimColor>{text}</Text>
-  </Box>
-);
+/** A labeled row. It is omitted if it has no content. */
+export const Row = ({ label, children }: { readonly label: string; readonly children: ReactNode }) =>
+  children ? (
+    <Box>
+      <Box width={10} flexShrink={0}>
+        <Text dimColor>{label}</Text>
+      </Box>
+      {children}
+    </Box>
+  ) : null;
 
 function Outcomes({ counts }: { readonly counts: ProgressSnapshot['counts'] }) {
   return (
@@ -89,60 +94,42 @@ export function LiveView({
       <Text bold>
         {spec.target} · {spec.workload} · {displayText(describeNemeses(spec))} · seed {spec.seed}
       </Text>
-      <Box>
-        {label('time')}
+      <Row label="time">
         <Text color="cyan">{progressBar(simulatedMs / spec.timeLimitMs, width)}</Text>
         <Text>
           {' '}
           {isLoadOver(snapshot, spec) ? 'load done' : `${seconds(simulatedMs)} / ${seconds(spec.timeLimitMs)} s`}
         </Text>
-      </Box>
-      <Box>
-        {label('ops')}
+      </Row>
+      <Row label="ops">
         <Outcomes counts={counts} />
-      </Box>
-      <Box>
-        {label('ok/s')}
+      </Row>
+      <Row label="ok/s">
         <Text color="green">{sparkline(throughputPerSecond, width)}</Text>
         <Text> {displayCount(rate)}</Text>
-      </Box>
-      <Box>
-        {label(phaseLabels[phase ?? ''] ?? 'faults')}
+      </Row>
+      <Row label={phaseLabels[phase ?? ''] ?? 'faults'}>
         <Text color={activeFaults.length === 0 ? 'green' : 'red'}>
           {[waiting ?? [], activeFaults].flat().join(', ') || 'no active faults'}
         </Text>
-      </Box>
-      {nodes === undefined ? null : (
-        <Box>
-          {label('nodes')}
-          <Nodes nodes={nodes} />
-        </Box>
-      )}
-      {cuts.length === 0 ? null : (
-        <Box>
-          {label('partition')}
-          <Text>{cuts.map(displayText).join('; ')}</Text>
-        </Box>
-      )}
-      {upcoming.length === 0 ? null : (
-        <Box>
-          {label('upcoming')}
-          <Text dimColor>{upcoming.slice(0, 3).map(displayText).join('; ')}</Text>
-        </Box>
-      )}
-      {violation === undefined ? null : (
-        <Box>
-          {label('INVALID')}
+      </Row>
+      <Row label="nodes">{nodes && <Nodes nodes={nodes} />}</Row>
+      <Row label="partition">{cuts.length > 0 && <Text>{cuts.map(displayText).join('; ')}</Text>}</Row>
+      <Row label="upcoming">
+        {upcoming.length > 0 && <Text dimColor>{upcoming.slice(0, 3).map(displayText).join('; ')}</Text>}
+      </Row>
+      <Row label="INVALID">
+        {violation && (
           <Text color="red" bold>
             {displayText(violation)}
           </Text>
-        </Box>
-      )}
+        )}
+      </Row>
     </Box>
   );
 }
 
-export const startLive = (stream: NodeJS.WriteStream, spec: TestSpec): Progress =>
+export const startLive = (stream: NodeJS.WriteStream, spec: TestSpec): Display =>
   liveDisplay(stream, `starting ${spec.target} …`, (snapshot: ProgressSnapshot, columns) => (
     <LiveView snapshot={snapshot} spec={spec} columns={columns} />
   ));
@@ -152,7 +139,7 @@ export function liveDisplay<Snapshot>(
   stream: NodeJS.WriteStream,
   first: string,
   view: (snapshot: Snapshot, columns: number) => ReactNode,
-): { update(snapshot: Snapshot): void; print(line: string): void; stop(): void } {
+): Display<Snapshot> {
   let drawnMs = Number.NEGATIVE_INFINITY;
   let printed: string[] = [];
   let shown: ReactNode = <Text dimColor>{first}</Text>;

@@ -7,15 +7,10 @@ import type { NodeChange } from '../../harness/ports.ts';
 import { nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
 import { displayCount, displayMs, displayText } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
-import { isRefusal } from '../../history/refusal.ts';
 import { FaultTracker } from '../explain/fault-windows.ts';
+import { outcomeOf } from '../explain/spans.ts';
 
-export interface NodeState {
-  readonly node: string;
-  readonly role: string;
-  readonly term: number;
-  readonly primary: boolean;
-}
+export type NodeState = Omit<NodeChange, 'time'>;
 
 /** The current state of a run. */
 export interface ProgressSnapshot {
@@ -54,11 +49,7 @@ export interface ProgressSnapshot {
 export class ProgressTracker {
   readonly #faults: FaultTracker;
   readonly #perSecond: number[] = [];
-  #invoke = 0;
-  #ok = 0;
-  #fail = 0;
-  #refused = 0;
-  #info = 0;
+  readonly #counts = { invoke: 0, ok: 0, fail: 0, refused: 0, info: 0, pending: 0 };
   #timeNs = 0;
 
   readonly #nodes = new Map<string, NodeState>();
@@ -94,20 +85,14 @@ export class ProgressTracker {
       this.#faults.onOp(op);
       return;
     }
-    if (op.type === 'invoke') this.#invoke++;
-    else if (op.type === 'fail') {
-      if (isRefusal(op.error)) this.#refused++;
-      else this.#fail++;
-    } else if (op.type === 'info') this.#info++;
-    else {
-      this.#ok++;
-      const second = Math.floor(op.time / 1e9);
-      while (this.#perSecond.length <= second) this.#perSecond.push(0);
-      this.#perSecond[second] = (this.#perSecond[second] ?? 0) + 1;
-    }
+    this.#counts[op.type === 'invoke' ? op.type : outcomeOf(op)]++;
+    this.#counts.pending += op.type === 'invoke' ? 1 : -1;
+    if (op.type !== 'ok') return;
+    const second = Math.floor(op.time / 1e9);
+    this.#perSecond[second] = (this.#perSecond[second] ?? 0) + 1;
   }
 
-  onNode({ node, role, term, primary }: Omit<NodeChange, 'time'>): void {
+  onNode({ node, role, term, primary }: NodeState): void {
     this.#nodes.set(node, { node, role, term, primary });
   }
 
@@ -130,14 +115,7 @@ export class ProgressTracker {
     const waiting = this.#hasBegun ? this.#waitsByPhase[phase ?? ''] : pending.join('; ') || 'waiting for the nodes';
     return {
       simulatedMs: this.#timeNs / 1e6,
-      counts: {
-        invoke: this.#invoke,
-        ok: this.#ok,
-        fail: this.#fail,
-        refused: this.#refused,
-        info: this.#info,
-        pending: this.#invoke - this.#ok - this.#refused - this.#fail - this.#info,
-      },
+      counts: { ...this.#counts },
       activeFaults: this.#faults.active,
       throughputPerSecond: Array.from({ length: seconds }, (_, second) => this.#perSecond[second] ?? 0),
       ...(phase === undefined ? {} : { phase }),
@@ -151,8 +129,8 @@ export class ProgressTracker {
   }
 }
 
-export interface Progress {
-  update(snapshot: ProgressSnapshot): void;
+export interface Display<Snapshot = ProgressSnapshot> {
+  update(snapshot: Snapshot): void;
   /** Prints a line that stays, above the live view if there is one. */
   print(line: string): void;
   /** Removes the live view, so that the summary can be printed. */
@@ -190,7 +168,7 @@ export function progressLine(snapshot: ProgressSnapshot, spec: TestSpec): string
 }
 
 /** Prints a line after two seconds, and then at most every five. `nowMs` returns wall-clock time. */
-export function plainProgress(write: (text: string) => void, spec: TestSpec, nowMs: () => number): Progress {
+export function plainProgress(write: (text: string) => void, spec: TestSpec, nowMs = () => performance.now()): Display {
   let dueMs = nowMs() + firstLineAfterMs;
   return {
     update(snapshot) {
@@ -207,13 +185,8 @@ export function plainProgress(write: (text: string) => void, spec: TestSpec, now
   };
 }
 
-export async function startProgress({ stream, spec, interactive }: ProgressOptions): Promise<Progress> {
-  if (!interactive)
-    return plainProgress(
-      (text) => stream.write(text),
-      spec,
-      () => performance.now(),
-    );
+export async function startProgress({ stream, spec, interactive }: ProgressOptions): Promise<Display> {
+  if (!interactive) return plainProgress((text) => stream.write(text), spec);
   const { startLive } = await withoutColour(() => import('./live.tsx'));
   return startLive(stream, spec);
 }

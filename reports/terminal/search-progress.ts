@@ -1,5 +1,7 @@
 /** Reports the progress of `ftest explore`: as a live view on a terminal, or as periodic lines elsewhere. */
+
 import { displayCount, displayText, plural } from '../../history/display.ts';
+import type { Display } from './progress.ts';
 
 export interface SearchCounts {
   /** The number of completed rounds. */
@@ -23,10 +25,7 @@ export interface SearchSnapshot extends SearchCounts {
   readonly findings: readonly string[];
 }
 
-export interface SearchDisplay {
-  update(snapshot: SearchSnapshot): void;
-  stop(): void;
-}
+export type SearchDisplay = Display<SearchSnapshot>;
 
 const lineEveryMs = 5000;
 const realLineEveryMs = 30_000;
@@ -70,6 +69,7 @@ export function plainSearchDisplay(write: (text: string) => void): SearchDisplay
         printed.add(finding);
       }
     },
+    print: (line) => write(`${line}\n`),
     stop() {},
   };
 }

@@ -23,11 +23,11 @@ export type Style = Parameters<typeof styleText>[0];
 export const styleOf = (valid: Validity): Style => (valid === true ? 'green' : valid === false ? 'red' : 'yellow');
 
 /** Wraps text at `columns`, prefixing the first line with `first` and the others with `rest`. Never splits a word. */
-export function wrap(text: string, columns: number, first: string, rest: string): string[] {
+export function wrap(text: string, columns: number, first = '', rest = first): string[] {
   const lines: string[] = [];
   let line = first;
   let empty = true;
-  for (const word of displayText(text).split(' ')) {
+  for (const word of text.split(' ')) {
     if (!empty && line.length + 1 + word.length > columns) {
       lines.push(line);
       line = rest;
@@ -58,17 +58,28 @@ export class SummaryWriter {
 
   /** Adds a wrapped paragraph. The style is applied per line, after wrapping. */
   paragraph(text: string, first = '', rest = first, style?: Style): void {
-    for (const line of wrap(text, this.#terminal.columns, first, rest)) {
+    for (const line of wrap(displayText(text), this.#terminal.columns, first, rest)) {
       this.line(style === undefined ? line : this.styled(style, line));
     }
   }
 
-  /** Adds a label and its text, with a hanging indent. */
+  /** Adds `prefix`, which may be styled and takes `width` columns, and the text with a hanging indent. */
+  hanging(prefix: string, width: number, text: string): void {
+    const [first = '', ...rest] = wrap(displayText(text), this.#terminal.columns, ' '.repeat(width));
+    this.#lines.push(`${prefix}${first.slice(width)}`.trimEnd(), ...rest);
+  }
+
   field(label: string, text: string): void {
-    const indent = ' '.repeat(12);
-    const lines = wrap(text, this.#terminal.columns, indent, indent);
-    this.line(`  ${this.styled('dim', label.padEnd(10))}${(lines[0] as string).slice(12)}`);
-    for (const line of lines.slice(1)) this.line(line);
+    this.hanging(`  ${this.styled('dim', label.padEnd(10))}`, 12, text);
+  }
+
+  /** Starts a section. */
+  heading(title: string): void {
+    this.#lines.push('', `  ${this.styled('bold', displayText(title))}`);
+  }
+
+  numbered(sentences: readonly string[]): void {
+    for (const [i, sentence] of sentences.entries()) this.hanging(`  ${String(i + 1).padStart(2)}. `, 6, sentence);
   }
 
   toString(): string {

@@ -1,19 +1,21 @@
 /** The terminal summary of a run. It starts with the verdict and ends with the command that reproduces the run. */
+
 import { explanationOf } from '../../checkers/explained.ts';
-import type { KeyFailure } from '../../checkers/linearizable/evidence.ts';
 import type { Finding } from '../../checkers/properties/findings.ts';
 import { capabilitiesOf } from '../../harness/capabilities.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { describeLoad } from '../../harness/load.ts';
 import type { Results } from '../../harness/results.ts';
 import { describeNemeses, nodeIdsOf, type TestSpec } from '../../harness/spec.ts';
-import { displayMs, displayText, displayTime, displayValue, plural, truncate } from '../../history/display.ts';
+import { displayMs, displayText, displayTime, plural, truncate } from '../../history/display.ts';
 import { describeAnomaly } from '../explain/anomaly-definitions.ts';
 import { eventsBetween } from '../explain/events-between.ts';
+import { whyNotLinearizable } from '../explain/evidence-text.ts';
 import { readFaults } from '../explain/fault-windows.ts';
+import { alignColumns, listAtMost } from '../explain/field-text.ts';
 import { nodesIn, traceOfFinding } from '../explain/finding-trace.ts';
 import { sentencesOf } from '../explain/headline.ts';
-import { describeOutcome, describeSpan, describeWhen, type Lines, readSpans, type Span } from '../explain/spans.ts';
+import { describeOutcome, describeSpan, describeWhen, type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { describeValidRun } from '../explain/valid-run.ts';
 import {
   casesOf,
@@ -33,7 +35,7 @@ import {
   violationsOf,
   worstAnomaly,
 } from '../explain/verdict.ts';
-import { type Style, SummaryWriter, styleOf, type Terminal, wrap } from './summary-writer.ts';
+import { type Style, SummaryWriter, styleOf, type Terminal } from './summary-writer.ts';
 
 export interface Summary {
   readonly results: Results;
@@ -52,59 +54,30 @@ function writeOps(writer: SummaryWriter, spans: readonly Span[], contradiction: 
     describeOutcome(span),
   ]);
   const header = ['process', 'node', 'from', 'to', 'op', 'outcome'];
-  const widths = header.map((title, column) =>
-    Math.max(title.length, ...rows.map((row) => (row[column] ?? '').length)),
-  );
-  const format = (row: readonly string[], mark: string): string =>
-    `  ${mark} ${row.map((cell, column) => cell.padEnd(widths[column] ?? 0)).join('  ')}`.trimEnd().slice(0, columns);
-  writer.line(writer.styled('dim', format(header, ' ')));
-  rows.forEach((row, i) => {
-    const impossible = spans[i]?.completion === contradiction;
-    const text = format(row, impossible ? '✗' : ' ');
-    writer.line(impossible ? writer.styled('red', text) : text);
-  });
-}
-
-function writeFailure(
-  writer: SummaryWriter,
-  failure: KeyFailure,
-  between: readonly string[],
-  spans: ReadonlyMap<number, Span>,
-  columns: number,
-): void {
-  const title =
-    failure.key === null
-      ? 'Why the history is not linearizable'
-      : `Why key ${displayValue(failure.key, 40)} is not linearizable`;
+  const [headerLine = '', ...lines] = alignColumns([header, ...rows]);
   writer.line();
-  writer.line(`  ${writer.styled('bold', title)}`);
-  explanationOf(failure).forEach((sentence, i) => {
-    const number = `  ${String(i + 1).padStart(2)}. `;
-    writer.paragraph(sentence, number, ' '.repeat(number.length));
+  writer.line(writer.styled('dim', `    ${headerLine}`.slice(0, columns)));
+  lines.forEach((line, i) => {
+    const isImpossible = spans[i]?.completion === contradiction;
+    const text = `  ${isImpossible ? '✗' : ' '} ${line}`.slice(0, columns);
+    writer.line(isImpossible ? writer.styled('red', text) : text);
   });
-  if (between.length > 0) {
-    writer.line();
-    writer.line(`  ${writer.styled('bold', 'Cluster events during these ops')}`);
-    for (const event of between) writer.paragraph(event, '    ', '      ');
-  }
-  const minimal = (failure.conflict ?? failure.minimal).flatMap((index) => spans.get(index) ?? []);
-  if (minimal.length === 0) return;
-  writer.line();
-  writeOps(writer, minimal, failure.completion, columns);
 }
 
 function writeViolations(writer: SummaryWriter, { results, history }: Summary, columns: number): void {
-  const violations = violationsOf(results);
-  const first = violations[0];
+  const [first, ...others] = violationsOf(results);
   if (first === undefined) return;
-  const minimal = new Set(first.failure.conflict ?? first.failure.minimal);
-  const spans = new Map(readSpans(history, ({ index }) => minimal.has(index)).map((span) => [span.index, span]));
-  const { windows } = readFaults(history, nodesIn(history));
-  const between = eventsBetween(first.failure, windows, results.nodeChanges, history);
-  writeFailure(writer, first.failure, between, spans, columns);
-  if (violations.length > 1) {
+  const { failure } = first;
+  writer.heading(whyNotLinearizable(failure));
+  writer.numbered(explanationOf(failure));
+  const between = eventsBetween(failure, readFaults(history, nodesIn(history)).windows, results.nodeChanges, history);
+  if (between.length > 0) writer.heading('Cluster events during these ops');
+  for (const event of between) writer.paragraph(event, '    ', '      ');
+  const conflict = (failure.conflict ?? failure.minimal).flatMap((index) => spansOf(history, [index]));
+  if (conflict.length > 0) writeOps(writer, conflict, failure.completion, columns);
+  if (others.length > 0) {
     writer.line();
-    writer.line(`  ${plural(violations.length - 1, 'more counterexample')} in the report.`);
+    writer.line(`  ${plural(others.length, 'more counterexample')} in the report.`);
   }
 }
 
@@ -121,14 +94,7 @@ function writeEvidence(writer: SummaryWriter, { results, history }: Summary, col
   const verdict = results.checkers[checker];
   if (verdict === undefined || ops.length === 0 || isTransactional(verdict)) return;
   if (violationsOf(results).some((each) => each.checker === checker)) return;
-  const shown = new Set(ops.slice(0, opsMax));
-  writer.line();
-  writeOps(
-    writer,
-    readSpans(history, ({ index }) => shown.has(index)),
-    -1,
-    columns,
-  );
+  writeOps(writer, spansOf(history, ops.slice(0, opsMax)), -1, columns);
   if (ops.length > opsMax) writer.line(`    ${plural(ops.length - opsMax, 'more op')} in the report.`);
 }
 
@@ -141,40 +107,25 @@ function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): voi
   const first = named === undefined ? worst : { ...worst, anomaly: code, evidence: named };
   const { verdict, anomaly } = first;
   const meaning = describeAnomaly(anomaly);
-  writer.line();
-  writer.line(`  ${writer.styled('bold', displayText(anomaly))}`);
+  writer.heading(anomaly);
   if (meaning !== undefined) writer.paragraph(meaning, '  ');
   const { ops } = first.evidence;
   const explanation = explanationOf(first.evidence);
-  const told = new Set(ops.slice(0, opsMax));
-  const spans = new Map(readSpans(history, ({ index }) => told.has(index)).map((span) => [span.index, span]));
-  [...told].forEach((line, i) => {
-    const span = spans.get(line);
+  [...new Set(ops.slice(0, opsMax))].forEach((line, i) => {
+    const [span] = spansOf(history, [line]);
     if (span === undefined) return;
     const on = span.node === undefined ? '' : ` on ${span.node}`;
     const who = `process ${span.process}${on}, ${describeWhen(span, history)}: `;
-    writer.paragraph(
-      `${displayText(who)}${truncate(displayText(describeSpan(span)), opMax)}`,
-      `   T${i + 1}: `,
-      ' '.repeat(7),
-    );
+    writer.hanging(`   T${i + 1}: `, 7, `${who}${truncate(describeSpan(span), opMax)}`);
   });
-  explanation.slice(0, sentencesMax).forEach((sentence, i) => {
-    const number = `  ${String(i + 1).padStart(2)}. `;
-    writer.paragraph(truncate(sentence, sentenceMax), number, ' '.repeat(number.length));
-  });
+  writer.numbered(explanation.slice(0, sentencesMax).map((sentence) => truncate(sentence, sentenceMax)));
   if (explanation.length > sentencesMax)
     writer.line(`      ${plural(explanation.length - sentencesMax, 'more sentence')} in the report.`);
   const others = verdict.anomalies.length - 1;
   writer.line();
-  writer.field('ruled out', modelList(verdict.not));
-  if (verdict.alsoNot.length > 0) writer.field('and hence', modelList(verdict.alsoNot));
+  writer.field('ruled out', listAtMost(verdict.not, modelsMax));
+  if (verdict.alsoNot.length > 0) writer.field('and hence', listAtMost(verdict.alsoNot, modelsMax));
   if (others > 0) writer.line(`  ${plural(others, 'more kind')} of anomaly in the report.`);
-}
-
-function modelList(models: readonly string[]): string {
-  const left = models.length - modelsMax;
-  return left > 0 ? `${models.slice(0, modelsMax).join(', ')}, and ${left} more` : models.join(', ');
 }
 
 /** Writes the trace of the first finding that has one. */
@@ -185,12 +136,8 @@ function writeTrace(writer: SummaryWriter, { results, history }: Summary): void 
   const finding = findings.find((each) => explanationOf(each).length > 0);
   const trace = finding === undefined ? [] : traceOfFinding(finding, history);
   if (finding === undefined || trace.length === 0) return;
-  writer.line();
-  writer.line(`  ${writer.styled('bold', `Trace: ${displayText(finding.kind)}`)}`);
-  trace.forEach((sentence, i) => {
-    const number = `  ${String(i + 1).padStart(2)}. `;
-    writer.paragraph(truncate(displayText(sentence), sentenceMax), number, ' '.repeat(number.length));
-  });
+  writer.heading(`Trace: ${finding.kind}`);
+  writer.numbered(trace.map((sentence) => truncate(sentence, sentenceMax)));
 }
 
 /** Renders the summary, with a trailing newline. */
@@ -243,14 +190,7 @@ export function renderSummary(summary: Summary, terminal: Terminal): string {
   const width = Math.max(0, ...Object.keys(results.checkers).map((name) => name.length));
   for (const [name, verdict] of Object.entries(results.checkers)) {
     const sign = writer.styled(styleOf(verdict.valid), verdictSign(verdict.valid));
-    const text = wrap(
-      checkerSummary(name, verdict, results),
-      terminal.columns,
-      ' '.repeat(width + 6),
-      ' '.repeat(width + 6),
-    );
-    writer.line(`  ${sign} ${name.padEnd(width)}  ${(text[0] as string).trimStart()}`.trimEnd());
-    for (const line of text.slice(1)) writer.line(line);
+    writer.hanging(`  ${sign} ${name.padEnd(width)}  `, width + 6, checkerSummary(name, verdict, results));
   }
   writeViolations(writer, summary, terminal.columns);
   writeEvidence(writer, summary, terminal.columns);

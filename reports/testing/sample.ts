@@ -1,4 +1,5 @@
 /** A test fixture: seeded, synthetic runs of a five-node register with partitions and kills. */
+
 import type { Validity, Verdict } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
 import type { Fault, Link } from '../../harness/fault.ts';
@@ -9,6 +10,7 @@ import type { TestSpec } from '../../harness/spec.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import type { Lines } from '../explain/spans.ts';
+import type { Backdrop } from '../html/evidence-picture.ts';
 
 export interface SampleOptions {
   readonly valid?: Validity;
@@ -263,3 +265,5 @@ export function sampleRun({ valid = true, ops: count = 600, seed = 7, hostile }:
   };
   return { spec, results, history: linesOf(ops) };
 }
+
+export const bareBackdrop = (lines: Lines): Backdrop => ({ lines, faults: [], nodeChanges: [], hasTimeline: false });

@@ -1,8 +1,10 @@
 /** Formats the results of the checkers that only measure: availability, rates, and latencies. */
+
 import type { AvailabilityVerdict } from '../../../checkers/properties/availability.ts';
 import type { PerfVerdict } from '../../../checkers/properties/perf.ts';
 import { displayCount, displayMs, displayText, truncate } from '../../../history/display.ts';
 import type { History } from '../../../history/history.ts';
+import { alignColumns } from '../../../reports/explain/field-text.ts';
 
 const phasesMax = 20;
 const kindsMax = 20;
@@ -46,11 +48,7 @@ function perfLines({ byF }: PerfVerdict): string[] {
 
 /** Formats a table whose first column is left-aligned and whose others are right-aligned. */
 function aligned(head: readonly string[], rows: readonly (readonly string[])[], most: number): string[] {
-  const shown = [head, ...rows.slice(0, most)];
-  const widths = head.map((_, column) => Math.max(...shown.map((row) => row[column]!.length)));
-  const lines = shown.map((row) =>
-    row.map((cell, i) => (i === 0 ? cell.padEnd(widths[i]!) : cell.padStart(widths[i]!))).join('  '),
-  );
+  const lines = alignColumns([head, ...rows.slice(0, most)], 1);
   const left = rows.length - most;
-  return [...lines.map((line) => `  ${line.trimEnd()}`), ...(left > 0 ? [`  … and ${left} more; see --json`] : [])];
+  return [...lines.map((line) => `  ${line}`), ...(left > 0 ? [`  … and ${left} more; see --json`] : [])];
 }

@@ -1,4 +1,5 @@
 /** The progress line that `ftest check` shows once a check has taken a second. */
+import { truncate } from '../../../history/display.ts';
 
 /** The parts of `process.stderr` that the progress line uses. */
 export interface TerminalStream {
@@ -50,7 +51,7 @@ export class ProgressLine {
     this.#shown = true;
     const width = (this.#stream.columns || 80) - 1;
     const text = `${this.#activity()}, ${Math.floor((nowMs - this.#beganMs) / 1000)} s`;
-    this.#stream.write(`\r${text.length > width ? `${text.slice(0, width - 1)}…` : text}\x1b[K`);
+    this.#stream.write(`\r${truncate(text, width)}\x1b[K`);
   }
 
   /** Erases the line. */

@@ -11,6 +11,7 @@ import { mapOf, type Value } from '../../../history/value.ts';
 import type { HistoryChecker } from '../../../history-check/history-checker.ts';
 import { describeOpenPairs } from '../../../history-check/proof.ts';
 import { describeToleratedLosses } from '../../../reports/explain/tolerated-losses.ts';
+import { verdictWord } from '../../../reports/explain/verdict.ts';
 import { measuresOf } from './check-measures.ts';
 
 /** The words that name a property and its violation. */
@@ -25,8 +26,6 @@ const anomaliesMax = 4;
 const transactionsMax = 6;
 const transactionLength = 100;
 
-const wordOf = (valid: Validity): string => (valid === 'unknown' ? 'unknown' : valid ? 'valid' : 'INVALID');
-
 const onKey = (key: Value | undefined): string => (key === undefined ? '' : ` on key ${displayValue(key)}`);
 
 const nameOf = (key: Value): string => (key === null ? 'the object' : `key ${displayValue(key)}`);
@@ -38,32 +37,19 @@ export function describeChecked(
   words: PropertyWords,
   quiet: boolean,
 ): string {
-  const {
-    file,
-    valid,
-    reason,
-    headline,
-    ops,
-    workload,
-    workloadFrom,
-    parseMs,
-    checkMs,
-    recorded,
-    evidence,
-    openPairs,
-  } = checked;
-  const isFound = workloadFrom === 'ops';
+  const { file, valid, reason, headline, ops, workload, recorded, evidence, openPairs } = checked;
+  const isFound = checked.workloadFrom === 'ops';
   // If a workload has no model, its name is already the name of the checked property.
   const isObject = workload !== null && (isFound || words.model !== null);
   const of = isObject ? ` on ${withArticle(workload)}${isFound ? ' (detected)' : ''}` : '';
-  const check = workload === null ? '' : `, checked for ${words.property} in ${checkMs} ms`;
-  const times = `read in ${parseMs} ms${check}`;
-  const lines = [`${file}: ${wordOf(valid)}, ${plural(ops, 'op')}${of}, ${times}`];
+  const check = workload === null ? '' : `, checked for ${words.property} in ${checked.checkMs} ms`;
+  const times = `read in ${checked.parseMs} ms${check}`;
+  const lines = [`${file}: ${verdictWord(valid)}, ${plural(ops, 'op')}${of}, ${times}`];
   const said = headline === undefined ? [] : [`  ${headline.line}.`];
   if (quiet) return displayText(valid === true && reason !== undefined ? `${lines[0]}: ${reason}` : lines[0]!);
   if (recorded !== undefined && recorded !== valid) {
     lines.push(
-      `  Only the history was checked again. The verdict of the whole run was ${wordOf(recorded)} (see results.json).`,
+      `  Only the history was checked again. The verdict of the whole run was ${verdictWord(recorded)} (see results.json).`,
     );
   }
   lines.push(...said);

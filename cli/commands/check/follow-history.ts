@@ -1,4 +1,5 @@
 /** `ftest check --follow`. */
+
 import { explanationOf } from '../../../checkers/explained.ts';
 import type { IncrementalFailure } from '../../../checkers/linearizable/incremental-registers.ts';
 import { type FollowedHistory, followHistory } from '../../../engine/check/follow-history.ts';
@@ -6,6 +7,7 @@ import { type GivenOptions, optionsOf } from '../../../engine/options/table.ts';
 import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { displayText, plural } from '../../../history/display.ts';
 import { formatValue } from '../../../history/value.ts';
+import { verdictWord } from '../../../reports/explain/verdict.ts';
 import { type ExitCode, exitCodeOf } from '../../exit.ts';
 import { onInterrupt } from '../../terminal/interrupt.ts';
 import { printJson } from '../../terminal/output.ts';
@@ -34,23 +36,21 @@ export async function followCommand(paths: readonly string[], options: GivenOpti
     initial: options.initial,
     signal: interrupt.signal,
     onProgress(state) {
-      if (!options.quiet) process.stderr.write(`${wordOf(state)} so far: ${sizeOf(state)}\n`);
+      if (!options.quiet) process.stderr.write(`${verdictWord(state.valid)} so far: ${sizeOf(state)}\n`);
     },
   }).finally(interrupt.release);
   const { valid, reason, failure } = results;
   if (options.json) printJson(results);
   else {
-    process.stdout.write(`${displayText(path)}: ${wordOf(results)}, ${sizeOf(results)}\n`);
+    process.stdout.write(`${displayText(path)}: ${verdictWord(valid)}, ${sizeOf(results)}\n`);
     if (reason !== undefined) process.stdout.write(`  ${reason}\n`);
     if (failure !== null) process.stdout.write(describeFailure(failure, failure.line));
   }
   return exitCodeOf(valid);
 }
 
-type State = Pick<FollowedHistory, 'valid' | 'ops' | 'keys'>;
-
-const wordOf = ({ valid }: State): string => (valid === true ? 'valid' : valid === false ? 'INVALID' : 'unknown');
-const sizeOf = ({ ops, keys }: State): string => `${plural(ops, 'op')} on ${plural(keys, 'register')}`;
+const sizeOf = ({ ops, keys }: Pick<FollowedHistory, 'ops' | 'keys'>): string =>
+  `${plural(ops, 'op')} on ${plural(keys, 'register')}`;
 
 function describeFailure({ verdict, held }: IncrementalFailure, lines: number): string {
   const told = explanationOf(verdict.failures[0] ?? {})
