@@ -130,3 +130,6 @@ function inFlightAt(flights: readonly Flight[], cursor: number): readonly InFlig
     return from === to ? [] : [{ flight, from, to, type: body.type, place }];
   });
 }
+
+export const hasLink = (links: readonly Link[], { from, to }: Link): boolean =>
+  links.some((link) => link.from === from && link.to === to);

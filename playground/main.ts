@@ -1,11 +1,13 @@
 /** The playground's entry point. Steps through a simulated run, and reruns it with the user's changes. */
+
 import type { TestSpec } from '../harness/spec.ts';
 import { displayText } from '../history/display.ts';
+import { element } from '../reports/client/elements.ts';
 import { inflate } from '../reports/client/run.ts';
 import { describeTapeEvent } from './event-text.ts';
 import { type Act, Play, type Stop } from './play.ts';
 import { changeList, commandOf, describeDigest, save } from './view/changes.ts';
-import { element, show } from './view/element.ts';
+import { show } from './view/controls.ts';
 import { exactTime, keyEventList, keyEventsOf, nearbyEvents, stepDetails } from './view/events.ts';
 import { messageList } from './view/messages.ts';
 import { faultForm, nodeCards } from './view/nodes.ts';

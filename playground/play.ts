@@ -5,7 +5,7 @@ import { scheduleOf } from '../harness/schedule/schedule-of.ts';
 import { type Step, writeStep } from '../harness/schedule/step-syntax.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import { type Change, editableSpec, isAnyOrder, withChanges } from './changes.ts';
-import { ClusterReader, type ClusterView } from './cluster.ts';
+import { ClusterReader, type ClusterView, hasLink } from './cluster.ts';
 import { firstViolation, type ViolationPoint } from './first-violation.ts';
 import { record, type Tape, type TapeEvent } from './tape.ts';
 
@@ -108,9 +108,7 @@ export class Play {
 
   /** Blocks or unblocks `links`, leaving the other blocked links as they are. */
   cut(links: readonly Link[], isCut: boolean): Promise<Play> {
-    const others = this.cluster.cut.filter(
-      (link) => !links.some(({ from, to }) => from === link.from && to === link.to),
-    );
+    const others = this.cluster.cut.filter((link) => !hasLink(links, link));
     const cut = isCut ? [...others, ...links] : others;
     return this.inject(cut.length === 0 ? { f: 'heal' } : { f: 'partition', shape: 'links', direction: 'both', cut });
   }

@@ -1,20 +1,17 @@
 /** The list of the user's changes, and the schedule download. */
+
 import { displayText } from '../../history/display.ts';
 import { encodeHistory } from '../../history/jsonl.ts';
+import { button, element } from '../../reports/client/elements.ts';
 import type { Act, Play } from '../play.ts';
-import { element } from './element.ts';
 
 export function changeList({ changes }: Play, act: Act): HTMLElement {
   if (changes.length === 0) return element('p', { class: 'hint' }, 'No changes yet. This is the original run.');
   const lines = changes.map((change, i) => {
     const undo = () => act((play) => play.without(change));
     const text = displayText(change.text);
-    return element(
-      'li',
-      {},
-      element('code', {}, text),
-      element('button', { type: 'button', id: `undo-${i}`, 'aria-label': `Undo ${text}`, click: undo }, 'Undo'),
-    );
+    const attributes = { id: `undo-${i}`, 'aria-label': `Undo ${text}` };
+    return element('li', {}, element('code', {}, text), button('Undo', undo, attributes));
   });
   return element('ul', { class: 'messages' }, ...lines);
 }

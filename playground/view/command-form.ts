@@ -1,5 +1,5 @@
 /** A one-line command form that shows validation errors below the input. */
-import { element } from './element.ts';
+import { element } from '../../reports/client/elements.ts';
 
 export interface CommandFormOptions {
   readonly id: string;

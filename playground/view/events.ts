@@ -1,11 +1,11 @@
 /** The two event lists: events near the cursor, and the key events of the whole run. */
 
 import { displayText, displayTime } from '../../history/display.ts';
+import { element } from '../../reports/client/elements.ts';
 import { describeEffects } from '../../reports/explain/step-text.ts';
 import { describeTapeEvent } from '../event-text.ts';
 import type { Play } from '../play.ts';
 import type { TapeEvent } from '../tape.ts';
-import { element } from './element.ts';
 
 const before = 7;
 const after = 5;

@@ -1,6 +1,8 @@
 /** Short labels for messages and stored values. */
+
 import { displayText, truncate } from '../../history/display.ts';
 import type { Body, Json } from '../../node-contract/message.ts';
+import { isRecord } from '../../reports/explain/field-text.ts';
 
 const lengthMax = 90;
 
@@ -31,7 +33,7 @@ export function summarizeJson(json: Json): string {
 
 type JsonObject = { readonly [key: string]: Json };
 
-const isObject = (json: Json): json is JsonObject => typeof json === 'object' && json !== null && !Array.isArray(json);
+const isObject = (json: Json): json is JsonObject => isRecord(json);
 
 function requestIn(json: Json): JsonObject | undefined {
   if (!isObject(json)) return undefined;

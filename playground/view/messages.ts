@@ -1,8 +1,10 @@
 /** The list of in-flight messages, with buttons to deliver, drop, delay, or duplicate each. */
+
 import { displayMs } from '../../history/display.ts';
+import { element } from '../../reports/client/elements.ts';
 import type { InFlightMessage } from '../cluster.ts';
 import type { Act, Play } from '../play.ts';
-import { element } from './element.ts';
+import { editButtons } from './controls.ts';
 import { formatMessage } from './json-summary.ts';
 
 const shownMax = 40;
@@ -27,17 +29,7 @@ function messageLine(play: Play, { flight, ...message }: InFlightMessage, place:
   const what = `${formatMessage(flight.message.body)}, ${from} → ${to}`;
   const comes = Number.isFinite(flight.dueNs) ? `, arrives in ${displayMs((flight.dueNs - play.atNs) / 1e6)}` : '';
   const button = (name: string, change: (play: Play) => Promise<Play>): HTMLElement =>
-    element(
-      'button',
-      {
-        type: 'button',
-        id: `message-${place}-${name}`,
-        disabled: play.readOnlyReason !== undefined,
-        'aria-label': `${name}: ${what}`,
-        click: () => act(change),
-      },
-      name,
-    );
+    editButtons(play, act)(name, change, { id: `message-${place}-${name}`, 'aria-label': `${name}: ${what}` });
   return element(
     'li',
     {},

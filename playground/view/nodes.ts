@@ -1,12 +1,14 @@
 /** One card per node, with its state, its storage, and buttons that inject faults. */
+
 import type { Fault, Link } from '../../harness/fault.ts';
 import { readTimedFault } from '../../harness/schedule/fault-syntax.ts';
 import { displayText } from '../../history/display.ts';
 import type { Durable, DurableLog } from '../../node-contract/node.ts';
-import type { ClusterView, NodeView } from '../cluster.ts';
+import { element } from '../../reports/client/elements.ts';
+import { hasLink, type NodeView } from '../cluster.ts';
 import type { Act, Play } from '../play.ts';
 import { commandForm } from './command-form.ts';
-import { element } from './element.ts';
+import { editButtons } from './controls.ts';
 import { summarizeJson } from './json-summary.ts';
 
 const entriesShown = 4;
@@ -14,14 +16,13 @@ const entriesShown = 4;
 const linksMax = 8;
 
 export function nodeCards(play: Play, act: Act): readonly HTMLElement[] {
-  const { cluster } = play;
-  return cluster.nodes.map((node) =>
+  return play.cluster.nodes.map((node) =>
     element(
       'article',
       { class: 'node', 'aria-label': node.id },
       element('h3', {}, node.id, element('span', { class: 'state' }, stateOf(node))),
       ...written(node.written),
-      controls(play, node, cluster, act),
+      controls(play, node, act),
     ),
   );
 }
@@ -49,22 +50,10 @@ function logTail(name: string, { first, entries }: DurableLog): HTMLElement {
   );
 }
 
-function controls(play: Play, node: NodeView, cluster: ClusterView, act: Act): HTMLElement {
+function controls(play: Play, node: NodeView, act: Act): HTMLElement {
   const { id, condition, timers } = node;
-  const isOff = play.readOnlyReason !== undefined;
-  const button = (name: string, change: (play: Play) => Promise<Play>, pressed?: boolean): HTMLElement =>
-    element(
-      'button',
-      {
-        type: 'button',
-        id: `${id}-${name}`,
-        disabled: isOff,
-        'aria-pressed': pressed === undefined ? undefined : String(pressed),
-        'aria-label': `${name} ${id}`,
-        click: () => act(change),
-      },
-      name,
-    );
+  const button = (name: string, change: (play: Play) => Promise<Play>): HTMLElement =>
+    editButtons(play, act)(name, change, { id: `${id}-${name}`, 'aria-label': `${name} ${id}` });
   const fault = (f: 'kill' | 'start' | 'pause' | 'resume') => (now: Play) => now.inject({ f, nodes: [id] } as Fault);
   const incarnation = play.isAnyOrder
     ? [
@@ -87,7 +76,7 @@ function controls(play: Play, node: NodeView, cluster: ClusterView, act: Act): H
     { class: 'tools' },
     ...incarnation,
     ...fires,
-    play.isAnyOrder ? undefined : links(id, cluster, isOff, act),
+    play.isAnyOrder ? undefined : links(id, play, act),
   );
 }
 
@@ -116,44 +105,28 @@ export function faultForm(play: Play, act: Act): HTMLElement | undefined {
 }
 
 /** One toggle per peer. A pressed toggle means that the link is open in both directions. */
-function links(id: string, { nodes, cut }: ClusterView, isOff: boolean, act: Act): HTMLElement {
+function links(id: string, play: Play, act: Act): HTMLElement {
+  const { nodes, cut } = play.cluster;
+  const button = editButtons(play, act);
   const others = nodes.map((node) => node.id).filter((other) => other !== id);
   const both = (other: string): readonly Link[] => [
     { from: id, to: other },
     { from: other, to: id },
   ];
-  const reaches = (other: string): boolean =>
-    !cut.some(({ from, to }) => both(other).some((link) => link.from === from && link.to === to));
+  const reaches = (other: string): boolean => !both(other).some((link) => hasLink(cut, link));
   const isWhole = others.some(reaches);
-  const all = others.flatMap(both);
+  const label = isWhole ? 'Isolate' : 'Reconnect';
   return element(
     'div',
     { class: 'links', role: 'group', 'aria-label': `links of ${id}` },
-    element(
-      'button',
-      {
-        type: 'button',
-        id: `${id}-all`,
-        disabled: isOff,
-        'aria-label': `${isWhole ? 'Isolate' : 'Reconnect'} ${id}`,
-        click: () => act((play) => play.cut(all, isWhole)),
-      },
-      isWhole ? 'Isolate' : 'Reconnect',
-    ),
+    button(label, (now) => now.cut(others.flatMap(both), isWhole), { id: `${id}-all`, 'aria-label': `${label} ${id}` }),
     ...(others.length > linksMax ? [] : others).map((other) =>
-      element(
-        'button',
-        {
-          type: 'button',
-          id: `${id}-to-${other}`,
-          class: 'link',
-          disabled: isOff,
-          'aria-pressed': String(reaches(other)),
-          'aria-label': `link between ${id} and ${other}`,
-          click: () => act((play) => play.cut(both(other), reaches(other))),
-        },
-        other,
-      ),
+      button(other, (now) => now.cut(both(other), reaches(other)), {
+        id: `${id}-to-${other}`,
+        class: 'link',
+        'aria-pressed': String(reaches(other)),
+        'aria-label': `link between ${id} and ${other}`,
+      }),
     ),
   );
 }

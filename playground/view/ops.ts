@@ -3,11 +3,11 @@
 import { readTimedOp } from '../../harness/schedule/op-syntax.ts';
 import { displayText, displayTime } from '../../history/display.ts';
 import type { Op } from '../../history/op.ts';
+import { element } from '../../reports/client/elements.ts';
 import { describeRequest, describeResponse } from '../../reports/explain/op-text.ts';
 import { spanOf } from '../event-text.ts';
 import type { Act, Play } from '../play.ts';
 import { commandForm } from './command-form.ts';
-import { element } from './element.ts';
 
 const opsShown = 12;
 

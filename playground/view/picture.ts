@@ -3,14 +3,14 @@
 import type { Link } from '../../harness/fault.ts';
 import { displayText, truncate as shortened } from '../../history/display.ts';
 import type { Message } from '../../node-contract/message.ts';
+import { svg } from '../../reports/client/elements.ts';
 import { type Box, LabelSpace } from '../../reports/client/label-space.ts';
 import { describeRequest, describeResponse } from '../../reports/explain/op-text.ts';
 import { describeSpan } from '../../reports/explain/spans.ts';
-import type { InFlightMessage, NodeView } from '../cluster.ts';
+import { hasLink, type InFlightMessage, type NodeView } from '../cluster.ts';
 import { spanOf } from '../event-text.ts';
 import type { Play } from '../play.ts';
 import type { Flight } from '../tape.ts';
-import { svgElement } from './element.ts';
 import { formatMessage } from './json-summary.ts';
 
 const width = 640;
@@ -55,7 +55,6 @@ export function picture(play: Play): SVGSVGElement {
   const places = new Map(nodeIds.map((id, i) => [id, placeOf(i, nodeIds.length)]));
   const lane = ({ from, to }: Link): readonly [Point, Point] =>
     laneOf(places.get(from) as Point, places.get(to) as Point, scaleOf(nodeIds.length));
-  const isCut = (link: Link): boolean => cut.some(({ from, to }) => from === link.from && to === link.to);
   const links = nodeIds.length > lanesMax ? cut : nodeIds.flatMap((from) => nodeIds.map((to) => ({ from, to })));
   const labels = new LabelSpace();
   const scale = scaleOf(nodeIds.length);
@@ -64,10 +63,10 @@ export function picture(play: Play): SVGSVGElement {
   );
   // The current event is labeled first, because a label is left out if its place is taken.
   const current = [clientCaption(play, places, labels), drawCurrentMessage(play, lane, labels)];
-  return svgElement(
+  return svg(
     'svg',
     { viewBox: `0 0 ${width} ${height}`, class: 'cluster', role: 'img', 'aria-label': summary(play) },
-    ...links.filter(({ from, to }) => from !== to).map((link) => drawLane(lane(link), isCut(link))),
+    ...links.filter(({ from, to }) => from !== to).map((link) => drawLane(lane(link), hasLink(cut, link))),
     ...members,
     ...oldest(inFlight).map(({ flight, more, ...link }) =>
       drawMessage(flight.message, lane(link), { part: progressOf(flight, play.atNs), more }, labels),
@@ -88,7 +87,7 @@ function boxOf(text: string, x: number, y: number, letterWidth = 7): Box {
 }
 
 const label = (text: string, box: Box, look?: string): SVGElement =>
-  svgElement('text', { x: box.x + box.width / 2, y: box.y + 0.8 * box.height, class: look }, text);
+  svg('text', { x: box.x + box.width / 2, y: box.y + 0.8 * box.height, class: look }, text);
 
 /** Describes the picture for screen readers. */
 function summary(play: Play): string {
@@ -104,7 +103,7 @@ function summary(play: Play): string {
 }
 
 const drawLane = ([from, to]: readonly [Point, Point], isCut: boolean): SVGElement =>
-  svgElement('line', { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: isCut ? 'lane cut' : 'lane' });
+  svg('line', { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: isCut ? 'lane cut' : 'lane' });
 
 /** Returns the node that the current event belongs to. */
 function actor({ events, cursor }: Play): string | undefined {
@@ -129,12 +128,12 @@ function drawNode(
   const roleBox = boxOf(role, x, y < height / 2 - radius / 2 ? y - r - 6 : y + r + (narrow.matches ? 20 : 14));
   const free = role === '' ? undefined : labels.claim(roleBox);
   labels.reserve({ x: x - r, y: y - r, width: 2 * r, height: 2 * r });
-  return svgElement(
+  return svg(
     'g',
     { class: `member ${look}${isActor ? ' actor' : ''}` },
-    svgElement('circle', { cx: x, cy: y, r }),
-    svgElement('text', { x, y: isCrowded ? y + 5 : y - 2, class: 'name' }, id),
-    isCrowded ? undefined : svgElement('text', { x, y: y + 14 }, isRunning ? `term ${now.term}` : condition),
+    svg('circle', { cx: x, cy: y, r }),
+    svg('text', { x, y: isCrowded ? y + 5 : y - 2, class: 'name' }, id),
+    isCrowded ? undefined : svg('text', { x, y: y + 14 }, isRunning ? `term ${now.term}` : condition),
     free && label(role, free, 'role'),
   );
 }
@@ -191,10 +190,10 @@ function drawMessage(
     [-sideways, 19],
   ] as const;
   const free = labels.claim(...offsets.map(([dx, dy]) => boxOf(text, x + dx, y + dy)));
-  return svgElement(
+  return svg(
     'g',
     { class: isLost ? 'message lost' : 'message' },
-    svgElement('path', { d: 'M-7,-5 L6,0 L-7,5 Z', transform: `translate(${x} ${y}) rotate(${angle})` }),
+    svg('path', { d: 'M-7,-5 L6,0 L-7,5 Z', transform: `translate(${x} ${y}) rotate(${angle})` }),
     free && label(text, free),
   );
 }

@@ -1,7 +1,9 @@
 /** The latency and throughput charts, with faults shaded in the background. */
+
 import uPlot from 'uplot';
-import { gutterPx, marginPx } from './lanes.ts';
-import { font, onThemeChange, type Palette, readPalette } from './palette.ts';
+import { element } from './elements.ts';
+import { gutterPx, marginPx, saveAndClip } from './lanes.ts';
+import { font, onThemeChange, palette } from './palette.ts';
 import type { Range } from './range.ts';
 import { opDetails, type Run, secondsText } from './run.ts';
 import { hideTip, showTip } from './tip.ts';
@@ -10,16 +12,12 @@ const lowestMs = 0.01;
 const infoType = 2;
 const failType = 1;
 
-function shadeFaults(run: Run, palette: () => Palette, labelled: boolean): uPlot.Plugin {
+function shadeFaults(run: Run, labelled: boolean): uPlot.Plugin {
   return {
     hooks: {
       drawClear: (plot) => {
         const { ctx, bbox } = plot;
-        const colours = palette();
-        ctx.save();
-        ctx.beginPath();
-        ctx.rect(bbox.left, 0, bbox.width, bbox.top + bbox.height);
-        ctx.clip();
+        saveAndClip(ctx, bbox.left, 0, bbox.width, bbox.top + bbox.height);
         ctx.font = `${11 * devicePixelRatio}px system-ui, sans-serif`;
         ctx.textBaseline = 'top';
         // Drawing the axes changes the alignment.
@@ -29,34 +27,30 @@ function shadeFaults(run: Run, palette: () => Palette, labelled: boolean): uPlot
           const left = plot.valToPos(startMs, 'x', true);
           const width = Math.max(devicePixelRatio, plot.valToPos(endMs, 'x', true) - left);
           ctx.globalAlpha = 0.45;
-          ctx.fillStyle = colours.fault(color);
+          ctx.fillStyle = palette[`fault-${color}`];
           ctx.fillRect(left, bbox.top, width, bbox.height);
           ctx.globalAlpha = 1;
           const textLeft = Math.max(left, bbox.left) + 4 * devicePixelRatio;
           const isInSight = left + width >= bbox.left && left <= bbox.left + bbox.width;
           if (!labelled || !isInSight || textLeft < free) continue;
-          ctx.fillStyle = colours.muted;
+          ctx.fillStyle = palette.muted;
           ctx.fillText(label, textLeft, bbox.top - 15 * devicePixelRatio);
           free = textLeft + ctx.measureText(label).width + 8 * devicePixelRatio;
         }
-        ctx.fillStyle = colours.muted;
+        ctx.fillStyle = palette.muted;
         for (const { startMs } of run.head.phases.slice(1)) {
           const x = plot.valToPos(startMs, 'x', true);
           for (let y = bbox.top; y < bbox.top + bbox.height; y += 6 * devicePixelRatio) {
             ctx.fillRect(x, y, devicePixelRatio, 3 * devicePixelRatio);
           }
         }
-        ctx.fillStyle = colours.invalid;
+        ctx.fillStyle = palette.invalid;
         // The headline's problem gets a band over its evidence and a solid line. The others get a faint line.
         run.head.problems.forEach(({ startMs, endMs, atMs }, place) => {
-          const [left, right, at] = [startMs, endMs, atMs].map((ms) => plot.valToPos(ms, 'x', true)) as [
-            number,
-            number,
-            number,
-          ];
+          const x = (ms: number): number => plot.valToPos(ms, 'x', true);
           ctx.globalAlpha = place === 0 ? 1 : 0.3;
-          ctx.fillRect(at, bbox.top, 1.5 * devicePixelRatio, bbox.height);
-          if (place === 0) ctx.fillRect(left, bbox.top, right - left, 3 * devicePixelRatio);
+          ctx.fillRect(x(atMs), bbox.top, 1.5 * devicePixelRatio, bbox.height);
+          if (place === 0) ctx.fillRect(x(startMs), bbox.top, x(endMs) - x(startMs), 3 * devicePixelRatio);
         });
         ctx.restore();
       },
@@ -98,13 +92,7 @@ function drawPoints(plot: uPlot, run: Run, type: number, colour: string, from: n
 }
 
 /** Draws a latency quantile. It is computed from all ops, including those that the page does not embed. */
-function drawQuantile(
-  plot: uPlot,
-  run: Run,
-  values: readonly (number | null)[],
-  { text, ground }: Palette,
-  dash: readonly number[],
-): void {
+function drawQuantile(plot: uPlot, run: Run, values: readonly (number | null)[], dash: readonly number[]): void {
   const { ctx } = plot;
   const { binMs } = run.head.throughput;
   ctx.beginPath();
@@ -123,8 +111,8 @@ function drawQuantile(
   ctx.lineJoin = 'round';
   // Stroke a wider line in the background color first, so that the line is visible among the points.
   for (const [colour, width] of [
-    [ground, 4],
-    [text, 1.5],
+    [palette.raised, 4],
+    [palette.text, 1.5],
   ] as const) {
     ctx.setLineDash(width === 4 ? [] : dash.map((length) => length * devicePixelRatio));
     ctx.strokeStyle = colour;
@@ -152,11 +140,11 @@ function nearestRow(plot: uPlot, run: Run, left: number, top: number): number {
   return found;
 }
 
-function axes(palette: () => Palette, { yLabel, ySplits, xLabels }: ChartParts): uPlot.Axis[] {
+function axes({ yLabel, ySplits, xLabels }: ChartParts): uPlot.Axis[] {
   const common = {
     font,
-    stroke: () => palette().muted,
-    grid: { stroke: () => palette().rule, width: 1 },
+    stroke: () => palette.muted,
+    grid: { stroke: () => palette.rule, width: 1 },
     ticks: { show: false },
   };
   return [
@@ -192,12 +180,9 @@ interface ChartParts {
   readonly onCursor?: (plot: uPlot) => void;
 }
 
-function mount(host: HTMLElement, run: Run, range: Range, palette: () => Palette, parts: ChartParts): uPlot {
-  const title = document.createElement('h3');
-  title.textContent = parts.title;
-  const block = document.createElement('div');
-  block.setAttribute('aria-hidden', 'true');
-  host.append(title, block);
+function mount(host: HTMLElement, run: Run, range: Range, parts: ChartParts): uPlot {
+  const block = element('div', { 'aria-hidden': 'true' });
+  host.append(element('h3', {}, parts.title), block);
   const plot: uPlot = new uPlot(
     {
       width: host.clientWidth,
@@ -205,7 +190,7 @@ function mount(host: HTMLElement, run: Run, range: Range, palette: () => Palette
       padding: [parts.xLabels ? 6 : 20, marginPx, 0, 0],
       legend: { show: false },
       scales: { x: { time: false, range: () => [range.min, range.max] }, y: parts.y },
-      axes: axes(palette, parts),
+      axes: axes(parts),
       series: [{}, ...parts.series],
       cursor: {
         y: false,
@@ -219,7 +204,7 @@ function mount(host: HTMLElement, run: Run, range: Range, palette: () => Palette
           },
         },
       },
-      plugins: [shadeFaults(run, palette, !parts.xLabels)],
+      plugins: [shadeFaults(run, !parts.xLabels)],
       hooks: {
         setCursor: parts.onCursor === undefined ? [] : [parts.onCursor],
         setSelect: [
@@ -243,7 +228,7 @@ const latencyText = (ms: number): string => (ms >= 1000 ? `${ms / 1000} s` : `${
 const latenciesOf = ({ startMs, endMs }: Run): Float64Array =>
   endMs.map((end, row) => Math.max(lowestMs, end - (startMs[row] as number)));
 
-function latencyChart(run: Run, palette: () => Palette): ChartParts {
+function latencyChart(run: Run): ChartParts {
   const ys = latenciesOf(run);
   const highest = ys.reduce((most, ms) => Math.max(most, ms), 1);
   const lowest = ys.reduce((least, ms) => Math.min(least, ms), Number.POSITIVE_INFINITY);
@@ -263,16 +248,11 @@ function latencyChart(run: Run, palette: () => Palette): ChartParts {
         points: { show: false },
         paths: (plot, _, from, to) => {
           const { ctx, bbox } = plot;
-          ctx.save();
-          ctx.beginPath();
-          ctx.rect(bbox.left, bbox.top, bbox.width, bbox.height);
-          ctx.clip();
-          for (let type = 0; type < run.head.opTypes.length; type++) {
-            drawPoints(plot, run, type, palette().types[type] as string, from, to);
-          }
+          saveAndClip(ctx, bbox.left, bbox.top, bbox.width, bbox.height);
+          for (const [type, name] of run.head.opTypes.entries()) drawPoints(plot, run, type, palette[name], from, to);
           const { medianMs, p99Ms } = run.head.throughput;
-          drawQuantile(plot, run, medianMs, palette(), []);
-          drawQuantile(plot, run, p99Ms, palette(), [5, 4]);
+          drawQuantile(plot, run, medianMs, []);
+          drawQuantile(plot, run, p99Ms, [5, 4]);
           ctx.restore();
           return null;
         },
@@ -290,7 +270,7 @@ function latencyChart(run: Run, palette: () => Palette): ChartParts {
 
 const dashes: Readonly<Record<string, number[]>> = { fail: [6, 3], info: [2, 3], refused: [10, 3] };
 
-function throughputChart(run: Run, palette: () => Palette): ChartParts {
+function throughputChart(run: Run): ChartParts {
   const { binMs } = run.head.throughput;
   const perSecond = (counts: readonly number[]): number[] => counts.map((count) => (count * 1000) / binMs);
   const middles = run.head.throughput.ok.map((_, bin) => Math.min(run.head.durationMs, (bin + 0.5) * binMs));
@@ -303,11 +283,11 @@ function throughputChart(run: Run, palette: () => Palette): ChartParts {
     y: { range: () => [0, highest * 1.1] },
     yLabel: (value) => `${value} /s`,
     xLabels: true,
-    series: run.head.opTypes.map((label, type) => ({
+    series: run.head.opTypes.map((label) => ({
       label,
       width: 1.75,
       points: { show: false },
-      stroke: () => palette().types[type] as string,
+      stroke: () => palette[label],
       ...(dashes[label] === undefined ? {} : { dash: dashes[label] }),
     })),
   };
@@ -315,14 +295,9 @@ function throughputChart(run: Run, palette: () => Palette): ChartParts {
 
 /** Mounts both charts on a shared time range. */
 export function mountCharts(host: HTMLElement, run: Run, range: Range): void {
-  let colours = readPalette();
-  const palette = (): Palette => colours;
-  const charts = [latencyChart(run, palette), throughputChart(run, palette)].map((parts) =>
-    mount(host, run, range, palette, parts),
-  );
+  const charts = [latencyChart(run), throughputChart(run)].map((parts) => mount(host, run, range, parts));
   run.onOps(() => charts[0]?.setData([run.startMs, latenciesOf(run)]));
   onThemeChange(() => {
-    colours = readPalette();
     for (const chart of charts) chart.redraw(false);
   });
   host.addEventListener('mouseleave', hideTip);

@@ -17,9 +17,7 @@ function faultInterval({ color, label, detail, startMs, endMs, healed }: PageFau
       ...(detail === '' ? [] : [detail]),
       healed ? between(startMs, endMs) : `from ${secondsText(startMs, 100)}, never healed`,
     ].join('\n'),
-    fill: (palette) => palette.fault(color),
-    ink: (palette) => palette.text,
-    hatched: false,
+    color: `fault-${color}`,
   };
 }
 
@@ -36,23 +34,12 @@ function faultLanes(faults: readonly PageFault[]): Lane[] {
 
 function nodeInterval({ role, term, primary, node, timeMs }: PageNodeChange, endMs: number): Interval {
   const stopped = role === 'down' || role === 'paused';
-  const label = stopped || term === 0 ? role : `${role} ${term}`;
   return {
     startMs: timeMs,
     endMs,
-    label,
-    shortLabel: label,
+    label: stopped || term === 0 ? role : `${role} ${term}`,
     details: `${node}: ${role}\n${stopped ? '' : `term ${term}\n`}${between(timeMs, endMs)}`,
-    fill: (palette) =>
-      stopped
-        ? palette.stopped
-        : primary
-          ? palette.primary
-          : role === 'candidate'
-            ? palette.candidate
-            : palette.follower,
-    ink: (palette) => (primary && !stopped ? palette.onStrong : palette.text),
-    hatched: stopped,
+    color: stopped ? 'stopped' : primary ? 'primary' : role === 'candidate' ? 'candidate' : 'follower',
   };
 }
 
@@ -72,11 +59,8 @@ function phaseLane(head: PageHead): Lane[] {
       startMs,
       endMs,
       label: name,
-      shortLabel: name,
       details: `phase ${name}\n${between(startMs, endMs)}`,
-      fill: (palette) => palette.rule,
-      ink: (palette) => palette.text,
-      hatched: false,
+      color: 'rule',
     }),
   );
   return [intervalLane('phase', intervals, 19)];

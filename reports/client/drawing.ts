@@ -3,7 +3,7 @@
  * each candidate order is a path through the bars.
  */
 import type { Drawing, DrawnOp, DrawnOrder } from '../html/drawing-data.ts';
-import { button, svg } from './elements.ts';
+import { button, element, svg } from './elements.ts';
 import { hideTip, showTip } from './tip.ts';
 
 const laneHeight = 40;
@@ -56,7 +56,7 @@ class DrawingView {
   readonly #drawing: Drawing;
   readonly #frame: HTMLElement;
   readonly #status: HTMLElement;
-  readonly #orderLabel = document.createElement('span');
+  readonly #orderLabel = element('span', { class: 'chosen' });
   readonly #path = svg('g', { class: 'order' });
   readonly #groups: SVGElement[];
   /** Labels that must not overlap the lane names while scrolling, with their allowed ranges. */
@@ -116,7 +116,6 @@ class DrawingView {
         button('Next order', () => this.#showOrder((this.#order + 1) % orders.length)),
       );
     }
-    this.#orderLabel.className = 'chosen';
     return [...tools, this.#orderLabel];
   }
 

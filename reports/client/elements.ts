@@ -1,17 +1,31 @@
-/** Creates DOM elements. Strings become text nodes, so they are never parsed as markup. */
-type Attributes = Readonly<Record<string, string | number>>;
+/** Creates DOM elements. Strings always become text nodes and are never parsed as HTML. */
 
-export function svg(name: string, attributes: Attributes, ...children: readonly (Element | string)[]): SVGElement {
-  const element = document.createElementNS('http://www.w3.org/2000/svg', name);
-  for (const [attribute, value] of Object.entries(attributes)) element.setAttribute(attribute, String(value));
-  element.append(...children);
-  return element;
+export type Attributes = Readonly<Record<string, string | number | boolean | undefined | ((event: Event) => void)>>;
+export type Child = Node | string | undefined;
+
+function fill<Made extends Element>(made: Made, attributes: Attributes, children: readonly Child[]): Made {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (typeof value === 'function') made.addEventListener(name, value);
+    else if (value === true) made.setAttribute(name, '');
+    else if (value !== undefined && value !== false) made.setAttribute(name, String(value));
+  }
+  made.append(...children.filter((child) => child !== undefined));
+  return made;
 }
 
-export function button(label: string, press: () => void): HTMLButtonElement {
-  const element = document.createElement('button');
-  element.type = 'button';
-  element.textContent = label;
-  element.addEventListener('click', press);
-  return element;
-}
+/** Creates an element. Function attributes become event listeners; undefined and false ones are omitted. */
+export const element = <Name extends keyof HTMLElementTagNameMap>(
+  name: Name,
+  attributes: Attributes,
+  ...children: readonly Child[]
+): HTMLElementTagNameMap[Name] => fill(document.createElement(name), attributes, children);
+
+export const svg = <Name extends keyof SVGElementTagNameMap>(
+  name: Name,
+  attributes: Attributes,
+  ...children: readonly Child[]
+): SVGElementTagNameMap[Name] =>
+  fill(document.createElementNS('http://www.w3.org/2000/svg', name), attributes, children);
+
+export const button = (label: string, click: () => void, attributes: Attributes = {}): HTMLButtonElement =>
+  element('button', { type: 'button', click, ...attributes }, label);

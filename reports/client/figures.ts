@@ -33,13 +33,8 @@ export function enableCopy(): void {
         button.textContent = 'Copy';
       }, 1600);
     };
-    if (navigator.clipboard === undefined) {
-      said(document.execCommand('copy') ? 'Copied' : 'Selected');
-      return;
-    }
-    navigator.clipboard.writeText(line.textContent ?? '').then(
-      () => said('Copied'),
-      () => said(document.execCommand('copy') ? 'Copied' : 'Selected'),
-    );
+    const copySelection = (): void => said(document.execCommand('copy') ? 'Copied' : 'Selected');
+    if (navigator.clipboard === undefined) copySelection();
+    else navigator.clipboard.writeText(line.textContent ?? '').then(() => said('Copied'), copySelection);
   });
 }

@@ -1,6 +1,8 @@
 /** Draws rows of intervals on a canvas, along a shared time axis. */
+
 import type { PageHead } from '../html/page-data.ts';
-import { font, onThemeChange, type Palette, readPalette } from './palette.ts';
+import { element } from './elements.ts';
+import { type ColorName, font, onThemeChange, palette } from './palette.ts';
 import type { Range } from './range.ts';
 import { secondsText } from './run.ts';
 import { hideTip, showTip } from './tip.ts';
@@ -11,7 +13,6 @@ const axisPx = 22;
 
 export interface Pen {
   readonly context: CanvasRenderingContext2D;
-  readonly palette: Palette;
   readonly range: Range;
   readonly rightPx: number;
   x(ms: number): number;
@@ -34,18 +35,22 @@ export interface Interval {
   readonly endMs: number;
   readonly label: string;
   /** Used if `label` does not fit. */
-  readonly shortLabel: string;
+  readonly shortLabel?: string;
   readonly details: string;
-  fill(palette: Palette): string;
-  ink(palette: Palette): string;
-  readonly hatched: boolean;
+  /** The color `stopped` is also hatched. */
+  readonly color: ColorName;
 }
 
-function hatch({ context, palette }: Pen, left: number, y: number, width: number, height: number): void {
+/** Limits drawing to a rectangle until `context.restore()`. */
+export function saveAndClip(context: CanvasRenderingContext2D, ...rectangle: [number, number, number, number]): void {
   context.save();
   context.beginPath();
-  context.rect(left, y, width, height);
+  context.rect(...rectangle);
   context.clip();
+}
+
+function hatch({ context }: Pen, left: number, y: number, width: number, height: number): void {
+  saveAndClip(context, left, y, width, height);
   context.strokeStyle = palette.muted;
   context.lineWidth = 1;
   context.beginPath();
@@ -92,17 +97,17 @@ export function intervalLane(label: string, intervals: readonly Interval[], heig
     heightPx,
     spaceAbovePx,
     draw(pen, y) {
-      const { context, palette, range } = pen;
+      const { context, range } = pen;
       for (const one of intervals) {
         if (one.endMs < range.min || one.startMs > range.max) continue;
         const left = Math.max(gutterPx, pen.x(one.startMs));
         const width = Math.max(1.5, Math.min(pen.rightPx, pen.x(one.endMs)) - left);
-        context.fillStyle = one.fill(palette);
+        context.fillStyle = palette[one.color];
         context.fillRect(left, y + 1, width, heightPx - 2);
-        if (one.hatched) hatch(pen, left, y + 1, width, heightPx - 2);
-        context.fillStyle = one.ink(palette);
+        if (one.color === 'stopped') hatch(pen, left, y + 1, width, heightPx - 2);
+        context.fillStyle = palette[one.color === 'primary' ? 'on-strong' : 'text'];
         const fits = context.measureText(one.label).width <= width - 8;
-        barLabel(context, fits ? one.label : one.shortLabel, left, y + heightPx / 2 + 0.5, width);
+        barLabel(context, fits ? one.label : (one.shortLabel ?? one.label), left, y + heightPx / 2 + 0.5, width);
       }
     },
     details: (ms, slackMs) =>
@@ -120,12 +125,11 @@ type Behind = Pick<PageHead, 'faults' | 'problems'>;
 
 export class Lanes {
   readonly #host: HTMLElement;
-  readonly #canvas = document.createElement('canvas');
+  readonly #canvas = element('canvas', { 'aria-hidden': 'true' });
   readonly #range: Range;
   readonly #lanes: readonly Lane[];
   readonly #drag: 'zoom' | 'move';
   readonly #behind: Behind;
-  #palette = readPalette();
   #isStarted = false;
   #isRedrawPending = false;
   #selection: { fromPx: number; toPx: number } | undefined;
@@ -140,13 +144,9 @@ export class Lanes {
     this.#range = range;
     this.#lanes = lanes;
     this.#drag = drag;
-    this.#canvas.setAttribute('aria-hidden', 'true');
     host.append(this.#canvas);
     range.onChange(() => this.redraw());
-    onThemeChange(() => {
-      this.#palette = readPalette();
-      this.redraw();
-    });
+    onThemeChange(() => this.redraw());
     this.#listen();
   }
 
@@ -191,12 +191,12 @@ export class Lanes {
     const rightPx = width - marginPx;
     const perMs = (rightPx - gutterPx) / this.#range.span;
     const x = (ms: number): number => gutterPx + (ms - this.#range.min) * perMs;
-    const pen: Pen = { context, palette: this.#palette, range: this.#range, rightPx, x };
+    const pen: Pen = { context, range: this.#range, rightPx, x };
     this.#shadeFaults(pen, height - axisPx);
     this.#drawAxis(pen, height);
     this.#markEvidence(pen, height - axisPx);
     this.#eachLane((lane, y) => {
-      context.fillStyle = this.#palette.muted;
+      context.fillStyle = palette.muted;
       context.textAlign = 'right';
       context.fillText(truncateLabel(context, lane.label), gutterPx - 8, y + lane.heightPx / 2 + 0.5);
       context.textAlign = 'left';
@@ -205,25 +205,25 @@ export class Lanes {
     if (this.#selection !== undefined) {
       const { fromPx, toPx } = this.#selection;
       context.globalAlpha = 0.15;
-      context.fillStyle = this.#palette.text;
+      context.fillStyle = palette.text;
       context.fillRect(Math.min(fromPx, toPx), 0, Math.abs(toPx - fromPx), height - axisPx);
       context.globalAlpha = 1;
     }
   }
 
-  #shadeFaults({ context, palette, rightPx, x }: Pen, height: number): void {
+  #shadeFaults({ context, rightPx, x }: Pen, height: number): void {
     context.globalAlpha = 0.22;
     for (const { color, startMs, endMs } of this.#behind.faults) {
       const left = Math.max(gutterPx, x(startMs));
       const right = Math.min(rightPx, x(endMs));
-      context.fillStyle = palette.fault(color);
+      context.fillStyle = palette[`fault-${color}`];
       if (right > left) context.fillRect(left, 0, right - left, height);
     }
     context.globalAlpha = 1;
   }
 
   /** Draws a line at the time of the headline's violation, and underlines the time that its evidence covers. */
-  #markEvidence({ context, palette, rightPx, x }: Pen, height: number): void {
+  #markEvidence({ context, rightPx, x }: Pen, height: number): void {
     const [problem] = this.#behind.problems;
     if (problem === undefined) return;
     const [left, right, at] = [
@@ -236,7 +236,7 @@ export class Lanes {
     if (gutterPx <= at && at <= rightPx) context.fillRect(at, 0, 1, height);
   }
 
-  #drawAxis({ context, palette, range, rightPx, x }: Pen, height: number): void {
+  #drawAxis({ context, range, rightPx, x }: Pen, height: number): void {
     const step = tickMs(range.span, Math.max(2, (rightPx - gutterPx) / 110));
     context.textAlign = 'center';
     for (let at = Math.ceil(range.min / step) * step; at <= range.max; at += step) {
@@ -262,20 +262,14 @@ export class Lanes {
     return (2 / Math.max(1, this.#host.clientWidth - gutterPx - marginPx)) * this.#range.span;
   }
 
-  #detailsAt(px: number, py: number): string | null {
-    if (px < gutterPx) return null;
-    let found: string | null = null;
+  /** Calls a method of the lane at a point, if there is one. */
+  #atPoint(method: 'details' | 'click', px: number, py: number): string | null {
+    let details: string | null = null;
     this.#eachLane((lane, y) => {
-      if (y <= py && py < y + lane.heightPx) found = lane.details(this.#timeAt(px), this.#slackMs, py - y);
+      if (px < gutterPx || py < y || py >= y + lane.heightPx) return;
+      details = lane[method]?.(this.#timeAt(px), this.#slackMs, py - y) ?? null;
     });
-    return found;
-  }
-
-  #click(px: number, py: number): void {
-    if (px < gutterPx) return;
-    this.#eachLane((lane, y) => {
-      if (y <= py && py < y + lane.heightPx) lane.click?.(this.#timeAt(px), this.#slackMs, py - y);
-    });
+    return details;
   }
 
   #listen(): void {
@@ -290,7 +284,7 @@ export class Lanes {
     });
     canvas.addEventListener('pointermove', ({ offsetX, offsetY, clientX, clientY }) => {
       if (lastPx === undefined) {
-        const details = this.#detailsAt(offsetX, offsetY);
+        const details = this.#atPoint('details', offsetX, offsetY);
         if (details === null) hideTip();
         else showTip(details, clientX, clientY);
         return;
@@ -308,7 +302,7 @@ export class Lanes {
     });
     canvas.addEventListener('pointerup', ({ offsetX, offsetY }) => {
       lastPx = undefined;
-      if (!hasMoved) this.#click(offsetX, offsetY);
+      if (!hasMoved) this.#atPoint('click', offsetX, offsetY);
       const selection = this.#selection;
       this.#selection = undefined;
       if (selection === undefined) return;

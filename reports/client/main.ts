@@ -4,6 +4,7 @@ import type { Drawing } from '../html/drawing-data.ts';
 import { mountCharts } from './charts.ts';
 import { nemesisLanes, nodeLanes } from './cluster-lanes.ts';
 import { mountDrawings } from './drawing.ts';
+import { element } from './elements.ts';
 import { enableCopy, enableFigureInteraction } from './figures.ts';
 import { Lanes } from './lanes.ts';
 import { mountNodeLogs } from './node-logs.ts';
@@ -16,18 +17,9 @@ import { followOps } from './server-queries.ts';
 import { mountTimeline, routeTimeline } from './timeline.ts';
 
 function legend(run: Run): HTMLElement {
-  const list = document.createElement('ul');
-  list.className = 'legend';
-  list.append(
-    ...[...run.head.opTypes, ...(run.head.problems.length > 0 ? ['evidence'] : [])].map((type) => {
-      const item = document.createElement('li');
-      const swatch = document.createElement('span');
-      swatch.className = `mark ${type}`;
-      item.append(swatch, type);
-      return item;
-    }),
-  );
-  return list;
+  const names = [...run.head.opTypes, ...(run.head.problems.length > 0 ? ['evidence'] : [])];
+  const items = names.map((name) => element('li', {}, element('span', { class: `mark ${name}` }), name));
+  return element('ul', { class: 'legend' }, ...items);
 }
 
 /** Mounts the charts, which have a time range of their own. */
@@ -48,9 +40,7 @@ function mountOverview(run: Run): void {
   onRoute('over-time', (params) => range.set(numberIn(params, 'from') ?? 0, numberIn(params, 'to') ?? range.fullMs));
   const lanes = [...nemesisLanes(run.head), ...nodeLanes(run.head)];
   if (lanes.length > 0) {
-    const title = document.createElement('h3');
-    title.textContent = 'Faults and nodes';
-    host.append(title);
+    host.append(element('h3', {}, 'Faults and nodes'));
     new Lanes(host, range, lanes, run.head, 'zoom').start();
   }
   showRangeText('overview-time', range);

@@ -1,8 +1,8 @@
 /** A space-time diagram with one row per node and an arrow for each message. */
 import type { RecordedMessages } from '../../harness/message-log.ts';
 import { LabelSpace } from './label-space.ts';
-import { gutterPx, type Lane, type Pen } from './lanes.ts';
-import type { Palette } from './palette.ts';
+import { gutterPx, type Lane, type Pen, saveAndClip } from './lanes.ts';
+import { palette } from './palette.ts';
 import { secondsText } from './run.ts';
 import { type CausalSelection, relationText } from './selection.ts';
 
@@ -84,7 +84,7 @@ export function messageLane(
     return found;
   };
 
-  const styled = (context: CanvasRenderingContext2D, palette: Palette, row: number, opacity: number): void => {
+  const styled = (context: CanvasRenderingContext2D, row: number, opacity: number): void => {
     const relation = chosen.ofMessage(row);
     const isChosen = chosen.isMessage(row);
     context.lineWidth = isChosen ? 3 : relation === 'between' ? 2 : 1;
@@ -100,7 +100,7 @@ export function messageLane(
     heightPx: shown.length * rowPx,
     spaceAbovePx: 10,
     draw(pen, y) {
-      const { context, palette, range, rightPx } = pen;
+      const { context, range, rightPx } = pen;
       context.textAlign = 'right';
       for (const place of shown) {
         context.fillStyle = palette.muted;
@@ -115,14 +115,11 @@ export function messageLane(
         context.fillText('no messages were kept for this time range', gutterPx + 8, y + yOf(shown[0]) + rowPx / 2);
       }
       const labels = rows.length * labelledPx < rightPx - gutterPx ? new LabelSpace() : undefined;
-      context.save();
-      context.beginPath();
-      context.rect(gutterPx, y, rightPx - gutterPx, shown.length * rowPx);
-      context.clip();
+      saveAndClip(context, gutterPx, y, rightPx - gutterPx, shown.length * rowPx);
       const opacity = rows.length > 2000 ? 0.35 : 0.9;
       context.fillStyle = palette.text;
       for (const row of rows) {
-        styled(context, palette, row, opacity);
+        styled(context, row, opacity);
         arrow(pen, row, y, labels);
       }
       context.restore();

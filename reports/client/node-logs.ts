@@ -1,4 +1,5 @@
 /** Makes the node logs searchable and keeps them in sync with the timeline. */
+import { element } from './elements.ts';
 import type { Range } from './range.ts';
 import { onRoute, record } from './router.ts';
 import { canFetch, DebouncedFetcher } from './server-queries.ts';
@@ -6,7 +7,7 @@ import { canFetch, DebouncedFetcher } from './server-queries.ts';
 /** How much time to show on each side of a log line's link. */
 const aroundMs = 250;
 
-interface Line {
+interface LogLine {
   readonly timeNs: number;
   readonly node: string;
   readonly text: string;
@@ -53,7 +54,7 @@ export function mountNodeLogs(range: Range | undefined): void {
     asker.request(
       { at: (range.min + range.max) / 2, words: `${choice.value} ${search.value}`.trim() },
       async (answer) => {
-        const { lines } = (await answer.json()) as { readonly lines: readonly Line[] };
+        const { lines } = (await answer.json()) as { readonly lines: readonly LogLine[] };
         rows = lines.map(rowOf);
         body.replaceChildren(...rows);
         filter();
@@ -83,17 +84,9 @@ export function mountNodeLogs(range: Range | undefined): void {
 const timeOf = (row: Element): number => Number(row.querySelector<HTMLElement>('.moment')?.dataset.ms);
 
 /** Builds a table row with the same structure as the prerendered ones. */
-function rowOf({ timeNs, node, text }: Line): HTMLElement {
-  const row = document.createElement('tr');
-  const head = document.createElement('th');
-  head.scope = 'row';
-  const moment = document.createElement('a');
+function rowOf({ timeNs, node, text }: LogLine): HTMLElement {
   const ms = timeNs / 1e6;
-  moment.className = 'moment';
-  moment.href = `#op-timeline?from=${Math.max(0, ms - aroundMs)}&to=${ms + aroundMs}`;
-  moment.textContent = `${(ms / 1e3).toFixed(3)} s`;
-  moment.dataset.ms = String(ms);
-  head.append(moment);
-  row.append(head, ...[node, text].map((said) => Object.assign(document.createElement('td'), { textContent: said })));
-  return row;
+  const href = `#op-timeline?from=${Math.max(0, ms - aroundMs)}&to=${ms + aroundMs}`;
+  const link = element('a', { class: 'moment', href, 'data-ms': ms }, `${(ms / 1e3).toFixed(3)} s`);
+  return element('tr', {}, element('th', { scope: 'row' }, link), element('td', {}, node), element('td', {}, text));
 }

@@ -1,6 +1,7 @@
 /** Timeline lanes for ops, one per client. Only the visible ops are drawn. */
 
 import { barLabel, gutterPx, type Lane, type Pen } from './lanes.ts';
+import { palette } from './palette.ts';
 import { opDetails, opLabel, type Run } from './run.ts';
 import { type CausalSelection, relationText } from './selection.ts';
 
@@ -38,7 +39,7 @@ interface Highlights {
 }
 
 function drawOp(run: Run, row: number, pen: Pen, y: number, heightPx: number, { emphasis, chosen }: Highlights): void {
-  const { context, palette } = pen;
+  const { context } = pen;
   const start = Math.max(gutterPx, pen.x(run.startMs[row] as number));
   const end = Math.min(pen.rightPx, pen.x(run.endMs[row] as number));
   const width = Math.max(1.2, end - start);
@@ -48,7 +49,7 @@ function drawOp(run: Run, row: number, pen: Pen, y: number, heightPx: number, { 
   const isOther = emphasis.key !== undefined && run.text(run.columns.key[row]) !== emphasis.key;
   const dimmed = relation === undefined ? isOther : relation === 'concurrent';
   context.globalAlpha = dimmed ? 0.22 : 1;
-  context.fillStyle = palette.types[type] as string;
+  context.fillStyle = palette[run.head.opTypes[type]!];
   if (width < 4) context.fillRect(start, y + 1, width, heightPx - 3);
   else {
     context.globalAlpha = dimmed ? 0.1 : 0.28;

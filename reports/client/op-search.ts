@@ -1,5 +1,7 @@
 /** Full-text search for ops. It queries `ftest serve` if available, and the embedded ops otherwise. */
+
 import type { FoundOps } from '../html/page-data.ts';
+import { button, element } from './elements.ts';
 import { opDetails, type Run } from './run.ts';
 import { canFetch, DebouncedFetcher } from './server-queries.ts';
 
@@ -33,14 +35,8 @@ export function mountOpSearch(run: Run, goTo: (op: FoundOps['ops'][number]) => v
 }
 
 function hit(op: FoundOps['ops'][number], goTo: (op: FoundOps['ops'][number]) => void): HTMLElement {
-  const item = document.createElement('li');
-  const button = document.createElement('button');
-  button.type = 'button';
-  button.className = 'moment';
-  button.textContent = `${(op.startMs / 1000).toFixed(3)} s`;
-  button.addEventListener('click', () => goTo(op));
-  item.append(button, ` ${op.text}`);
-  return item;
+  const time = button(`${(op.startMs / 1000).toFixed(3)} s`, () => goTo(op), { class: 'moment' });
+  return element('li', {}, time, ` ${op.text}`);
 }
 
 function findHere(run: Run, words: string): FoundOps {

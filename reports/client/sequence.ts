@@ -3,7 +3,7 @@
  * of events instead of time, and each has its own label, so neither latency nor the number of nodes crowds them.
  */
 import type { RecordedMessages } from '../../harness/message-log.ts';
-import { button, svg } from './elements.ts';
+import { button, element, svg } from './elements.ts';
 import { messageDetails } from './message-lane.ts';
 import { arrivalOf, messageOfProblem } from './message-order.ts';
 import { numberIn, onRoute, record } from './router.ts';
@@ -30,7 +30,7 @@ class Sequence {
   readonly #evidence: ReadonlySet<number>;
   readonly #head = svg('svg', { class: 'figure heads', height: headPx, 'aria-hidden': 'true' });
   readonly #body = svg('svg', { class: 'figure', 'aria-hidden': 'true' });
-  readonly nodeChoice = document.createElement('select');
+  readonly nodeChoice = element('select', { class: 'field' });
   /** The rows of the log that pass the filter, and the places that they connect. */
   #rows: number[] = [];
   #places: number[] = [];
@@ -45,7 +45,6 @@ class Sequence {
     this.#messages = messages;
     this.#chosen = new CausalSelection(run.head);
     this.#evidence = new Set(run.head.problems[0]?.ops);
-    this.nodeChoice.className = 'field';
     this.nodeChoice.append(new Option('all', ''), ...messages.places.map((place) => new Option(place)));
     this.nodeChoice.addEventListener('change', () => this.go(this.#selected, this.nodeChoice.value));
     host.append(this.#head, this.#body);
@@ -193,8 +192,7 @@ export function mountSequence(run: Run): void {
     if (row < 0 || opRow < 0) return [];
     return [button(`Request of process ${run.columns.process[opRow]}`, () => sequence.go(row, ''))];
   });
-  const choice = document.createElement('label');
-  choice.append('Messages of ', sequence.nodeChoice);
+  const choice = element('label', {}, 'Messages of ', sequence.nodeChoice);
   tools.append(...requests, ...(opening < 0 ? [] : [button('Violation', () => sequence.go(opening, ''))]), choice);
   onRoute(id, (params) => sequence.show(numberIn(params, 'message') ?? opening, params.get('node') ?? ''));
 }

@@ -14,9 +14,7 @@ import { CausalSelection } from './selection.ts';
 /** Labels the first problem, which is the headline's, in full, and further counterexamples with just their number. */
 function problemButton(label: string, place: number, press: () => void): HTMLButtonElement {
   const [, number] = /^Counterexample (\d+)$/.exec(label) ?? [];
-  const element = button(place > 1 && number !== undefined ? number : label, press);
-  element.ariaLabel = label;
-  return element;
+  return button(place > 1 && number !== undefined ? number : label, press, { 'aria-label': label });
 }
 
 const id = 'op-timeline';

@@ -1,12 +1,12 @@
 /** The page's single tooltip. Its content comes from histories, so it is always inserted as text. */
+import { element } from './elements.ts';
+
 const tip = document.querySelector<HTMLElement>('#tip');
 
 export function showTip(text: string, x: number, y: number): void {
   if (tip === null) return;
   const [first = '', ...rest] = text.split('\n');
-  const strong = document.createElement('strong');
-  strong.textContent = first;
-  tip.replaceChildren(strong, ...rest.flatMap((line) => [document.createElement('br'), line]));
+  tip.replaceChildren(element('strong', {}, first), ...rest.flatMap((line) => [element('br', {}), line]));
   tip.hidden = false;
   const { width, height } = tip.getBoundingClientRect();
   const left = x + 14 + width > innerWidth ? x - 14 - width : x + 14;
