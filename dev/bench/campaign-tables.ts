@@ -1,5 +1,6 @@
 /** Formats the results of campaigns as Markdown tables. */
 
+import { displayCount } from '../../history/display.ts';
 import { msAsSeconds } from '../../history/time-units.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { markdownTable } from '../docs/markdown.ts';
@@ -21,21 +22,22 @@ export const requiredCoveragePoints = (system: NodeSystem): Readonly<Record<stri
 export const missedCoveragePoints = (system: NodeSystem, tally: Tally): readonly string[] =>
   Object.keys(requiredCoveragePoints(system)).filter((name) => tally.mark(name).total === 0);
 
-const grouped = (count: number): string => String(count).replace(/\B(?=(?:\d{3})+$)/g, ',');
-
-const columnsOf = ({ total, runs }: Frequency): readonly string[] => [grouped(total), grouped(runs)];
+const columnsOf = ({ total, runs }: Frequency): readonly string[] => [displayCount(total), displayCount(runs)];
 
 function figures(tally: Tally): readonly (readonly string[])[] {
   const { ops, recoveryMs } = tally;
   return [
-    ['runs', grouped(tally.runs)],
-    ['valid', grouped(tally.valid)],
-    ['invalid', grouped(tally.invalid)],
-    ['unknown', grouped(tally.unknown)],
-    ['errors', grouped(tally.errors)],
+    ['runs', displayCount(tally.runs)],
+    ['valid', displayCount(tally.valid)],
+    ['invalid', displayCount(tally.invalid)],
+    ['unknown', displayCount(tally.unknown)],
+    ['errors', displayCount(tally.errors)],
     ['simulated', `${(tally.simulatedMs / 3_600_000).toFixed(1)} h`],
-    ['ops', `${grouped(ops.invoke)} (${grouped(ops.ok)} ok, ${grouped(ops.fail)} fail, ${grouped(ops.info)} info)`],
-    ['recovery, median', recoveryMs === undefined ? 'none' : msAsSeconds(recoveryMs.median, 2)],
+    [
+      'ops',
+      `${displayCount(ops.invoke)} (${displayCount(ops.ok)} ok, ${displayCount(ops.fail)} fail, ${displayCount(ops.info)} info)`,
+    ],
+    ['recovery, median', recoveryMs === undefined ? 'none' : msAsSeconds(recoveryMs.p50, 2)],
     ['recovery, longest', recoveryMs === undefined ? 'none' : msAsSeconds(recoveryMs.max, 2)],
   ];
 }
@@ -80,9 +82,9 @@ export const campaignsTable = (campaigns: readonly CampaignFigures[]): string =>
       ['`npm run campaign --`', 'runs', 'invalid', 'unknown', 'simulated', 'ops'],
       ...campaigns.map(({ command, runs, invalid, unknown, simulatedHours, ops }) => [
         `\`${command.replace('npm run campaign -- ', '')}\``,
-        ...[runs, invalid, unknown].map(grouped),
+        ...[runs, invalid, unknown].map(displayCount),
         `${simulatedHours.toFixed(1)} h`,
-        grouped(ops),
+        displayCount(ops),
       ]),
     ],
     [1, 2, 3, 4, 5],

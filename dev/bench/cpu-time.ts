@@ -27,3 +27,6 @@ export const interruptedAfter = (cpuS: number): readonly string[] =>
   );
 
 export const parseUsage = (stderr: string): ResourceUsage => JSON.parse(stderr.trimEnd().split('\n').at(-1) ?? '');
+
+/** Returns the middle figure, or the higher of the two middle ones. */
+export const median = (figures: readonly number[]): number => figures.toSorted((a, b) => a - b)[figures.length >> 1]!;

@@ -11,8 +11,7 @@ import { parseArgs } from 'node:util';
 import { exitCodes } from '../../cli/exit.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { targets } from '../../targets/reference/index.ts';
-import { type Limits, measureExploring } from './explored-case.ts';
-import type { Detection, Explored } from './explored-figures.ts';
+import { type Detection, type Explored, type Limits, measureExploring } from './explored-case.ts';
 import { measurePatched, type Patch, readPatches } from './patches.ts';
 
 interface Case {

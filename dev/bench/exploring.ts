@@ -9,7 +9,7 @@ import { createRegistry } from '../../engine/registry.ts';
 import type { JobReport } from '../../explore/search/job.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
 import { targets } from '../../targets/reference/index.ts';
-import { cpuSeconds } from './cpu-time.ts';
+import { cpuSeconds, median } from './cpu-time.ts';
 
 const registry = createRegistry();
 const warmUps = 4;
@@ -24,7 +24,7 @@ async function msPerRun(spec: TestSpec, runs: number): Promise<number> {
     const report = (await answer({ job }, registry)) as JobReport;
     if (round >= warmUps) times.push((1000 * (cpuSeconds() - began)) / report.runs);
   }
-  return times.sort((a, b) => a - b)[rounds >> 1] as number;
+  return median(times);
 }
 
 /** Measures one target per process, because JIT-compiled code slows down once it has seen several. */

@@ -1,28 +1,18 @@
 /** Writes generated histories in each format that ftest reads. */
+
 import { serialHistory } from '../../checkers/testing/serial-history.ts';
 import type { History } from '../../history/history.ts';
 import { encodeHistory } from '../../history/jsonl.ts';
 import type { Op } from '../../history/op.ts';
 import { isArray, type Value } from '../../history/value.ts';
 import { generateHistory } from './histories.ts';
-import { generateKeyedHistory } from './keyed-histories.ts';
+import { stringHistory } from './string-histories.ts';
 
 export const jsonLines = (history: History): string => [...encodeHistory(history)].join('');
 
 /** One register with ten clients, on which every written value is unique. */
 export const register = (invocations: number, crashedPerMille = 0): History =>
   generateHistory({ family: 'compare-and-set', concurrency: 10, crashedPerMille, invocations, stale: false, seed: 1 });
-
-export const strings = (ops: number): History =>
-  generateKeyedHistory({
-    kind: 'strings',
-    clients: 5,
-    keys: ops / 20,
-    opsPerKey: 20,
-    keysAtOnce: 5,
-    staleEvery: 0,
-    seed: 1,
-  });
 
 const edn = (value: Value): string => (isArray(value) ? `[${value.map(edn).join(' ')}]` : `${value ?? 'nil'}`);
 
@@ -82,7 +72,7 @@ export const formats: Readonly<Record<string, (ops: number) => string>> = {
   'Jepsen log': (ops) => linesOf(register(ops), (op) => `INFO  jepsen.util - ${textLine(op)}`),
   CSV: (ops) =>
     `process,type,f,value,time\n${linesOf(register(ops), (op) => [op.process, op.type, op.f, edn(op.value), op.time].join())}`,
-  Porcupine: (ops) => porcupineJson(strings(ops)),
+  Porcupine: (ops) => porcupineJson(stringHistory(ops)),
   Plume: plumeText,
   AWDIT: (ops) =>
     serialSessions(ops)

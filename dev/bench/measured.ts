@@ -1,7 +1,7 @@
 /** Reads and writes the measurements in testdata/, from which the manual's tables are generated. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { CampaignFigures } from './campaign-tables.ts';
 import type { Finding } from './findings.ts';
@@ -13,9 +13,11 @@ export interface Measured {
   readonly safe: readonly SafeFigures[];
 }
 
-const here = dirname(fileURLToPath(import.meta.url));
 /** The repository root, whether this module runs from source or from dist/. */
-export const root = join(here, import.meta.url.endsWith('.ts') ? '../..' : '../../..');
+export const root = resolve(
+  fileURLToPath(import.meta.url),
+  import.meta.url.endsWith('.ts') ? '../../..' : '../../../..',
+);
 const fileOf = {
   findings: 'bugs.json',
   campaigns: 'campaigns.json',

@@ -6,8 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
-import type { Limits } from './explored-case.ts';
-import type { Explored } from './explored-figures.ts';
+import type { Explored, Limits } from './explored-case.ts';
 import { root } from './measured.ts';
 
 export interface Patch {

@@ -4,12 +4,14 @@
  *
  *     npm run bench -- programs [RUNS]
  */
+
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { createRegistry } from '../../engine/registry.ts';
 import { performUnwatched } from '../../engine/runs/perform.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { defaultSpec, type TestSpec } from '../../harness/spec.ts';
+import { cpuSeconds } from './cpu-time.ts';
 
 const warmUpRuns = 20;
 const reports = 5;
@@ -19,11 +21,6 @@ const spec: TestSpec = {
   ...{ nemesis: ['partition', 'kill', 'pause'], rate: 10, timeLimitMs: 20_000, nemesisIntervalMs: 5000 },
 };
 
-function cpuS(): number {
-  const { user, system } = process.cpuUsage();
-  return (user + system) / 1e6;
-}
-
 export async function benchPrograms([count = '1000']: readonly string[]): Promise<void> {
   setFlagsFromString('--expose-gc');
   const collect = runInNewContext('gc');
@@ -31,12 +28,12 @@ export async function benchPrograms([count = '1000']: readonly string[]): Promis
   const registry = createRegistry({ isLocal: true });
   let seed = 0;
   const run = async (runs: number): Promise<number> => {
-    let [simulatedS, beganS] = [0, cpuS()];
+    let [simulatedS, beganS] = [0, cpuSeconds()];
     for (let i = 0; i < runs; i++) {
       const { results } = await performUnwatched({ ...spec, seed: seed++ }, registry, unrecorded);
       simulatedS += results.simulatedMs / 1000;
     }
-    return simulatedS / (cpuS() - beganS);
+    return simulatedS / (cpuSeconds() - beganS);
   };
   await run(warmUpRuns);
   for (let report = 0; report < reports; report++) {

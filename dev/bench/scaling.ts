@@ -2,6 +2,7 @@
  * `npm run bench -- scaling [WORD…] [OPS]`: checks a history and one of ten times its length, for every reader, model,
  * and workload, and reports how time and memory grow. Words select the cases whose name contains one of them.
  */
+
 import { mkdtempSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,16 +12,16 @@ import { etcdText, multiRegisterText } from '../../checkers/testing/timeout-hist
 import type { CheckFilesOptions } from '../../engine/check/check-files.ts';
 import { run } from '../../engine/runs/run.ts';
 import { randomStream } from '../../harness/random.ts';
-import { History } from '../../history/history.ts';
-import type { Op } from '../../history/op.ts';
+import { HistoryBuilder } from '../../history/history-builder.ts';
 import type { Value } from '../../history/value.ts';
 import { consistencyModels } from '../../history-check/object-workloads.ts';
 import { targets } from '../../targets/reference/index.ts';
 import { workloads } from '../../workloads/index.ts';
 import { markdownTable } from '../docs/markdown.ts';
 import { generateHistory } from './histories.ts';
-import { formats, jsonLines, plumeText, register, strings } from './history-files.ts';
+import { formats, jsonLines, plumeText, register } from './history-files.ts';
 import type { ScalingResult } from './scaling-case.ts';
+import { stringHistory } from './string-histories.ts';
 import { generateTransactions, type TransactionShape } from './transaction-histories.ts';
 
 interface Case {
@@ -30,7 +31,7 @@ interface Case {
   write(ops: number, folder: string): Promise<readonly [path: string, bytes: number] | undefined>;
 }
 
-const generated = (name: string, text: (ops: number) => string, options: Case['options'] = {}): Case => ({
+export const generated = (name: string, text: (ops: number) => string, options: Case['options'] = {}): Case => ({
   name,
   options,
   async write(ops, folder) {
@@ -58,23 +59,16 @@ const simulated = (workload: string): Case => ({
 
 /** Five clients take turns, and the ops of each round overlap. `step` returns the nth op's name, argument, and result. */
 function inTurns(ops: number, step: (n: number) => readonly [f: string, input: Value, output: Value]): string {
-  const lines: Op[] = [];
+  const builder = new HistoryBuilder();
   for (let first = 0; first < ops; first += 5) {
     for (const type of ['invoke', 'ok'] as const) {
       for (let process = 0; process < 5; process++) {
         const [f, input, output] = step(first + process);
-        lines.push({
-          index: lines.length,
-          time: lines.length,
-          process,
-          type,
-          f,
-          value: type === 'ok' ? output : input,
-        });
+        builder.push({ time: builder.length, process, type, f, value: type === 'ok' ? output : input });
       }
     }
   }
-  return jsonLines(History.from(lines));
+  return jsonLines(builder.build());
 }
 
 const container = (workload: string, put: string, take: string): Case =>
@@ -96,15 +90,12 @@ const oneRegister = (invocations: number, stale: boolean, crashedPerMille: numbe
 
 /** Each client connects to a replica that has only the first write, reads it, writes, and leaves. */
 function staleSessions(ops: number): string {
-  const calls = Array.from({ length: ops }, (_, n) => ({
-    process: (n + 1) >>> 1,
-    f: n % 2 === 0 ? 'write' : 'read',
-    value: n % 2 === 0 ? n + 1 : 1,
-  }));
-  const lines = calls.flatMap((call, n) =>
-    (['invoke', 'ok'] as const).map((type, i) => ({ ...call, type, index: 2 * n + i, time: 2 * n + i })),
-  );
-  return jsonLines(History.from(lines));
+  const builder = new HistoryBuilder();
+  for (let n = 0; n < ops; n++) {
+    const call = { process: (n + 1) >>> 1, ...(n % 2 === 0 ? { f: 'write', value: n + 1 } : { f: 'read', value: 1 }) };
+    for (const type of ['invoke', 'ok'] as const) builder.push({ ...call, type, time: builder.length });
+  }
+  return jsonLines(builder.build());
 }
 
 function withTimeouts(workload: string, text: typeof etcdText): Case {
@@ -137,7 +128,7 @@ const cases: readonly Case[] = [
   generated('one register, linearizable, a stale read', (ops) => oneRegister(ops, true, 0)),
   generated('one register with many timeouts, causal', (ops) => oneRegister(ops, false, 200), { workload: 'causal' }),
   generated('one register with short, stale sessions, causal', staleSessions, { workload: 'causal' }),
-  generated('kv', (ops) => jsonLines(strings(ops))),
+  generated('kv', (ops) => jsonLines(stringHistory(ops))),
   generated('counter', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', 1, 1] : ['read', null, (n + 1) / 2]))),
   generated('set', (ops) => inTurns(ops, (n) => (n % 2 === 0 ? ['add', n, n] : ['contains', n - 1, [n - 1, true]]))),
   generated('watches of one key each', (ops) => inTurns(ops, watchesOfOneKey), { workload: 'watch' }),
@@ -163,7 +154,8 @@ const excessMax = 1.2;
 /** Smaller figures are mostly the granularity of the heap. */
 const memoryMinMb = 10;
 
-async function measured(
+/** Checks a case in a new process. Returns undefined if it has no history. */
+export async function measureCase(
   { write, options }: Case,
   ops: number,
 ): Promise<(ScalingResult & { bytes: number }) | undefined> {
@@ -184,7 +176,7 @@ export async function benchScaling(args: readonly string[]): Promise<void> {
   const ops = args.map(Number).find(Number.isFinite) ?? 20_000;
   const rows = [['case', 'verdict', 'the long history takes', 'read at', 'file', 'time', 'memory', 'growth']];
   for (const one of cases.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))) {
-    const [short, long] = [await measured(one, ops), await measured(one, 10 * ops)];
+    const [short, long] = [await measureCase(one, ops), await measureCase(one, 10 * ops)];
     if (short === undefined || long === undefined) continue;
     const [file, time] = [long.bytes / short.bytes, long.cpuS / short.cpuS];
     const memory = long.peakMb / Math.max(short.peakMb, memoryMinMb);

@@ -1,4 +1,5 @@
 /** Aggregates the results of many runs of one target, independently of their order. */
+import { type Quantiles, quantilesOf } from '../../checkers/properties/quantiles.ts';
 import type { RecoveryVerdict } from '../../checkers/properties/recovery.ts';
 import type { Results } from '../../harness/results.ts';
 
@@ -16,7 +17,7 @@ export class Tally {
   /** The number of runs without a verdict, because the harness or a node threw. */
   errors = 0;
   readonly ops = { invoke: 0, ok: 0, fail: 0, info: 0 };
-  readonly #simulatedMs: number[] = [];
+  simulatedMs = 0;
   readonly #recoveryMs: number[] = [];
   readonly #coveragePoints = new Map<string, Frequency>();
   readonly #faults = new Map<string, Frequency>();
@@ -27,7 +28,7 @@ export class Tally {
     else if (results.valid) this.valid++;
     else this.invalid++;
     for (const outcome of ['invoke', 'ok', 'fail', 'info'] as const) this.ops[outcome] += results.stats[outcome];
-    this.#simulatedMs.push(results.simulatedMs);
+    this.simulatedMs += results.simulatedMs;
     const { recoveredAfterMs } = (results.checkers.recovery ?? {}) as Partial<RecoveryVerdict>;
     if (recoveredAfterMs !== undefined) this.#recoveryMs.push(recoveredAfterMs);
     count(this.#coveragePoints, results.coveragePoints);
@@ -39,17 +40,9 @@ export class Tally {
     this.errors++;
   }
 
-  get simulatedMs(): number {
-    return this.#simulatedMs.reduce((sum, each) => sum + each, 0);
-  }
-
-  /**
-   * The time from the heal until every client was served, with a nearest-rank median. Undefined if no run recovered.
-   */
-  get recoveryMs(): { readonly median: number; readonly max: number } | undefined {
-    if (this.#recoveryMs.length === 0) return undefined;
-    const sorted = Float64Array.from(this.#recoveryMs).sort();
-    return { median: sorted[Math.ceil(sorted.length / 2) - 1] as number, max: sorted.at(-1) as number };
+  /** The time from the heal until every client was served. Undefined if no run recovered. */
+  get recoveryMs(): Quantiles | undefined {
+    return quantilesOf(this.#recoveryMs);
   }
 
   mark(name: string): Frequency {

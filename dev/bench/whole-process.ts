@@ -1,6 +1,6 @@
 /** Measures a command from start to exit. Needs Bash and GNU time. */
 import { execa } from 'execa';
-import type { ResourceUsage } from './cpu-time.ts';
+import { median, type ResourceUsage } from './cpu-time.ts';
 
 export interface MeasuredCommand {
   readonly words: readonly string[];
@@ -24,8 +24,6 @@ export async function measure({ words, cwd, exitCode = 0 }: MeasuredCommand): Pr
   const [kilobytes, userS, systemS] = ended.stderr.split(/\s+/).slice(-3).map(Number);
   return { cpuS: userS! + systemS!, peakMb: kilobytes! / 1024 };
 }
-
-const median = (figures: readonly number[]): number => figures.toSorted((a, b) => a - b)[figures.length >>> 1]!;
 
 /** Runs the commands in turn, so that a change in the machine's speed affects all of them. Returns each one's medians. */
 export async function alternate(commands: readonly MeasuredCommand[], rounds: number): Promise<ResourceUsage[]> {

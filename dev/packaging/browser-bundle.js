@@ -1,14 +1,17 @@
-/** Bundles a script and its style for the browser. */
+/** Bundles the scripts and styles of the HTML report and the playground. */
+
 import { resolve, sep } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { embeddedFiles, licenceComment } from './licences.js';
 
 /**
- * Bundles `main.ts` and the style sheet in `folder`, with further options for esbuild.
+ * Bundles `main.ts` and the style sheet in the folder at `path`, with further options for esbuild.
  *
  * @returns {Promise<{ script: string, style: string, embedded: string[] }>} The assets, and their inputs.
  */
-export async function bundleForBrowser(folder, styleSheet, options = {}) {
+async function bundleForBrowser(path, styleSheet, options = {}) {
+  const folder = fileURLToPath(new URL(`../../${path}`, import.meta.url));
   const { outputFiles, metafile } = await build({
     absWorkingDir: folder,
     entryPoints: ['main.ts', styleSheet],
@@ -27,3 +30,14 @@ export async function bundleForBrowser(folder, styleSheet, options = {}) {
   const embedded = embeddedFiles(metafile).map((file) => resolve(folder, file).replaceAll(sep, '/'));
   return { script: text('main.js') + licenceComment(folder, embedded), style: text(styleSheet), embedded };
 }
+
+export const bundleClient = () => bundleForBrowser('reports/client', 'report.css');
+
+export const bundlePlayground = () =>
+  bundleForBrowser('playground', 'style.css', {
+    // Never called in the browser.
+    external: ['node:crypto'],
+    // Only error messages use it, to recognize ftest's own files in a stack.
+    define: { 'import.meta.url': '"file:///"' },
+    alias: { 'node:timers/promises': './of-node/timers-promises.ts' },
+  });

@@ -5,13 +5,13 @@
  * check a short history. Dynamic imports stay lazy. `--programs` builds only the bundles, without types, page scripts,
  * and templates.
  */
+
 import { createHash } from 'node:crypto';
 import { chmodSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative, sep } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
-import { bundlePlayground } from '../../playground/build.js';
-import { bundleClient } from '../../reports/client/build.js';
+import { bundleClient, bundlePlayground } from './browser-bundle.js';
 import { buildHashOf } from './build-hash.js';
 import { declareTypes } from './declarations.js';
 import { billOfMaterials, licencesOf } from './licences.js';
@@ -113,20 +113,20 @@ const ownPlace = {
   },
 };
 
+/** The options that all bundles share. */
+const forNode = { absWorkingDir: root, bundle: true, platform: 'node', target: 'node20.20' };
+
 /** @param {readonly string[]} entryPoints */
 async function bundle(entryPoints) {
   const { outputFiles, metafile } = await build({
-    absWorkingDir: root,
+    ...forNode,
     entryPoints,
     outbase: '.',
     outdir: 'dist',
-    bundle: true,
     splitting: true,
     // Chunks go next to the entry points, which resolve other programs relative to themselves.
     chunkNames: `${dirname(entryPoints[0])}/[name]-[hash]`,
     format: 'esm',
-    platform: 'node',
-    target: 'node20.20',
     external: [...installed, 'ftest'],
     ...(entryPoints === views && {
       minify: true,
@@ -180,12 +180,9 @@ const onlyRun = {
 /** Builds the `ftest` command as CommonJS too, because Node then starts without its loader of ES modules. */
 async function buildLauncher() {
   await build({
-    absWorkingDir: root,
+    ...forNode,
     entryPoints: ['cli/main.ts'],
     outfile: 'dist/cli/main.cjs',
-    bundle: true,
-    platform: 'node',
-    target: 'node20.20',
     define: { 'import.meta.url': 'scriptUrl' },
     banner: { js: `'use strict';\nconst scriptUrl = require('node:url').pathToFileURL(__filename).href;` },
     external: installed,
@@ -196,12 +193,9 @@ async function buildLauncher() {
 /** Builds one command as a script in the form that cli/cached-script.ts loads. */
 async function buildScript(name, selection) {
   const { outputFiles, metafile } = await build({
-    absWorkingDir: root,
+    ...forNode,
     entryPoints: ['cli/execute.ts'],
-    bundle: true,
     format: 'cjs',
-    platform: 'node',
-    target: 'node20.20',
     minify: true,
     lineLimit: 200,
     define: { 'import.meta.url': 'scriptUrl' },

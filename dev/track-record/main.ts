@@ -5,16 +5,15 @@
  *
  * Exits with 0 if the affected release is invalid and the fixed one is valid, and with 1 otherwise.
  */
+
 import { resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { execaSync } from 'execa';
 import { exitCodes } from '../../cli/exit.ts';
 import { unknownName } from '../../harness/diagnostics/did-you-mean.ts';
+import { root } from '../bench/measured.ts';
 import { entries } from './entries.ts';
 import { install } from './releases.ts';
-
-const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** Runs ftest, and returns its exit code and a line that states the outcome. */
 function attempt(command: string, programDir: string): { readonly code: number; readonly line: string } {

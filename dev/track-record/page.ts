@@ -1,4 +1,5 @@
 /** Generates the parts of docs/track-record.md from the entries. */
+import { wrap } from '../../reports/terminal/summary-writer.ts';
 import { anchorOf, code, markdownTable } from '../docs/markdown.ts';
 import { type Entry, entries } from './entries.ts';
 import { folderNameOf, type Release } from './releases.ts';
@@ -50,13 +51,5 @@ function section({ name, kind, title, about, command, affected, onAffected, fixe
 }
 
 /** Fills lines, and starts each line after the first with `indent`. */
-function wrapped(text: string, indent = ''): string {
-  const lines: string[] = [];
-  for (const word of text.trim().split(/\s+/)) {
-    const last = lines.at(-1);
-    if (last === undefined) lines.push(word);
-    else if (last.length + word.length < lineWidth) lines[lines.length - 1] = `${last} ${word}`;
-    else lines.push(`${indent}${word}`);
-  }
-  return lines.join('\n');
-}
+const wrapped = (text: string, indent = ''): string =>
+  wrap(text.trim().replace(/\s+/g, ' '), lineWidth, '', indent).join('\n');

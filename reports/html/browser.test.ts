@@ -31,7 +31,7 @@ import { readNodeLogs } from './node-logs.ts';
 import { asServed, renderServedPage } from './page.ts';
 
 const bundler: { bundleClient(): Promise<{ script: string; style: string }> } = await import(
-  '../client/build.js' as string
+  '../../dev/packaging/browser-bundle.js' as string
 );
 
 describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
