@@ -112,7 +112,7 @@ export async function execute(args: readonly string[], onError?: (error: unknown
   }
   const [name = '', about = 'help'] = words;
   if (name === 'help' && !commandNames.includes(about)) {
-    return fail(new BadInput(unknownName('command', about, commandNames), { code: 'unknown-name' }));
+    return fail(BadInput.unknownName(unknownName('command', about, commandNames)));
   }
   const program = create(name);
   for (const command of [program, ...program.commands]) {

@@ -194,7 +194,7 @@ export async function list(kind?: ListKind, name?: string, configFile?: string):
   const named = rows.filter((row) => row.name === name);
   if (named.length > 0) return new Map([[kind!, named]]);
   const names = noun === undefined ? all.targets.keys() : rows.map((row) => String(row.name));
-  throw new BadInput(unknownName(noun ?? 'target', name, names), { code: 'unknown-name' });
+  throw BadInput.unknownName(unknownName(noun ?? 'target', name, names));
 }
 
 const singulars: Partial<Record<ListKind, string>> = { workloads: 'workload', nemeses: 'nemesis', models: 'model' };

@@ -88,14 +88,12 @@ export interface Session {
 
 /** Separates the controls from the rest of a function's input. */
 export function splitControls<Input extends Controls>(input: Input): readonly [Session, Omit<Input, keyof Controls>] {
-  if (typeof input !== 'object' || input === null)
-    throw new SpecError('expected an object with the options', { code: 'invalid-value' });
+  if (typeof input !== 'object' || input === null) throw SpecError.invalidValue('expected an object with the options');
   const { signal, onProgress, commandLine, ...rest } = input;
   if (signal && typeof signal.aborted !== 'boolean') {
-    throw new SpecError('signal must be an AbortSignal, such as controller.signal', { code: 'invalid-value' });
+    throw SpecError.invalidValue('signal must be an AbortSignal, such as controller.signal');
   }
-  if (onProgress && typeof onProgress !== 'function')
-    throw new SpecError('onProgress must be a function', { code: 'invalid-value' });
+  if (onProgress && typeof onProgress !== 'function') throw SpecError.invalidValue('onProgress must be a function');
   const emit = (event: ProgressEvent): unknown => {
     try {
       return onProgress?.(event);

@@ -107,7 +107,7 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
   const unknownOperation = scheduled?.operations.find((name) => !operations.includes(name));
   // The runtime refuses the fault if the target has no operations at all.
   if (unknownOperation !== undefined && system.kind === 'server' && system.operations !== undefined)
-    throw new SpecError(unknownName('operation', unknownOperation, operations), { code: 'invalid-schedule' });
+    throw SpecError.invalidSchedule(unknownName('operation', unknownOperation, operations));
   const laterGuarantees = [
     ...(spec.nemesis.includes('upgrade') ? (versions ?? []) : []),
     ...(scheduled?.versions ?? []),
@@ -121,9 +121,8 @@ export function resolveTest(given: TestSpec, registry: Registry): Test {
   const heal = healing(packages);
   const ops = scheduledOps(spec);
   if (ops !== undefined && !workload.checksAnyOps) {
-    throw new SpecError(
+    throw SpecError.invalidSchedule(
       `the ${workload.name} workload can check only complete runs: remove the ops from the schedule`,
-      { code: 'invalid-schedule' },
     );
   }
   const hindrances = faultObstacles(spec, nemeses);
@@ -167,9 +166,7 @@ function triggersOf(system: TestedSystem, spec: TestSpec, names: readonly string
     if (capabilitiesOf(spec.runtime).deterministic) {
       return lookUp('trigger', name, new Map(triggers.map((trigger) => [trigger.name, trigger])));
     }
-    throw new SpecError(`the trigger ${name} requires the simulator: remove it, or use --runtime sim`, {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported(`the trigger ${name} requires the simulator: remove it, or use --runtime sim`);
   });
   const others = names.filter((name) => !isDeclared(name));
   return [...declared, ...serverTriggersOf(system, spec, others)];
@@ -183,7 +180,7 @@ function withSimulator(spec: TestSpec, { kind }: TestedSystem): TestSpec {
 
 function lookUp<Name extends string, Item>(kind: string, name: Name, items: ReadonlyMap<Name, Item>): Item {
   const item = items.get(name);
-  if (item === undefined) throw new SpecError(unknownName(kind, name, items.keys()), { code: 'unknown-name' });
+  if (item === undefined) throw SpecError.unknownName(unknownName(kind, name, items.keys()));
   return item;
 }
 

@@ -119,22 +119,17 @@ export function checkFaults(test: Test, runtime: Runtime): void {
   const [trigger] = test.triggers ?? [];
   const diskRefusal = holdsSyncs(test.triggers) && runtime.refuses('slow-disk', test.system);
   if (diskRefusal) {
-    throw new SpecError(`the ${runtime.name} runtime cannot inject faults during an fsync: ${diskRefusal}`, {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported(`the ${runtime.name} runtime cannot inject faults during an fsync: ${diskRefusal}`);
   }
   if (trigger !== undefined && test.system.kind !== 'server' && runtime.refusesTriggers !== undefined) {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `the ${runtime.name} runtime cannot inject faults at the trigger ${trigger.name}: ${runtime.refusesTriggers}`,
-      { code: 'unsupported' },
     );
   }
   for (const fault of test.faults ?? []) {
     const reason = runtime.refuses(fault, test.system);
     if (reason === undefined) continue;
-    throw new SpecError(`the ${runtime.name} runtime cannot inject the fault ${fault}: ${reason}`, {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported(`the ${runtime.name} runtime cannot inject the fault ${fault}: ${reason}`);
   }
 }
 

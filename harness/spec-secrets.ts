@@ -37,7 +37,5 @@ export function checkUnmasked(spec: TestSpec): void {
     name === 'client'
       ? 'give it again with the real value'
       : "put the real value into the run's reproduce command or schedule file, and run that";
-  throw new SpecError(`--${name} has ${secretMask} in place of a secret: ${advice}`, {
-    code: 'missing-value',
-  });
+  throw SpecError.missingValue(`--${name} has ${secretMask} in place of a secret: ${advice}`);
 }

@@ -31,9 +31,8 @@ export function checkCombination(
   checkTls(system, spec);
   const alone = nemeses.find((each) => each.alone);
   if (alone !== undefined && nemeses.length + (spec.schedule?.faults.length ?? 0) > 1) {
-    throw new SpecError(
+    throw SpecError.conflict(
       `the nemesis ${alone.name} cannot be combined with other faults: remove the other nemeses and scheduled faults`,
-      { code: 'conflict' },
     );
   }
   if (system.kind === 'server' && system.stack !== undefined) checkStack(system, spec);
@@ -43,9 +42,8 @@ export function checkCombination(
   const { client } = specOptions(spec);
   if (client !== undefined) checkClientCommand(system, workload, client);
   else if (!system.services.includes(workload.service)) {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `workload "${workload.name}" needs the ${workload.service} service, but ${system.name} offers ${system.services.join(', ')}: ${workloadsFor(system, workloads)}`,
-      { code: 'unsupported' },
     );
   }
   const { hosts, deterministic } = capabilitiesOf(spec.runtime);
@@ -53,14 +51,10 @@ export function checkCombination(
   if (system.kind === 'server' || system.kind === 'existing-cluster') checkRuntimeAndSize(system, spec);
   else if (!hosts.includes(system.kind)) {
     const choices = orList(runtimesHosting(system.kind));
-    throw new SpecError(`${system.name} cannot run in the ${spec.runtime} runtime: use --runtime ${choices}`, {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported(`${system.name} cannot run in the ${spec.runtime} runtime: use --runtime ${choices}`);
   }
   if (spec.schedule?.steps !== undefined && !deterministic) {
-    throw new SpecError('a schedule with steps requires the simulator: remove the steps, or use --runtime sim', {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported('a schedule with steps requires the simulator: remove the steps, or use --runtime sim');
   }
 }
 
@@ -73,14 +67,10 @@ function checkBalance(spec: TestSpec, { name, keepsToNode }: Workload, alone: Ne
   const policy = balanceOf(spec);
   if (policy === 'own') return;
   if (keepsToNode) {
-    throw new SpecError(`clients of the ${name} workload must stay on one node: remove --balance ${policy}`, {
-      code: 'conflict',
-    });
+    throw SpecError.conflict(`clients of the ${name} workload must stay on one node: remove --balance ${policy}`);
   }
   if (alone !== undefined)
-    throw new SpecError(`the nemesis ${alone.name} chooses the node for each op: remove --balance ${policy}`, {
-      code: 'conflict',
-    });
+    throw SpecError.conflict(`the nemesis ${alone.name} chooses the node for each op: remove --balance ${policy}`);
 }
 
 /** Rejects nemeses that cause unrecoverable damage, unless the user lifted the budget. */
@@ -88,12 +78,9 @@ function checkBudget(system: TestedSystem, spec: TestSpec, nemeses: readonly Nem
   if (budgetOf(spec) === 'none') return;
   const add = 'add --nemesis-budget none to inject it anyway';
   for (const { name: nemesis, damage } of nemeses) {
-    if (damage === 'unnoticed')
-      throw new SpecError(`nodes cannot detect the damage from ${nemesis}: ${add}`, { code: 'unsupported' });
+    if (damage === 'unnoticed') throw SpecError.unsupported(`nodes cannot detect the damage from ${nemesis}: ${add}`);
     if (damage === 'noticed' && !(system.kind === 'state-machine' && toleratesDiskDamage(system))) {
-      throw new SpecError(`${system.name} does not tolerate the disk damage from ${nemesis}: ${add}`, {
-        code: 'unsupported',
-      });
+      throw SpecError.unsupported(`${system.name} does not tolerate the disk damage from ${nemesis}: ${add}`);
     }
   }
 }
@@ -103,23 +90,19 @@ function checkImage(spec: TestSpec): void {
   const { runtime } = spec;
   const option = firstFlagSet(spec, 'image', 'dockerfile');
   if (option === undefined || runtime === 'docker') return;
-  throw new SpecError(`--${option} has no effect in the ${runtime} runtime: remove it, or use --runtime docker`, {
-    code: 'conflict',
-  });
+  throw SpecError.conflict(`--${option} has no effect in the ${runtime} runtime: remove it, or use --runtime docker`);
 }
 
 function checkTls(system: TestedSystem, spec: TestSpec): void {
   if (!specOptions(spec).tls) return;
   if (system.kind !== 'server') {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `--tls applies only to third-party servers that ftest starts, not to ${system.name}: remove --tls`,
-      { code: 'unsupported' },
     );
   }
   if (!system.tls) {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `the target ${system.name} does not support TLS: remove --tls, or add tls: true and a TLS setup to its definition`,
-      { code: 'unsupported' },
     );
   }
 }
@@ -145,24 +128,21 @@ function checkRuntimeAndSize(system: OfKind<'server' | 'existing-cluster'>, spec
       const { entrypoint = [], command = [] } = system.kind === 'server' && !system.stack ? firstPlan(system) : {};
       const [program, first = ''] = [...entrypoint, ...command];
       const given = program === undefined ? '' : `, but it starts with ${`${program} ${first}`.trim()}`;
-      throw new SpecError(
+      throw SpecError.unsupported(
         `${name} can run in the simulator only if the command of its plan is node FILE or npm run SCRIPT${given}: if it is a Node.js program, name its file in the command; otherwise use --runtime ${orList(runtimes)}`,
-        { code: 'unsupported' },
       );
     }
     if (runtime === 'process' && runtimes.includes('namespace')) {
-      throw new SpecError(
+      throw SpecError.unsupported(
         `${name} cannot run in the process runtime, in which all nodes share one network: make its plan use the ports and folder of each placement, or add --runtime ${orList(runtimes)}`,
-        { code: 'unsupported' },
       );
     }
-    throw new SpecError(
+    throw SpecError.unsupported(
       `${name} runs only ${words.join(' or ')}, not in the ${runtime} runtime: add --runtime ${orList(runtimes)}`,
-      { code: 'unsupported' },
     );
   }
   if (sizes !== undefined && !sizes.includes(nodes)) {
-    throw new SpecError(`${name} supports ${sizes.join(' or ')} nodes, not ${nodes}`, { code: 'unsupported' });
+    throw SpecError.unsupported(`${name} supports ${sizes.join(' or ')} nodes, not ${nodes}`);
   }
 }
 
@@ -173,31 +153,26 @@ function checkSimulatedProgram(spec: TestSpec): void {
     ...(balanceOf(spec) === 'haproxy' ? ['--balance haproxy'] : []),
   ];
   if (needsProcess !== undefined) {
-    throw new SpecError(`${needsProcess} starts a process, which the simulator cannot run: use a real runtime`, {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported(`${needsProcess} starts a process, which the simulator cannot run: use a real runtime`);
   }
   if (spec.schedule?.steps !== undefined || specOptions(spec).paranoid) {
     const what = spec.schedule?.steps === undefined ? '--paranoid' : 'a schedule with steps';
-    throw new SpecError(`${what} applies only to state machines, and ${spec.target} is a program`, {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported(`${what} applies only to state machines, and ${spec.target} is a program`);
   }
 }
 
 /** A `--client` can implement any service, but it needs a server to connect to. */
 function checkClientCommand(system: TestedSystem, workload: Workload, command: string): void {
   if (system.kind !== 'server' && system.kind !== 'existing-cluster') {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `--client applies to servers, stacks, and existing clusters, but ftest sends messages directly to the nodes of ${system.name}: remove --client`,
-      { code: 'unsupported' },
     );
   }
-  if (command.trim() === '') throw new SpecError('--client needs a command', { code: 'missing-value' });
+  if (command.trim() === '') throw SpecError.missingValue('--client needs a command');
   if (workload.service === testCommands) {
-    throw new SpecError(`the ${workload.name} workload has no clients: remove --client, or choose another --workload`, {
-      code: 'conflict',
-    });
+    throw SpecError.conflict(
+      `the ${workload.name} workload has no clients: remove --client, or choose another --workload`,
+    );
   }
 }
 
@@ -216,10 +191,10 @@ export function checkNumbers(spec: TestSpec): void {
 
 function checkInteger(what: string, value: number, min: number, max: number): void {
   if (Number.isInteger(value) && value >= min && value <= max) return;
-  throw new SpecError(`${what} must be a whole number from ${min} to ${max}, not ${value}`, { code: 'invalid-value' });
+  throw SpecError.invalidValue(`${what} must be a whole number from ${min} to ${max}, not ${value}`);
 }
 
 function checkRange(what: string, value: number, min: number, max: number, unit: string): void {
   if (value >= min && value <= max) return;
-  throw new SpecError(`${what} must be from ${min} to ${max} ${unit}, not ${value}`, { code: 'invalid-value' });
+  throw SpecError.invalidValue(`${what} must be from ${min} to ${max} ${unit}, not ${value}`);
 }

@@ -176,6 +176,6 @@ export class GrowingHistory {
 
   #throwUnsupported(line: number, problem: string): never {
     const message = `${this.#file}:${line}: --follow ${problem}: check the complete history without --follow`;
-    throw new BadInput(displayText(message), { code: 'unsupported' });
+    throw BadInput.unsupported(displayText(message));
   }
 }

@@ -33,8 +33,7 @@ function createObject(workload: string, options: ModelOptions): Model {
   try {
     return createModel(model, options)!;
   } catch (error) {
-    if (error instanceof TypeError)
-      throw new BadInput(`invalid initial value: ${error.message}`, { code: 'invalid-value' });
+    if (error instanceof TypeError) throw BadInput.invalidValue(`invalid initial value: ${error.message}`);
     throw error;
   }
 }

@@ -36,7 +36,7 @@ export function checkOptions(fields: readonly string[], workload: string, spelli
     const option = options[field]!;
     if (option.workloads.includes(workload)) continue;
     const name = spelling === 'flags' ? option.flag : field;
-    throw new BadInput(`${name} applies to ${displayList(option.workloads)}, not to ${workload}`, { code: 'conflict' });
+    throw BadInput.conflict(`${name} applies to ${displayList(option.workloads)}, not to ${workload}`);
   }
 }
 

@@ -55,7 +55,7 @@ export function prepareInOrder(
   const recorded = prepared(history, workload, { file, initial, models });
   const objects = key === undefined || key === 'key' ? recorded : withKeysFrom(recorded, key);
   if (objects !== recorded && objects.keys.length === 0) {
-    throw new BadInput(`${file}: no op has a key in the field ${displayText(`"${key}"`)}`, { code: 'invalid-history' });
+    throw BadInput.invalidHistory(`${file}: no op has a key in the field ${displayText(`"${key}"`)}`);
   }
   return order === 'time' ? inTimeOrder(objects, file) : { history: objects };
 }
@@ -80,6 +80,6 @@ async function read(source: HistorySource, onProgress: (bytes: number) => void):
   } catch (error) {
     const { code, syscall } = error as NodeJS.ErrnoException;
     if (syscall === undefined) throw error;
-    throw new BadInput(`cannot read the file ${source.name} (${code})`, { code: 'file-access' });
+    throw BadInput.fileAccess(`cannot read the file ${source.name} (${code})`);
   }
 }

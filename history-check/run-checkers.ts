@@ -91,7 +91,7 @@ function mismatchError(
   const problem = fs.includes(f)
     ? message
     : `the op is ${f.slice(0, 40)}, but ${withArticle(workload)} supports only ${fs.join(', ')}`;
-  return new BadInput(displayText(`${file}:${history.line(index)}: ${problem}`), { code: 'invalid-history' });
+  return BadInput.invalidHistory(displayText(`${file}:${history.line(index)}: ${problem}`));
 }
 
 /** The verdict on a history without client ops. */

@@ -86,9 +86,8 @@ export function sharedInitialValue(
   { initial }: SuppliedFacts['objects'],
 ): { readonly initial?: Value } {
   if (typeof initial === 'object' && initial !== null && !(initial instanceof Keyword)) {
-    throw new BadInput(
+    throw BadInput.invalidValue(
       `--initial for ${subject} must be a single value for all registers, not a collection or unknown`,
-      { code: 'invalid-value' },
     );
   }
   return initial === undefined ? {} : { initial };

@@ -36,18 +36,16 @@ export function modelsNamed(text: string): readonly string[] {
   for (const name of names) {
     if (knownModels.includes(name)) continue;
     const isWorkload = checkableWorkloads.has(name);
-    throw new BadInput(
+    throw BadInput.unknownName(
       isWorkload
         ? `${name} is a workload, not a model: use --workload ${name}`
         : unknownName('model', name, knownModels),
-      { code: 'unknown-name' },
     );
   }
   const objectModel = names.find((name) => !transactionModels.includes(name));
   if (objectModel === undefined || names.length === 1) return names;
-  throw new BadInput(
+  throw BadInput.conflict(
     `the object model ${objectModel} cannot be combined with other models: pass --model one object model, or several transactional models`,
-    { code: 'conflict' },
   );
 }
 
@@ -72,8 +70,7 @@ export function createChecker(
   custom = noCustomWorkloads,
 ): HistoryChecker {
   const workload = checkableWorkloads.get(name) ?? custom.get(name);
-  if (workload === undefined)
-    throw new BadInput(unknownName('workload', name, workloadsOf(models, custom)), { code: 'unknown-name' });
+  if (workload === undefined) throw BadInput.unknownName(unknownName('workload', name, workloadsOf(models, custom)));
   const unsupported = models.filter((model) => !workload.models.includes(model));
   if (unsupported.length > 0) {
     const noun = unsupported.length > 1 ? 'models' : 'model';
@@ -81,9 +78,9 @@ export function createChecker(
       workload.models.length === 0
         ? ', which defines its own properties: omit --model'
         : `, only to ${workloadsOf(models, custom).join(', ')}`;
-    throw new BadInput(`the ${noun} ${unsupported.join(', ')} cannot be applied to the workload ${name}${advice}`, {
-      code: 'unsupported',
-    });
+    throw BadInput.unsupported(
+      `the ${noun} ${unsupported.join(', ')} cannot be applied to the workload ${name}${advice}`,
+    );
   }
   const { objects, transactions, properties = {}, spelling = 'flags' } = facts;
   checkOptions(Object.keys({ ...objects, ...transactions, ...properties }), name, spelling);
@@ -107,9 +104,9 @@ export function createCheckerFor(
   if (models.length === 0 && weakerModel !== undefined) return createChecker(name, [weakerModel], facts, custom);
   const subject = checker.model ?? `the workload ${name}`;
   const advice = weakerModel === undefined ? '' : `: use the model ${weakerModel} instead`;
-  throw new BadInput(`${subject} needs real-time order, but the history does not record when its ops began${advice}`, {
-    code: 'unsupported',
-  });
+  throw BadInput.unsupported(
+    `${subject} needs real-time order, but the history does not record when its ops began${advice}`,
+  );
 }
 
 /** For each kind of workload, the strongest model that ignores real-time order. */

@@ -41,11 +41,10 @@ function nodesNamed(
   const nodes = named.get(name);
   if (nodes !== undefined) return nodes;
   const known = [...(name === text ? words : []), ...named.keys()];
-  throw new SpecError(
+  throw SpecError.unknownName(
     known.length === 0
       ? `--${flagOf(option)} cannot be aimed at "${name}", because ${spec.target} has no services or roles`
       : unknownName(`--${flagOf(option)} value`, name, known),
-    { code: 'unknown-name' },
   );
 }
 
@@ -70,8 +69,6 @@ export function readLinkAims(setting: Setting, option: ListOption, words: readon
         : nodesNamed(second, setting, option, []);
     const pairs = pairsBetween(some, others);
     if (pairs.length > 0) return { aim: text.split(':').map(bareName).join(':'), pairs };
-    throw new SpecError(`--${flagOf(option)} ${text} selects no links: name two services, such as app:db`, {
-      code: 'conflict',
-    });
+    throw SpecError.conflict(`--${flagOf(option)} ${text} selects no links: name two services, such as app:db`);
   });
 }

@@ -81,25 +81,20 @@ interface State {
 export function defineNemesis(definition: NemesisDefinition): Nemesis {
   const { name, summary = '', faults, nodesMin, next } = definition;
   if (typeof name !== 'string' || !nameForm.test(name)) {
-    throw new SpecError(`invalid nemesis name ${JSON.stringify(name)}: use a-z, 0-9, and -, and start with a letter`, {
-      code: 'invalid-definition',
-    });
+    throw SpecError.invalidDefinition(
+      `invalid nemesis name ${JSON.stringify(name)}: use a-z, 0-9, and -, and start with a letter`,
+    );
   }
-  const wrong = (what: string): SpecError =>
-    new SpecError(`the nemesis ${name} ${what}`, { code: 'invalid-definition' });
+  const wrong = (what: string): SpecError => SpecError.invalidDefinition(`the nemesis ${name} ${what}`);
   const unknown = Object.keys(definition).find((field) => !(field in known));
   if (unknown !== undefined) {
-    throw new SpecError(unknownName(`field of the nemesis ${name}`, unknown, Object.keys(known)), {
-      code: 'invalid-definition',
-    });
+    throw SpecError.invalidDefinition(unknownName(`field of the nemesis ${name}`, unknown, Object.keys(known)));
   }
   if (!Array.isArray(faults) || faults.length === 0)
     throw wrong("must list the faults that it injects, such as faults: ['kill']");
   const unknownFault = faults.find((fault) => !faultNames.includes(fault));
   if (unknownFault !== undefined)
-    throw new SpecError(`the nemesis ${name} has an ${unknownName('fault', unknownFault, faultNames)}`, {
-      code: 'invalid-definition',
-    });
+    throw SpecError.invalidDefinition(`the nemesis ${name} has an ${unknownName('fault', unknownFault, faultNames)}`);
   if (typeof next !== 'function') throw wrong('must have a next function that returns the next fault');
   checkFieldTypes(definition, { 'a number': ['nodesMin'] }, wrong);
   const ends = inversesOf(faults);

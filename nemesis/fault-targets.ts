@@ -44,9 +44,9 @@ export function readFaultTargets(setting: Setting, option: ListOption | undefine
   for (const selector of chosen) {
     if (selectable(selector).length > 0) continue;
     const where = roles === undefined ? `a cluster of ${nodeIds.length}` : 'any role';
-    throw new SpecError(`--${option} ${selector} selects no nodes in ${where}: use another selector or more nodes`, {
-      code: 'conflict',
-    });
+    throw SpecError.conflict(
+      `--${option} ${selector} selects no nodes in ${where}: use another selector or more nodes`,
+    );
   }
   const aims: readonly Aim[] = [...chosen, ...named];
   const eligible = (aim: Aim | undefined, view: ClusterView, hittable: readonly string[]): readonly string[] =>

@@ -14,9 +14,7 @@ const singleProcessNemesis = (f: 'kill-process' | 'pause-process', summary: stri
   alternating(f, { name: f, summary }, ({ spec, processes = new Map<string, readonly string[]>() }) => {
     const known = [...new Set([...processes.values()].flat())];
     if (known.length === 0)
-      throw new SpecError(`${f} needs nodes with several processes, but ${spec.target} has none`, {
-        code: 'unsupported',
-      });
+      throw SpecError.unsupported(`${f} needs nodes with several processes, but ${spec.target} has none`);
     const names = readChoices(spec, 'process', known) ?? known;
     const having = (name: string, view: ClusterView) =>
       running(view).filter((node) => processes.get(node)?.includes(name));

@@ -23,11 +23,8 @@ export const operationNemesis: Nemesis = {
   faults: ['operate', 'end-operations'],
   create({ spec, operations = [] }) {
     if (operations.length === 0) {
-      throw new SpecError(
+      throw SpecError.unsupported(
         `the nemesis operation needs a target that declares operations, but ${spec.target} has none`,
-        {
-          code: 'unsupported',
-        },
       );
     }
     const names = readChoices(spec, 'operation', operations) ?? operations;

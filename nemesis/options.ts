@@ -26,8 +26,7 @@ export function readChoices<Name extends string>(
 ): readonly Name[] | undefined {
   return specOptions(spec)[option]?.map((text) => {
     const name = names.find((known) => known === text);
-    if (name === undefined)
-      throw new SpecError(unknownName(`--${flagOf(option)} value`, text, names), { code: 'unknown-name' });
+    if (name === undefined) throw SpecError.unknownName(unknownName(`--${flagOf(option)} value`, text, names));
     return name;
   });
 }

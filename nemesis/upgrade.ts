@@ -25,9 +25,8 @@ export const upgradeNemesis: Nemesis = {
   nodesMin: 2,
   create({ spec, nodeIds, versions }) {
     if (versions === undefined) {
-      throw new SpecError(
+      throw SpecError.missingValue(
         'the upgrade nemesis needs a version to upgrade to: add --upgrade-to, such as bug=NAME or version=3.6',
-        { code: 'missing-value' },
       );
     }
     const [before, after] = versions;

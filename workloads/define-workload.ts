@@ -108,22 +108,21 @@ const namePattern = /^[a-z][a-z0-9-]*$/;
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, summary = '', service = name, reads = [], probes, model, check } = definition;
   if (typeof name !== 'string' || !namePattern.test(name)) {
-    throw new SpecError(`invalid workload name ${JSON.stringify(name)}: use a-z, 0-9, and -, and start with a letter`, {
-      code: 'invalid-definition',
-    });
+    throw SpecError.invalidDefinition(
+      `invalid workload name ${JSON.stringify(name)}: use a-z, 0-9, and -, and start with a letter`,
+    );
   }
   const definitionError = (problem: string): SpecError =>
-    new SpecError(`the workload ${name} ${problem}`, { code: 'invalid-definition' });
+    SpecError.invalidDefinition(`the workload ${name} ${problem}`);
   const unknownField = Object.keys(definition).find((field) => !(field in knownFields));
   if (unknownField !== undefined) {
-    throw new SpecError(unknownName(`field of the workload ${name}`, unknownField, Object.keys(knownFields)), {
-      code: 'invalid-definition',
-    });
+    throw SpecError.invalidDefinition(
+      unknownName(`field of the workload ${name}`, unknownField, Object.keys(knownFields)),
+    );
   }
   if (definition.service !== undefined && !services.has(service)) {
-    throw new SpecError(
+    throw SpecError.invalidDefinition(
       `the workload ${name} has an ${unknownName('service', service, services.keys())} (omit service to define a new one)`,
-      { code: 'invalid-definition' },
     );
   }
   if (definition.service === undefined && services.has(name)) {

@@ -6,7 +6,5 @@ import { SpecError, type TestSpec } from '../harness/spec.ts';
 export function integerOption(spec: TestSpec, field: NumberOption, fallback: number, min: number, max: number): number {
   const value = specOptions(spec)[field] ?? fallback;
   if (value >= min && value <= max) return value;
-  throw new SpecError(`${flagOf(field)} must be a whole number from ${min} to ${max}, not ${value}`, {
-    code: 'invalid-value',
-  });
+  throw SpecError.invalidValue(`${flagOf(field)} must be a whole number from ${min} to ${max}, not ${value}`);
 }

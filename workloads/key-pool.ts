@@ -64,9 +64,8 @@ function cumulativeWeightsOf(distribution: string, count: number, base: number):
     cumulativeWeights.push(sum);
   }
   if (sum <= weightSumMax) return cumulativeWeights;
-  throw new SpecError(
+  throw SpecError.invalidValue(
     `${count} keys are too many for an exponential distribution with base ${base}: lower --key-count, or use --key-dist uniform`,
-    { code: 'invalid-value' },
   );
 }
 

@@ -103,8 +103,7 @@ const smallOps = (readPercent: number | undefined): Generator =>
 
 function opsOf(spec: TestSpec): Generator {
   const { values, reads: readPercent } = specOptions(spec);
-  if (readPercent === 100)
-    throw new SpecError('reads must be a percentage from 0 to 99, not 100', { code: 'invalid-value' });
+  if (readPercent === 100) throw SpecError.invalidValue('reads must be a percentage from 0 to 99, not 100');
   return values === 'small' ? smallOps(readPercent) : distinctOps(readPercent, 0, []);
 }
 
@@ -112,9 +111,8 @@ function opsOf(spec: TestSpec): Generator {
 function hasOneKey(spec: TestSpec): boolean {
   const { keyCount: count } = specOptions(spec);
   if (count === undefined || count === 1) return count === 1;
-  throw new SpecError(
+  throw SpecError.invalidValue(
     `the register workload supports only --key-count 1, got ${count}: omit it to use a sequence of keys`,
-    { code: 'invalid-value' },
   );
 }
 

@@ -11,15 +11,11 @@ import { showPage } from '../terminal/show-page.ts';
 export async function openCommand(run: string | undefined, { store }: Options<'open'>): Promise<ExitCode> {
   const given = run ?? latestIn(store);
   if (given === undefined) {
-    throw new BadInput(`${store} contains no runs: pass a run's folder, or select another store with --store`, {
-      code: 'not-a-run',
-    });
+    throw BadInput.notARun(`${store} contains no runs: pass a run's folder, or select another store with --store`);
   }
   const report = join(readRun(given).path, 'index.html');
   if (!existsSync(report)) {
-    throw new BadInput(`${given} has no index.html: create it with ${asTyped(`ftest report ${given}`)}`, {
-      code: 'file-access',
-    });
+    throw BadInput.fileAccess(`${given} has no index.html: create it with ${asTyped(`ftest report ${given}`)}`);
   }
   await showPage(report);
   return exitCodes.valid;

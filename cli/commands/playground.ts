@@ -17,16 +17,14 @@ export async function playgroundCommand(
 ): Promise<ExitCode> {
   const latest = join(store, 'latest');
   if (given === undefined && !existsSync(latest)) {
-    throw new BadInput(
+    throw BadInput.notARun(
       `${store} contains no runs: pass a run's folder or a schedule, or select another store with --store`,
-      { code: 'not-a-run' },
     );
   }
   const path = given ?? latest;
   const { spec, page, sha256 } = await read(path, config);
   const reason = notPlayable(spec);
-  if (reason !== undefined)
-    throw new BadInput(`the playground cannot open ${path}: ${reason}`, { code: 'unsupported' });
+  if (reason !== undefined) throw BadInput.unsupported(`the playground cannot open ${path}: ${reason}`);
   const ownCode =
     spec.config === undefined
       ? ''

@@ -38,10 +38,10 @@ export function runProgramCommand(args: readonly string[], given: GivenOptions<'
 async function test(fields: object, options: RunOptions): Promise<ExitCode> {
   const isMany = [options.runs, options.forMs, options.shard, options.queue].some((value) => value !== undefined);
   if (options.keepGoing && !isMany) {
-    throw new BadInput('--keep-going has no effect on a single run: add --runs N or --for 5m', { code: 'conflict' });
+    throw BadInput.conflict('--keep-going has no effect on a single run: add --runs N or --for 5m');
   }
   if (options.shard !== undefined && options.expect !== undefined) {
-    throw new BadInput('--expect applies to all shards together: pass it to ftest merge instead', { code: 'conflict' });
+    throw BadInput.conflict('--expect applies to all shards together: pass it to ftest merge instead');
   }
   return (isMany ? many : one)({ ...fields, store: withDefaults('test', options).store } as ProgramRunSpec, options);
 }

@@ -10,18 +10,15 @@ import { type ExitCode, exitCodes } from '../exit.ts';
 import { onInterrupt } from '../terminal/interrupt.ts';
 
 export async function serveCommand({ store, port }: Options<'serve'>): Promise<ExitCode> {
-  if (!existsSync(store)) {
-    throw new BadInput(`${store} does not exist: select a store with --store`, { code: 'file-access' });
-  }
+  if (!existsSync(store)) throw BadInput.fileAccess(`${store} does not exist: select a store with --store`);
   const server = createStoreServer(store);
   const interrupt = onInterrupt(() => {});
   try {
     server.listen(port, '127.0.0.1');
     await once(server, 'listening').catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE' && error.code !== 'EACCES') throw error;
-      throw new BadInput(
+      throw BadInput.unavailable(
         `cannot listen on port ${port} (${error.code}): choose another with --port, or use 0 for a free one`,
-        { code: 'unavailable' },
       );
     });
     process.stdout.write(`http://127.0.0.1:${(server.address() as AddressInfo).port}/\n`);

@@ -19,16 +19,12 @@ export async function refuseExtraWords(
   const isTarget = targets.has(fullTargetName(word));
   if (target === undefined) {
     if (isTarget && nearMatches(first, commandNames).length === 0) {
-      throw new BadInput(`unknown command "${first}": to run a test, use ${asTyped(`ftest ${word}`)}`, {
-        code: 'unknown-name',
-      });
+      throw BadInput.unknownName(`unknown command "${first}": to run a test, use ${asTyped(`ftest ${word}`)}`);
     }
-    throw new BadInput(unknownName('target or command', first, [...commandNames, ...targets.keys()]), {
-      code: 'unknown-name',
-    });
+    throw BadInput.unknownName(unknownName('target or command', first, [...commandNames, ...targets.keys()]));
   }
   const unexpected = (advice: string): BadInput =>
-    new BadInput(`unexpected argument "${word}" after ${first}: ${advice}`, { code: 'invalid-value' });
+    BadInput.invalidValue(`unexpected argument "${word}" after ${first}: ${advice}`);
   if (isTarget) throw unexpected('test one target at a time');
   if (nemeses.has(word)) throw unexpected(`did you mean --nemesis ${[...nemesis, word].join(',')}?`);
   if (workloads.has(word)) throw unexpected(`did you mean --workload ${word}?`);

@@ -77,7 +77,7 @@ export function refuseOptionsAsValues(command: Command): void {
     const read = option.parseArg;
     option.argParser((text: string, previous: unknown) => {
       if (/^--?[a-z]/i.test(text))
-        throw new BadInput(`${missingValue(option)}, but is followed by the option ${text}`, { code: 'missing-value' });
+        throw BadInput.missingValue(`${missingValue(option)}, but is followed by the option ${text}`);
       return read === undefined ? text : read(text, previous);
     });
   }

@@ -61,13 +61,13 @@ function readArguments(args: readonly string[]): Campaign {
   });
   const system = targets.get(positionals[0] ?? '');
   if (system === undefined || positionals.length > 1) {
-    throw new BadInput(`expected one target (${[...targets.keys()].join(', ')}), got "${positionals.join(' ')}"`, {
-      code: 'invalid-value',
-    });
+    throw BadInput.invalidValue(
+      `expected one target (${[...targets.keys()].join(', ')}), got "${positionals.join(' ')}"`,
+    );
   }
   const workload = values.workload ?? system.defaultWorkload;
   if (workload !== 'all' && !workloadsOf(system).includes(workload)) {
-    throw new BadInput(unknownName('workload', workload, ['all', ...workloadsOf(system)]), { code: 'unknown-name' });
+    throw BadInput.unknownName(unknownName('workload', workload, ['all', ...workloadsOf(system)]));
   }
   return {
     system,
@@ -142,8 +142,7 @@ async function runAll(campaign: Campaign): Promise<Tally> {
         tally.add(results);
         if (results.valid !== true) report(spec, reasons(results));
       } catch (error) {
-        if (error instanceof Error && error.name === 'SpecError')
-          throw new BadInput(error.message, { code: 'invalid-value' });
+        if (error instanceof Error && error.name === 'SpecError') throw BadInput.invalidValue(error.message);
         tally.addError();
         report(spec, `run failed: ${error instanceof Error ? error.message : error}`);
       }

@@ -42,7 +42,7 @@ export async function checkFiles(input: CheckFilesOptions): Promise<CheckedHisto
   const [session, { files: paths, evidence = true, ...fields }] = splitControls(input);
   const options = readOptions('check', fields, ['files', 'evidence']);
   if (!Array.isArray(paths) || paths.length === 0)
-    throw new BadInput("files must be a list of paths, such as ['history.edn']", { code: 'invalid-value' });
+    throw BadInput.invalidValue("files must be a list of paths, such as ['history.edn']");
   if (options.html !== undefined) checkWritable('--html', options.html);
   const custom = await loadCustomWorkloads(options);
   const models = options.model === undefined ? [] : modelsNamed(options.model);
@@ -50,12 +50,11 @@ export async function checkFiles(input: CheckFilesOptions): Promise<CheckedHisto
   // Reject misspelt names before reading anything large.
   if (options.workload !== undefined) createChecker(options.workload, models, facts, custom);
   const separateSources = paths.flatMap(sourcesOf);
-  if (paths.filter((path) => path === '-').length > 1)
-    throw new BadInput('stdin (-) can be given only once', { code: 'conflict' });
+  if (paths.filter((path) => path === '-').length > 1) throw BadInput.conflict('stdin (-) can be given only once');
   const sources = options.merge ? [mergedSource(paths, separateSources)] : separateSources;
   const plan = { ...session, options, evidence, models, facts, custom, warnedOptions: new Set<string>() };
   const { files, reported } = await checkEach(sources, plan);
-  if (files.length === 0) throw new BadInput(`no histories found in ${paths.join(', ')}`, { code: 'invalid-history' });
+  if (files.length === 0) throw BadInput.invalidHistory(`no histories found in ${paths.join(', ')}`);
   if (options.html !== undefined) {
     const { historyReport } = await import('../../reports/html/history-report.ts');
     writeFileSync(options.html, historyReport(reported));

@@ -23,9 +23,8 @@ export async function checkWithRunCheckers(
   const builtIn = spec.program === undefined ? workloads.get(spec.workload) : undefined;
   const workload = builtIn ?? (await registryOf(spec)).workloads.get(spec.workload);
   if (workload === undefined) {
-    throw new BadInput(
+    throw BadInput.unknownName(
       `${path} uses the unknown workload ${spec.workload}: pass --workload, or --config with the file that defines it`,
-      { code: 'unknown-name' },
     );
   }
   const nodeIds = nodeIdsOf(spec);

@@ -155,9 +155,8 @@ function reportIneffectiveOptions(
   const hasOrder =
     model === 'linearizable' || model === 'sequential' || checkableWorkloads.get(workload)?.kind === 'transactions';
   if (options.linearization && !hasOrder) {
-    throw new BadInput(
+    throw BadInput.unsupported(
       `--linearization needs the model linearizable or sequential, or a transactional workload, and does not work with ${subject}`,
-      { code: 'unsupported' },
     );
   }
   const ineffective = [

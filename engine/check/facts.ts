@@ -46,7 +46,7 @@ export function factsOf(options: GivenOptions<'check'>): Facts {
 function readTotal(text: string): Value {
   const total = readValue('--total', text);
   if (fixedPointOf(total) !== undefined) return total;
-  throw new BadInput(`--total expects a number, got ${JSON.stringify(text)}`, { code: 'invalid-value' });
+  throw BadInput.invalidValue(`--total expects a number, got ${JSON.stringify(text)}`);
 }
 
 /** Parses `[0, 1]` or `0,1`. */

@@ -47,7 +47,7 @@ export async function followHistory(path: string, options: FollowOptions): Promi
   const { signal, onProgress } = options;
   const initial = options.initial === undefined ? {} : { initial: readValue('--initial', options.initial) };
   if (entriesOf(initial.initial ?? null) !== undefined || isUnknown(initial.initial)) {
-    throw new BadInput('with --follow, --initial must be a single value for all registers', { code: 'unsupported' });
+    throw BadInput.unsupported('with --follow, --initial must be a single value for all registers');
   }
   const registers = new IncrementalRegisterChecker(initial);
   const history = new GrowingHistory(path);
@@ -105,9 +105,8 @@ class LineSplitter {
     try {
       return this.#decoder.decode(bytes, { stream: true });
     } catch {
-      throw new BadInput(
+      throw BadInput.invalidHistory(
         '--follow reads uncompressed UTF-8, but the input has other bytes: check it without --follow',
-        { code: 'invalid-history' },
       );
     }
   }
@@ -133,10 +132,9 @@ async function* linesOfFile(path: string, signal: AbortSignal): AsyncGenerator<r
   const isFolder = statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
   const file = isFolder ? findHistory(path) : path;
   if (file === undefined || !existsSync(file)) {
-    throw new BadInput(`${path} is neither a history file nor a run's folder`, { code: 'file-access' });
+    throw BadInput.fileAccess(`${path} is neither a history file nor a run's folder`);
   }
-  if (file.endsWith('.gz'))
-    throw new BadInput(`${path} is compressed: check it without --follow`, { code: 'unsupported' });
+  if (file.endsWith('.gz')) throw BadInput.unsupported(`${path} is compressed: check it without --follow`);
   const results = join(dirname(file), 'results.json');
   const isRun = existsSync(join(dirname(file), 'test.json'));
   const fd = openSync(file, 'r');

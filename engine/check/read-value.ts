@@ -14,9 +14,8 @@ export function readValue(option: string, text: string): Value {
   const value = parsed(parseJson, text) ?? parsed(parseEdn, text);
   const isWord = value?.[0] instanceof Literal && !isUnknown(value[0]) && /^[^\d\\+-]/.test(value[0].text);
   if (value !== undefined && !isWord) return value[0];
-  throw new BadInput(
+  throw BadInput.invalidValue(
     `${option} expects a JSON or EDN value, such as 0, nil, "a", {"x": 0}, or unknown, got ${JSON.stringify(text)}`,
-    { code: 'invalid-value' },
   );
 }
 

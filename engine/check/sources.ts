@@ -36,17 +36,14 @@ export function sourcesOf(path: string): readonly Source[] {
   if (path === '-') return [{ name: 'stdin', input: process.stdin, found: false }];
   const stat = statSync(path, { throwIfNoEntry: false });
   if (stat === undefined) {
-    throw new BadInput(
+    throw BadInput.fileAccess(
       `${path} does not exist: expected a history, a run's folder, or a folder of histories${exampleHint(path)}`,
-      {
-        code: 'file-access',
-      },
     );
   }
   if (!stat.isDirectory()) return [{ name: path, input: path, found: false }];
   const sources = sourcesWithin(path);
   if (sources.length > 0) return sources;
-  throw new BadInput(`${path} is empty: expected histories, or a run with a test.json`, { code: 'file-access' });
+  throw BadInput.fileAccess(`${path} is empty: expected histories, or a run with a test.json`);
 }
 
 /** A folder that is still to be searched. */
@@ -110,7 +107,7 @@ function entriesOf(folder: string): readonly Dirent[] {
     return readdirSync(folder, { withFileTypes: true });
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException;
-    throw new BadInput(`cannot read the folder ${folder} (${code})`, { code: 'file-access' });
+    throw BadInput.fileAccess(`cannot read the folder ${folder} (${code})`);
   }
 }
 
@@ -130,7 +127,7 @@ function runIn(folder: string, isFound: boolean): Source {
 
 /** An input that fails when it is read. */
 const failingInput = (message: string): AsyncIterable<Uint8Array> => ({
-  [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(new BadInput(message, { code: 'not-a-run' })) }),
+  [Symbol.asyncIterator]: () => ({ next: () => Promise.reject(BadInput.notARun(message)) }),
 });
 
 /** Combines several logs into one source. */

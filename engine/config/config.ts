@@ -51,23 +51,20 @@ export function cachedRegistryOf(spec: TestSpec): Promise<Registry> {
 /** Throws a BadInput that names the file and, if possible, the line. */
 async function load(path: string): Promise<LoadedConfig> {
   if (!statSync(path, { throwIfNoEntry: false })?.isFile()) {
-    throw new BadInput(
+    throw BadInput.fileAccess(
       `cannot find the config file ${path}: check the current folder, or pass --config${exampleHint(path)}`,
-      {
-        code: 'file-access',
-      },
     );
   }
   const given = await evaluate(path);
   if (given === undefined) {
-    throw new BadInput(`${path} has no default export: write export default defineConfig({ targets: [ … ] })`, {
-      code: 'invalid-definition',
-    });
+    throw BadInput.invalidDefinition(
+      `${path} has no default export: write export default defineConfig({ targets: [ … ] })`,
+    );
   }
   try {
     return { path, ...defineConfig(given as Parameters<typeof defineConfig>[0]) };
   } catch (error) {
-    throw new BadInput(`cannot load ${path}: ${reasonOf(error)}`, { code: 'invalid-definition', cause: error });
+    throw BadInput.invalidDefinition(`cannot load ${path}: ${reasonOf(error)}`, error);
   }
 }
 
@@ -87,10 +84,10 @@ async function evaluate(path: string): Promise<unknown> {
     return (await Promise.race([loaded, idle.ended])).default;
   } catch (error) {
     const where = locationOf(error);
-    throw new BadInput(`cannot load ${path}: ${where === undefined ? '' : `${where}: `}${reasonOf(error)}`, {
-      code: 'invalid-definition',
-      cause: error,
-    });
+    throw BadInput.invalidDefinition(
+      `cannot load ${path}: ${where === undefined ? '' : `${where}: `}${reasonOf(error)}`,
+      error,
+    );
   } finally {
     idle.forget();
   }

@@ -28,7 +28,7 @@ export interface Config {
   readonly models?: readonly Model[];
 }
 
-const invalid = (message: string): SpecError => new SpecError(message, { code: 'invalid-definition' });
+const invalid = (message: string): SpecError => SpecError.invalidDefinition(message);
 
 const parts = ['targets', 'workloads', 'nemeses', 'models'] as const;
 

@@ -84,11 +84,8 @@ export function defineCluster(definition: ClusterDefinition<FaultDefinitions>): 
  */
 export function checkDefaultWorkload(target: Target, own?: readonly Workload[]): void {
   if (typeof target.defaultWorkload !== 'string') {
-    throw new SpecError(
+    throw SpecError.invalidDefinition(
       `the target ${target.name} must have a defaultWorkload, the name of a workload such as register`,
-      {
-        code: 'invalid-definition',
-      },
     );
   }
   checkWorkload(target, target.defaultWorkload, own);
@@ -100,14 +97,11 @@ function checkWorkload({ name, defaultWorkload, services }: Target, wanted: stri
   if (workload === undefined) {
     if (own === undefined && services.includes(wanted)) return;
     const known = [...workloads.keys(), ...(own ?? []).map((each) => each.name)];
-    throw new SpecError(`the target ${name}: ${unknownName('workload', wanted, known)}`, {
-      code: 'invalid-definition',
-    });
+    throw SpecError.invalidDefinition(`the target ${name}: ${unknownName('workload', wanted, known)}`);
   }
   if (services.includes(workload.service)) return;
-  throw new SpecError(
+  throw SpecError.invalidDefinition(
     `the target ${name}: its ${wanted === defaultWorkload ? 'default ' : ''}workload ${wanted} needs the service ${workload.service}, but it offers only ${services.join(', ')}`,
-    { code: 'invalid-definition' },
   );
 }
 
@@ -133,15 +127,14 @@ export function checkGuarantees({ name, services, guarantees = [] }: Target, own
   const checkers = [...checkerNames(own ?? []), ...(own === undefined ? services : [])];
   for (const { property, under } of guarantees) {
     if (!checkers.includes(property)) {
-      throw new SpecError(`the target ${name} guarantees an ${unknownName('property', property, checkers)}`, {
-        code: 'invalid-definition',
-      });
+      throw SpecError.invalidDefinition(
+        `the target ${name} guarantees an ${unknownName('property', property, checkers)}`,
+      );
     }
     const unknown = typeof under === 'string' ? undefined : under.find((fault) => !faultNames.includes(fault));
     if (unknown !== undefined) {
-      throw new SpecError(
+      throw SpecError.invalidDefinition(
         `the target ${name} guarantees ${property} under an ${unknownName('fault', unknown, faultNames)}`,
-        { code: 'invalid-definition' },
       );
     }
   }

@@ -33,9 +33,7 @@ export interface TargetExtension extends Partial<TargetDefinition> {
 export function extendTarget(base: ContainerSystem, extension: TargetExtension): Defined<ContainerSystem> {
   const { flags = [], image, programDir, clients = {}, plan = base.plan, ...fields } = withBothNames(extension);
   if (image !== undefined && programDir !== undefined) {
-    throw new SpecError(`the target ${fields.name} must have either image or programDir, not both`, {
-      code: 'invalid-definition',
-    });
+    throw SpecError.invalidDefinition(`the target ${fields.name} must have either image or programDir, not both`);
   }
   const ofVersion = (placement: Placement): ContainerPlan => {
     if (placement.programDir !== undefined) return plan(placement);
@@ -63,9 +61,7 @@ function withFlags(name: string, plan: ContainerPlan, flags: readonly string[]):
   const isScript = /(^|\/)(ba|da)?sh$/.test(program) && option === '-c';
   // Otherwise the flags would be dropped silently, or would replace the image's default command.
   if (isScript ? !script.includes('"$@"') : program === '' && plan.command === undefined) {
-    throw new SpecError(`the command of ${name} takes no further flags: change its plan instead`, {
-      code: 'invalid-definition',
-    });
+    throw SpecError.invalidDefinition(`the command of ${name} takes no further flags: change its plan instead`);
   }
   // The first word after a shell script becomes its name, not an argument.
   const extended = { command: [...command, ...(isScript && scriptName === undefined ? [name] : []), ...flags] };

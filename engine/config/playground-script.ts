@@ -41,7 +41,5 @@ function find(jiti: Jiti, specifier: string, importer: string, name: string): st
   const found = isBuiltin(specifier) ? undefined : jiti.esmResolve(specifier, { parentURL: importer, try: true });
   if (found?.startsWith('file:')) return fileURLToPath(found);
   const why = isBuiltin(specifier) ? 'Node.js modules are not available in a browser' : 'it was not found';
-  throw new BadInput(displayText(`${name} imports ${specifier}, which the playground cannot load: ${why}`), {
-    code: 'unsupported',
-  });
+  throw BadInput.unsupported(displayText(`${name} imports ${specifier}, which the playground cannot load: ${why}`));
 }

@@ -22,7 +22,7 @@ export async function realTimeMode(prepared: PreparedTest<'explore'>, session: S
   const { spec, registry, isLocal, options, given, test } = prepared;
   const isQueued = options.queue !== undefined;
   const unsendable = isQueued && (await import('../fleet/block.ts')).unqueueable(spec);
-  if (unsendable) throw new SpecError(unsendable, { code: 'conflict' });
+  if (unsendable) throw SpecError.conflict(unsendable);
   const space = await realSpaceOf(prepared);
   const workers = new RealRuns(options.workers ?? availableParallelism(), isLocal ? registry : undefined);
   const noDisks = test.system.kind === 'server' && space.runtime.refuses('lose-unfsynced', test.system);
@@ -51,9 +51,8 @@ export async function realTimeMode(prepared: PreparedTest<'explore'>, session: S
 
 async function realSpaceOf({ spec, registry, isLocal, given, test }: PreparedTest<'explore'>): Promise<RealSpace> {
   if (test.system.kind === 'existing-cluster') {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `explore needs a target that ftest starts, but ${spec.target} is an existing cluster: use --runs or --for instead`,
-      { code: 'unsupported' },
     );
   }
   const runtime = await registry.runtimes.get(spec.runtime)!();

@@ -44,7 +44,7 @@ const noRound: Round = { jobs: [], reports: [] };
 function throwIfNoneStarted({ progress, doubts, findings }: Exploration): void {
   const failed = doubts.find(({ checker }) => checker === startUp);
   if (failed !== undefined && progress.simulatedMs === 0 && findings.length === 0)
-    throw new BadInput(failed.reason, { code: 'invalid-definition' });
+    throw BadInput.invalidDefinition(failed.reason);
 }
 
 /** Jobs start until a limit is reached. Ending the search early lowers the limits, and may cancel the jobs in flight. */

@@ -84,7 +84,7 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
   const stored = await storeFinding(small, registry, options, session);
   if (stored.violation?.checker !== violation.checker) {
     const why = stored.violation?.reason ?? 'check whether the target or ftest has changed since the run';
-    throw new BadInput(`the violation in ${path} does not recur: ${why}`, { code: 'conflict' });
+    throw BadInput.conflict(`the violation in ${path} does not recur: ${why}`);
   }
   session.emit({ type: 'shrunk', shrunk: { small, stored } });
   return { shrunk: stored.outcome?.results ?? null, schedule: stored.schedule };
@@ -92,13 +92,9 @@ export async function shrink<State, Config, B extends Body, D extends Descriptio
 
 function checkShrinkable(path: string, { spec, results }: RecordedRun): void {
   if (capabilitiesOf(spec.runtime).hosts.includes('existing-cluster')) {
-    throw new BadInput(`${path} ran on an existing cluster, but only targets that ftest starts can be shrunk`, {
-      code: 'unsupported',
-    });
+    throw BadInput.unsupported(`${path} ran on an existing cluster, but only targets that ftest starts can be shrunk`);
   }
   if (results === undefined || violationOf(results, true) === undefined) {
-    throw new BadInput(`${path} has no violation to shrink: its verdict is ${results?.valid ?? 'missing'}`, {
-      code: 'invalid-value',
-    });
+    throw BadInput.invalidValue(`${path} has no violation to shrink: its verdict is ${results?.valid ?? 'missing'}`);
   }
 }

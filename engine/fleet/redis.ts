@@ -55,9 +55,9 @@ export async function connectRedis(url: string): Promise<Connected> {
 function placeOf(url: string): string {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   if (parsed === undefined || !['redis:', 'rediss:'].includes(parsed.protocol) || parsed.hostname === '') {
-    throw new BadInput('the queue must be a Redis URL, such as redis://localhost:6379 or rediss://name:password@host', {
-      code: 'invalid-value',
-    });
+    throw BadInput.invalidValue(
+      'the queue must be a Redis URL, such as redis://localhost:6379 or rediss://name:password@host',
+    );
   }
   return `${parsed.hostname}:${parsed.port || 6379}`;
 }
@@ -71,9 +71,6 @@ async function loadPackages(): Promise<{ readonly bull: Bull; readonly Redis: ty
     return { bull, Redis };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    throw new BadInput('the queue needs two optional packages: npm install bullmq ioredis', {
-      code: 'unavailable',
-      cause: error,
-    });
+    throw BadInput.unavailable('the queue needs two optional packages: npm install bullmq ioredis', error);
   }
 }

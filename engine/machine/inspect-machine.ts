@@ -72,7 +72,7 @@ export async function inspectMachine(config: string | undefined, targetName?: st
   const registry = createRegistry({ own: (await findConfig(config)) ?? {} });
   const system = targetName === undefined ? undefined : registry.targets.get(fullTargetName(targetName));
   if (targetName !== undefined && system === undefined) {
-    throw new BadInput(unknownName('target', targetName, registry.targets.keys()), { code: 'unknown-name' });
+    throw BadInput.unknownName(unknownName('target', targetName, registry.targets.keys()));
   }
   const tools = process.platform === 'linux' ? [...Object.entries(podPrograms), ['ldd', 'libc-bin'] as const] : [];
   const programs = await Promise.all(tools.map(findNeeded));

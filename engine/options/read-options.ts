@@ -37,9 +37,7 @@ function readValue({ type, field, goesTo }: Option, given: unknown): unknown {
   const isNumeric = typeof given === 'string' && /^\d+(?:\.\d+)?$/.test(given) && type.format(given) === undefined;
   const value = isNumeric ? Number(given) : given;
   const text = type.format(value);
-  if (text === undefined) {
-    throw new SpecError(`${field} must be of type ${type.name}, got ${shown(given)}`, { code: 'invalid-value' });
-  }
+  if (text === undefined) throw SpecError.invalidValue(`${field} must be of type ${type.name}, got ${shown(given)}`);
   if (Array.isArray(value) && value.length === 0) return value;
   const parsed = type.parse(text, field);
   // A spec may have fractions of milliseconds, and must repeat its run when it is passed back.
@@ -56,9 +54,7 @@ export function reportUnknown(name: string, known: readonly string[]): void {
   const least = Math.min(...distances);
   if (least <= Math.min(2, Math.floor((name.length + 1) / 4))) {
     const nearest = known.filter((_, i) => distances[i] === least);
-    throw new SpecError(`unknown option ${JSON.stringify(name)}: did you mean ${orList(nearest)}?`, {
-      code: 'unknown-name',
-    });
+    throw SpecError.unknownName(`unknown option ${JSON.stringify(name)}: did you mean ${orList(nearest)}?`);
   }
   warn(`unknown option ${JSON.stringify(name)}; docs/reference/cli.md lists all options`);
 }

@@ -29,7 +29,7 @@ export async function repeatFaults(
   const reports = await repeatJob(pool, { spec, runs: 1, before: 0, wanted: anyViolation }, runs, signal);
   signal.throwIfAborted();
   const ended = reports.filter((report) => failureOf(report) === undefined);
-  if (ended.length === 0) throw new BadInput(failureOf(reports[0]!)!, { code: 'invalid-definition' });
+  if (ended.length === 0) throw BadInput.invalidDefinition(failureOf(reports[0]!)!);
   for (const failure of new Set(reports.flatMap((report) => failureOf(report) ?? []))) {
     emit({ type: 'warning', message: `a run ended without a verdict: ${failure}` });
   }

@@ -118,9 +118,8 @@ async function withFaultsOf(run: RecordedRun, subject: Subject): Promise<Subject
 
 function checkReplayable(path: string, { spec, results }: RecordedRun): void {
   if (results?.interrupted && capabilitiesOf(spec.runtime).deterministic) {
-    throw new BadInput(
+    throw BadInput.unsupported(
       `${path} was interrupted, so it cannot be replayed: use ${asTyped('ftest check')} to check its history again`,
-      { code: 'unsupported' },
     );
   }
 }

@@ -29,7 +29,7 @@ export async function merge(input: MergeOptions): Promise<RunsResults> {
   const [{ emit, signal }, { stores, ...fields }] = splitControls(input);
   const { junit, strict = false } = readOptions('merge', fields, ['stores']);
   if (!Array.isArray(stores) || stores.length === 0)
-    throw new SpecError('stores must be an array of one or more paths', { code: 'invalid-value' });
+    throw SpecError.invalidValue('stores must be an array of one or more paths');
   if (junit !== undefined) checkWritable('--junit', junit);
   const shards = readShards(stores);
   const { spec, runs, keepGoing } = shards[0]!.shard;

@@ -31,9 +31,8 @@ export async function report(input: ReportOptions): Promise<ReportResults> {
   const run = readRun(requiredPath(path));
   const { results: stored, spec, historyPath, messages } = run;
   if (stored === undefined) {
-    throw new BadInput(
+    throw BadInput.notARun(
       `${path} has no results.json, because the run did not finish: use ${asTyped('ftest check')} to check its history`,
-      { code: 'not-a-run' },
     );
   }
   await emit({ type: 'start', spec });

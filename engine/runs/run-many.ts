@@ -83,9 +83,7 @@ export async function runMany<State, Config, B extends Body, D extends Descripti
 
 function checkQueue({ spec, isLocal }: Subject, { runs, forMs }: Options<'test'>): void {
   if (runs === undefined || forMs !== undefined || !capabilitiesOf(spec.runtime).deterministic) {
-    throw new SpecError('--queue needs --runs N and the simulator, and cannot be combined with --for', {
-      code: 'conflict',
-    });
+    throw SpecError.conflict('--queue needs --runs N and the simulator, and cannot be combined with --for');
   }
   checkQueueable({ spec, isLocal });
 }
@@ -93,15 +91,13 @@ function checkQueue({ spec, isLocal }: Subject, { runs, forMs }: Options<'test'>
 /** Throws a SpecError if a job would have to contain code or name a program. */
 export function checkQueueable({ spec, isLocal }: Pick<Subject, 'spec' | 'isLocal'>): void {
   if (spec.program !== undefined) {
-    throw new SpecError(
+    throw SpecError.conflict(
       '--queue cannot be combined with --bin, because a worker never runs a program that a job names: remove --queue',
-      { code: 'conflict' },
     );
   }
   if (isLocal)
-    throw new SpecError(
+    throw SpecError.conflict(
       'a target, workload, or nemesis that is passed by value cannot be sent through a queue: put it in a config file',
-      { code: 'conflict' },
     );
 }
 

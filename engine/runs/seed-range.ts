@@ -17,24 +17,16 @@ export function requestedSeeds({ seed, runs: asked, forMs, shard, strict }: Seed
   const runs = asked ?? (forMs === undefined ? 1 : Math.min(runsMax, seedMax - (seed ?? 0) + 1));
   const first = seed ?? Math.floor(Math.random() * (seedMax - runs + 2));
   if (first + runs - 1 > seedMax) {
-    throw new SpecError(
+    throw SpecError.invalidValue(
       `--runs ${runs} from --seed ${first} exceeds the largest seed, ${seedMax}: start at ${seedMax - runs + 1} or below`,
-      { code: 'invalid-value' },
     );
   }
   if (shard === undefined) return { first, runs };
   if (seed === undefined || asked === undefined) {
-    throw new SpecError('--shard needs --seed and --runs, with the same values on every machine', {
-      code: 'missing-value',
-    });
+    throw SpecError.missingValue('--shard needs --seed and --runs, with the same values on every machine');
   }
-  if (strict)
-    throw new SpecError('--strict applies to all shards together: pass it to ftest merge instead', {
-      code: 'conflict',
-    });
+  if (strict) throw SpecError.conflict('--strict applies to all shards together: pass it to ftest merge instead');
   const part = partOf(readShard(shard), seed, runs);
   if (part.runs > 0) return part;
-  throw new SpecError(`--shard ${shard} is empty, because there are more shards than --runs ${runs}`, {
-    code: 'conflict',
-  });
+  throw SpecError.conflict(`--shard ${shard} is empty, because there are more shards than --runs ${runs}`);
 }

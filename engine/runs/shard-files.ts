@@ -15,8 +15,7 @@ export interface ShardFile extends ShardResults {
 export function readShards(paths: readonly string[]): readonly ShardFile[] {
   const byText = new Map<string, ShardFile>();
   for (const path of paths) {
-    if (!existsSync(path))
-      throw new BadInput(`${path} does not exist: expected a store or a JSON file`, { code: 'file-access' });
+    if (!existsSync(path)) throw BadInput.fileAccess(`${path} does not exist: expected a store or a JSON file`);
     for (const file of filesBelow(path, /\.(?:shard|json)$/)) {
       const text = readFileSync(file, 'utf8').trim();
       const results = shardIn(text);
@@ -31,17 +30,15 @@ export function readShards(paths: readonly string[]): readonly ShardFile[] {
     const other = shards.slice(0, i).find((each) => testOf(each) !== testOf(one) || isSame(each, one));
     if (other === undefined) continue;
     const what = isSame(other, one) ? 'different results of the same shard' : 'shards of different tests';
-    throw new BadInput(`${other.path} and ${one.path} are ${what}: pass only the files of one test`, {
-      code: 'conflict',
-    });
+    throw BadInput.conflict(`${other.path} and ${one.path} are ${what}: pass only the files of one test`);
   }
   return shards;
 }
 
 const refuse = (what: string): never => {
-  throw new BadInput(`${what} contains no shard results: pass the stores or the --json output of runs with --shard`, {
-    code: 'not-a-run',
-  });
+  throw BadInput.notARun(
+    `${what} contains no shard results: pass the stores or the --json output of runs with --shard`,
+  );
 };
 
 function shardIn(text: string): ShardResults | undefined {

@@ -5,9 +5,7 @@ import { BadInput } from '../../harness/diagnostics/bad-input.ts';
 
 export function checkWritable(option: string, file: string): void {
   const refuse = (): never => {
-    throw new BadInput(`${option} expects a file in an existing, writable folder, got ${JSON.stringify(file)}`, {
-      code: 'file-access',
-    });
+    throw BadInput.fileAccess(`${option} expects a file in an existing, writable folder, got ${JSON.stringify(file)}`);
   };
   try {
     accessSync(dirname(file), constants.W_OK);
@@ -24,9 +22,7 @@ export function checkStore(store: string): void {
     accessSync(store, constants.W_OK);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new BadInput(`cannot write to the store ${store} (${code}): choose another folder with --store`, {
-      code: 'file-access',
-    });
+    throw BadInput.fileAccess(`cannot write to the store ${store} (${code}): choose another folder with --store`);
   }
 }
 

@@ -43,10 +43,10 @@ export async function createSpec(source: SpecSource, options: SpecOptions): Prom
     source.program === undefined ? baseForTarget(source, options) : baseForProgram(source, source.program, options);
   const { concurrency, image, dockerfile } = options;
   if (image !== undefined && dockerfile !== undefined) {
-    throw new SpecError('--image and --dockerfile cannot be combined', { code: 'conflict' });
+    throw SpecError.conflict('--image and --dockerfile cannot be combined');
   }
   if (dockerfile !== undefined && base.runtime === 'docker' && !existsSync(dockerfile)) {
-    throw new BadInput(`--dockerfile ${dockerfile} does not exist`, { code: 'file-access' });
+    throw BadInput.fileAccess(`--dockerfile ${dockerfile} does not exist`);
   }
   const spec = {
     ...base,
@@ -75,9 +75,9 @@ function baseForTarget(
 ): Base {
   const system = registry.targets.get(fullTargetName(target));
   if (system === undefined) {
-    throw new SpecError(unknownName('target or command', target, [...registry.targets.keys(), ...commandNames]), {
-      code: 'unknown-name',
-    });
+    throw SpecError.unknownName(
+      unknownName('target or command', target, [...registry.targets.keys(), ...commandNames]),
+    );
   }
   const count = typeof nodes === 'number' ? nodes : nodesOf(system);
   const defaultWorkload =
@@ -110,9 +110,7 @@ export async function expandNemeses(
   const alone = ['none', 'all'].find((name) => names.includes(name));
   if (alone === undefined) return names;
   if (names.length > 1)
-    throw new SpecError(`--nemesis ${names.join(',')} is invalid: ${alone} cannot be combined with other nemeses`, {
-      code: 'conflict',
-    });
+    throw SpecError.conflict(`--nemesis ${names.join(',')} is invalid: ${alone} cannot be combined with other nemeses`);
   if (alone === 'none') return [];
   const host = await registry.runtimes.get(runtime)?.();
   return [...registry.nemeses.values()]

@@ -62,7 +62,7 @@ const nameOf = (part: unknown): unknown => (isNamedObject(part) ? part.name : pa
 export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
   const name = nameOf(target);
   if (name !== undefined && typeof name !== 'string') {
-    throw new SpecError('target must be the name of a target, or a target with a name', { code: 'invalid-value' });
+    throw SpecError.invalidValue('target must be the name of a target, or a target with a name');
   }
   const own = {
     targets: [target].filter(isNamedObject) as AnySystem[],
@@ -73,9 +73,7 @@ export function splitParts({ target, workload, nemesis }: Parts): SplitParts {
     if (system.kind === 'existing-cluster') completeCluster(system);
     else if (system.kind !== 'state-machine') checkSystem(system);
     else if (typeof system.step !== 'function') {
-      throw new SpecError(`the target ${system.name} must define either step or clients`, {
-        code: 'invalid-definition',
-      });
+      throw SpecError.invalidDefinition(`the target ${system.name} must define either step or clients`);
     }
   }
   return {
@@ -112,15 +110,12 @@ export function withGivenClient(spec: TestSpec, client: string | undefined): Tes
   const stored = specOptions(spec).client;
   if (stored === undefined) return spec;
   if (client !== undefined) return withOptions(spec, { client });
-  throw new SpecError(
+  throw SpecError.missingValue(
     `the test has a client command, which runs only if you give it: add --client ${shellWord(stored)}`,
-    {
-      code: 'missing-value',
-    },
   );
 }
 
 export function requiredPath(run: unknown): string {
   if (typeof run === 'string') return run;
-  throw new SpecError("run must be the path of a stored run, such as 'store/latest'", { code: 'invalid-value' });
+  throw SpecError.invalidValue("run must be the path of a stored run, such as 'store/latest'");
 }

@@ -112,11 +112,10 @@ export async function prepareTest<Command extends TestCommand>(
   const stack = options.compose === undefined ? undefined : unnamedStack;
   const targetName = named ?? (bin === undefined ? (file?.target ?? stack) : basename(bin));
   if (targetName === undefined) {
-    throw new SpecError(
+    throw SpecError.missingValue(
       path === undefined
         ? "target is missing: name one, such as 'raft'"
         : `${path} does not name a target: add one, such as target: raft`,
-      { code: 'missing-value' },
     );
   }
   const needsConfig = loadsDefaultConfig || options.config !== undefined || !isBuiltIn(targetName, options, own);
@@ -237,15 +236,13 @@ function checkHosting({ target, runtime }: TestSpec, config: LoadedConfig | unde
   const isStateMachineOf = ({ targets = [] }: CustomParts): boolean =>
     targets.some((system) => system.name === target && withKind(system).kind === 'state-machine');
   if (isStateMachineOf(own) && !capabilitiesOf(runtime).inProcess) {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `${target} is a state machine that was passed by value, so it runs only in sim, not in ${runtime}: put it in a config file`,
-      { code: 'unsupported' },
     );
   }
   if (config !== undefined && isStateMachineOf(config) && runtime === 'docker') {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `${target} is a state machine from ${config.path}, which the container image does not include: use --runtime sim or process`,
-      { code: 'unsupported' },
     );
   }
 }
@@ -263,7 +260,7 @@ function checkUse(
   for (const { name, field, misuse } of optionsOf()) {
     const problem = options[field] === undefined || options[field] === false ? undefined : misuse?.(spec, system);
     if (problem === undefined) continue;
-    if (!isTolerated(field)) throw new SpecError(`--${name} ${problem}`, { code: 'conflict' });
+    if (!isTolerated(field)) throw SpecError.conflict(`--${name} ${problem}`);
     warn(`--${name} ${problem}`);
   }
 }

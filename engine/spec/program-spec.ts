@@ -29,9 +29,7 @@ export function checkPrograms({ bin: first, args }: ProgramSpec, runtime: Runtim
       if (nodeCommandOf([bin, ...args]) === undefined) findProgram(bin);
       simulatedCommandOf(programCommand({ bin, args }));
     } else if (isWebAssembly({ bin })) {
-      throw new SpecError(`${bin} is WebAssembly, which runs only in the simulator: use --runtime sim`, {
-        code: 'unsupported',
-      });
+      throw SpecError.unsupported(`${bin} is WebAssembly, which runs only in the simulator: use --runtime sim`);
     } else checkExecutable(bin);
   }
 }
@@ -41,9 +39,8 @@ function findProgram(bin: string): string {
     ? [bin]
     : [bin, ...(process.env.PATH ?? '').split(delimiter).map((folder) => join(folder, bin))];
   const path = places.find((place) => existsSync(place));
-  if (path === undefined) throw new BadInput(`--bin ${bin} does not exist`, { code: 'file-access' });
-  if (statSync(path).isDirectory())
-    throw new BadInput(`--bin ${bin} is a folder, not a program`, { code: 'file-access' });
+  if (path === undefined) throw BadInput.fileAccess(`--bin ${bin} does not exist`);
+  if (statSync(path).isDirectory()) throw BadInput.fileAccess(`--bin ${bin} is a folder, not a program`);
   return path;
 }
 
@@ -52,9 +49,8 @@ function checkExecutable(bin: string): void {
   try {
     accessSync(path, constants.X_OK);
   } catch {
-    throw new BadInput(
+    throw BadInput.fileAccess(
       `${bin} is not executable: run chmod +x ${bin}, or name its interpreter, as in --bin python3 -- ${bin}`,
-      { code: 'file-access' },
     );
   }
 }
@@ -72,19 +68,18 @@ export function programNodesOf({
   const names = [...namesInFile(nodesFile), ...(typeof nodes === 'object' ? nodes : []), ...node];
   if (names.length === 0) return { nodes: typeof nodes === 'number' ? nodes : 5 };
   if (typeof nodes === 'number') {
-    throw new SpecError(`--nodes ${nodes} is a number of nodes, so it cannot be combined with --node or --nodes-file`, {
-      code: 'conflict',
-    });
+    throw SpecError.conflict(
+      `--nodes ${nodes} is a number of nodes, so it cannot be combined with --node or --nodes-file`,
+    );
   }
   const wrong = names.find((name) => !/^[A-Za-z0-9_.:-]+$/.test(name) || name.startsWith('c'));
   if (wrong !== undefined) {
-    throw new BadInput(
+    throw BadInput.invalidValue(
       `invalid node name ${JSON.stringify(wrong)}: use letters and digits, as in n1, and do not start with c, which marks a client`,
-      { code: 'invalid-value' },
     );
   }
   const repeated = names.find((name, i) => names.indexOf(name) < i);
-  if (repeated !== undefined) throw new BadInput(`the node ${repeated} is named twice`, { code: 'conflict' });
+  if (repeated !== undefined) throw BadInput.conflict(`the node ${repeated} is named twice`);
   return { nodes: names.length, nodeNames: names };
 }
 
@@ -94,12 +89,10 @@ function namesInFile(path: string | undefined): readonly string[] {
   try {
     text = readFileSync(path, 'utf8');
   } catch (error) {
-    throw new BadInput(`--nodes-file cannot read ${path}: ${(error as Error).message}`, { code: 'file-access' });
+    throw BadInput.fileAccess(`--nodes-file cannot read ${path}: ${(error as Error).message}`);
   }
   const names = text.split(/\s+/).filter((name) => name !== '');
   if (names.length === 0)
-    throw new BadInput(`--nodes-file expects one node name on each line, but ${path} is empty`, {
-      code: 'invalid-value',
-    });
+    throw BadInput.invalidValue(`--nodes-file expects one node name on each line, but ${path} is empty`);
   return names;
 }

@@ -86,17 +86,14 @@ function check(path: string, items: readonly LocatedText[], read: (text: string)
 }
 
 function refuse(path: string, { line, column }: Position, message: string): never {
-  throw new BadInput(displayText(`${path}:${line}:${column}: ${message}`), { code: 'invalid-schedule' });
+  throw BadInput.invalidSchedule(displayText(`${path}:${line}:${column}: ${message}`));
 }
 
 function load(path: string): ScheduleFile {
   const file = statSync(path, { throwIfNoEntry: false });
-  if (!file?.isFile())
-    throw new BadInput(`--schedule ${path} is not a file${exampleHint(path)}`, { code: 'file-access' });
+  if (!file?.isFile()) throw BadInput.fileAccess(`--schedule ${path} is not a file${exampleHint(path)}`);
   if (file.size > bytesMax) {
-    throw new BadInput(`--schedule ${path} exceeds the limit of ${bytesMax / 1024 / 1024} MiB`, {
-      code: 'invalid-schedule',
-    });
+    throw BadInput.invalidSchedule(`--schedule ${path} exceeds the limit of ${bytesMax / 1024 / 1024} MiB`);
   }
   try {
     return readSchedule(readFileSync(path, 'utf8'));

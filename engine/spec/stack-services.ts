@@ -34,7 +34,7 @@ export async function readStackServices(compose: readonly string[]): Promise<Sta
         .filter((name) => ports.get(name)?.length === 0)
         .map((name) => `service ${name} declares no port: name one, as in --service ${name}:8080`);
       containersOf(project, called, undefined, problems);
-      if (problems.length > 0) throw new SpecError(problems.join('; '), { code: 'invalid-value' });
+      if (problems.length > 0) throw SpecError.invalidValue(problems.join('; '));
     },
   };
 }

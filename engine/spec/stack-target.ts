@@ -26,11 +26,8 @@ export async function withStack(registry: Registry, { target, options, nodes }: 
       (name) => options[name] !== undefined,
     );
     if (option === undefined) return registry;
-    throw new SpecError(
+    throw SpecError.conflict(
       `--${option} applies to Compose stacks, not to ${target}: replace the target with --compose FILE`,
-      {
-        code: 'conflict',
-      },
     );
   }
   const { resolveStack, withResolvedStack } = await import('../../runtime/real/compose/stack.ts');

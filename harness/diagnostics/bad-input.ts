@@ -17,11 +17,30 @@ export const errorCodeMeanings = {
 /** A stable identifier for a kind of bad input. */
 export type BadInputCode = keyof typeof errorCodeMeanings;
 
+/** Returns a static method that creates an error of its own class with this code. */
+const withCode = (code: BadInputCode) =>
+  function <Thrown>(this: new (message: string, options: object) => Thrown, message: string, cause?: unknown): Thrown {
+    return new this(message, cause === undefined ? { code } : { code, cause });
+  };
+
 /**
  * An error in the caller's input, for which the command line exits with 254. The message says what was wrong and what
  * to do about it. Programs should test `code` instead of the message.
  */
 export class BadInput extends Error {
+  // One constructor for each code, as in `SpecError.unsupported(message)`.
+  static readonly unknownName = withCode('unknown-name');
+  static readonly invalidValue = withCode('invalid-value');
+  static readonly missingValue = withCode('missing-value');
+  static readonly conflict = withCode('conflict');
+  static readonly unsupported = withCode('unsupported');
+  static readonly invalidDefinition = withCode('invalid-definition');
+  static readonly invalidSchedule = withCode('invalid-schedule');
+  static readonly invalidHistory = withCode('invalid-history');
+  static readonly notARun = withCode('not-a-run');
+  static readonly fileAccess = withCode('file-access');
+  static readonly unavailable = withCode('unavailable');
+
   override readonly name: 'BadInput' | 'SpecError' | 'NotARun' = 'BadInput';
   /** The kind of problem. */
   readonly code: BadInputCode;

@@ -87,7 +87,7 @@ export const attributedTo =
       if (!(result instanceof Promise)) return result;
       // Otherwise its rejection would end the process.
       result.catch(() => {});
-      throw new SpecError(`${part} returned a promise: make it synchronous`, { code: 'invalid-definition' });
+      throw SpecError.invalidDefinition(`${part} returned a promise: make it synchronous`);
     } catch (error) {
       throw definitionThrew(part, error);
     }

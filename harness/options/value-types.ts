@@ -29,7 +29,7 @@ export function decode<Value>(type: ValueType<Value> | StructuredType<unknown>, 
 }
 
 function refuse(label: string, expected: string, text: string): never {
-  throw new SpecError(`${label} expects ${expected}, got ${JSON.stringify(text)}`, { code: 'invalid-value' });
+  throw SpecError.invalidValue(`${label} expects ${expected}, got ${JSON.stringify(text)}`);
 }
 
 const formatText = (value: unknown): string | undefined => (typeof value === 'string' ? value : undefined);
@@ -98,7 +98,7 @@ export const duration = (secondsMax: number): ValueType<number> => ({
     const ms = Math.round(Number(number) * msPerUnit[unit]!);
     if (ms >= 1 && ms <= secondsMax * 1000) return ms;
     if (label.endsWith('Ms'))
-      throw new SpecError(`${label} expects milliseconds from 1 to ${secondsMax * 1000}`, { code: 'invalid-value' });
+      throw SpecError.invalidValue(`${label} expects milliseconds from 1 to ${secondsMax * 1000}`);
     return refuse(label, `seconds: a number from 0.001 to ${secondsMax}, or a time such as 500ms or 5m`, given);
   },
   format: (value) => (typeof value === 'number' ? String(value / 1000) : undefined),
@@ -179,9 +179,7 @@ export const oneOf = <const Word extends string>(words: readonly Word[]): ValueT
     if (word !== undefined) return word;
     const near = nearMatches(given, words);
     const meant = near.length === 0 ? '' : `: did you mean ${orList(near)}?`;
-    throw new SpecError(`${label} expects ${orList(words)}, got ${JSON.stringify(given)}${meant}`, {
-      code: 'invalid-value',
-    });
+    throw SpecError.invalidValue(`${label} expects ${orList(words)}, got ${JSON.stringify(given)}${meant}`);
   },
   format: formatText,
 });

@@ -53,7 +53,7 @@ export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
         return readScheduled(text, spec);
       } catch (error) {
         if (!(error instanceof ScheduleSyntaxError)) throw error;
-        throw new SpecError(`invalid schedule entry "${text}": ${error.message}`, { code: 'invalid-schedule' });
+        throw SpecError.invalidSchedule(`invalid schedule entry "${text}": ${error.message}`);
       }
     })
     // The sort is stable, so simultaneous faults keep their order.

@@ -18,7 +18,7 @@ function opsIn(texts: readonly string[], concurrency: number): Generator {
       return readTimedOp(text, concurrency);
     } catch (error) {
       if (!(error instanceof ScheduleSyntaxError)) throw error;
-      throw new SpecError(`invalid schedule entry "${text}": ${error.message}`, { code: 'invalid-schedule' });
+      throw SpecError.invalidSchedule(`invalid schedule entry "${text}": ${error.message}`);
     }
   });
   return new OpsLeft(ops.toSorted((a, b) => a.at - b.at));

@@ -147,9 +147,8 @@ export function checkDisposable({ name, nodes, disposable }: ExternalCluster, fa
   const begun = [...new Set(faults.filter(beginsFault))];
   const addresses = nodes.map(({ address }) => address).join(', ');
   const injected = begun.length === 0 ? 'inject no faults' : `inject the faults ${begun.join(', ')}`;
-  throw new SpecError(
+  throw SpecError.missingValue(
     `the existing cluster ${name} is not marked as disposable: this run would ${injected} at ${addresses} and write keys that start with ${prefixOf('<run>')}; to allow that, add disposable: true to its definition`,
-    { code: 'missing-value' },
   );
 }
 

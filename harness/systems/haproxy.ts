@@ -13,21 +13,18 @@ export const balancedPortsOf = ({ balancedPorts, clientPorts }: ContainerSystem)
 /** Throws a `SpecError` if HAProxy cannot run, or if the target's clients would bypass it. */
 export function checkHaproxy(system: TestedSystem, { runtime }: TestSpec): void {
   if (system.kind !== 'server') {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `HAProxy works only with third-party servers that ftest starts, not with ${system.name}: use --balance round-robin`,
-      { code: 'unsupported' },
     );
   }
   if (clientsFindNodes(system) && system.balancedPorts === undefined) {
-    throw new SpecError(
+    throw SpecError.unsupported(
       `clients of ${system.name} discover nodes themselves and would bypass HAProxy: remove --balance haproxy`,
-      { code: 'unsupported' },
     );
   }
   if (runtime === 'process') {
-    throw new SpecError(
+    throw SpecError.unsupported(
       'HAProxy needs its own address on the cluster network: add --runtime namespace or --runtime docker',
-      { code: 'unsupported' },
     );
   }
 }

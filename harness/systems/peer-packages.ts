@@ -20,9 +20,8 @@ export function checkPeerVersion(name: Peer, from: string = import.meta.url): vo
   const { version } = JSON.parse(readFileSync(path, 'utf8')) as { readonly version: string };
   const lowest = manifest.peerDependencies[name].replace(/^\D+/, '');
   if (isOlder(version, lowest)) {
-    throw new SpecError(
+    throw SpecError.unavailable(
       `${name} ${version} is installed, but ftest needs ${lowest} or later: npm install ${name}@latest`,
-      { code: 'unavailable' },
     );
   }
 }
@@ -54,6 +53,6 @@ export async function optionalPackage<Module>(name: Peer, whose: string, load: (
     return await load();
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    throw new SpecError(`${whose} need the optional package ${name}: npm install ${name}`, { code: 'unavailable' });
+    throw SpecError.unavailable(`${whose} need the optional package ${name}: npm install ${name}`);
   }
 }

@@ -41,9 +41,7 @@ export const findIn = (programDir: string, name: string): string | undefined =>
 
 /** Returns the error for an installation that lacks a file. */
 export const missingFrom = (folders: readonly string[], name: string): SpecError =>
-  new SpecError(`--program-dir has no ${name} in ${orList(folders)}: name the folder in which it is installed`, {
-    code: 'file-access',
-  });
+  SpecError.fileAccess(`--program-dir has no ${name} in ${orList(folders)}: name the folder in which it is installed`);
 
 /** Returns the path of a program of the installation. Throws a `SpecError` if it is missing. */
 export function programIn(programDir: string, name: string): string {
@@ -69,9 +67,8 @@ export function withProgramDir(plan: ContainerPlan, programDir: string | undefin
   if (programDir === undefined) return plan;
   const { image, environment } = plan;
   if (image !== undefined && !('programs' in image)) {
-    throw new SpecError(
+    throw SpecError.unsupported(
       '--program-dir needs a plan that names programs, but this plan names an image: select a release with --image',
-      { code: 'unsupported' },
     );
   }
   const server = serverOf(plan, image, programDir);
@@ -98,9 +95,8 @@ function serverOf(plan: ContainerPlan, image: MachineImage | undefined, programD
   const fixed = names.find((name) => name.includes('/') && basename(name) === declared && !isInside(name));
   const server = fixed ?? declared ?? names.find((name) => !isShell(name));
   if (server !== undefined && !server.includes('/')) return programIn(programDir, server);
-  throw new SpecError(
+  throw SpecError.unsupported(
     `--program-dir cannot replace ${server ?? 'a shell script'}: make the plan name its server without a path, or use the programDir of its placement`,
-    { code: 'unsupported' },
   );
 }
 
@@ -127,11 +123,11 @@ export function checkProgramDir(system: TestedSystem, spec: TestSpec): void {
   const { programDir } = selectedBy(spec);
   if (programDir === undefined) return;
   if (system.kind !== 'server' || system.stack !== undefined) {
-    throw new SpecError(`--program-dir applies only to servers that ftest starts from a plan, not to ${system.name}`, {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported(
+      `--program-dir applies only to servers that ftest starts from a plan, not to ${system.name}`,
+    );
   }
   const other = firstFlagSet(spec, 'image', 'dockerfile');
-  if (other !== undefined) throw new SpecError(`--program-dir and --${other} cannot be combined`, { code: 'conflict' });
+  if (other !== undefined) throw SpecError.conflict(`--program-dir and --${other} cannot be combined`);
   for (const [, plan] of plansOf(system, spec, { programDir })) withProgramDir(plan, programDir);
 }

@@ -59,9 +59,8 @@ export function reachAmong(
       throw new Error(`no node has the address ${address}: the known hosts are ${known}`);
     }
     const ports = there.flatMap(({ endpoint }) => Object.keys(endpoint.ports)).join(', ');
-    throw new SpecError(
+    throw SpecError.invalidDefinition(
       `clients cannot reach ${address}: the client ports of ${there.map(({ endpoint }) => endpoint.node).join(', ')} are ${ports}; add the port to clientPorts, or to the node's ports`,
-      { code: 'invalid-definition' },
     );
   };
 }

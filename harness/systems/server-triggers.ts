@@ -25,7 +25,7 @@ const serverTriggerPrefix = /^(log|status|fsync):/;
 export function readServerTrigger(name: string): ServerTrigger {
   const [on, text = ''] = name.split(/:(.*)/s);
   const refuse = (expected: string): never => {
-    throw new SpecError(`invalid trigger "${name}": expected ${expected}`, { code: 'invalid-value' });
+    throw SpecError.invalidValue(`invalid trigger "${name}": expected ${expected}`);
   };
   if (on === 'fsync') return /^[1-9]\d{0,8}$/.test(text) ? { on, nth: Number(text) } : refuse('a count, as in fsync:3');
   if (on === 'status') return text === '' ? refuse('a role or any, as in status:leader') : { on, role: text };
@@ -48,7 +48,7 @@ export function serverTriggersOf(system: TestedSystem, spec: TestSpec, names: re
   return [...new Set(names)].map((name) => {
     const { on } = readServerTrigger(name);
     const refuse = (reason: string): never => {
-      throw new SpecError(`the trigger "${name}" ${reason}`, { code: 'unsupported' });
+      throw SpecError.unsupported(`the trigger "${name}" ${reason}`);
     };
     if (system.kind !== 'server') return refuse(`applies only to servers that ftest starts, not to ${system.name}`);
     if (on === 'status' && system.status === undefined) refuse(`needs a status function, which ${system.name} lacks`);

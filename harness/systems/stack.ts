@@ -61,9 +61,8 @@ export function completeStack(definition: StackDefinition): Defined<ContainerSys
   for (const field of ['compose', 'service', 'profile', 'quorums'] as const) {
     const values = [stack[field] ?? []].flat();
     if (values.every((value) => typeof value === 'string') && (values.length > 0 || field !== 'compose')) continue;
-    throw new SpecError(
+    throw SpecError.invalidDefinition(
       `the target ${rest.name} has an invalid ${field}: expected one or more strings, got ${shown(stack[field])}`,
-      { code: 'invalid-definition' },
     );
   }
   const services = Object.keys(clients) as ServiceName[];
@@ -123,18 +122,16 @@ export function checkStack({ name, clients, stack, roles = {} }: ContainerSystem
   const { workload } = spec;
   const option = firstFlagSet(spec, 'image', 'dockerfile', 'upgradeTo');
   if (option !== undefined || balanceOf(spec) === 'haproxy') {
-    throw new SpecError(`--${option ?? 'balance haproxy'} does not apply to a stack: change the Compose file instead`, {
-      code: 'conflict',
-    });
+    throw SpecError.conflict(
+      `--${option ?? 'balance haproxy'} does not apply to a stack: change the Compose file instead`,
+    );
   }
   if (workload === testCommands) return;
   if (specOptions(spec).client === undefined && Object.keys(clients).length === 0) {
-    throw new SpecError(`the ${workload} workload needs a client for ${name}: add --client COMMAND`, {
-      code: 'missing-value',
-    });
+    throw SpecError.missingValue(`the ${workload} workload needs a client for ${name}: add --client COMMAND`);
   }
   if ([stack?.service ?? []].flat().length > 0) return;
-  throw new SpecError(`clients need a service to call: add --service with one of ${Object.keys(roles).join(', ')}`, {
-    code: 'missing-value',
-  });
+  throw SpecError.missingValue(
+    `clients need a service to call: add --service with one of ${Object.keys(roles).join(', ')}`,
+  );
 }

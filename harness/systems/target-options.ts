@@ -31,8 +31,7 @@ export function readTargetOptions(
   for (const pair of text?.split(',') ?? []) {
     const [name = '', value = ''] = pair.split(/=(.*)/s);
     const option = known.find((each) => each.name === name);
-    if (option === undefined)
-      throw new SpecError(unknownOption(system.name, pair, name, known), { code: 'unknown-name' });
+    if (option === undefined) throw SpecError.unknownName(unknownOption(system.name, pair, name, known));
     checkValue(option, value);
     values[name] = value;
   }
@@ -57,14 +56,12 @@ function unknownOption(system: string, pair: string, name: string, known: readon
 function checkValue(option: Option, value: string): void {
   if ('values' in option) {
     if (!option.values.includes(value))
-      throw new SpecError(unknownName(`${option.name} value`, value, option.values), { code: 'unknown-name' });
+      throw SpecError.unknownName(unknownName(`${option.name} value`, value, option.values));
     return;
   }
   const { name, min, max, summary } = option;
   if (/^\d{1,15}$/.test(value) && Number(value) >= min && Number(value) <= max) return;
-  throw new SpecError(`${name} must be a whole number from ${min} to ${max}, not "${value}": ${summary}`, {
-    code: 'invalid-value',
-  });
+  throw SpecError.invalidValue(`${name} must be a whole number from ${min} to ${max}, not "${value}": ${summary}`);
 }
 
 /**

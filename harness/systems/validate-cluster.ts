@@ -59,8 +59,7 @@ const known: Readonly<Record<keyof ExternalCluster, true>> = {
 export function completeCluster(definition: ClusterDefinition<FaultDefinitions>): Defined<ExternalCluster> {
   const { name, clients, nodes, faults, removeData } = definition;
   checkName(name);
-  const wrong = (what: string): SpecError =>
-    new SpecError(`the target ${name} ${what}`, { code: 'invalid-definition' });
+  const wrong = (what: string): SpecError => SpecError.invalidDefinition(`the target ${name} ${what}`);
   checkFields(definition, known);
   if (!Array.isArray(nodes) || nodes.length === 0 || nodes.length > 99) {
     throw wrong("must list 1 to 99 nodes, each as 'host:port'");
@@ -73,9 +72,7 @@ export function completeCluster(definition: ClusterDefinition<FaultDefinitions>)
   }
   const controls = Object.entries(faults).map(([fault, given]): [string, FaultControl<never>] => {
     if (!clusterFaultNames.some((each) => each === fault)) {
-      throw new SpecError(`the target ${name} has an ${unknownName('fault', fault, clusterFaultNames)}`, {
-        code: 'invalid-definition',
-      });
+      throw SpecError.invalidDefinition(`the target ${name} has an ${unknownName('fault', fault, clusterFaultNames)}`);
     }
     const control = given as FaultControl<never> & FaultDefinition<never>;
     const parts = { inject: control?.inject, undo: control?.undo, isActive: control?.isActive ?? control?.isThere };
@@ -107,9 +104,8 @@ export function completeCluster(definition: ClusterDefinition<FaultDefinitions>)
 
 function endpointOf(name: string, node: ClusterDefinition['nodes'][number], index: number): Endpoint {
   const wrong = (): SpecError =>
-    new SpecError(
+    SpecError.invalidDefinition(
       `the target ${name} has an invalid node: expected an address such as '10.0.0.1:2379' or { host, ports: { 2379: 2379 } }, got ${shown(node)}`,
-      { code: 'invalid-definition' },
     );
   const id = `n${index + 1}`;
   if (typeof node === 'string') {

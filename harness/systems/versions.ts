@@ -46,7 +46,7 @@ export function versionOf(system: TestedSystem, spec: TestSpec, service: Service
 function checkBug(system: Target, bug: string | null): void {
   const names = system.bugs.map(({ name }) => name);
   if (bug === null || names.includes(bug)) return;
-  throw new SpecError(unknownName(`${system.name} bug`, bug, names), { code: 'unknown-name' });
+  throw SpecError.unknownName(unknownName(`${system.name} bug`, bug, names));
 }
 
 /** Parses a version into name-value pairs. */
@@ -54,9 +54,9 @@ const choicesIn = (text: string): readonly (readonly [name: string, value: strin
   text.split(',').map((choice) => {
     const [, name, value] = /^([^=]+)=(.+)$/.exec(choice) ?? [];
     if (name !== undefined && value !== undefined) return [name, value];
-    throw new SpecError(`upgrade-to expects comma-separated settings such as bug=NAME or version=3.6, got "${text}"`, {
-      code: 'invalid-value',
-    });
+    throw SpecError.invalidValue(
+      `upgrade-to expects comma-separated settings such as bug=NAME or version=3.6, got "${text}"`,
+    );
   });
 
 /** The placeholder for the image or installation that the test starts with. */
@@ -81,15 +81,14 @@ function withChoice(spec: TestSpec, name: string, value: string): TestSpec {
   const { program } = spec;
   if (program !== undefined) {
     if (name === 'bin') return { ...spec, program: { ...program, bin: value } };
-    throw new SpecError(
+    throw SpecError.unsupported(
       `a program cannot be upgraded to ${name}=${value}: name another executable, such as bin=./new-version`,
-      { code: 'unsupported' },
     );
   }
   if (name === 'bug') return { ...spec, bug: value === noBug ? null : value };
   if (name === 'image') {
     if (spec.runtime !== 'docker')
-      throw new SpecError(`an upgrade to image=${value} needs containers: use --runtime docker`, { code: 'conflict' });
+      throw SpecError.conflict(`an upgrade to image=${value} needs containers: use --runtime docker`);
     return value === initial ? spec : withOptions(spec, { dockerfile: undefined, image: value });
   }
   if (name === 'program-dir') return value === initial ? spec : withOptions(spec, { programDir: value });

@@ -43,9 +43,7 @@ export const broadcastWorkload: Workload = {
     const { topology = 'grid' } = specOptions(spec);
     const name = topologyNames.find((each) => each === topology);
     if (name === undefined)
-      throw new SpecError(`topology must be one of ${topologyNames.join(', ')}, not ${topology}`, {
-        code: 'unknown-name',
-      });
+      throw SpecError.unknownName(`topology must be one of ${topologyNames.join(', ')}, not ${topology}`);
     const greeting = { type: 'topology', topology: neighbours(name, nodeIds) } as Body;
     return { ...partsOf('broadcast'), greeting: () => greeting };
   },

@@ -16,8 +16,7 @@ import { withMaelstromDefaults } from './defaults.ts';
 function modelsOf(spec: TestSpec): readonly string[] {
   const names = specOptions(spec).consistencyModels ?? ['strict-serializable'];
   for (const name of names) {
-    if (!modelNames.includes(name))
-      throw new SpecError(unknownName('consistency model', name, modelNames), { code: 'unknown-name' });
+    if (!modelNames.includes(name)) throw SpecError.unknownName(unknownName('consistency model', name, modelNames));
   }
   return names;
 }

@@ -21,14 +21,12 @@ const unsupportedOptions = [
 
 export async function followCommand(paths: readonly string[], options: GivenOptions<'check'>): Promise<ExitCode> {
   const [path, ...others] = paths;
-  if (path === undefined || others.length > 0)
-    throw new BadInput('--follow takes exactly one history', { code: 'conflict' });
+  if (path === undefined || others.length > 0) throw BadInput.conflict('--follow takes exactly one history');
   const refused = unsupportedOptions.find((name) => options[name] !== undefined);
   if (refused !== undefined) {
     const { name } = optionsOf('check').find(({ field }) => field === refused)!;
-    throw new BadInput(
+    throw BadInput.conflict(
       `--follow only checks registers for linearizability and does not support --${name}: check the finished history without --follow`,
-      { code: 'conflict' },
     );
   }
   const interrupt = onInterrupt(() => process.stderr.write('stopping and reporting the verdict so far\n'));

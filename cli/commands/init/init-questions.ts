@@ -20,7 +20,7 @@ const numberOf = (kind: Kind): string => String(kinds.indexOf(kind) + 1);
 
 const kindOf: Reader<Kind> = (text) => {
   const kind = kinds.find((each) => text === each || text === numberOf(each));
-  if (kind === undefined) throw new BadInput(`expected 1 or 2, got ${JSON.stringify(text)}`, { code: 'invalid-value' });
+  if (kind === undefined) throw BadInput.invalidValue(`expected 1 or 2, got ${JSON.stringify(text)}`);
   return kind;
 };
 
@@ -75,9 +75,7 @@ export async function interview<Answers>(
   } catch (error) {
     if (!closing.signal.aborted) throw error;
     output.write('\n');
-    throw new BadInput('init was cancelled and wrote nothing: pass --yes to accept the defaults', {
-      code: 'missing-value',
-    });
+    throw BadInput.missingValue('init was cancelled and wrote nothing: pass --yes to accept the defaults');
   } finally {
     lines.close();
   }

@@ -42,9 +42,7 @@ function projectLanguage(): Language {
 export async function initStack(given: Options<'init'>, streams: Streams | undefined): Promise<string> {
   const compose = given.compose?.join(',') ?? findComposeFiles();
   if (compose === undefined) {
-    throw new BadInput('this folder has no compose.yaml or docker-compose.yml: name the file with --compose', {
-      code: 'missing-value',
-    });
+    throw BadInput.missingValue('this folder has no compose.yaml or docker-compose.yml: name the file with --compose');
   }
   refuseToReplace([jobFile]);
   const stack = await readStackServices(compose.split(','));

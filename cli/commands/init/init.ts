@@ -57,9 +57,9 @@ function kindOf(options: Options<'init'>): Options<'init'>['kind'] {
   const kind = options.kind ?? implied[0]?.[1] ?? (findComposeFiles() === undefined ? undefined : 'stack');
   const [flag, needed] = implied.find(([, each]) => each !== kind) ?? [];
   if (flag === undefined) return kind;
-  throw new BadInput(`--${flag} applies only to a ${needed}, not to a ${kind}: remove it, or pass --kind ${needed}`, {
-    code: 'conflict',
-  });
+  throw BadInput.conflict(
+    `--${flag} applies only to a ${needed}, not to a ${kind}: remove it, or pass --kind ${needed}`,
+  );
 }
 
 function withDefaults({ kind = defaults.kind, command = defaults.command, port = defaults.port }: Given): UserSystem {

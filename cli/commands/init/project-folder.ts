@@ -8,9 +8,8 @@ import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 export function refuseToReplace(names: readonly string[]): void {
   const there = [...new Set(names)].filter((name) => existsSync(name));
   if (there.length === 0) return;
-  throw new BadInput(
+  throw BadInput.conflict(
     `${there.join(', ')} already ${there.length === 1 ? 'exists' : 'exist'}, and init never overwrites files: move them, or run init in another folder`,
-    { code: 'conflict' },
   );
 }
 
@@ -40,7 +39,7 @@ function writing<Result>(name: string, act: () => Result): Result {
     return act();
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    throw new BadInput(`cannot write ${name} (${code}): run init in a writable folder`, { code: 'file-access' });
+    throw BadInput.fileAccess(`cannot write ${name} (${code}): run init in a writable folder`);
   }
 }
 

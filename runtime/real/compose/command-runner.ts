@@ -59,14 +59,13 @@ export class CommandRunner {
     const { options, output } = this.#stack;
     const broken = this.all.find(({ obstacle }) => obstacle === notExecutable);
     if (broken !== undefined) {
-      throw new SpecError(`the test command ${broken.name} in ${broken.node} is not executable: run chmod +x on it`, {
-        code: 'invalid-definition',
-      });
+      throw SpecError.invalidDefinition(
+        `the test command ${broken.name} in ${broken.node} is not executable: run chmod +x on it`,
+      );
     }
     if (!this.commands.some(isLoad)) {
-      throw new SpecError(
+      throw SpecError.missingValue(
         `no container has a driver or an anytime_ command in ${commandsFolder}/TEMPLATE/: add one, or use --service, --client, and --workload`,
-        { code: 'missing-value' },
       );
     }
     const dueMs = performance.now() + setupTimeoutMs;

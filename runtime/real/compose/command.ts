@@ -62,9 +62,7 @@ export async function readProject(config: Config): Promise<Project> {
   if (!json.failed) return { services: {}, ...JSON.parse(json.stdout) };
   // Compose cannot write a key path in `build.ssh` as JSON. In YAML it writes `id: path`, but it reads only `id=path`.
   const yaml = json.stderr.includes('MarshalJSON') ? await config() : json;
-  if (yaml.failed) {
-    throw new SpecError(`Compose cannot read the stack: ${tailOf(yaml.stderr)}`, { code: 'invalid-definition' });
-  }
+  if (yaml.failed) throw SpecError.invalidDefinition(`Compose cannot read the stack: ${tailOf(yaml.stderr)}`);
   const project = (await import('yaml')).parse(yaml.stdout);
   for (const { build } of Object.values<{ build?: { ssh?: string[] } }>(project.services)) {
     if (build?.ssh) build.ssh = build.ssh.map((key) => key.replace(': ', '='));

@@ -50,7 +50,7 @@ export async function readStack(
 ): Promise<Pick<Stack, 'compose' | 'folder' | 'project' | 'variables'>> {
   const paths = [settings.compose].flat();
   const missing = paths.find((path) => statSync(path, { throwIfNoEntry: false }) === undefined);
-  if (missing !== undefined) throw new SpecError(`cannot find the Compose file ${missing}`, { code: 'file-access' });
+  if (missing !== undefined) throw SpecError.fileAccess(`cannot find the Compose file ${missing}`);
   const files = paths.length === 1 && statSync(paths[0]!).isDirectory() ? [] : paths.map((path) => resolve(path));
   const folder = files.length === 0 ? resolve(paths[0]!) : dirname(files[0]!);
   const compose = await findCompose();
@@ -145,9 +145,9 @@ export function withImagePorts(stack: Stack, exposed: ReadonlyMap<string, readon
     if (!isCalled || container.ports.length > 0) return container;
     const ports = exposed.get(name) ?? [];
     if (ports.length > 0) return { ...container, ports };
-    throw new SpecError(`neither the service ${name} nor its image declares a port: name one, as in ${name}:8080`, {
-      code: 'invalid-value',
-    });
+    throw SpecError.invalidValue(
+      `neither the service ${name} nor its image declares a port: name one, as in ${name}:8080`,
+    );
   });
   return { ...stack, containers };
 }
@@ -160,8 +160,7 @@ export function withResolvedStack(system: ContainerSystem, stack: Stack): StackS
   const services = [...new Set(nodes.map(({ name }) => name))];
   const quorums = [system.stack?.quorums ?? []].flat();
   const unknown = quorums.find((name) => !services.includes(name));
-  if (unknown !== undefined)
-    throw new SpecError(unknownName('service in quorums', unknown, services), { code: 'unknown-name' });
+  if (unknown !== undefined) throw SpecError.unknownName(unknownName('service in quorums', unknown, services));
   const roles = services.map((role) => {
     const names = nodes.filter(({ name }) => name === role).map(({ id }) => id);
     // Test commands have no clients, but a test needs some nodes to assign its threads to.

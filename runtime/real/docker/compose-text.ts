@@ -31,15 +31,11 @@ export function interpolate(text: string, variables: Variables, missing: (name: 
     const begin = /^\$\{([A-Za-z_][A-Za-z0-9_]*)(:?[-?+])?/.exec(rest);
     const length = begin === null ? -1 : lengthOfBraces(rest);
     if (begin === null || length < 0)
-      throw new SpecError(`"${text}" contains a $ that does not start a variable: write $$ for a dollar sign`, {
-        code: 'invalid-value',
-      });
+      throw SpecError.invalidValue(`"${text}" contains a $ that does not start a variable: write $$ for a dollar sign`);
     const [opening, name, sign] = begin as unknown as readonly [string, string, string?];
     const word = rest.slice(opening.length, length - 1);
     if (sign === undefined && word !== '')
-      throw new SpecError(`"${text}" contains the invalid variable ${rest.slice(0, length)}`, {
-        code: 'invalid-value',
-      });
+      throw SpecError.invalidValue(`"${text}" contains the invalid variable ${rest.slice(0, length)}`);
     const value = variables[name];
     const isThere = sign?.startsWith(':') ? value !== undefined && value !== '' : value !== undefined;
     const filled = () => interpolate(word, variables, missing);
@@ -47,10 +43,7 @@ export function interpolate(text: string, variables: Variables, missing: (name: 
     else if (sign.endsWith('-')) result += isThere ? value : filled();
     else if (sign.endsWith('+')) result += isThere ? filled() : '';
     else if (isThere) result += value;
-    else
-      throw new SpecError(`the variable ${name} must be set${word === '' ? '' : `: ${filled()}`}`, {
-        code: 'missing-value',
-      });
+    else throw SpecError.missingValue(`the variable ${name} must be set${word === '' ? '' : `: ${filled()}`}`);
     rest = rest.slice(length);
   }
 }
@@ -92,7 +85,7 @@ export function splitWords(line: string): readonly string[] {
       word = (word ?? '') + (character === '\\' ? (line[++i] ?? '') : character);
     }
   }
-  if (quote !== '') throw new SpecError(`the command ${line} has an unclosed ${quote}`, { code: 'invalid-value' });
+  if (quote !== '') throw SpecError.invalidValue(`the command ${line} has an unclosed ${quote}`);
   if (word !== undefined) words.push(word);
   return words;
 }

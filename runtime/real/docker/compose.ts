@@ -57,7 +57,7 @@ export function fromCompose(file: string, options: ComposeOptions = {}): Compose
   for (const note of notes) process.emitWarning(`${file}: ${note}`, 'ComposeWarning');
   const nodeOf = (id: string): ComposedNode => {
     const node = nodes.find((each) => each.id === id);
-    if (node === undefined) throw new SpecError(`${file} has no service for ${id}`, { code: 'unknown-name' });
+    if (node === undefined) throw SpecError.unknownName(`${file} has no service for ${id}`);
     return node;
   };
   return {
@@ -81,9 +81,9 @@ export function composePlans(file: string, options: ComposeOptions = {}): Compos
   try {
     text = decodedText(readFileSync(file));
   } catch (error) {
-    throw new SpecError(`cannot read the compose file ${file}: ${(error as Error).message}`, { code: 'file-access' });
+    throw SpecError.fileAccess(`cannot read the compose file ${file}: ${(error as Error).message}`);
   }
-  if (text === undefined) throw new SpecError(`${file} is not UTF-8: save it as UTF-8`, { code: 'invalid-value' });
+  if (text === undefined) throw SpecError.invalidValue(`${file} is not UTF-8: save it as UTF-8`);
   try {
     return new Reader(dirname(resolve(file)), options).read(text);
   } catch (error) {
@@ -194,26 +194,24 @@ class Reader {
   #fileIn(text: string): { readonly services: Mapping; readonly volumes: Mapping } {
     const document = parseDocument(text, { merge: true, intAsBigInt: true });
     const [fault] = [...document.errors, ...document.warnings];
-    if (fault !== undefined)
-      throw new SpecError(`invalid YAML: ${fault.message.split('\n')[0]}`, { code: 'invalid-value' });
+    if (fault !== undefined) throw SpecError.invalidValue(`invalid YAML: ${fault.message.split('\n')[0]}`);
     let raw: unknown;
     try {
       raw = document.toJS({ reviver: (_, value) => numberOrText(value) });
     } catch (error) {
-      throw new SpecError(`invalid YAML: ${(error as Error).message}`, { code: 'invalid-value' });
+      throw SpecError.invalidValue(`invalid YAML: ${(error as Error).message}`);
     }
-    if (!isMapping(raw)) throw new SpecError('expected a mapping with a services key', { code: 'invalid-value' });
+    if (!isMapping(raw)) throw SpecError.invalidValue('expected a mapping with a services key');
     const { services, volumes = {}, networks: _, ...others } = this.#interpolated(raw) as Mapping;
     const unknown = Object.keys(others).find((key) => !ignoredFileKeys.has(key) && !key.startsWith('x-'));
-    if (unknown !== undefined) throw new SpecError(`${unknown} is not supported`, { code: 'unsupported' });
+    if (unknown !== undefined) throw SpecError.unsupported(`${unknown} is not supported`);
     if (!isMapping(services) || Object.keys(services).length === 0)
-      throw new SpecError('no services are defined', { code: 'missing-value' });
+      throw SpecError.missingValue('no services are defined');
     for (const [name, service] of Object.entries(services)) {
       if (!isMapping(service))
-        throw new SpecError(`service ${name}: expected a mapping, got ${shown(service)}`, { code: 'invalid-value' });
+        throw SpecError.invalidValue(`service ${name}: expected a mapping, got ${shown(service)}`);
     }
-    if (volumes !== null && !isMapping(volumes))
-      throw new SpecError('expected volumes to be a mapping', { code: 'invalid-value' });
+    if (volumes !== null && !isMapping(volumes)) throw SpecError.invalidValue('expected volumes to be a mapping');
     return { services, volumes: volumes ?? {} };
   }
 
@@ -235,18 +233,13 @@ class Reader {
     if (asked === undefined) {
       const names = Object.keys(services).filter(isAsked);
       if (names.length === 0)
-        throw new SpecError('every service has a profile: list the nodes in the services option', {
-          code: 'missing-value',
-        });
+        throw SpecError.missingValue('every service has a profile: list the nodes in the services option');
       return names;
     }
     const unknown = asked.find((name) => !Object.hasOwn(services, name));
-    if (unknown !== undefined)
-      throw new SpecError(unknownName('service', unknown, Object.keys(services)), { code: 'unknown-name' });
+    if (unknown !== undefined) throw SpecError.unknownName(unknownName('service', unknown, Object.keys(services)));
     if (asked.length === 0 || new Set(asked).size < asked.length) {
-      throw new SpecError('the services option must list at least one service, without duplicates', {
-        code: 'invalid-value',
-      });
+      throw SpecError.invalidValue('the services option must list at least one service, without duplicates');
     }
     return asked;
   }
@@ -275,15 +268,13 @@ class Reader {
     this.#checkCopies(service, scale, deploy);
     for (const option of listOf(securityOpt)) {
       if (!/^no-new-privileges(?:[:=]true)?$/.test(String(option))) {
-        throw new SpecError(`security_opt ${shown(option)} is not allowed: nodes keep Docker's default restrictions`, {
-          code: 'unsupported',
-        });
+        throw SpecError.unsupported(
+          `security_opt ${shown(option)} is not allowed: nodes keep Docker's default restrictions`,
+        );
       }
     }
     if (hostname !== undefined && hostname !== id) {
-      throw new SpecError(`hostname ${shown(hostname)} is not allowed: this node's host name is ${id}`, {
-        code: 'unsupported',
-      });
+      throw SpecError.unsupported(`hostname ${shown(hostname)} is not allowed: this node's host name is ${id}`);
     }
     const aliases = isMapping(networks)
       ? Object.values(networks)
@@ -320,9 +311,9 @@ class Reader {
     const reason = rejectedServiceKeys.get(key);
     const ignored = ignoredServiceKeys.get(key);
     if (reason !== undefined) {
-      if (!off) throw new SpecError(`${key} is not allowed: ${reason}`, { code: 'unsupported' });
+      if (!off) throw SpecError.unsupported(`${key} is not allowed: ${reason}`);
     } else if (ignored === undefined) {
-      throw new SpecError(`${key} is not supported`, { code: 'unsupported' });
+      throw SpecError.unsupported(`${key} is not supported`);
     } else if (ignored !== null && !off) {
       this.#notes.add(`service ${service}: ${key} is ignored because ${ignored}.`);
     }
@@ -332,9 +323,8 @@ class Reader {
     const { replicas, mode, ...others } = isMapping(deploy) ? deploy : {};
     const copies = scale ?? replicas ?? 1;
     if (Number(copies) !== 1 || mode === 'global') {
-      throw new SpecError(
+      throw SpecError.unsupported(
         'a service must be exactly one node: define a service for each copy instead of using scale or replicas',
-        { code: 'unsupported' },
       );
     }
     for (const key of Object.keys(others))
@@ -344,23 +334,18 @@ class Reader {
   #image(image: unknown, build: unknown): ImageSource {
     if (build === undefined || build === null) {
       const name = textIn('image', image);
-      if (name === undefined || name === '')
-        throw new SpecError('either image or build is required', { code: 'missing-value' });
+      if (name === undefined || name === '') throw SpecError.missingValue('either image or build is required');
       return { image: name };
     }
     const { context = '.', dockerfile = 'Dockerfile', ...others } = isMapping(build) ? build : { context: build };
     const [unsupported] = Object.keys(others).filter((key) => !['labels', 'tags', 'pull', 'no_cache'].includes(key));
     if (unsupported !== undefined)
-      throw new SpecError(`build.${unsupported} is not supported: move it into the Dockerfile`, {
-        code: 'unsupported',
-      });
+      throw SpecError.unsupported(`build.${unsupported} is not supported: move it into the Dockerfile`);
     if (typeof context !== 'string' || typeof dockerfile !== 'string') {
-      throw new SpecError(`expected build to name a context and a dockerfile, got ${shown(build)}`, {
-        code: 'invalid-value',
-      });
+      throw SpecError.invalidValue(`expected build to name a context and a dockerfile, got ${shown(build)}`);
     }
     if (/^[a-z+]+:\/\/|^git@/.test(context))
-      throw new SpecError(`cannot build from ${context}: the context must be a folder`, { code: 'unsupported' });
+      throw SpecError.unsupported(`cannot build from ${context}: the context must be a folder`);
     const folder = resolve(this.#folder, context);
     return { dockerfile: resolve(folder, dockerfile), context: folder };
   }
@@ -379,9 +364,7 @@ class Reader {
       const passed = value === undefined || value === null ? this.#variables[name] : value;
       if (passed === undefined) continue;
       if (name === '' || !isScalar(passed))
-        throw new SpecError(`expected environment to be names and values, got ${shown(environment)}`, {
-          code: 'invalid-value',
-        });
+        throw SpecError.invalidValue(`expected environment to be names and values, got ${shown(environment)}`);
       found.push([name, String(passed)]);
     }
     return Object.fromEntries(found);
@@ -399,20 +382,16 @@ class Reader {
       ...others
     } = (isMapping(volume) ? volume : parseVolume(String(volume))) as VolumeFields;
     if (type !== 'volume') {
-      throw new SpecError(
+      throw SpecError.unsupported(
         `the volume ${shown(volume)} is a ${type}: use a Docker volume, because nodes share no files with this machine`,
-        { code: 'unsupported' },
       );
     }
     if (typeof target !== 'string' || !target.startsWith('/'))
-      throw new SpecError(`the volume ${shown(volume)} needs an absolute path in the container`, {
-        code: 'invalid-value',
-      });
+      throw SpecError.invalidValue(`the volume ${shown(volume)} needs an absolute path in the container`);
     const [unsupported] = [...Object.keys(manner).map((key) => `volume.${key}`), ...Object.keys(others)];
     if (unsupported !== undefined)
-      throw new SpecError(
+      throw SpecError.unsupported(
         `${unsupported} of the volume ${shown(volume)} is not supported: a volume is mounted in full on one node`,
-        { code: 'unsupported' },
       );
     if (readOnly !== false)
       this.#notes.add(`service ${service}: read_only on ${target} is ignored because volumes are always writable.`);
@@ -423,20 +402,18 @@ class Reader {
     if (source === undefined) return withoutSlash(target);
     const name = String(source);
     if (!Object.hasOwn(this.#volumes, name)) {
-      throw new SpecError(unknownName('volume', name, Object.keys(this.#volumes)), { code: 'unknown-name' });
+      throw SpecError.unknownName(unknownName('volume', name, Object.keys(this.#volumes)));
     }
     const definition = this.#volumes[name];
     if (isMapping(definition)) {
       const { name: _, labels: __, ...particulars } = definition;
       const special = Object.keys(particulars).find((key) => particulars[key] !== (key === 'driver' ? 'local' : false));
       if (special !== undefined)
-        throw new SpecError(`the volume ${name} sets ${special}: only plain Docker volumes are supported`, {
-          code: 'unsupported',
-        });
+        throw SpecError.unsupported(`the volume ${name} sets ${special}: only plain Docker volumes are supported`);
     }
     const owner = this.#volumeOwners.get(name) ?? service;
     if (owner !== service)
-      throw new SpecError(`the volume ${name} is also used by ${owner}: nodes cannot share data`, { code: 'conflict' });
+      throw SpecError.conflict(`the volume ${name} is also used by ${owner}: nodes cannot share data`);
     this.#volumeOwners.set(name, service);
     return withoutSlash(target);
   }
@@ -451,7 +428,7 @@ class Reader {
     const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(String(target)) ?? [];
     const [from, to] = [Number(first), Number(last)];
     if (protocol !== 'tcp' || !(from >= 1 && to >= from && to <= 65_535))
-      throw new SpecError(`${shown(port)} is not a valid port`, { code: 'invalid-value' });
+      throw SpecError.invalidValue(`${shown(port)} is not a valid port`);
     return Array.from({ length: to - from + 1 }, (_, i) => from + i);
   }
 }
@@ -463,9 +440,8 @@ function checkHostNames(nodes: readonly ComposedNode[]): void {
     for (const name of hostNames) {
       const owner = owners.get(name) ?? service;
       if (owner !== service)
-        throw new SpecError(
+        throw SpecError.conflict(
           `the services ${owner} and ${service} both have the host name ${name}, either from the file or as a node id`,
-          { code: 'conflict' },
         );
       owners.set(name, service);
     }
@@ -483,16 +459,14 @@ function listOf(value: unknown): readonly unknown[] {
 function textIn(key: string, value: unknown): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (isScalar(value)) return String(value);
-  throw new SpecError(`expected ${key} to be a string, got ${shown(value)}`, { code: 'invalid-value' });
+  throw SpecError.invalidValue(`expected ${key} to be a string, got ${shown(value)}`);
 }
 
 function commandIn(key: string, value: unknown): readonly string[] | undefined {
   if (value === undefined || value === null) return undefined;
   if (typeof value === 'string') return splitWords(value);
   if (Array.isArray(value) && value.every(isScalar)) return value.map(String);
-  throw new SpecError(`expected ${key} to be a string or a list of strings, got ${shown(value)}`, {
-    code: 'invalid-value',
-  });
+  throw SpecError.invalidValue(`expected ${key} to be a string or a list of strings, got ${shown(value)}`);
 }
 
 const withoutSlash = (folder: string): string => (folder === '/' ? folder : folder.replace(/\/+$/, ''));

@@ -200,9 +200,8 @@ export class ClusterInUse implements ClusterView {
       },
     });
     if (asked) return client;
-    throw new SpecError(
+    throw SpecError.invalidDefinition(
       `clients.${service} of ${this.#cluster.name} must read prefix from its argument, as in ({ endpoint, prefix }) => …, and start every key that it writes with it`,
-      { code: 'invalid-definition' },
     );
   }
 

@@ -59,9 +59,8 @@ export async function disksFor(test: Test, program: string, labels: Labels): Pro
   const fault = test.system.kind === 'server' ? test.faults?.find((each) => diskFaults.has(each)) : undefined;
   if (fault === undefined && !holdsSyncs(test.triggers)) return undefined;
   if (labels[keptLabel] === undefined) return Disks.open(program, labels, diskModelOf(test.spec));
-  throw new SpecError(
+  throw SpecError.conflict(
     `--keep cannot be combined with ${fault === undefined ? 'fsync triggers' : `the fault ${fault}`}, because the disks disappear when ftest exits: omit one of them`,
-    { code: 'conflict' },
   );
 }
 

@@ -97,9 +97,9 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
 
   sandboxOf(id: string, plan: ContainerPlan): Promise<SystemSandbox> {
     if (plan.user !== undefined)
-      throw new SpecError(`the plan of ${id} sets a user, but the process runtime runs all nodes as the current user`, {
-        code: 'unsupported',
-      });
+      throw SpecError.unsupported(
+        `the plan of ${id} sets a user, but the process runtime runs all nodes as the current user`,
+      );
     const { reaper } = this.#options;
     const checkNoneEscaped = (): Promise<void> => this.#checkNoneEscaped(id);
     const sandboxes: LoopbackSandbox[] = [];

@@ -35,9 +35,7 @@ export function fingerprintOf(plan: ContainerPlan): string | undefined {
 export async function checkInstallation(id: string, { image, user }: ContainerPlan): Promise<void> {
   if (image === undefined) return;
   if (!('programs' in image))
-    throw new SpecError(`the plan of ${id} names an image, which needs a container: use --runtime docker`, {
-      code: 'unsupported',
-    });
+    throw SpecError.unsupported(`the plan of ${id} names an image, which needs a container: use --runtime docker`);
   const missing = image.programs.find(({ name }) => findProgram(name) === undefined);
   if (missing !== undefined) {
     throw new RuntimeFailed(`the nodes need ${missing.name}, which is not installed: ${installInstructions(missing)}`);

@@ -14,9 +14,8 @@ export function reportEscape(incarnation: Incarnation, action: string): Error {
   const { world, machine } = incarnation;
   const site = callSiteOf(incarnation);
   const subject = incarnation === world.harness ? "the target's client code" : machine.id;
-  const error = new SpecError(
+  const error = SpecError.unsupported(
     `${subject} ${action}${site === undefined ? '' : ` at ${site}`}, which the simulator does not support: use a real runtime, such as --runtime process or docker`,
-    { code: 'unsupported' },
   );
   const rule = incarnation.stateOf(escapeRule);
   rule.hasEscaped = true;

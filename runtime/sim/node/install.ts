@@ -53,13 +53,13 @@ let installResult: { readonly error?: SpecError } | undefined;
 /** Throws a SpecError if this version of Node is not supported, or if a start-up check fails. */
 export function install(): void {
   const support = nodeSupportOf();
-  if (support.status === 'unsupported') throw new SpecError(support.message, { code: 'unavailable' });
+  if (support.status === 'unsupported') throw SpecError.unavailable(support.message);
   try {
     if (installResult === undefined) for (const installer of [...installers, syncBuiltinESMExports]) installer();
     installResult ??= {};
   } catch (error) {
     const message = `the simulator cannot run programs on Node ${process.versions.node}, because a start-up check failed (${(error as Error).message}): ${supportedReleasesAdvice}`;
-    installResult = { error: new SpecError(message, { code: 'unavailable' }) };
+    installResult = { error: SpecError.unavailable(message) };
   }
   if (installResult.error !== undefined) throw installResult.error;
 }

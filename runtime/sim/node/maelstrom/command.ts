@@ -24,14 +24,13 @@ export function simulatedCommandOf(command: Command): SimulatedCommand {
   if (nodeCommand !== undefined) return { ...nodeCommand, file: scriptOf(nodeCommand.file) };
   const folders = bin.includes('/') ? [''] : ['', ...(process.env.PATH ?? '').split(delimiter)];
   const file = folders.map((folder) => resolve(folder, bin)).find((each) => existsSync(each));
-  if (file === undefined) throw new SpecError(`--bin ${bin} does not exist`, { code: 'file-access' });
+  if (file === undefined) throw SpecError.fileAccess(`--bin ${bin} does not exist`);
   if (isWebAssembly({ bin })) return { runner: 'node', execArgv: [], file, args, go: goModuleOf(file) };
   const interpreter = interpreterOf(file) ?? (/\.[cm]?[jt]s$/.test(file) ? ['node'] : []);
   const parsed = interpreter.length === 0 ? undefined : nodeCommandOf([...interpreter, realpathSync(file), ...args]);
   if (parsed !== undefined) return parsed;
-  throw new SpecError(
+  throw SpecError.unsupported(
     `the simulator cannot run ${command.join(' ')}, because it is not a Node.js program: use --runtime process, or build a Go program with ${goBuild}`,
-    { code: 'unsupported' },
   );
 }
 
@@ -39,7 +38,7 @@ function scriptOf(name: string): string {
   try {
     return createRequire(resolve('index.js')).resolve(resolve(name));
   } catch {
-    throw new SpecError(`the program ${name} does not exist`, { code: 'file-access' });
+    throw SpecError.fileAccess(`the program ${name} does not exist`);
   }
 }
 
@@ -62,9 +61,9 @@ function goModuleOf(file: string): NonNullable<SimulatedCommand['go']> {
   const problem = imported.some((name) => name.startsWith('wasi'))
     ? 'is a WASI module, which the simulator cannot run'
     : 'is not a WebAssembly module that Go built for GOOS=js';
-  throw new SpecError(`${file} ${problem}: build it with ${goBuild}, or test a native build with --runtime process`, {
-    code: 'unsupported',
-  });
+  throw SpecError.unsupported(
+    `${file} ${problem}: build it with ${goBuild}, or test a native build with --runtime process`,
+  );
 }
 
 declare const WebAssembly: {
@@ -87,9 +86,8 @@ function supportFileOf(module: string): string {
   const candidates = root === undefined ? [] : ['lib', 'misc'].map((folder) => join(root, folder, 'wasm/wasm_exec.js'));
   const found = candidates.find((candidate) => existsSync(candidate));
   if (found !== undefined) return found;
-  throw new SpecError(
+  throw SpecError.unavailable(
     `${module} needs wasm_exec.js, which is not beside it or in a Go installation on the PATH: install Go, or copy lib/wasm/wasm_exec.js (misc/wasm before Go 1.24) from the release that built the module to ${adjacentFile}`,
-    { code: 'unavailable' },
   );
 }
 

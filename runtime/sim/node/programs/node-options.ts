@@ -65,7 +65,7 @@ function isHarnessLocale(value: string): boolean {
 
 function refuse(subject: string, advice = 'remove it'): never {
   const message = `the simulator does not support ${subject}: ${advice}, or use a real runtime such as --runtime process`;
-  throw new SpecError(message, { code: 'unsupported' });
+  throw SpecError.unsupported(message);
 }
 
 function checkVariables(env: Environment): void {
@@ -111,7 +111,7 @@ export function settingsOf(
     .map(({ name, value = '' }) => {
       const text = read(resolve(cwd, value));
       if (text !== undefined || name.endsWith('-if-exists')) return parseEnv(text ?? '');
-      throw new SpecError(`cannot find ${value}, the file of --env-file, in ${cwd}`, { code: 'file-access' });
+      throw SpecError.fileAccess(`cannot find ${value}, the file of --env-file, in ${cwd}`);
     });
   const env: Environment = Object.assign({ ...defaults }, ...variables, commandEnv);
   checkVariables(env);

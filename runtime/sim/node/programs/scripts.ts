@@ -37,7 +37,7 @@ export function commandOfScript(
   const line: string | undefined = scripts[name] ?? (name === 'start' ? 'node server.js' : undefined);
   const refuse = (reason: string): never => {
     const message = `the simulator cannot run the script ${name} of ${manifest}, because ${reason}: put node FILE in the plan's command, or use a real runtime`;
-    throw new SpecError(message, { code: 'unsupported' });
+    throw SpecError.unsupported(message);
   };
   if (line === undefined) return refuse('it does not exist');
   if (callers.includes(name)) refuse('it calls itself');

@@ -149,7 +149,7 @@ function compileTypeScript(
   let refusal: SpecError | undefined;
   const refuse = (feature: string): void => {
     const message = `${file} uses ${feature}, which the simulator can compile only with the project's TypeScript: install it with npm install --save-dev typescript`;
-    refusal ??= new SpecError(message, { code: 'unsupported' });
+    refusal ??= SpecError.unsupported(message);
   };
   const isDefining = options.useDefineForClassFields ?? /^es(?:202[2-9]|next)$/i.test(options.target);
   const fields = runner.name === 'jiti' ? { isDefining } : { isDefining, options, refuse };

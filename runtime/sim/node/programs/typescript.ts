@@ -69,7 +69,7 @@ export function projectOf(file: string, isModule: boolean, runner: Runner): Proj
   ];
   if (unknown.length > 0) {
     const message = `the simulator does not support the ts-node option ${unknown[0]} in ${tsconfig}: run the compiled JavaScript, or use a real runtime`;
-    throw new SpecError(message, { code: 'unsupported' });
+    throw SpecError.unsupported(message);
   }
   const settings = { ...(tsconfig === undefined && tsNodeDefaults), ...tsNodeOptions };
   const { module = '' } = { ...compilerOptions, ...settings };
@@ -143,7 +143,7 @@ const byCommand =
       const maps = readdirSync(outDir, { recursive: true, encoding: 'utf8' }).filter((each) => each.endsWith('.map'));
       if (maps.length === 0) {
         const problem = `${stdout}${stderr}`.trim().split('\n').slice(0, 5).join('\n');
-        throw new SpecError(`${tsc} could not compile ${file}:\n${problem}`, { code: 'unsupported' });
+        throw SpecError.unsupported(`${tsc} could not compile ${file}:\n${problem}`);
       }
       return new Map(
         maps.map((each) => {

@@ -33,7 +33,7 @@ export function launchOf(id: string, plan: ContainerPlan): Omit<Launch, 'output'
 }
 
 const notFound = (subject: string, folders: readonly string[]): SpecError =>
-  new SpecError(`cannot find ${subject} in ${folders.join(' or ')}`, { code: 'file-access' });
+  SpecError.fileAccess(`cannot find ${subject} in ${folders.join(' or ')}`);
 
 /** Returns the command that a node runs, its variables, and the folders in which its file may be. */
 function programOf(
@@ -45,7 +45,7 @@ function programOf(
   const [command, script] = [nodeCommandOf(words), scriptCommandOf(words)];
   if (command !== undefined) return { command, env, folders };
   if (script === undefined) {
-    throw new SpecError(`the command of ${id} is not node FILE, so it needs a real runtime`, { code: 'unsupported' });
+    throw SpecError.unsupported(`the command of ${id} is not node FILE, so it needs a real runtime`);
   }
   const manifest = folders.map((each) => join(each, 'package.json')).find((each) => existsSync(each));
   if (manifest === undefined) throw notFound(`the package.json for ${words.join(' ')}`, folders);
