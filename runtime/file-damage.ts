@@ -48,17 +48,17 @@ export function applyDamage(
 ): { readonly content: Buffer; readonly done: DamagedFile } {
   const dataBytes = dataEnd(content);
   const sizeBytes = content.length;
-  const untouched = { node, path, sizeBytes, droppedBytes: 0, flippedBits: 0 };
+  const baseRecord = { node, path, sizeBytes, droppedBytes: 0, flippedBits: 0 };
   if (fault.f === 'truncate') {
     const kept = content.subarray(0, Math.max(0, dataBytes - fault.dropBytes));
-    return { content: kept, done: { ...untouched, droppedBytes: sizeBytes - kept.length } };
+    return { content: kept, done: { ...baseRecord, droppedBytes: sizeBytes - kept.length } };
   }
-  const flippedBits = flip(fault, node, content.subarray(0, dataBytes));
-  return { content, done: { ...untouched, flippedBits } };
+  const flippedBits = flipBits(fault, node, content.subarray(0, dataBytes));
+  return { content, done: { ...baseRecord, flippedBits } };
 }
 
 /** Flips distinct bits, chosen uniformly at random, and returns their number. */
-function flip({ probability, seed }: Extract<FileDamage, { f: 'bitflip' }>, node: string, data: Buffer): number {
+function flipBits({ probability, seed }: Extract<FileDamage, { f: 'bitflip' }>, node: string, data: Buffer): number {
   const random = randomStream(seed, `bits of ${node}`);
   const bits = data.length * 8;
   const count = Math.min(bits, flippedBitsMax, Math.max(1, Math.round(bits * probability)));

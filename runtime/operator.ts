@@ -23,7 +23,7 @@ export interface NodeStatus {
 }
 
 /** How long the operator retries one change before it tries another. */
-const turnMs = 1000;
+const retryTurnMs = 1000;
 
 export class Operator {
   readonly #membership: Membership<Description>;
@@ -52,14 +52,14 @@ export class Operator {
    * never shrinks below a majority of all nodes.
    */
   requestTo({ id, term, primary, members }: NodeStatus, nowMs: number): Message | undefined {
-    const turn = Math.floor(nowMs / turnMs);
-    const isAsked = this.#membership.byAnyNode ? id === this.#nodeIds[turn % this.#nodeIds.length] : primary;
-    if (!isAsked) return undefined;
+    const turn = Math.floor(nowMs / retryTurnMs);
+    const isRecipient = this.#membership.byAnyNode ? id === this.#nodeIds[turn % this.#nodeIds.length] : primary;
+    if (!isRecipient) return undefined;
     const mayShrink = (members.length - 1) * 2 > this.#nodeIds.length;
-    const due = this.#nodeIds.filter((node) =>
+    const pending = this.#nodeIds.filter((node) =>
       members.includes(node) ? mayShrink && this.#removed.has(node) : !this.#removed.has(node),
     );
-    const node = due[(term + turn) % due.length];
+    const node = pending[(term + turn) % pending.length];
     if (node === undefined) return undefined;
     const body: Body = this.#membership.request(members.includes(node) ? 'remove' : 'add', node);
     return { src: 'operator', dest: id, body };

@@ -6,5 +6,5 @@ export interface Strobe {
 }
 
 /** Returns the clock's offset at `elapsed`: `delta` in the first period and every second one after it, otherwise 0. */
-export const strobeAhead = ({ delta, period, duration }: Strobe, elapsed: number): number =>
+export const strobeOffset = ({ delta, period, duration }: Strobe, elapsed: number): number =>
   elapsed < duration && Math.floor(elapsed / period) % 2 === 0 ? delta : 0;

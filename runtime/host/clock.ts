@@ -5,7 +5,7 @@
 
 import { performance } from 'node:perf_hooks';
 import type { FaultOf } from '../../harness/fault.ts';
-import { type Strobe, strobeAhead } from '../strobe.ts';
+import { type Strobe, strobeOffset } from '../strobe.ts';
 
 const million = 1_000_000;
 
@@ -19,8 +19,8 @@ export class NodeClock {
   readonly #machineMs: () => number;
   /** The machine's time at the last change of skew or drift. */
   #sinceMs: number;
-  #monotonicMsThen = 0;
-  #skewMsThen = 0;
+  #baseMonotonicMs = 0;
+  #baseSkewMs = 0;
   #driftPpm = 0;
   #strobe: Strobe | undefined;
   #strobeSinceMs = 0;
@@ -36,9 +36,9 @@ export class NodeClock {
    */
   set(skewMs: number, driftPpm: number): void {
     const now = this.#machineMs();
-    this.#monotonicMsThen = this.monotonicMs();
+    this.#baseMonotonicMs = this.monotonicMs();
     this.#sinceMs = now;
-    this.#skewMsThen = skewMs;
+    this.#baseSkewMs = skewMs;
     this.#driftPpm = driftPpm;
   }
 
@@ -61,7 +61,7 @@ export class NodeClock {
   }
 
   /** The active strobe, if any, and the time since it began. */
-  get strobing(): { readonly strobe: Strobe; readonly elapsedMs: number } | undefined {
+  get activeStrobe(): { readonly strobe: Strobe; readonly elapsedMs: number } | undefined {
     const elapsedMs = this.#machineMs() - this.#strobeSinceMs;
     return this.#strobe === undefined || elapsedMs >= this.#strobe.duration
       ? undefined
@@ -70,7 +70,7 @@ export class NodeClock {
 
   /** Whether the clock matches the machine's. */
   get isSynchronized(): boolean {
-    return this.#driftPpm === 0 && this.#skewMsThen === 0 && this.strobing === undefined;
+    return this.#driftPpm === 0 && this.#baseSkewMs === 0 && this.activeStrobe === undefined;
   }
 
   get driftPpm(): number {
@@ -79,17 +79,17 @@ export class NodeClock {
 
   /** Returns the wall clock's current offset, including accumulated drift but excluding any strobe. */
   skewMs(): number {
-    return this.#skewMsThen + ((this.#machineMs() - this.#sinceMs) * this.#driftPpm) / million;
+    return this.#baseSkewMs + ((this.#machineMs() - this.#sinceMs) * this.#driftPpm) / million;
   }
 
   monotonicMs(): number {
-    return this.#monotonicMsThen + ((this.#machineMs() - this.#sinceMs) * (million + this.#driftPpm)) / million;
+    return this.#baseMonotonicMs + ((this.#machineMs() - this.#sinceMs) * (million + this.#driftPpm)) / million;
   }
 
   /** Returns whole milliseconds since the Unix epoch. */
   wallMs(): number {
     const strobeMs =
-      this.#strobe === undefined ? 0 : strobeAhead(this.#strobe, this.#machineMs() - this.#strobeSinceMs);
+      this.#strobe === undefined ? 0 : strobeOffset(this.#strobe, this.#machineMs() - this.#strobeSinceMs);
     return Math.floor(performance.timeOrigin + this.#machineMs() + this.skewMs() + strobeMs);
   }
 

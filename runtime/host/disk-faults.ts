@@ -37,12 +37,12 @@ export function syncErrorOf(error: unknown): SyncError | undefined {
 export class DiskFaults {
   #failingPercent = 0;
   /** Accumulates `failingPercent` on each write, which fails at 100. At 30%, every third or fourth write fails. */
-  #due = 0;
+  #failureCredit = 0;
   #isFull = false;
-  #next: 'failed-fsync' | 'torn-write' | 'misdirect' | undefined;
+  #nextFault: 'failed-fsync' | 'torn-write' | 'misdirect' | undefined;
   #delayMs = 0;
   /** The total length of the failed writes since the last successful one. */
-  #missing = 0;
+  #missingBytes = 0;
 
   inject(fault: DiskFault): void {
     switch (fault.f) {
@@ -58,11 +58,11 @@ export class DiskFaults {
       case 'restore-disks':
         this.#failingPercent = 0;
         this.#isFull = false;
-        this.#next = undefined;
+        this.#nextFault = undefined;
         this.#delayMs = 0;
         break;
       default:
-        this.#next = fault.f;
+        this.#nextFault = fault.f;
     }
   }
 
@@ -71,29 +71,29 @@ export class DiskFaults {
     if (this.#delayMs > 0) await wait(this.#delayMs);
     const error = this.#failure();
     if (error !== undefined) {
-      this.#missing += bytes.length;
+      this.#missingBytes += bytes.length;
       throw new DiskFailure(error);
     }
-    const gap = this.#missing;
+    const gap = this.#missingBytes;
     if (gap > 0) await writeAll(file, Buffer.alloc(gap));
-    this.#missing = 0;
-    const next = this.#next;
-    this.#next = undefined;
-    if (next === 'torn-write') {
+    this.#missingBytes = 0;
+    const nextFault = this.#nextFault;
+    this.#nextFault = undefined;
+    if (nextFault === 'torn-write') {
       await writeAll(file, bytes.subarray(0, bytes.length >>> 1));
       throw new Error('injected power failure during a write');
     }
-    if (next === 'misdirect') await misdirect(path, end >>> 1, bytes);
-    await writeAll(file, next === 'misdirect' ? Buffer.alloc(bytes.length) : bytes);
+    if (nextFault === 'misdirect') await misdirect(path, end >>> 1, bytes);
+    await writeAll(file, nextFault === 'misdirect' ? Buffer.alloc(bytes.length) : bytes);
     return gap + bytes.length;
   }
 
   #failure(): SyncError | undefined {
     if (this.#isFull) return 'ENOSPC';
-    this.#due += this.#failingPercent;
-    const fails = this.#next === 'failed-fsync' || this.#due >= 100;
-    if (this.#next === 'failed-fsync') this.#next = undefined;
-    else if (fails) this.#due -= 100;
+    this.#failureCredit += this.#failingPercent;
+    const fails = this.#nextFault === 'failed-fsync' || this.#failureCredit >= 100;
+    if (this.#nextFault === 'failed-fsync') this.#nextFault = undefined;
+    else if (fails) this.#failureCredit -= 100;
     return fails ? 'EIO' : undefined;
   }
 }

@@ -27,7 +27,7 @@ beforeEach(() => {
   queue = new EffectQueue({
     commit: disk.commit,
     timers: new Timers(new NodeClock(), () => {}),
-    outlet: {
+    sink: {
       send: (to) => out.push(`send ${to}`),
       log: (text) => out.push(`log ${text}`),
       mark: (name) => out.push(`mark ${name}`),

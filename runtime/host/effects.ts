@@ -9,7 +9,7 @@ import type { Write } from './durable.ts';
 import type { Timers } from './timers.ts';
 
 /** The destination of a node's outward effects. */
-export interface Outlet {
+export interface EffectSink {
   send(to: string, body: Body): void;
   log(text: string): void;
   mark(name: string): void;
@@ -25,13 +25,13 @@ interface WaitingSend {
 export class EffectQueue {
   readonly #commit: (writes: readonly Write[]) => Promise<void>;
   readonly #timers: Timers;
-  readonly #outlet: Outlet;
+  readonly #sink: EffectSink;
   readonly #syncFailed: (error: unknown) => readonly Effect[] | undefined;
   readonly #diskFailed: (error: unknown) => void;
   /** Writes for which no sync has been requested. */
   #unsynced: Write[] = [];
   /** Writes whose sync has been requested but has not started. */
-  #due: Write[] = [];
+  #toCommit: Write[] = [];
   #syncsRequested = 0;
   #syncsDone = 0;
   #syncing = false;
@@ -43,7 +43,7 @@ export class EffectQueue {
     /** Makes writes durable, in order. Calls never overlap. */
     readonly commit: (writes: readonly Write[]) => Promise<void>;
     readonly timers: Timers;
-    readonly outlet: Outlet;
+    readonly sink: EffectSink;
     /** Handles a failed commit. Returns the effects with which the node continues, or undefined if it cannot. */
     readonly syncFailed?: (error: unknown) => readonly Effect[] | undefined;
     /** Called if the node cannot continue. Sends that are waiting for a sync are never sent. */
@@ -51,7 +51,7 @@ export class EffectQueue {
   }) {
     this.#commit = options.commit;
     this.#timers = options.timers;
-    this.#outlet = options.outlet;
+    this.#sink = options.sink;
     this.#syncFailed = options.syncFailed ?? (() => undefined);
     this.#diskFailed = options.diskFailed;
   }
@@ -63,7 +63,7 @@ export class EffectQueue {
   #performOne(effect: Effect): void {
     switch (effect.type) {
       case 'send':
-        if (this.#syncsDone === this.#syncsRequested) this.#outlet.send(effect.to, effect.body);
+        if (this.#syncsDone === this.#syncsRequested) this.#sink.send(effect.to, effect.body);
         else this.#waiting.push({ to: effect.to, body: effect.body, afterSync: this.#syncsRequested });
         break;
       case 'put':
@@ -82,10 +82,10 @@ export class EffectQueue {
         this.#timers.clear(effect.name);
         break;
       case 'log':
-        this.#outlet.log(effect.text);
+        this.#sink.log(effect.text);
         break;
       case 'mark':
-        this.#outlet.mark(effect.name);
+        this.#sink.mark(effect.name);
         break;
     }
   }
@@ -94,7 +94,7 @@ export class EffectQueue {
     // All writes are already durable or covered by a pending sync.
     if (this.#unsynced.length === 0 && !this.#isRetryDue) return;
     this.#isRetryDue = false;
-    this.#due.push(...this.#unsynced);
+    this.#toCommit.push(...this.#unsynced);
     this.#unsynced = [];
     this.#syncsRequested++;
     if (!this.#syncing) this.#sync().catch(this.#diskFailed);
@@ -104,8 +104,8 @@ export class EffectQueue {
     this.#syncing = true;
     while (this.#syncsDone < this.#syncsRequested) {
       const satisfied = this.#syncsRequested;
-      const writes = this.#due;
-      this.#due = [];
+      const writes = this.#toCommit;
+      this.#toCommit = [];
       try {
         await this.#commit(writes);
       } catch (error) {
@@ -126,6 +126,6 @@ export class EffectQueue {
     this.#syncsDone = satisfied;
     const firstHeld = this.#waiting.findIndex((send) => send.afterSync > satisfied);
     const released = this.#waiting.splice(0, firstHeld === -1 ? this.#waiting.length : firstHeld);
-    for (const send of released) this.#outlet.send(send.to, send.body);
+    for (const send of released) this.#sink.send(send.to, send.body);
   }
 }

@@ -4,13 +4,13 @@ import { type ClockChange, NodeClock } from './clock.ts';
 import type { DiskFault } from './disk-faults.ts';
 import { clockBody, type DiskBody } from './wire.ts';
 
-const lasting: readonly DiskFault['f'][] = ['eio', 'enospc', 'slow-disk'];
+const persistentFaults: readonly DiskFault['f'][] = ['eio', 'enospc', 'slow-disk'];
 
 export class HostFaults {
   readonly #send: (body: Body) => void;
   /** The harness's copy of the host's clock. */
   readonly #clock = new NodeClock();
-  readonly #lasting = new Map<string, DiskBody>();
+  readonly #persistent = new Map<string, DiskBody>();
 
   /** @param send Sends a message to the node if it is running. */
   constructor(send: (body: Body) => void) {
@@ -24,13 +24,13 @@ export class HostFaults {
 
   failDisk(fault: DiskFault): void {
     const body: DiskBody = { type: 'disk', fault };
-    if (fault.f === 'restore-disks') this.#lasting.clear();
-    if (lasting.includes(fault.f)) this.#lasting.set(fault.f, body);
+    if (fault.f === 'restore-disks') this.#persistent.clear();
+    if (persistentFaults.includes(fault.f)) this.#persistent.set(fault.f, body);
     this.#send(body);
   }
 
   /** The messages that restore the active faults when the node starts. */
   get active(): readonly Body[] {
-    return [...(this.#clock.isSynchronized ? [] : [clockBody(this.#clock)]), ...this.#lasting.values()];
+    return [...(this.#clock.isSynchronized ? [] : [clockBody(this.#clock)]), ...this.#persistent.values()];
   }
 }

@@ -4,12 +4,12 @@ import type { Description, Event, NodeMachine } from '../../node-contract/node.t
 import type { Membership, NodeSystem } from '../../node-contract/system.ts';
 import type { NodeClock } from './clock.ts';
 import { type DiskFaults, syncErrorOf } from './disk-faults.ts';
-import { EffectQueue, type Outlet } from './effects.ts';
+import { EffectQueue, type EffectSink } from './effects.ts';
 import { Storage } from './storage.ts';
 import { Timers } from './timers.ts';
 
 /** The callbacks through which a host reports to the program that embeds it. */
-export interface HostCallbacks extends Outlet {
+export interface HostCallbacks extends EffectSink {
   /** Called when the role, term, primary flag, or members change. `members` is undefined if membership is fixed. */
   described(description: Description, members: readonly string[] | undefined): void;
   /** Called when the disk fails or the node's step throws. The node must not continue. */
@@ -25,20 +25,20 @@ export interface HostOptions {
   readonly directory: string;
   readonly clock: NodeClock;
   readonly diskFaults?: DiskFaults;
-  readonly surroundings: HostCallbacks;
+  readonly callbacks: HostCallbacks;
 }
 
 type Machine = NodeMachine<unknown, unknown, Body, Description>;
 
 /** Returns the state machine to run on this disk. Throws if the disk is damaged and the system cannot handle that. */
-async function machineFor({ system, config, surroundings }: HostOptions, storage: Storage): Promise<Machine> {
+async function machineFor({ system, config, callbacks }: HostOptions, storage: Storage): Promise<Machine> {
   const { damage } = storage;
   if (damage === undefined) return system;
   const machine = system.onDamagedDisk?.(config);
   if (machine === undefined) {
     throw new Error(`${damage}: the node cannot start, because the unreadable writes may have been acknowledged`);
   }
-  surroundings.log(damage);
+  callbacks.log(damage);
   if (machine === system) await storage.endAtDamage();
   return machine;
 }
@@ -46,27 +46,27 @@ async function machineFor({ system, config, surroundings }: HostOptions, storage
 export class NodeHost {
   readonly #machine: Machine;
   readonly #clock: NodeClock;
-  readonly #surroundings: HostCallbacks;
+  readonly #callbacks: HostCallbacks;
   readonly #timers: Timers;
   readonly #effects: EffectQueue;
   readonly #state: unknown;
   readonly #membersOf: Membership<Description>['membersOf'] | undefined;
-  #described = '';
+  #lastStatus = '';
   #members: readonly string[] | undefined;
   #failed = false;
 
   private constructor(options: HostOptions, storage: Storage, machine: Machine) {
-    const { config, id, nodeIds, clock, surroundings } = options;
+    const { config, id, nodeIds, clock, callbacks } = options;
     this.#machine = machine;
     // The replacement machine for a damaged disk has no membership.
     this.#membersOf = machine === options.system ? options.system.membership?.membersOf : undefined;
     this.#clock = clock;
-    this.#surroundings = surroundings;
+    this.#callbacks = callbacks;
     this.#timers = new Timers(clock, (name) => this.#step({ type: 'timer', nowMs: clock.wallMs(), name }));
     this.#effects = new EffectQueue({
       commit: (writes) => storage.commit(writes),
       timers: this.#timers,
-      outlet: surroundings,
+      sink: callbacks,
       syncFailed: (error) => this.#syncFailed(error),
       diskFailed: (error) => this.#fail(error),
     });
@@ -78,9 +78,7 @@ export class NodeHost {
     const storage = await Storage.open(options.directory, options.diskFaults);
     const machine = await machineFor(options, storage);
     if (storage.tornBytes > 0) {
-      options.surroundings.log(
-        `the journal ended with ${storage.tornBytes} bytes of a torn record, which were discarded`,
-      );
+      options.callbacks.log(`the journal ended with ${storage.tornBytes} bytes of a torn record, which were discarded`);
     }
     const host = new NodeHost(options, storage, machine);
     const { incarnation } = storage;
@@ -120,15 +118,15 @@ export class NodeHost {
     const { role, term, primary } = description;
     const described = `${role} ${term} ${primary}`;
     const members = this.#membersOf?.(description);
-    if (described === this.#described && members === this.#members) return;
-    this.#described = described;
+    if (described === this.#lastStatus && members === this.#members) return;
+    this.#lastStatus = described;
     this.#members = members;
-    this.#surroundings.described(description, members);
+    this.#callbacks.described(description, members);
   }
 
   #fail(error: unknown): void {
     this.#failed = true;
     this.#timers.clearAll();
-    this.#surroundings.failed(error);
+    this.#callbacks.failed(error);
   }
 }

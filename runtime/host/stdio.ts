@@ -31,9 +31,9 @@ export interface NodeProgram {
 
 /** Runs a node in this process. Exits with 0 when stdin closes, or with 1 and a reason on stderr if the node fails. */
 export function hostNode(program: NodeProgram): void {
-  const isKnown = process.env[serviceVariable] !== undefined;
+  const isUnderFtest = process.env[serviceVariable] !== undefined;
   const node = new HostedNode(program, (dest, line) => {
-    if (dest !== harnessId || isKnown) process.stdout.write(`${line}\n`);
+    if (dest !== harnessId || isUnderFtest) process.stdout.write(`${line}\n`);
   });
   const lines = new LineSplitter((line) => {
     const message = parseMessage(line);
@@ -55,7 +55,7 @@ export class HostedNode {
   #id = '';
   #host: NodeHost | undefined;
   /** Messages that arrived before the host finished starting. */
-  #early: Message[] = [];
+  #earlyMessages: Message[] = [];
 
   /** @param write Sends an encoded message to `dest`, which is a node, a client, or the harness. */
   constructor(program: NodeProgram, write: (dest: string, line: string) => void) {
@@ -69,7 +69,7 @@ export class HostedNode {
     } else if (message.src === harnessId) this.#setClock(message.body as ClockBody);
     else if (this.#host !== undefined) this.#host.receive(message);
     else if (message.body.type === 'init') this.#init(message as Message<InitBody>).catch((error) => this.fail(error));
-    else this.#early.push(message);
+    else this.#earlyMessages.push(message);
   }
 
   async #init(message: Message<InitBody>): Promise<void> {
@@ -81,13 +81,13 @@ export class HostedNode {
       nodeIds: node_ids,
       clock: this.#clock,
       diskFaults: this.#diskFaults,
-      surroundings: this.#surroundings(),
+      callbacks: this.#callbacks(),
     });
     this.#send(message.src, { type: 'init_ok', in_reply_to: msg_id });
-    for (const early of this.#early.splice(0)) this.#host.receive(early);
+    for (const queued of this.#earlyMessages.splice(0)) this.#host.receive(queued);
   }
 
-  #surroundings(): HostCallbacks {
+  #callbacks(): HostCallbacks {
     return {
       send: (to, body) => this.#send(to, body),
       log: (text) => process.stderr.write(`${text}\n`),

@@ -8,12 +8,12 @@ interface Timer {
 
 export class Timers {
   readonly #clock: NodeClock;
-  readonly #fired: (name: string) => void;
+  readonly #onFire: (name: string) => void;
   readonly #timers = new Map<string, Timer>();
 
-  constructor(clock: NodeClock, fired: (name: string) => void) {
+  constructor(clock: NodeClock, onFire: (name: string) => void) {
     this.#clock = clock;
-    this.#fired = fired;
+    this.#onFire = onFire;
   }
 
   /** Sets or resets a timer to fire after a random delay in [minMs, maxMs]. */
@@ -43,10 +43,10 @@ export class Timers {
   }
 
   #schedule(name: string, deadlineMs: number): NodeJS.Timeout {
-    return setTimeout(() => this.#due(name), Math.ceil(this.#clock.machineMsUntil(deadlineMs)));
+    return setTimeout(() => this.#onDue(name), Math.ceil(this.#clock.machineMsUntil(deadlineMs)));
   }
 
-  #due(name: string): void {
+  #onDue(name: string): void {
     const timer = this.#timers.get(name);
     if (timer === undefined) return;
     // setTimeout counts from the event loop's cached time, so it may fire a fraction of a millisecond early.
@@ -55,6 +55,6 @@ export class Timers {
       return;
     }
     this.#timers.delete(name);
-    this.#fired(name);
+    this.#onFire(name);
   }
 }

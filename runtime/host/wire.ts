@@ -30,12 +30,12 @@ export interface ClockBody extends Body {
 
 /** Builds the message that copies `clock` to a node. */
 export function clockBody(clock: NodeClock): ClockBody {
-  const { strobing, driftPpm } = clock;
+  const { activeStrobe, driftPpm } = clock;
   return {
     type: 'clock',
     skew_ms: clock.skewMs(),
     drift_ppm: driftPpm,
-    ...(strobing === undefined ? {} : { strobe: { ...strobing.strobe, elapsed_ms: strobing.elapsedMs } }),
+    ...(activeStrobe === undefined ? {} : { strobe: { ...activeStrobe.strobe, elapsed_ms: activeStrobe.elapsedMs } }),
   };
 }
 
@@ -112,14 +112,14 @@ export class LineWriter {
 
 /** Splits a stream into lines, without their line endings. */
 export class LineSplitter {
-  readonly #line: (line: string) => void;
+  readonly #onLine: (line: string) => void;
   readonly #lengthMax: number;
   readonly #decoder = new StringDecoder('utf8');
-  #rest = '';
+  #partialLine = '';
 
   /** @param lengthMax The approximate length at which longer lines are split. */
   constructor(line: (line: string) => void, lengthMax = Number.POSITIVE_INFINITY) {
-    this.#line = line;
+    this.#onLine = line;
     this.#lengthMax = lengthMax;
   }
 
@@ -127,22 +127,22 @@ export class LineSplitter {
     const text = this.#decoder.write(chunk);
     let start = 0;
     for (let end = text.indexOf('\n'); end !== -1; end = text.indexOf('\n', start)) {
-      const line = this.#rest + text.slice(start, end);
-      this.#rest = '';
+      const line = this.#partialLine + text.slice(start, end);
+      this.#partialLine = '';
       start = end + 1;
-      this.#line(line);
+      this.#onLine(line);
     }
-    this.#rest += text.slice(start);
-    if (this.#rest.length <= this.#lengthMax) return;
-    const line = this.#rest;
-    this.#rest = '';
-    this.#line(line);
+    this.#partialLine += text.slice(start);
+    if (this.#partialLine.length <= this.#lengthMax) return;
+    const line = this.#partialLine;
+    this.#partialLine = '';
+    this.#onLine(line);
   }
 
   /** Handles the end of the stream by emitting any unterminated last line. */
   end(): void {
-    const line = this.#rest + this.#decoder.end();
-    this.#rest = '';
-    if (line !== '') this.#line(line);
+    const line = this.#partialLine + this.#decoder.end();
+    this.#partialLine = '';
+    if (line !== '') this.#onLine(line);
   }
 }

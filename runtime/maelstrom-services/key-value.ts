@@ -29,8 +29,8 @@ export const isKeyValueRequest = ({ type }: Body): boolean => ['read', 'write', 
  * @param value The key's current value, or undefined if it does not exist.
  */
 export function keyValueStep(request: Body, value: Json | undefined): Step {
-  const { type, value: given = null, from = null, to = null, create_if_not_exists } = request as KeyValueBody;
-  if (type === 'write') return { answer: { type: 'write_ok' }, written: given };
+  const { type, value: newValue = null, from = null, to = null, create_if_not_exists } = request as KeyValueBody;
+  if (type === 'write') return { answer: { type: 'write_ok' }, written: newValue };
   if (value === undefined) {
     // As in Clojure, only false and null are falsy.
     if (type === 'cas' && (create_if_not_exists ?? false) !== false) return { answer: { type: 'cas_ok' }, written: to };
@@ -43,9 +43,9 @@ export function keyValueStep(request: Body, value: Json | undefined): Step {
 }
 
 /** Error messages truncate values, which can be entire databases. */
-const shownMax = 200;
+const quotedLengthMax = 200;
 
 function shortened(value: Json): string {
   const text = stringifyExact(value);
-  return text.length <= shownMax ? text : `${text.slice(0, shownMax)}…`;
+  return text.length <= quotedLengthMax ? text : `${text.slice(0, quotedLengthMax)}…`;
 }

@@ -1,7 +1,7 @@
 /** `lin-kv`: a linearizable store. */
 import type { Json } from '../../node-contract/message.ts';
 import { isKeyValueRequest, keyOf, keyValueStep } from './key-value.ts';
-import { answered, type ProvidedService, unsupported } from './service.ts';
+import { type ProvidedService, replyWith, unsupported } from './service.ts';
 
 export function linKv(): ProvidedService {
   const values = new Map<string, Json>();
@@ -11,7 +11,7 @@ export function linKv(): ProvidedService {
       const key = keyOf(request);
       const { answer, written } = keyValueStep(request, values.get(key));
       if (written !== undefined) values.set(key, written);
-      return answered(request, answer);
+      return replyWith(request, answer);
     },
   };
 }

@@ -1,10 +1,10 @@
 /** `lin-tso`: a linearizable timestamp oracle that counts up by one. */
-import { answered, type ProvidedService, unsupported } from './service.ts';
+import { type ProvidedService, replyWith, unsupported } from './service.ts';
 
 export function linTso(): ProvidedService {
   let next = 0;
   return {
     answer: (_client, request) =>
-      request.type === 'ts' ? answered(request, { type: 'ts_ok', ts: next++ }) : unsupported('lin-tso', request),
+      request.type === 'ts' ? replyWith(request, { type: 'ts_ok', ts: next++ }) : unsupported('lin-tso', request),
   };
 }

@@ -5,7 +5,7 @@
  */
 import type { Json } from '../../node-contract/message.ts';
 import { isKeyValueRequest, keyOf, keyValueStep } from './key-value.ts';
-import { answered, type ProvidedService, unsupported } from './service.ts';
+import { type ProvidedService, replyWith, unsupported } from './service.ts';
 
 const replicaCount = 5;
 
@@ -18,9 +18,9 @@ interface Entry {
 class Replica {
   readonly #entries = new Map<string, Entry>();
   /** All accepted entries, in order. */
-  readonly #taken: Entry[] = [];
+  readonly #accepted: Entry[] = [];
   /** For each other replica, the number of its entries that have been merged. */
-  readonly #heard = new Map<Replica, number>();
+  readonly #mergedCounts = new Map<Replica, number>();
   #clock = 0;
 
   value(key: string): Json | undefined {
@@ -28,22 +28,22 @@ class Replica {
   }
 
   write(key: string, value: Json): void {
-    this.#take({ key, time: this.#clock++, value });
+    this.#accept({ key, time: this.#clock++, value });
   }
 
-  hear(other: Replica): void {
-    for (let i = this.#heard.get(other) ?? 0; i < other.#taken.length; i++) {
-      const entry = other.#taken[i]!;
-      const own = this.#entries.get(entry.key);
-      if (own === undefined || own.time < entry.time) this.#take(entry);
+  merge(other: Replica): void {
+    for (let i = this.#mergedCounts.get(other) ?? 0; i < other.#accepted.length; i++) {
+      const entry = other.#accepted[i]!;
+      const current = this.#entries.get(entry.key);
+      if (current === undefined || current.time < entry.time) this.#accept(entry);
     }
-    this.#heard.set(other, other.#taken.length);
+    this.#mergedCounts.set(other, other.#accepted.length);
     this.#clock = Math.max(this.#clock, other.#clock);
   }
 
-  #take(entry: Entry): void {
+  #accept(entry: Entry): void {
     this.#entries.set(entry.key, entry);
-    this.#taken.push(entry);
+    this.#accepted.push(entry);
   }
 }
 
@@ -53,12 +53,12 @@ export function lwwKv(): ProvidedService {
     answer(_client, request, random) {
       if (!isKeyValueRequest(request)) return unsupported('lww-kv', request);
       const [to, from] = [random.pick(replicas), random.pick(replicas)];
-      if (to !== from) to.hear(from);
+      if (to !== from) to.merge(from);
       const replica = random.pick(replicas);
       const key = keyOf(request);
       const { answer, written } = keyValueStep(request, replica.value(key));
       if (written !== undefined) replica.write(key, written);
-      return answered(request, answer);
+      return replyWith(request, answer);
     },
   };
 }

@@ -18,7 +18,7 @@ export type Answer = Readonly<Record<string, Json>> & { readonly type: string };
 const replyTo = ({ msg_id }: Body): { readonly in_reply_to?: number } =>
   msg_id === undefined ? {} : { in_reply_to: msg_id };
 
-export const answered = (request: Body, answer: Answer): Body => ({ ...answer, ...replyTo(request) }) as Body;
+export const replyWith = (request: Body, answer: Answer): Body => ({ ...answer, ...replyTo(request) }) as Body;
 
 export const unsupported = (service: string, request: Body): Body => ({
   ...errorBody(0, 'notSupported', `${service} does not support ${request.type}`),

@@ -68,7 +68,7 @@ export class CommandRunner {
         `no container has a driver or an anytime_ command in ${commandsFolder}/TEMPLATE/: add one, or use --service, --client, and --workload`,
       );
     }
-    const dueMs = performance.now() + setupTimeoutMs;
+    const deadlineMs = performance.now() + setupTimeoutMs;
     await output.readAll();
     if (output.log.isSetUp) return;
     options.announce(
@@ -76,7 +76,7 @@ export class CommandRunner {
     );
     options.announce('waiting for a service to report setup_complete\n', () => !output.log.isSetUp);
     while (!output.log.isSetUp) {
-      if (performance.now() > dueMs) {
+      if (performance.now() > deadlineMs) {
         const problem = `no service reported setup_complete within ${setupTimeoutMs / 1000} s: ${setupAdvice}`;
         throw new RuntimeFailed([problem, ...output.remarks].join('\n'));
       }

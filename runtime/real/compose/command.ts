@@ -43,14 +43,14 @@ export type Config = (...args: readonly string[]) => Promise<{ failed: boolean; 
 
 /** @param files none to let Compose find the files in `folder` */
 export function configOf(
-  { command: [program, ...before] }: Compose,
+  { command: [program, ...prefixArgs] }: Compose,
   folder: string,
   files: readonly string[],
   profiles: readonly string[],
 ): Config {
   const selection = [...files.map((file) => `--file=${file}`), ...profiles.map((profile) => `--profile=${profile}`)];
   return (...args) =>
-    execa(program, [...before, ...selection, 'config', ...args], { cwd: folder, reject: false, stdin: 'ignore' });
+    execa(program, [...prefixArgs, ...selection, 'config', ...args], { cwd: folder, reject: false, stdin: 'ignore' });
 }
 
 /**
@@ -82,7 +82,7 @@ export function describeOutput(output: string): string {
 
 /** Runs a Compose command on a project. The project goes through stdin, so that its secrets never reach the disk. */
 export async function runCompose(
-  { command: [program, ...before] }: Compose,
+  { command: [program, ...prefixArgs] }: Compose,
   { folder, project }: { readonly folder: string; readonly project: Project },
   args: readonly [string, ...string[]],
   signal: AbortSignal,
@@ -90,7 +90,7 @@ export async function runCompose(
   const options = ['--ansi=never', `--project-name=${project.name}`, `--project-directory=${folder}`, '--file=-'];
   // If ftest is killed, Compose must not keep creating containers behind the back of `ftest clean`.
   const reaper = process.platform === 'win32' ? undefined : new Reaper();
-  const running = execa(program, [...before, ...options, ...args], {
+  const running = execa(program, [...prefixArgs, ...options, ...args], {
     detached: reaper !== undefined,
     input: JSON.stringify(project),
     all: true,

@@ -7,7 +7,7 @@ export class Fence {
   #pods: ReadonlyMap<string, Pod> = new Map();
 
   /** @param pods all pods of the stack, by the id of their container */
-  async enclose(pods: ReadonlyMap<string, Pod>): Promise<void> {
+  async applyTo(pods: ReadonlyMap<string, Pod>): Promise<void> {
     const ruleset = fenceRuleset([...pods.values()].map(({ address }) => address));
     await settleAll([...pods.values()].map((pod) => pod.feed('nft -f -', ruleset)));
     this.#pods = pods;

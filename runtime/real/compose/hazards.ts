@@ -6,8 +6,8 @@ import { type Mount, type Project, type Service, unescaped } from './project.ts'
 export function hazardsOf({ services, volumes = {}, networks = {} }: Project): readonly string[] {
   return [
     ...Object.entries(services).flatMap(([name, service]) => [
-      ...hazardsIn(service).map((what) => `service ${name} ${what}`),
-      ...(service.pre_start ?? []).flatMap(hazardsIn).map((what) => `a pre_start hook of ${name} ${what}`),
+      ...hazardsIn(service).map((hazard) => `service ${name} ${hazard}`),
+      ...(service.pre_start ?? []).flatMap(hazardsIn).map((hazard) => `a pre_start hook of ${name} ${hazard}`),
     ]),
     ...Object.entries(volumes).flatMap(([name, { external, driver = 'local', driver_opts: options }]) => {
       if (external) return `volume ${name} is external, so it may hold your data`;
@@ -29,7 +29,7 @@ const machineCapability = /^(?:CAP_)?(?:ALL|SYS_MODULE|SYS_RAWIO|SYS_TIME|SYS_BO
 function hazardsIn(service: Service): readonly string[] {
   const { build, deploy, volumes = [], volumes_from = [], cap_add = [], post_start = [], pre_stop = [] } = service;
   const has = (field: string): boolean => [service[field] ?? []].flat().some(Boolean);
-  const when = (holds: unknown, what: string): readonly string[] => (holds ? [what] : []);
+  const when = (condition: unknown, hazard: string): readonly string[] => (condition ? [hazard] : []);
   return [
     ...when(
       [service, build, ...post_start, ...pre_stop].some((part) => part?.privileged),

@@ -80,7 +80,7 @@ const droppedFields = [
 export function runProjectOf(stack: Stack, resources: RunResources): Project {
   const { project, containers } = stack;
   const { labels, outputVolume } = resources;
-  const unnamed = (resource: Resource): Resource => without(resource, ['name']);
+  const withoutName = (resource: Resource): Resource => without(resource, ['name']);
   return {
     name: nameInRun(labels),
     services: Object.fromEntries(containers.map((container) => [container.id, serviceOf(container, stack, resources)])),
@@ -88,8 +88,8 @@ export function runProjectOf(stack: Stack, resources: RunResources): Project {
       ...mapValues(project.volumes, (volume, key) => ({ ...volume, name: nameInRun(labels, 'volume', key), labels })),
       [outputVolume]: { external: true },
     },
-    secrets: mapValues(project.secrets, unnamed),
-    configs: mapValues(project.configs, unnamed),
+    secrets: mapValues(project.secrets, withoutName),
+    configs: mapValues(project.configs, withoutName),
   };
 }
 
@@ -97,13 +97,13 @@ function serviceOf({ id, name, service }: StackContainer, stack: Stack, resource
   const { labels, outputVolume } = resources;
   const replicasOf = (other: string): readonly string[] =>
     stack.containers.filter((each) => each.name === other).map((each) => each.id);
-  const renamed = (other: string): string => replicasOf(other)[0] ?? other;
+  const firstReplicaOf = (other: string): string => replicasOf(other)[0] ?? other;
   const shared = (['network_mode', 'pid', 'ipc'] as const).flatMap((field) => {
     const other = serviceIn(service[field]);
-    return other === undefined ? [] : [[field, `service:${renamed(other)}`]];
+    return other === undefined ? [] : [[field, `service:${firstReplicaOf(other)}`]];
   });
-  const dependencies = Object.entries(service.depends_on ?? {}).flatMap(([other, how]) =>
-    replicasOf(other).map((replica) => [replica, how]),
+  const dependencies = Object.entries(service.depends_on ?? {}).flatMap(([other, condition]) =>
+    replicasOf(other).map((replica) => [replica, condition]),
   );
   const image = imageOf(stack.project, name, labels);
   const mountsOf = ({ volumes = [] }: Service) =>
@@ -114,8 +114,8 @@ function serviceOf({ id, name, service }: StackContainer, stack: Stack, resource
     ...(hook.volumes && { volumes: mountsOf(hook) }),
   }));
   // Compose runs these hooks once for all replicas, so the first replica gets them and the others wait for it.
-  const isFirst = id === renamed(name);
-  if (hooks !== undefined && !isFirst) dependencies.push([renamed(name), { condition: 'service_started' }]);
+  const isFirst = id === firstReplicaOf(name);
+  if (hooks !== undefined && !isFirst) dependencies.push([firstReplicaOf(name), { condition: 'service_started' }]);
   return {
     ...without(service, droppedFields),
     ...(hooks !== undefined && isFirst && { pre_start: hooks }),
@@ -128,7 +128,7 @@ function serviceOf({ id, name, service }: StackContainer, stack: Stack, resource
     network_mode: hasPod(service) && service.network_mode !== 'none' ? `container:${resources.podOf(id)}` : 'none',
     ...Object.fromEntries(shared),
     depends_on: Object.fromEntries(dependencies),
-    volumes_from: (service.volumes_from ?? []).map((from) => from.replace(/^[^:]+/, renamed)),
+    volumes_from: (service.volumes_from ?? []).map((from) => from.replace(/^[^:]+/, firstReplicaOf)),
     deploy: without(service.deploy ?? {}, ['replicas', 'labels']),
     sysctls: sysctlsOf(service, false),
     environment: { ...service.environment, ...outputEnvironment(id) },
@@ -152,8 +152,8 @@ function mountOf(mount: Mount, roots: readonly string[], copies: string): Mount 
   return { ...plain, source: `${copies}/${path.replaceAll('$', '$$$$')}`, bind: { create_host_path: true } } as Mount;
 }
 
-const sysctlsOf = ({ sysctls = {} }: Service, ofNetwork: boolean): Record<string, string> =>
-  Object.fromEntries(Object.entries(sysctls).filter(([name]) => name.startsWith('net.') === ofNetwork));
+const sysctlsOf = ({ sysctls = {} }: Service, isNetwork: boolean): Record<string, string> =>
+  Object.fromEntries(Object.entries(sysctls).filter(([name]) => name.startsWith('net.') === isNetwork));
 
 /** Returns the settings of a service that Docker accepts only on the container that owns the network. */
 export function podSettingsOf(service: Service): Docker.ContainerCreateOptions {

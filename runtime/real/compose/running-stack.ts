@@ -132,7 +132,7 @@ export class RunningStack {
     for (const Name of [copyVolume, outputVolume]) {
       await dockerRequest(`create the volume ${Name}`, docker.createVolume({ Name, Labels: labels }));
     }
-    const holder = await dockerRequest(
+    const volumeHolder = await dockerRequest(
       'create a container for the volumes',
       docker.createContainer({
         Image: podImage,
@@ -145,20 +145,20 @@ export class RunningStack {
         },
       }),
     );
-    await this.#copyBindMounts(holder, signal);
-    this.#output = new SdkOutput(holder, observer.assertions, () => observer.now());
+    await this.#copyBindMounts(volumeHolder, signal);
+    this.#output = new SdkOutput(volumeHolder, observer.assertions, () => observer.now());
     for (const { id } of this.stack.containers) await this.#output.open(id, { node: id });
     return { copies: await this.#pathOf(copyVolume), outputVolume };
   }
 
-  async #copyBindMounts(holder: Docker.Container, signal: AbortSignal): Promise<void> {
+  async #copyBindMounts(volumeHolder: Docker.Container, signal: AbortSignal): Promise<void> {
     // The upload stays open if its source fails, and Docker locks the container until it ends.
     const failed = new AbortController();
     const archive = archiveOfRoots(this.stack.copied).on('error', (error) => failed.abort(error));
     // tar-stream closes without an error if an entry fails or is shorter than its header says.
     archive.on('close', () => failed.abort(new Error('a file changed or became unreadable while it was being copied')));
     const abortSignal = AbortSignal.any([signal, failed.signal]);
-    const copying = unlessAborted(holder.putArchive(archive, { path: '/copies', abortSignal }), abortSignal);
+    const copying = unlessAborted(volumeHolder.putArchive(archive, { path: '/copies', abortSignal }), abortSignal);
     await dockerRequest('copy the bind mounts', copying, copyTimeoutMs);
   }
 
@@ -207,7 +207,7 @@ export class RunningStack {
 
   /** Waits until Compose has started everything and no health check is pending, and announces what it waits for. */
   async #untilHealthy(hasStarted: () => boolean, signal: AbortSignal): Promise<void> {
-    const dueMs = performance.now() + startTimeoutMs;
+    const deadlineMs = performance.now() + startTimeoutMs;
     let pending: readonly string[] = [];
     const oneShots = this.stack.containers.filter(({ isNode, service }) => !isNode && !service.network_mode);
     for (;;) {
@@ -229,8 +229,8 @@ export class RunningStack {
         }
         return;
       }
-      for (const what of added) this.options.announce(`waiting for ${what}\n`, () => pending.includes(what));
-      if (performance.now() > dueMs) {
+      for (const step of added) this.options.announce(`waiting for ${step}\n`, () => pending.includes(step));
+      if (performance.now() > deadlineMs) {
         throw new RuntimeFailed(`the stack did not start within ${displayMs(startTimeoutMs)}: ${awaited.join('; ')}`);
       }
       await sleep(inspectEveryMs, undefined, { signal });

@@ -12,7 +12,10 @@ async function outputAfter(file, change) {
   const files = {};
   const holder = {
     putArchive: (archive) =>
-      eachFile(Readable.from([archive]), ({ name }) => ({ see: (piece) => (files[name] = String(piece)), end() {} })),
+      eachFile(Readable.from([archive]), ({ name }) => ({
+        onData: (piece) => (files[name] = String(piece)),
+        end() {},
+      })),
     getArchive: async () =>
       Readable.from([await tarOf(Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })))]),
   };

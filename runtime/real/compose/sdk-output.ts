@@ -32,15 +32,15 @@ const lineLengthMax = 10_000_000;
 export class SdkOutput {
   readonly log: AssertionLog;
   /** A stopped container that mounts the volume. Docker can copy files to and from it. */
-  readonly #holder: Docker.Container;
+  readonly #volumeHolder: Docker.Container;
   readonly #now: () => number;
   readonly #origins = new Map<string, Origin>();
   /** The commands and services that have truncated a file. */
   readonly #truncating = new Set<string>();
 
-  constructor(holder: Docker.Container, log: AssertionLog, now: () => number) {
+  constructor(volumeHolder: Docker.Container, log: AssertionLog, now: () => number) {
     this.log = log;
-    this.#holder = holder;
+    this.#volumeHolder = volumeHolder;
     this.#now = now;
   }
 
@@ -57,7 +57,10 @@ export class SdkOutput {
     const content = Buffer.from(`${marker}\n`);
     const files = sdkFiles.map((file) => archiveOf({ header: { name: `${name}/${file}`, mode: 0o666 }, content }));
     const archive = joinArchives(await Promise.all([folderArchiveOf(name, { uid: 0, gid: 0 }, 0o777), ...files]));
-    await dockerRequest('create a folder for assertions', this.#holder.putArchive(archive, { path: outputFolder }));
+    await dockerRequest(
+      'create a folder for assertions',
+      this.#volumeHolder.putArchive(archive, { path: outputFolder }),
+    );
     this.#origins.set(name, origin);
   }
 
@@ -67,7 +70,7 @@ export class SdkOutput {
     if (origin === undefined) return;
     const archive = await dockerRequest(
       'read assertions',
-      this.#holder.getArchive({ path: `${outputFolder}/${name}` }),
+      this.#volumeHolder.getArchive({ path: `${outputFolder}/${name}` }),
     );
     await eachFile(archive, ({ name: path }) => {
       const file = path.slice(name.length + 1);
@@ -84,7 +87,7 @@ export class SdkOutput {
         const isIntact = first === marker || first?.includes('"antithesis_setup"');
         if (sdkFiles.includes(file) && !isIntact) this.#truncating.add(origin.command ?? origin.node);
       };
-      return { see: (piece) => isOutput && lines.push(piece), end };
+      return { onData: (piece) => isOutput && lines.push(piece), end };
     });
   }
 

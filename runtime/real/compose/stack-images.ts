@@ -3,7 +3,7 @@
 import { unlessAborted } from '../../interruption.ts';
 import { dockerRequest } from '../docker/engine.ts';
 import { ensureImageOf } from '../docker/image-sources.ts';
-import { announced, exists } from '../docker/images.ts';
+import { exists, withNotice } from '../docker/images.ts';
 import { runCompose } from './command.ts';
 import { buildProjectOf, imageOf } from './run-project.ts';
 import type { StackOptions } from './running-stack.ts';
@@ -18,7 +18,7 @@ export async function prepareImages(
   const built = Object.keys(project.services).filter((name) => project.services[name]!.build !== undefined);
   if (built.length > 0) {
     const building = runCompose(compose, { folder, project: buildProjectOf(project, labels) }, ['build'], signal);
-    await announced(announce, `building the images of ${built.join(', ')}`, building);
+    await withNotice(announce, `building the images of ${built.join(', ')}`, building);
   }
   const ports = new Map<string, readonly number[]>();
   for (const name of new Set(containers.map(({ name }) => name))) {

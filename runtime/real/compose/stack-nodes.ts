@@ -147,19 +147,19 @@ class StackNodes extends SystemNodes {
   override async create(parts: ClusterParts): Promise<readonly PodNode[]> {
     const { stack, options } = this.#stack;
     const { signal } = this.#closing;
-    const others = stack.containers.filter(({ isNode }) => !isNode);
-    const besides = others
+    const auxiliary = stack.containers.filter(({ isNode }) => !isNode);
+    const auxiliaryPods = auxiliary
       .filter(({ service }) => hasPod(service))
-      .map(async ({ id }) => [id, await parts.podBeside(id, [], hostNamesOf(stack, id))] as const);
-    const pods = new Map([...parts.pods, ...(await settleAll(besides))]);
-    if (!stack.allowsNetwork) await this.#stack.fence.enclose(pods);
+      .map(async ({ id }) => [id, await parts.auxiliaryPod(id, [], hostNamesOf(stack, id))] as const);
+    const pods = new Map([...parts.pods, ...(await settleAll(auxiliaryPods))]);
+    if (!stack.allowsNetwork) await this.#stack.fence.applyTo(pods);
     this.#nodes = (await super.create(parts)) as readonly SystemNode[];
     await this.#stack.up((id) => this.#containers.podOf(id), signal);
     for (const node of this.#nodes) {
       const isAwaited = this.#containerOf(node.id).isCalled || this.#stack.withHealthCheck.has(node.id);
       if (!isAwaited) this.#sandboxes.get(node.id)!.beforeFirstKill = () => this.#earlyKills.beforeKill(node);
     }
-    for (const { id } of others)
+    for (const { id } of auxiliary)
       await followOutput(options.docker, this.#stack.containerOf(id), (line) => options.observer.log(id, line));
     this.#stack.output.poll(signal).catch((error) => parts.callbacks.fail(error));
     return this.#nodes;
@@ -167,11 +167,11 @@ class StackNodes extends SystemNodes {
 
   override async setUp(): Promise<void> {
     const { signal } = this.#closing;
-    const dueMs = performance.now() + upTimeoutMs;
+    const deadlineMs = performance.now() + upTimeoutMs;
     for (;;) {
       const down = this.#nodes.find(({ id, up }) => !up && this.#containerOf(id).ports.length > 0);
       if (down === undefined) break;
-      if (performance.now() > dueMs) {
+      if (performance.now() > deadlineMs) {
         const blocked = await this.#stack.fence.describeBlocked([down.id]);
         throw new RuntimeFailed([`${down.id} keeps exiting. ${down.logTailText}`, ...blocked].join('\n'));
       }
@@ -213,10 +213,10 @@ class StackNodes extends SystemNodes {
   /** Reports a service as crashed if it started without errors, but never stays up once the faults are healed. */
   async #checkStable(exits: readonly NodeExit[]): Promise<void> {
     const { observer } = this.#stack.options;
-    const dueNs = observer.now() + stableWithinMs * 1e6;
+    const deadlineNs = observer.now() + stableWithinMs * 1e6;
     if (exits[0]!.time === 0) return;
     while (exits.at(-1)!.code !== 0 && observer.now() - exits.at(-1)!.time < stableMs * 1e6) {
-      if (observer.now() > dueNs) return void this.exits.push(exits.at(-1)!);
+      if (observer.now() > deadlineNs) return void this.exits.push(exits.at(-1)!);
       await sleep(100);
     }
   }

@@ -89,7 +89,7 @@ export async function resolveStack(settings: StackSettings, replicas?: number): 
 /** Lists the containers, and appends what is wrong with the selection of services to `problems`. */
 export function containersOf(
   { services }: Project,
-  called: readonly string[],
+  calledServices: readonly string[],
   replicas: number | undefined,
   problems: string[],
 ): readonly StackContainer[] {
@@ -102,7 +102,7 @@ export function containersOf(
   const countOf = ({ scale, deploy }: Service): number => deploy?.replicas ?? scale ?? 1;
   const nodes = Object.keys(services).filter((name) => isNode(name) && countOf(services[name]!) > 0);
   const ports = new Map<string, readonly number[]>();
-  for (const text of called) {
+  for (const text of calledServices) {
     const [name = '', port] = text.split(/:(.*)/);
     if (!nodes.includes(name)) {
       problems.push(
@@ -128,8 +128,9 @@ export function containersOf(
       ports: ports.get(name) ?? [],
     }));
   });
-  const twice = containers.find(({ id }, index) => containers.findIndex((other) => other.id === id) !== index);
-  if (twice !== undefined) problems.push(`${twice.id} is the name of both a service and a replica: rename the service`);
+  const duplicate = containers.find(({ id }, index) => containers.findIndex((other) => other.id === id) !== index);
+  if (duplicate !== undefined)
+    problems.push(`${duplicate.id} is the name of both a service and a replica: rename the service`);
   if (nodes.length === 0) problems.push('the stack has no service that keeps running: enable one with --profile');
   if (containers.length > nodesMax) problems.push(`the stack has more than ${nodesMax} containers`);
   return containers;

@@ -19,8 +19,8 @@ export async function readVariables(config: Config): Promise<Variables> {
       ? environment.filter((entry) => !entry.includes('='))
       : Object.entries(environment ?? {}).flatMap(([name, value]) => (value === null ? name : [])),
   );
-  const ofSecrets = Object.values<{ environment?: string }>(secrets).flatMap(({ environment }) => environment ?? []);
-  const names = [...interpolated, ...passed, ...ofSecrets].sort();
+  const secretNames = Object.values<{ environment?: string }>(secrets).flatMap(({ environment }) => environment ?? []);
+  const names = [...interpolated, ...passed, ...secretNames].sort();
   const known = new Map([...environment.stdout.matchAll(/^(\w+)=(.*)$/gm)].map(([, name, value]) => [name, value]));
   return Object.fromEntries(names.map((name) => [name, process.env[name] ?? known.get(name)]));
 }

@@ -9,12 +9,12 @@ import { dockerRequest } from './engine.ts';
 /**
  * Attaches to a container. The result's `ended` resolves when the container or Docker exits.
  *
- * @param line Receives each line of stdout and stderr.
+ * @param onLine Receives each line of stdout and stderr.
  */
 export async function attach(
   docker: Docker,
   container: Docker.Container,
-  line: (line: string) => void,
+  onLine: (line: string) => void,
 ): Promise<Attached> {
   const options = { stream: true, hijack: true, stdin: true, stdout: true, stderr: true };
   const stream = await dockerRequest('attach to a container', container.attach(options));
@@ -22,7 +22,7 @@ export async function attach(
     write: (text) => {
       if (stream.writable) stream.write(text);
     },
-    ended: linesOf(docker, stream, line),
+    ended: linesOf(docker, stream, onLine),
   };
 }
 
@@ -34,7 +34,7 @@ export async function attach(
 export async function followOutput(
   docker: Docker,
   container: Docker.Container,
-  line: (line: string) => void,
+  onLine: (line: string) => void,
   tail?: number,
 ): Promise<Attached> {
   const options = { stdout: true, stderr: true };
@@ -42,14 +42,14 @@ export async function followOutput(
     tail === undefined
       ? await dockerRequest("read a container's log", container.logs({ ...options, follow: true }))
       : Readable.from([await dockerRequest("read a container's log", container.logs({ ...options, tail }))]);
-  return { write: () => {}, ended: linesOf(docker, stream, line) };
+  return { write: () => {}, ended: linesOf(docker, stream, onLine) };
 }
 
 /** Splits Docker's multiplexed stdout and stderr into lines. Resolves when the stream ends. */
-export function linesOf(docker: Docker, stream: NodeJS.ReadableStream, line: (line: string) => void): Promise<void> {
+export function linesOf(docker: Docker, stream: NodeJS.ReadableStream, onLine: (line: string) => void): Promise<void> {
   const streams = [new PassThrough(), new PassThrough()] as const;
   const splitters = streams.map((each) => {
-    const lines = new LineSplitter(line);
+    const lines = new LineSplitter(onLine);
     each.on('data', (chunk: Buffer) => lines.push(chunk));
     return lines;
   });

@@ -36,9 +36,9 @@ export class BuildContext {
     );
     const ignore = dockerIgnore.default({ ignorecase: false }).add(text);
     const files: ContextFile[] = [];
-    const add = async (below: string): Promise<void> => {
-      for (const name of (await readdir(join(folder, below))).sort()) {
-        const path = posix.join(below, name);
+    const add = async (subfolder: string): Promise<void> => {
+      for (const name of (await readdir(join(folder, subfolder))).sort()) {
+        const path = posix.join(subfolder, name);
         const stats = await lstat(join(folder, path));
         if (path === dockerfile || !ignore.ignores(path)) files.push({ path, stats });
         // Descend into ignored folders too, because a later pattern may include some of their files again.

@@ -6,7 +6,7 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
  * Interpolates variables as Compose does: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`, `${NAME:?error}`,
- * `${NAME?error}`, `${NAME:+instead}`, `${NAME+instead}`, and `$$` for a dollar sign. The forms with a colon treat an
+ * `${NAME?error}`, `${NAME:+instead}`, `${NAME+instead}`, and `$$` for a dollar operator. The forms with a colon treat an
  * empty variable as unset. The text after the operator may contain variables too. A plain reference to an unset
  * variable expands to the empty string and is reported to `missing`.
  *
@@ -31,19 +31,21 @@ export function interpolate(text: string, variables: Variables, missing: (name: 
     const begin = /^\$\{([A-Za-z_][A-Za-z0-9_]*)(:?[-?+])?/.exec(rest);
     const length = begin === null ? -1 : lengthOfBraces(rest);
     if (begin === null || length < 0)
-      throw SpecError.invalidValue(`"${text}" contains a $ that does not start a variable: write $$ for a dollar sign`);
-    const [opening, name, sign] = begin as unknown as readonly [string, string, string?];
+      throw SpecError.invalidValue(
+        `"${text}" contains a $ that does not start a variable: write $$ for a dollar operator`,
+      );
+    const [opening, name, operator] = begin as unknown as readonly [string, string, string?];
     const word = rest.slice(opening.length, length - 1);
-    if (sign === undefined && word !== '')
+    if (operator === undefined && word !== '')
       throw SpecError.invalidValue(`"${text}" contains the invalid variable ${rest.slice(0, length)}`);
     const value = variables[name];
-    const isThere = sign?.startsWith(':') ? value !== undefined && value !== '' : value !== undefined;
-    const filled = () => interpolate(word, variables, missing);
-    if (sign === undefined) result += valueOr(name, variables, missing);
-    else if (sign.endsWith('-')) result += isThere ? value : filled();
-    else if (sign.endsWith('+')) result += isThere ? filled() : '';
-    else if (isThere) result += value;
-    else throw SpecError.missingValue(`the variable ${name} must be set${word === '' ? '' : `: ${filled()}`}`);
+    const isSet = operator?.startsWith(':') ? value !== undefined && value !== '' : value !== undefined;
+    const expandWord = () => interpolate(word, variables, missing);
+    if (operator === undefined) result += valueOr(name, variables, missing);
+    else if (operator.endsWith('-')) result += isSet ? value : expandWord();
+    else if (operator.endsWith('+')) result += isSet ? expandWord() : '';
+    else if (isSet) result += value;
+    else throw SpecError.missingValue(`the variable ${name} must be set${word === '' ? '' : `: ${expandWord()}`}`);
     rest = rest.slice(length);
   }
 }

@@ -105,7 +105,7 @@ function numberOrText(value: unknown): unknown {
   return Number.isSafeInteger(Number(value)) ? Number(value) : String(value);
 }
 
-const shown = (value: unknown): string => JSON.stringify(value) ?? String(value);
+const display = (value: unknown): string => JSON.stringify(value) ?? String(value);
 
 /** Top-level keys that are ignored. Any other key except `services`, `volumes`, `networks`, and `x-…` is rejected. */
 const ignoredFileKeys: ReadonlySet<string> = new Set(['name', 'version']);
@@ -193,8 +193,8 @@ class Reader {
 
   #fileIn(text: string): { readonly services: Mapping; readonly volumes: Mapping } {
     const document = parseDocument(text, { merge: true, intAsBigInt: true });
-    const [fault] = [...document.errors, ...document.warnings];
-    if (fault !== undefined) throw SpecError.invalidValue(`invalid YAML: ${fault.message.split('\n')[0]}`);
+    const [problem] = [...document.errors, ...document.warnings];
+    if (problem !== undefined) throw SpecError.invalidValue(`invalid YAML: ${problem.message.split('\n')[0]}`);
     let raw: unknown;
     try {
       raw = document.toJS({ reviver: (_, value) => numberOrText(value) });
@@ -209,7 +209,7 @@ class Reader {
       throw SpecError.missingValue('no services are defined');
     for (const [name, service] of Object.entries(services)) {
       if (!isMapping(service))
-        throw SpecError.invalidValue(`service ${name}: expected a mapping, got ${shown(service)}`);
+        throw SpecError.invalidValue(`service ${name}: expected a mapping, got ${display(service)}`);
     }
     if (volumes !== null && !isMapping(volumes)) throw SpecError.invalidValue('expected volumes to be a mapping');
     return { services, volumes: volumes ?? {} };
@@ -228,20 +228,20 @@ class Reader {
   }
 
   #namesAmong(services: Mapping): readonly string[] {
-    const isAsked = (name: string): boolean => listOf((services[name] as Mapping).profiles).length === 0;
-    const { services: asked } = this.#options;
-    if (asked === undefined) {
-      const names = Object.keys(services).filter(isAsked);
+    const hasNoProfile = (name: string): boolean => listOf((services[name] as Mapping).profiles).length === 0;
+    const { services: requested } = this.#options;
+    if (requested === undefined) {
+      const names = Object.keys(services).filter(hasNoProfile);
       if (names.length === 0)
         throw SpecError.missingValue('every service has a profile: list the nodes in the services option');
       return names;
     }
-    const unknown = asked.find((name) => !Object.hasOwn(services, name));
+    const unknown = requested.find((name) => !Object.hasOwn(services, name));
     if (unknown !== undefined) throw SpecError.unknownName(unknownName('service', unknown, Object.keys(services)));
-    if (asked.length === 0 || new Set(asked).size < asked.length) {
+    if (requested.length === 0 || new Set(requested).size < requested.length) {
       throw SpecError.invalidValue('the services option must list at least one service, without duplicates');
     }
-    return asked;
+    return requested;
   }
 
   #node(id: string, service: string, fields: Mapping): ComposedNode {
@@ -265,16 +265,16 @@ class Reader {
       ...others
     } = fields;
     for (const [key, value] of Object.entries({ ...others, networks })) this.#checkOther(service, key, value);
-    this.#checkCopies(service, scale, deploy);
+    this.#checkReplicas(service, scale, deploy);
     for (const option of listOf(securityOpt)) {
       if (!/^no-new-privileges(?:[:=]true)?$/.test(String(option))) {
         throw SpecError.unsupported(
-          `security_opt ${shown(option)} is not allowed: nodes keep Docker's default restrictions`,
+          `security_opt ${display(option)} is not allowed: nodes keep Docker's default restrictions`,
         );
       }
     }
     if (hostname !== undefined && hostname !== id) {
-      throw SpecError.unsupported(`hostname ${shown(hostname)} is not allowed: this node's host name is ${id}`);
+      throw SpecError.unsupported(`hostname ${display(hostname)} is not allowed: this node's host name is ${id}`);
     }
     const aliases = isMapping(networks)
       ? Object.values(networks)
@@ -307,19 +307,19 @@ class Reader {
 
   #checkOther(service: string, key: string, value: unknown): void {
     if (value === undefined || value === null || key.startsWith('x-')) return;
-    const off = value === false || (Array.isArray(value) && value.length === 0);
+    const isDisabled = value === false || (Array.isArray(value) && value.length === 0);
     const reason = rejectedServiceKeys.get(key);
     const ignored = ignoredServiceKeys.get(key);
     if (reason !== undefined) {
-      if (!off) throw SpecError.unsupported(`${key} is not allowed: ${reason}`);
+      if (!isDisabled) throw SpecError.unsupported(`${key} is not allowed: ${reason}`);
     } else if (ignored === undefined) {
       throw SpecError.unsupported(`${key} is not supported`);
-    } else if (ignored !== null && !off) {
+    } else if (ignored !== null && !isDisabled) {
       this.#notes.add(`service ${service}: ${key} is ignored because ${ignored}.`);
     }
   }
 
-  #checkCopies(service: string, scale: unknown, deploy: unknown): void {
+  #checkReplicas(service: string, scale: unknown, deploy: unknown): void {
     const { replicas, mode, ...others } = isMapping(deploy) ? deploy : {};
     const copies = scale ?? replicas ?? 1;
     if (Number(copies) !== 1 || mode === 'global') {
@@ -342,7 +342,7 @@ class Reader {
     if (unsupported !== undefined)
       throw SpecError.unsupported(`build.${unsupported} is not supported: move it into the Dockerfile`);
     if (typeof context !== 'string' || typeof dockerfile !== 'string') {
-      throw SpecError.invalidValue(`expected build to name a context and a dockerfile, got ${shown(build)}`);
+      throw SpecError.invalidValue(`expected build to name a context and a dockerfile, got ${display(build)}`);
     }
     if (/^[a-z+]+:\/\/|^git@/.test(context))
       throw SpecError.unsupported(`cannot build from ${context}: the context must be a folder`);
@@ -364,7 +364,7 @@ class Reader {
       const passed = value === undefined || value === null ? this.#variables[name] : value;
       if (passed === undefined) continue;
       if (name === '' || !isScalar(passed))
-        throw SpecError.invalidValue(`expected environment to be names and values, got ${shown(environment)}`);
+        throw SpecError.invalidValue(`expected environment to be names and values, got ${display(environment)}`);
       found.push([name, String(passed)]);
     }
     return Object.fromEntries(found);
@@ -377,21 +377,21 @@ class Reader {
       source,
       target,
       read_only: readOnly = false,
-      volume: { nocopy = false, labels: _, ...manner } = {},
+      volume: { nocopy = false, labels: _, ...volumeOptions } = {},
       consistency: __,
       ...others
     } = (isMapping(volume) ? volume : parseVolume(String(volume))) as VolumeFields;
     if (type !== 'volume') {
       throw SpecError.unsupported(
-        `the volume ${shown(volume)} is a ${type}: use a Docker volume, because nodes share no files with this machine`,
+        `the volume ${display(volume)} is a ${type}: use a Docker volume, because nodes share no files with this machine`,
       );
     }
     if (typeof target !== 'string' || !target.startsWith('/'))
-      throw SpecError.invalidValue(`the volume ${shown(volume)} needs an absolute path in the container`);
-    const [unsupported] = [...Object.keys(manner).map((key) => `volume.${key}`), ...Object.keys(others)];
+      throw SpecError.invalidValue(`the volume ${display(volume)} needs an absolute path in the container`);
+    const [unsupported] = [...Object.keys(volumeOptions).map((key) => `volume.${key}`), ...Object.keys(others)];
     if (unsupported !== undefined)
       throw SpecError.unsupported(
-        `${unsupported} of the volume ${shown(volume)} is not supported: a volume is mounted in full on one node`,
+        `${unsupported} of the volume ${display(volume)} is not supported: a volume is mounted in full on one node`,
       );
     if (readOnly !== false)
       this.#notes.add(`service ${service}: read_only on ${target} is ignored because volumes are always writable.`);
@@ -406,8 +406,8 @@ class Reader {
     }
     const definition = this.#volumes[name];
     if (isMapping(definition)) {
-      const { name: _, labels: __, ...particulars } = definition;
-      const special = Object.keys(particulars).find((key) => particulars[key] !== (key === 'driver' ? 'local' : false));
+      const { name: _, labels: __, ...settings } = definition;
+      const special = Object.keys(settings).find((key) => settings[key] !== (key === 'driver' ? 'local' : false));
       if (special !== undefined)
         throw SpecError.unsupported(`the volume ${name} sets ${special}: only plain Docker volumes are supported`);
     }
@@ -422,13 +422,13 @@ class Reader {
   #ports(port: unknown): readonly number[] {
     const { target, protocol } = isMapping(port) ? { protocol: 'tcp', ...port } : parsePort(String(port));
     if (protocol === 'udp') {
-      this.#notes.add(`the port ${shown(port)} is ignored because clients use TCP.`);
+      this.#notes.add(`the port ${display(port)} is ignored because clients use TCP.`);
       return [];
     }
     const [, first, last = first] = /^(\d+)(?:-(\d+))?$/.exec(String(target)) ?? [];
     const [from, to] = [Number(first), Number(last)];
     if (protocol !== 'tcp' || !(from >= 1 && to >= from && to <= 65_535))
-      throw SpecError.invalidValue(`${shown(port)} is not a valid port`);
+      throw SpecError.invalidValue(`${display(port)} is not a valid port`);
     return Array.from({ length: to - from + 1 }, (_, i) => from + i);
   }
 }
@@ -459,14 +459,14 @@ function listOf(value: unknown): readonly unknown[] {
 function textIn(key: string, value: unknown): string | undefined {
   if (value === undefined || value === null) return undefined;
   if (isScalar(value)) return String(value);
-  throw SpecError.invalidValue(`expected ${key} to be a string, got ${shown(value)}`);
+  throw SpecError.invalidValue(`expected ${key} to be a string, got ${display(value)}`);
 }
 
 function commandIn(key: string, value: unknown): readonly string[] | undefined {
   if (value === undefined || value === null) return undefined;
   if (typeof value === 'string') return splitWords(value);
   if (Array.isArray(value) && value.every(isScalar)) return value.map(String);
-  throw SpecError.invalidValue(`expected ${key} to be a string or a list of strings, got ${shown(value)}`);
+  throw SpecError.invalidValue(`expected ${key} to be a string or a list of strings, got ${display(value)}`);
 }
 
 const withoutSlash = (folder: string): string => (folder === '/' ? folder : folder.replace(/\/+$/, ''));
@@ -501,6 +501,6 @@ function parseVolume(text: string): Mapping {
 
 /** Parses `[[address:]published:]port[/protocol]`. */
 function parsePort(text: string): Mapping {
-  const [place = '', protocol = 'tcp'] = text.split('/');
-  return { target: place.split(':').at(-1), protocol };
+  const [mapping = '', protocol = 'tcp'] = text.split('/');
+  return { target: mapping.split(':').at(-1), protocol };
 }

@@ -42,7 +42,7 @@ export interface ContainersOptions {
 export class Containers implements PodMaker, SystemMaker {
   readonly #options: ContainersOptions;
   readonly #pods = new Map<string, ContainerPod>();
-  readonly #ensured = new Map<string, Promise<PreparedImage>>();
+  readonly #images = new Map<string, Promise<PreparedImage>>();
   #proxyImage: Promise<string> | undefined;
 
   constructor(options: ContainersOptions) {
@@ -56,16 +56,16 @@ export class Containers implements PodMaker, SystemMaker {
     await dockerRequest('create a network', docker.createNetwork(network));
   }
 
-  async makePod(needs: PodSpec): Promise<ContainerPod> {
+  async makePod(spec: PodSpec): Promise<ContainerPod> {
     const { docker, podImage: image, labels } = this.#options;
-    const named = { name: this.#name(`${needs.id}-pod`), network: this.#name('net') };
-    const pod = await startPod(docker, needs, {
+    const names = { name: this.#name(`${spec.id}-pod`), network: this.#name('net') };
+    const pod = await startPod(docker, spec, {
       image,
       labels,
-      ...named,
-      settings: this.#options.podSettings?.(needs.id),
+      ...names,
+      settings: this.#options.podSettings?.(spec.id),
     });
-    this.#pods.set(needs.id, pod);
+    this.#pods.set(spec.id, pod);
     return pod;
   }
 
@@ -117,18 +117,18 @@ export class Containers implements PodMaker, SystemMaker {
           files: each.files,
         });
       });
-    let made = make(plan, latestImage);
+    let current = make(plan, latestImage);
     const logs = { image: podImage, name: this.#name(`${id}-logs`), labels, volumes, files };
     return {
-      sandbox: made.sandbox,
+      sandbox: current.sandbox,
       upgraded: async (next) => {
         latestImage = await this.ensureImage(next.image);
-        made = make(next, latestImage);
-        return made.sandbox;
+        current = make(next, latestImage);
+        return current.sandbox;
       },
       initialize: async () => {
         if (plan.initialize === undefined) return;
-        const { container } = made.first;
+        const { container } = current.first;
         const shared = { id, docker, pod: this.podOf(id), name: this.#name(`${id}-initialize`), volumes };
         const filled = fillVolumes(plan, {
           installation: (await dockerRequest(`inspect ${id}`, container.inspect())).Image,
@@ -147,7 +147,7 @@ export class Containers implements PodMaker, SystemMaker {
       source: () => latestImage.source,
       openPorts: () => this.openPortsOf(id),
       disk,
-      clock: clock === undefined ? undefined : clockOf(clock, () => made.first.container, id),
+      clock: clock === undefined ? undefined : clockOf(clock, () => current.first.container, id),
       followLogs: async (line) => {
         if (files.length > 0) await followLogs(docker, logs, line);
       },
@@ -178,8 +178,8 @@ export class Containers implements PodMaker, SystemMaker {
     if (source === undefined)
       throw new DockerFailed('the plan does not name an image, which the docker runtime needs: add --image');
     const key = JSON.stringify(source);
-    const image = this.#ensured.get(key) ?? ensureImageOf(docker, source, announce);
-    this.#ensured.set(key, image);
+    const image = this.#images.get(key) ?? ensureImageOf(docker, source, announce);
+    this.#images.set(key, image);
     return image;
   }
 

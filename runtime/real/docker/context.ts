@@ -38,12 +38,12 @@ export function dockerAddress(environment: NodeJS.ProcessEnv = process.env): Add
   if (endpoint === undefined) {
     throw new RuntimeFailed(`the Docker context ${context} does not exist: list the contexts with docker context ls`);
   }
-  const { Host: host, SkipTLSVerify: skips = false } = endpoint;
+  const { Host: host, SkipTLSVerify: skipsVerify = false } = endpoint;
   const tls = join(folder, 'contexts/tls', digest, 'docker');
   return {
     ...(host === undefined ? {} : { host }),
     chosenBy: `the Docker context ${context}`,
-    ...(skips || existsSync(tls) ? { tls: readTls(tls, !skips) } : {}),
+    ...(skipsVerify || existsSync(tls) ? { tls: readTls(tls, !skipsVerify) } : {}),
   };
 }
 
@@ -58,6 +58,8 @@ function defaultAddress(environment: NodeJS.ProcessEnv, folder: string): Address
 
 function readTls(folder: string, rejectUnauthorized: boolean): Tls {
   const files = ['ca', 'cert', 'key'].map((name) => [name, join(folder, `${name}.pem`)] as const);
-  const there = files.filter(([, path]) => existsSync(path)).map(([name, path]) => [name, readFileSync(path)] as const);
-  return { ...Object.fromEntries(there), rejectUnauthorized };
+  const present = files
+    .filter(([, path]) => existsSync(path))
+    .map(([name, path]) => [name, readFileSync(path)] as const);
+  return { ...Object.fromEntries(present), rejectUnauthorized };
 }

@@ -7,7 +7,7 @@ import type Docker from 'dockerode';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import { applyDamage, fileToDamage, type StoredFile } from '../../file-damage.ts';
 import { DockerFailed, DockerTimeout, dockerRequest } from './engine.ts';
-import { archiveOf, filesOfArchive, onlyFileOf } from './tar.ts';
+import { archiveOf, filesOfArchive, firstFileOf } from './tar.ts';
 
 /** The timeout is long because listing the files streams the entire volumes through Docker. */
 const archiveTimeoutMs = 5 * 60_000;
@@ -24,24 +24,24 @@ export async function damageFileOf(
   fault: FileDamage,
 ): Promise<DamagedFile | undefined> {
   const listed = await Promise.all(
-    folders.map((folder) => archived(`list the files of ${node}`, filesIn(container, folder))),
+    folders.map((folder) => archiveRequest(`list the files of ${node}`, filesIn(container, folder))),
   );
   const file = fileToDamage(fault, node, listed.flat());
   if (file === undefined) return undefined;
   const { path } = file;
-  const { header, content } = await archived(`read ${path} on ${node}`, read(container, path));
+  const { header, content } = await archiveRequest(`read ${path} on ${node}`, read(container, path));
   const result = applyDamage(fault, node, path, content);
   const archive = await archiveOf({ header, content: result.content });
-  await archived(`write ${path} on ${node}`, container.putArchive(archive, { path: dirname(path) }));
-  const found = await archived(`read ${path} on ${node}`, read(container, path));
+  await archiveRequest(`write ${path} on ${node}`, container.putArchive(archive, { path: dirname(path) }));
+  const found = await archiveRequest(`read ${path} on ${node}`, read(container, path));
   if (found.content.equals(result.content)) return result.done;
   throw new DockerFailed(`could not damage ${path} on ${node}: the file did not read back as it was written`);
 }
 
 /** Like `dockerRequest`, but with a longer timeout and advice on what to do if it expires. */
-async function archived<Answer>(what: string, answer: Promise<Answer>): Promise<Answer> {
+async function archiveRequest<Answer>(action: string, request: Promise<Answer>): Promise<Answer> {
   try {
-    return await dockerRequest(what, answer, archiveTimeoutMs);
+    return await dockerRequest(action, request, archiveTimeoutMs);
   } catch (error) {
     if (!(error instanceof DockerTimeout)) throw error;
     throw new DockerFailed(
@@ -55,4 +55,4 @@ async function filesIn(container: Docker.Container, folder: string): Promise<rea
   return files.map((file) => ({ ...file, path: join(dirname(folder), file.path) }));
 }
 
-const read = async (container: Docker.Container, path: string) => onlyFileOf(await container.getArchive({ path }));
+const read = async (container: Docker.Container, path: string) => firstFileOf(await container.getArchive({ path }));

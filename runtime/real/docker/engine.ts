@@ -69,8 +69,8 @@ async function clientAt({ host, chosenBy, tls }: Address): Promise<Docker> {
  */
 async function isThisMachine(hostname: string): Promise<boolean> {
   const { address } = await lookup(hostname).catch(() => ({ address: '' }));
-  const own = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
-  return address.startsWith('127.') || own.some((each) => each.address === address);
+  const localAddresses = Object.values(networkInterfaces()).flatMap((each) => each ?? []);
+  return address.startsWith('127.') || localAddresses.some((each) => each.address === address);
 }
 
 export async function isResponsive({ docker }: Engine): Promise<boolean> {
@@ -85,38 +85,38 @@ export async function isResponsive({ docker }: Engine): Promise<boolean> {
 /**
  * Awaits a request to Docker. Throws a DockerFailed if it fails or times out.
  *
- * @param what Completes the sentence "Docker could not …".
+ * @param action Completes the sentence "Docker could not …".
  */
 export async function dockerRequest<Answer>(
-  what: string,
-  answer: Promise<Answer>,
+  action: string,
+  request: Promise<Answer>,
   timeoutMs: number = answerTimeoutMs,
 ): Promise<Answer> {
   try {
-    return await within(timeoutMs, what, answer);
+    return await within(timeoutMs, action, request);
   } catch (error) {
-    throw error instanceof DockerFailed ? error : new DockerFailed(`Docker could not ${what}: ${reasonOf(error)}`);
+    throw error instanceof DockerFailed ? error : new DockerFailed(`Docker could not ${action}: ${reasonOf(error)}`);
   }
 }
 
 /** Like `dockerRequest`, but succeeds if the object is gone, is being removed, or is already in the requested state. */
-export async function dockerRequestUnlessGone(what: string, answer: Promise<unknown>): Promise<void> {
-  const gone = [304, 404, 409];
+export async function dockerRequestUnlessGone(action: string, request: Promise<unknown>): Promise<void> {
+  const ignoredStatuses = [304, 404, 409];
   await dockerRequest(
-    what,
-    answer.catch((error: { readonly statusCode?: number }) => {
-      if (!gone.includes(error.statusCode ?? 0)) throw error;
+    action,
+    request.catch((error: { readonly statusCode?: number }) => {
+      if (!ignoredStatuses.includes(error.statusCode ?? 0)) throw error;
     }),
   );
 }
 
-async function within<Answer>(ms: number, what: string, answer: Promise<Answer>): Promise<Answer> {
+async function within<Answer>(ms: number, action: string, request: Promise<Answer>): Promise<Answer> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new DockerTimeout(`Docker could not ${what} within ${ms / 1000} s`)), ms);
+    timer = setTimeout(() => reject(new DockerTimeout(`Docker could not ${action} within ${ms / 1000} s`)), ms);
   });
   try {
-    return await Promise.race([answer, late]);
+    return await Promise.race([request, late]);
   } finally {
     clearTimeout(timer);
   }

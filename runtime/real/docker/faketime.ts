@@ -86,10 +86,10 @@ async function readClock(container: Docker.Container): Promise<string> {
     container.exec({ Cmd: [`${clockFolder}/date`, '+%s.%N'], AttachStdout: true, AttachStderr: true }),
   );
   const stream = await dockerRequest('read a clock', exec.start({}));
-  const both = new PassThrough();
-  container.modem.demuxStream(stream, both, both);
-  stream.on('end', () => both.end());
-  return (await dockerRequest('read a clock', buffer(both))).toString();
+  const output = new PassThrough();
+  container.modem.demuxStream(stream, output, output);
+  stream.on('end', () => output.end());
+  return (await dockerRequest('read a clock', buffer(output))).toString();
 }
 
 async function archive(): Promise<Buffer> {

@@ -14,7 +14,7 @@ import { findProgram, pathOf, whyTooOld } from '../../installed.ts';
 import { BuildContext } from './build-context.ts';
 import { openBuildSession } from './build-session.ts';
 import { DockerFailed, dockerRequest, reasonOf } from './engine.ts';
-import { announced, ensureImageWith, ensureMachineImage, exists, follow, type Placed } from './images.ts';
+import { awaitProgress, ensureImageWith, ensureMachineImage, exists, type ImageFile, withNotice } from './images.ts';
 import { registryCredentials, registryOf } from './logins.ts';
 import { machineFiles } from './machine-files.ts';
 import { runOnce } from './run-once.ts';
@@ -41,12 +41,12 @@ export type { Announce };
 /** Makes an image available locally. Throws a DockerFailed that says what to do if that is impossible. */
 export async function ensureImageOf(docker: Docker, source: ImageSource, announce: Announce): Promise<PreparedImage> {
   if ('programs' in source) return machineOrOfficialImage(docker, source, announce);
-  if ('image' in source) return named(await pullIfMissing(docker, source.image, announce));
+  if ('image' in source) return registryImage(await pullIfMissing(docker, source.image, announce));
   const name = await buildDockerfile(docker, source.dockerfile, source.context, announce);
   return { name, isMachineImage: false, source: `an image built from ${source.dockerfile}` };
 }
 
-const named = (name: string): PreparedImage => ({ name, isMachineImage: false, source: `the image ${name}` });
+const registryImage = (name: string): PreparedImage => ({ name, isMachineImage: false, source: `the image ${name}` });
 
 type MachineSource = Extract<ImageSource, { readonly programs: unknown }>;
 
@@ -58,16 +58,16 @@ async function machineOrOfficialImage(
   const { programs, official, installation, of } = source;
   if (official === undefined) return buildMachineImage(docker, source);
   const subject = of === undefined ? 'the nodes run' : `${of} runs`;
-  const ofOfficial = async (otherwise: string): Promise<PreparedImage> => {
+  const useOfficial = async (fallbackAdvice: string): Promise<PreparedImage> => {
     const name = await pullIfMissing(docker, official, announce).catch((error: Error) => {
-      throw new DockerFailed(`${error.message}; ${otherwise}`);
+      throw new DockerFailed(`${error.message}; ${fallbackAdvice}`);
     });
     announce(`${subject} the image ${name}\n`);
-    return named(name);
+    return registryImage(name);
   };
   const missing = programs.filter(({ name }) => findProgram(name) === undefined);
   if (missing.length > 0 || (!installation?.isSelected && (await hasImage(docker, official)))) {
-    return ofOfficial(`to run without the image: ${missing.map(installInstructions).join(', ')}`);
+    return useOfficial(`to run without the image: ${missing.map(installInstructions).join(', ')}`);
   }
   try {
     const image = await buildMachineImage(docker, source);
@@ -77,7 +77,7 @@ async function machineOrOfficialImage(
     if (!(error instanceof DockerFailed)) throw error;
     const reason = `the installed server was not used: ${error.message}`;
     announce(`${reason}\n`);
-    const image = await ofOfficial(reason);
+    const image = await useOfficial(reason);
     return { ...image, source: `${image.source} (${reason})` };
   }
 }
@@ -87,7 +87,7 @@ async function buildMachineImage(
   docker: Docker,
   { programs, files = [], installation }: MachineSource,
 ): Promise<PreparedImage> {
-  const placed = programs.flatMap(placesOf);
+  const placed = programs.flatMap(imagePathsOf);
   const absent = installation?.layout?.find((path) => !existsSync(path));
   if (installation !== undefined && absent !== undefined) {
     throw new DockerFailed(`${pathOf(installation)} has an unsupported layout, because ${absent} is missing`);
@@ -107,7 +107,7 @@ async function buildMachineImage(
  * Returns a program's paths in the image. A program outside the system folders also keeps its original path, because it
  * may locate its libraries relative to it.
  */
-function placesOf(program: MachineProgram): readonly Placed[] {
+function imagePathsOf(program: MachineProgram): readonly ImageFile[] {
   const { name } = program;
   const from = findProgram(name);
   if (from === undefined) {
@@ -146,7 +146,7 @@ async function pullIfMissing(docker: Docker, name: string, announce: Announce): 
   if (await hasImage(docker, name)) return name;
   try {
     const pulling = dockerRequest(`pull the image ${name}`, pull(docker, name), pullTimeoutMs);
-    await announced(announce, `pulling the image ${name}, which is not present locally`, pulling);
+    await withNotice(announce, `pulling the image ${name}, which is not present locally`, pulling);
   } catch (error) {
     throw new DockerFailed(
       `the image ${name} is not present locally, and Docker could not pull it: ${reasonOf(error).replace(/^Docker could not .*?: /, '')}`,
@@ -157,18 +157,18 @@ async function pullIfMissing(docker: Docker, name: string, announce: Announce): 
 
 async function pull(docker: Docker, name: string): Promise<void> {
   const authconfig = await registryCredentials(registryOf(name));
-  await follow(docker, await docker.pull(name, authconfig === undefined ? {} : { authconfig }));
+  await awaitProgress(docker, await docker.pull(name, authconfig === undefined ? {} : { authconfig }));
 }
 
 /** Builds a Dockerfile. The tag is a digest of the context, so an unchanged context is not rebuilt. */
 async function buildDockerfile(
   docker: Docker,
   dockerfile: string,
-  given: string | undefined,
+  contextFolder: string | undefined,
   announce: Announce,
 ): Promise<string> {
   const file = resolve(dockerfile);
-  const folder = resolve(given ?? dirname(file));
+  const folder = resolve(contextFolder ?? dirname(file));
   if (!existsSync(file)) throw new DockerFailed(`the Dockerfile ${dockerfile} does not exist`);
   const path = archivedPath(relative(folder, file));
   if (path.startsWith('..'))
@@ -181,7 +181,7 @@ async function buildDockerfile(
   if (await hasImage(docker, image)) return image;
   const options = { t: image, dockerfile: path, forcerm: true };
   const building = dockerRequest(`build an image from ${dockerfile}`, build(docker, context, options), buildTimeoutMs);
-  await announced(announce, `building an image from ${dockerfile}`, building);
+  await withNotice(announce, `building an image from ${dockerfile}`, building);
   return image;
 }
 
@@ -192,7 +192,7 @@ async function build(docker: Docker, context: BuildContext, options: Docker.Imag
     // The version must be a number, because dockerode opens its own session for the string '2'.
     const byBuildKit = session === undefined ? {} : { version: 2, session: session.id };
     const progress = await docker.buildImage(context.archive(), { ...options, ...byBuildKit } as typeof options);
-    await follow(docker, progress);
+    await awaitProgress(docker, progress);
   } finally {
     session?.close();
   }

@@ -85,9 +85,9 @@ const linkInBin = (name: string): string =>
   `[ -e /bin/${name} ] || ln -s "$(PATH=$PATH:/usr/sbin:/sbin command -v ${name})" /bin/${name}`;
 
 /** Announces a step that may take minutes, and reports it as pending until `work` settles. */
-export function announced<Result>(announce: Announce, words: string, work: Promise<Result>): Promise<Result> {
+export function withNotice<Result>(announce: Announce, notice: string, work: Promise<Result>): Promise<Result> {
   let isPending = true;
-  announce(`${words}\n`, () => isPending);
+  announce(`${notice}\n`, () => isPending);
   return work.finally(() => {
     isPending = false;
   });
@@ -107,16 +107,16 @@ async function ensureBasedImage(
   const archive = await tarOf([{ path: 'Dockerfile', content: Buffer.from(dockerfile) }]);
   const built = docker
     .buildImage(Readable.from([archive]), { t: image, forcerm: true })
-    .then((progress) => follow(docker, progress));
+    .then((progress) => awaitProgress(docker, progress));
   const building = dockerRequest(`build the image ${repository} from ${base}`, built, largeImageTimeoutMs);
-  await announced(announce, `building the image ${repository} from ${base}, which happens only once`, building);
+  await withNotice(announce, `building the image ${repository} from ${base}, which happens only once`, building);
   return image;
 }
 
 /** Builds an image that adds a JavaScript program and its imports to `base` if it is missing, and returns its name. */
 export async function ensureProgramImage(docker: Docker, program: string, base: string): Promise<string> {
   if (!existsSync(program)) throw new Error(`the nodes' program ${program} is missing: run npm run build`);
-  const sources = await importedBy(program);
+  const sources = await readWithImports(program);
   const dockerfile = Buffer.from(`FROM ${base}\nCOPY program ${programFolder}\n`);
   const archive = await tarOf([
     { path: 'Dockerfile', content: dockerfile },
@@ -127,7 +127,7 @@ export async function ensureProgramImage(docker: Docker, program: string, base: 
   if (await exists(docker, image)) return image;
   await dockerRequest(
     `build the image ${image}`,
-    follow(docker, await docker.buildImage(Readable.from([archive]), { t: image })),
+    awaitProgress(docker, await docker.buildImage(Readable.from([archive]), { t: image })),
   );
   return image;
 }
@@ -140,7 +140,7 @@ export const programInImage = async (program: string): Promise<string> =>
 const pathWithin = (folder: string, path: string): string => relative(folder, path).replaceAll(sep, '/');
 
 /** A file on this machine and its path in an image. */
-export interface Placed {
+export interface ImageFile {
   readonly from: string;
   readonly to: string;
   /** The link's target, if the file is to be a symbolic link. */
@@ -151,7 +151,7 @@ export interface Placed {
 export async function ensureMachineImage(
   docker: Docker,
   repository: Repository,
-  programs: readonly Placed[],
+  programs: readonly ImageFile[],
 ): Promise<string> {
   if (process.platform !== 'linux') {
     throw new DockerFailed("this machine's programs cannot run in a Linux container: name an image with --image");
@@ -166,7 +166,7 @@ export async function ensureMachineImage(
   const options = { repo, tag } as Record<string, string>;
   await dockerRequest(
     `build the image ${image}`,
-    follow(docker, await docker.importImage(Readable.from([archive]), options)),
+    awaitProgress(docker, await docker.importImage(Readable.from([archive]), options)),
   );
   return image;
 }
@@ -184,23 +184,26 @@ export async function ensureImageWith(docker: Docker, base: string, files: reado
   const image = `ftest/built:${digestOf([base, ...identities.sort()].join('\n'))}`;
   if (await exists(docker, image)) return image;
   const libraries = await librariesOf(files.filter(({ isElf }) => isElf).map(({ path }) => path));
-  const own = new Set(files.map(({ path }) => path));
-  const all = [...files, ...libraries.filter((path) => !own.has(path)).map((path) => ({ path, link: undefined }))];
-  const placed: TarFile[] = [{ path: 'Dockerfile', content: Buffer.from(`FROM ${base}\nCOPY files /\n`) }];
-  for (const { path, link } of all) placed.push(await tarFileOf({ from: path, to: `/files${path}`, link }));
-  const made = docker
-    .buildImage(Readable.from([await tarOf(placed)]), { t: image })
-    .then((progress) => follow(docker, progress));
-  await dockerRequest(`build the image ${image}`, made, largeImageTimeoutMs);
+  const includedPaths = new Set(files.map(({ path }) => path));
+  const all = [
+    ...files,
+    ...libraries.filter((path) => !includedPaths.has(path)).map((path) => ({ path, link: undefined })),
+  ];
+  const tarFiles: TarFile[] = [{ path: 'Dockerfile', content: Buffer.from(`FROM ${base}\nCOPY files /\n`) }];
+  for (const { path, link } of all) tarFiles.push(await tarFileOf({ from: path, to: `/files${path}`, link }));
+  const building = docker
+    .buildImage(Readable.from([await tarOf(tarFiles)]), { t: image })
+    .then((progress) => awaitProgress(docker, progress));
+  await dockerRequest(`build the image ${image}`, building, largeImageTimeoutMs);
   return image;
 }
 
-async function identityOf({ from, to }: Placed): Promise<string> {
+async function identityOf({ from, to }: ImageFile): Promise<string> {
   const { size, mtimeMs } = await stat(from);
   return `${from} ${to} ${size} ${mtimeMs}`;
 }
 
-const tarFileOf = async ({ from, to, link }: Placed): Promise<TarFile> => ({
+const tarFileOf = async ({ from, to, link }: ImageFile): Promise<TarFile> => ({
   path: to.slice(1),
   content: link === undefined ? await readFile(from) : Buffer.alloc(0),
   executable: true,
@@ -240,7 +243,7 @@ export async function exists(docker: Docker, image: string): Promise<boolean> {
 }
 
 /** Waits for Docker's progress stream to end. Rejects if the stream reports an error. */
-export function follow(docker: Docker, progress: NodeJS.ReadableStream): Promise<void> {
+export function awaitProgress(docker: Docker, progress: NodeJS.ReadableStream): Promise<void> {
   return new Promise((resolve, reject) => {
     docker.modem.followProgress(progress, (error, events: readonly { readonly error?: string }[]) => {
       const failed = error ?? events?.find((event) => event.error !== undefined)?.error;
@@ -251,7 +254,7 @@ export function follow(docker: Docker, progress: NodeJS.ReadableStream): Promise
 }
 
 /** Reads a program and its transitive relative imports. Paths are relative to their common folder. */
-async function importedBy(program: string): Promise<readonly TarFile[]> {
+async function readWithImports(program: string): Promise<readonly TarFile[]> {
   const paths = await closureOf(program);
   const root = commonFolder(paths);
   return Promise.all(paths.map(async (path) => ({ path: pathWithin(root, path), content: await readFile(path) })));

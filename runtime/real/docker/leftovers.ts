@@ -31,7 +31,7 @@ export const everything: Condition = () => true;
 /** Removes as many of the selected resources as possible, and then throws the first failure as a DockerFailed. */
 export async function remove(docker: Docker, condition: Condition): Promise<Removed> {
   const filters = { label: [runLabel] };
-  const [containers, ofCompose, { Volumes: volumes }, networks, images] = await dockerRequest(
+  const [containers, composeContainers, { Volumes: volumes }, networks, images] = await dockerRequest(
     "list ftest's containers, volumes, and networks",
     Promise.all([
       docker.listContainers({ all: true, filters }),
@@ -41,35 +41,39 @@ export async function remove(docker: Docker, condition: Condition): Promise<Remo
       docker.listImages({ filters }),
     ]),
   );
-  const chosen = <Item extends { readonly Labels?: Labels | null | undefined }>(items: readonly Item[] | null) =>
+  const select = <Item extends { readonly Labels?: Labels | null | undefined }>(items: readonly Item[] | null) =>
     (items ?? []).filter((item) => condition(item.Labels ?? {}));
   // The containers of Compose's pre_start hooks have only its own labels, but they keep their run's volumes in use.
-  const projects = new Set(chosen(volumes).map(({ Labels }) => `ftest-${Labels[runLabel]}`));
-  const hooks = ofCompose.filter(({ Labels }) => !(runLabel in Labels) && projects.has(Labels[projectLabel]!));
-  const doomed = {
-    containers: [...chosen(containers), ...hooks],
-    volumes: chosen(volumes),
-    networks: chosen(networks),
+  const projects = new Set(select(volumes).map(({ Labels }) => `ftest-${Labels[runLabel]}`));
+  const hooks = composeContainers.filter(({ Labels }) => !(runLabel in Labels) && projects.has(Labels[projectLabel]!));
+  const toRemove = {
+    containers: [...select(containers), ...hooks],
+    volumes: select(volumes),
+    networks: select(networks),
   };
   const failures: unknown[] = [];
-  const all = async <Item>(items: readonly Item[], act: (item: Item) => Promise<void>): Promise<void> => {
-    await settleAll(items.map(act)).catch((error) => failures.push(error));
+  const removeEach = async <Item>(items: readonly Item[], removeOne: (item: Item) => Promise<void>): Promise<void> => {
+    await settleAll(items.map(removeOne)).catch((error) => failures.push(error));
   };
-  await all(doomed.containers, ({ Id }) =>
+  await removeEach(toRemove.containers, ({ Id }) =>
     dockerRequestUnlessGone('remove a container', docker.getContainer(Id).remove({ force: true, v: true })),
   );
-  await all(doomed.volumes, ({ Name }) => dockerRequestUnlessGone('remove a volume', docker.getVolume(Name).remove()));
-  await all(doomed.networks, ({ Id }) => dockerRequestUnlessGone('remove a network', docker.getNetwork(Id).remove()));
+  await removeEach(toRemove.volumes, ({ Name }) =>
+    dockerRequestUnlessGone('remove a volume', docker.getVolume(Name).remove()),
+  );
+  await removeEach(toRemove.networks, ({ Id }) =>
+    dockerRequestUnlessGone('remove a network', docker.getNetwork(Id).remove()),
+  );
   // Only the images of stacks belong to a run. Two services may share one, so it is removed by force.
-  await all(chosen(images), ({ Id }) =>
+  await removeEach(select(images), ({ Id }) =>
     dockerRequestUnlessGone('remove an image', docker.getImage(Id).remove({ force: true })),
   );
   if (failures.length > 0) throw failures[0];
   return {
-    containers: doomed.containers.length,
-    volumes: doomed.volumes.length,
-    networks: doomed.networks.length,
-    images: chosen(images).length,
+    containers: toRemove.containers.length,
+    volumes: toRemove.volumes.length,
+    networks: toRemove.networks.length,
+    images: select(images).length,
   };
 }
 

@@ -20,16 +20,16 @@ export interface LogReaderOptions {
   readonly files: readonly string[];
 }
 
-/** Passes each line of the files to `line` as it is written, starting from the beginning. */
+/** Passes each line of the files to `onLine` as it is written, starting from the beginning. */
 export async function followLogs(
   docker: Docker,
   { image, name, labels, volumes, files }: LogReaderOptions,
-  line: (line: string) => void,
+  onLine: (line: string) => void,
 ): Promise<void> {
   // Use different mount points from the node's, which might hide this container's programs.
-  const placed = volumes.map((volume, index) => ({ ...volume, target: `/logs/${index}` }));
+  const mounts = volumes.map((volume, index) => ({ ...volume, target: `/logs/${index}` }));
   const paths = files.map((file) => {
-    const { folder, target } = placed.find((volume) => isWithin(file, volume.folder)) as (typeof placed)[number];
+    const { folder, target } = mounts.find((volume) => isWithin(file, volume.folder)) as (typeof mounts)[number];
     return `'${`${target}/${relative(folder, file)}`.replaceAll("'", "'\\''")}'`;
   });
   const script = `tail -q -n +1 -F -- ${paths.join(' ')} 2> /dev/null &\nwhile read -r _; do :; done`;
@@ -37,10 +37,10 @@ export async function followLogs(
     ...bashIn(image, '-c', script),
     HostConfig: {
       CapAdd: ['DAC_READ_SEARCH'],
-      Mounts: placed.map((volume) => ({ Type: 'volume', Source: volume.name, Target: volume.target, ReadOnly: true })),
+      Mounts: mounts.map((volume) => ({ Type: 'volume', Source: volume.name, Target: volume.target, ReadOnly: true })),
     },
   });
-  await attach(docker, container, line);
+  await attach(docker, container, onLine);
   await dockerRequest(`start the container ${name}`, container.start());
 }
 

@@ -26,17 +26,17 @@ export async function registryCredentials(registry: string): Promise<Login | und
   const { auths = {}, credsStore, credHelpers = {} } = configurationFor(process.env);
   const server = hubHosts.includes(registry) ? hubServer : registry;
   const helper = credHelpers[server] ?? credsStore;
-  const given = helper ? await askHelper(helper, server) : undefined;
-  if (given !== undefined) return given;
+  const fromHelper = helper ? await queryHelper(helper, server) : undefined;
+  if (fromHelper !== undefined) return fromHelper;
   // Old versions of Docker used full URLs as keys.
   const hostOf = (key: string): string => key.replace(/^https?:\/\//, '').replace(/\/.*$/, '');
-  const kept = auths[server] ?? Object.entries(auths).find(([key]) => hostOf(key) === hostOf(server))?.[1];
-  if (kept?.identitytoken) return { identitytoken: kept.identitytoken };
-  const [, username, password] = /^([^:]+):(.*)$/s.exec(Buffer.from(kept?.auth ?? '', 'base64').toString()) ?? [];
+  const stored = auths[server] ?? Object.entries(auths).find(([key]) => hostOf(key) === hostOf(server))?.[1];
+  if (stored?.identitytoken) return { identitytoken: stored.identitytoken };
+  const [, username, password] = /^([^:]+):(.*)$/s.exec(Buffer.from(stored?.auth ?? '', 'base64').toString()) ?? [];
   return username === undefined ? undefined : { username, password: password as string };
 }
 
-async function askHelper(name: string, server: string): Promise<Login | undefined> {
+async function queryHelper(name: string, server: string): Promise<Login | undefined> {
   try {
     const options = { input: server, timeout: helperTimeoutMs };
     const { stdout } = await execa(`docker-credential-${name}`, ['get'], options);

@@ -30,8 +30,8 @@ export async function machineFiles(paths: readonly string[]): Promise<readonly M
     } else if (stats.isSymbolicLink()) {
       const target = await realpath(path).catch(() => undefined);
       if (target === undefined) return;
-      const isThere = roots.some((root) => target === root || target.startsWith(`${root}/`));
-      if (isThere) found.set(path, { path, link: relative(dirname(path), target), isElf: false });
+      const isIncluded = roots.some((root) => target === root || target.startsWith(`${root}/`));
+      if (isIncluded) found.set(path, { path, link: relative(dirname(path), target), isElf: false });
       else if ((await lstat(target)).isFile()) found.set(path, { path, isElf: await isElf(path) });
     } else if (stats.isFile() && !found.has(path)) {
       bytes += stats.size;

@@ -27,14 +27,14 @@ export interface ContainerPod extends Pod {
 }
 
 /** Starts a pod and publishes each of its ports on 127.0.0.1. */
-export async function startPod(docker: Docker, needs: PodSpec, options: PodOptions): Promise<ContainerPod> {
+export async function startPod(docker: Docker, spec: PodSpec, options: PodOptions): Promise<ContainerPod> {
   const { name, network } = options;
-  const container = await createHelper(docker, name, options.labels, configuration(needs, options));
+  const container = await createHelper(docker, name, options.labels, configuration(spec, options));
   const shell = await Shell.open((line) => attach(docker, container, line));
   await dockerRequest(`start the container ${name}`, container.start());
   const { NetworkSettings } = await dockerRequest(`inspect the container ${name}`, container.inspect());
   const address = NetworkSettings.Networks[network]?.IPAddress;
-  const ports = needs.ports.map((port) => [port, Number(NetworkSettings.Ports[`${port}/tcp`]?.[0]?.HostPort)] as const);
+  const ports = spec.ports.map((port) => [port, Number(NetworkSettings.Ports[`${port}/tcp`]?.[0]?.HostPort)] as const);
   if (!address || !ports.every(([, published]) => published > 0)) {
     throw new DockerFailed(`Docker did not assign an address and ports to the container ${name}`);
   }

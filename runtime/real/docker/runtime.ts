@@ -41,7 +41,7 @@ export interface DockerOptions extends PodRuntimeOptions {
     signal: AbortSignal,
   ) => Promise<Prepared>;
   /** If set, the containers keep running after the run, and this receives instructions for inspecting them. */
-  readonly kept?: ((words: string) => void) | undefined;
+  readonly kept?: ((text: string) => void) | undefined;
   /** Receives progress on slow steps, such as pulling an image, and warnings about failed cleanup. */
   readonly announce?: Announce;
 }
@@ -78,15 +78,15 @@ async function execute(session: Session, engine: Engine, options: DockerOptions)
     return await runOn(cluster, session, hosting, observer);
   } catch (error) {
     const advice = (test.system as { readonly [startAdvice]?: string })[startAdvice];
-    if (advice && cluster?.begun === false && error instanceof RuntimeFailed) error.message += `\n${advice}`;
-    if (signal === undefined || error !== signal.reason) throw await explain(engine, error);
+    if (advice && cluster?.hasStarted === false && error instanceof RuntimeFailed) error.message += `\n${advice}`;
+    if (signal === undefined || error !== signal.reason) throw await diagnose(engine, error);
     // The run was interrupted during startup.
     return { duration: 0, ...observer.observed() };
   } finally {
     cluster?.stop();
     // If Docker is down, the error reports that, and the next run removes the leftovers.
-    if (options.kept !== undefined) options.kept(howToLookInside(run, test));
-    else if (await isResponsive(engine)) await clear(cluster, run, engine, options);
+    if (options.kept !== undefined) options.kept(inspectionInstructions(run, test));
+    else if (await isResponsive(engine)) await cleanUp(cluster, run, engine, options);
     release?.();
     await disks?.close();
   }
@@ -98,13 +98,13 @@ interface Prepared {
 }
 
 /** Removes a run's resources. A failure is only a warning, so that the run keeps its verdict. */
-async function clear(
+async function cleanUp(
   cluster: PodCluster | undefined,
   run: string,
   { docker }: Engine,
   { announce = () => {} }: DockerOptions,
 ): Promise<void> {
-  if (cluster?.begun === false) {
+  if (cluster?.hasStarted === false) {
     // Removing the containers unblocks the startup, which may still create more. The second pass removes those.
     await remove(docker, belongsToRun(run)).catch(() => {});
     await cluster.startEnded;
@@ -133,8 +133,8 @@ async function prepare(
   if (system.kind === 'server') return { containers, hosting: new SystemNodes(system, test, containers) };
   const nodeImage = await unlessAborted(ensureNodeImage(docker, announce), signal);
   const sandboxOf = async (id: string, each: Test): Promise<Sandbox> => {
-    const instead = namedImage(each.spec);
-    const base = instead === undefined ? undefined : (await containers.ensureImage(instead)).name;
+    const customImage = namedImage(each.spec);
+    const base = customImage === undefined ? undefined : (await containers.ensureImage(customImage)).name;
     const image = await ensureProgramImage(docker, program, base ?? nodeImage);
     // A custom image may keep node anywhere on its PATH.
     const node = base === undefined ? nodeBinary : 'node';
@@ -144,15 +144,15 @@ async function prepare(
   return { containers, hosting: new StateMachineNodes(test, sandboxOf, observer) };
 }
 
-function howToLookInside(run: string, { system, nodeIds }: Test): string {
+function inspectionInstructions(run: string, { system, nodeIds }: Test): string {
   const node = `ftest-${run}-${nodeIds[0]}`;
   const container = system.kind === 'server' && system.stack ? `ftest-${run}_${nodeIds[0]}` : node;
   const program = system.kind === 'server' ? 'sh' : nodeBinary;
-  const inside = system.kind === 'server' ? 'if its image has a shell' : `data in ${dataFolder}`;
+  const note = system.kind === 'server' ? 'if its image has a shell' : `data in ${dataFolder}`;
   return `kept run ${run}. To inspect it:
   docker ps --filter label=${runLabel}=${run}
   docker exec -it ${node}-pod bash    its network: nft list ruleset; tc qdisc
-  docker exec -it ${container} ${program}    the node's container, ${inside}
+  docker exec -it ${container} ${program}    the node's container, ${note}
   ${asTyped(`ftest clean --run ${run}`)}
 `;
 }
@@ -161,7 +161,7 @@ function howToLookInside(run: string, { system, nodeIds }: Test): string {
  * Replaces `error` if Docker stops responding shortly after it. A stopping daemon kills its containers first, so the
  * original error is only a symptom.
  */
-async function explain(engine: Engine, error: unknown): Promise<unknown> {
+async function diagnose(engine: Engine, error: unknown): Promise<unknown> {
   for (let attempt = 0; attempt < 10; attempt++) {
     await sleep(250);
     if (await isResponsive(engine)) continue;

@@ -111,7 +111,7 @@ export abstract class ExistingContainer implements Sandbox {
 
   async state(): Promise<SandboxState> {
     const { State: state } = await dockerRequest(`inspect ${this.id}`, this.container.inspect());
-    return { running: state.Running, paused: state.Paused, words: state.Status };
+    return { running: state.Running, paused: state.Paused, summary: state.Status };
   }
 
   async limitCpu(percent: number): Promise<void> {
@@ -147,8 +147,8 @@ export class ContainerSandbox extends ExistingContainer {
     const { docker, pod, name, configuration, volumes } = this.#options;
     const { Labels = {} } = configuration;
     for (const { name: Name, device } of volumes) {
-      const bound = device === undefined ? {} : { DriverOpts: { type: 'none', o: 'bind', device } };
-      await dockerRequest(`create the volume ${Name}`, docker.createVolume({ Name, Labels, ...bound }));
+      const bindOptions = device === undefined ? {} : { DriverOpts: { type: 'none', o: 'bind', device } };
+      await dockerRequest(`create the volume ${Name}`, docker.createVolume({ Name, Labels, ...bindOptions }));
     }
     this.#container = await dockerRequest(
       `create the container ${name}`,
@@ -183,8 +183,8 @@ export class ContainerSandbox extends ExistingContainer {
     if (owner === undefined || owner.uid === 0) return;
     for (const { folder } of volumes) {
       // Extract at /, because Docker ignores an archive's entry for the destination folder itself.
-      const given = this.container.putArchive(await folderArchiveOf(relative('/', folder), owner), { path: '/' });
-      await dockerRequest(`change the owner of ${folder} on ${id}`, given);
+      const upload = this.container.putArchive(await folderArchiveOf(relative('/', folder), owner), { path: '/' });
+      await dockerRequest(`change the owner of ${folder} on ${id}`, upload);
     }
   }
 

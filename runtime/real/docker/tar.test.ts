@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { afterAll, describe, expect, test } from 'vitest';
-import { archiveOf, filesOfArchive, onlyFileOf, tarOf } from './tar.ts';
+import { archiveOf, filesOfArchive, firstFileOf, tarOf } from './tar.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ftest-archive-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -39,7 +39,7 @@ describe('an archive', () => {
 
   test.each([['journal'], [longName]])('of one file keeps its metadata when the content changes: %s', async (name) => {
     const given = tar('--owner=1234', '--group=5678', '--mode=640', name);
-    const { header, content } = await onlyFileOf(Readable.from([given]));
+    const { header, content } = await firstFileOf(Readable.from([given]));
     expect(content.subarray(0, 3).toString()).toBe(name === 'journal' ? '\x01\x01\x01' : 'abc');
     const archive = await archiveOf({ header, content: Buffer.from('other') });
     const listing = execFileSync('tar', ['-tv', '--numeric-owner'], { input: archive, encoding: 'utf8' });
@@ -49,7 +49,7 @@ describe('an archive', () => {
 
   test('is rejected if it lacks the expected file', async () => {
     const archive = Readable.from([tar('--no-recursion', 'deep')]);
-    await expect(onlyFileOf(archive)).rejects.toThrow('expected an archive');
+    await expect(firstFileOf(archive)).rejects.toThrow('expected an archive');
   });
 });
 

@@ -61,7 +61,7 @@ export async function filesOfArchive(archive: NodeJS.ReadableStream): Promise<re
   await eachFile(archive, ({ name }) => {
     let [sizeBytes, dataBytes] = [0, 0];
     return {
-      see(piece) {
+      onData(piece) {
         const end = dataEnd(piece);
         if (end > 0) dataBytes = sizeBytes + end;
         sizeBytes += piece.length;
@@ -73,17 +73,17 @@ export async function filesOfArchive(archive: NodeJS.ReadableStream): Promise<re
 }
 
 /** The only file in an archive. The header holds its owner, mode, and other metadata. */
-export interface OnlyFile {
+export interface ArchiveFile {
   readonly header: Headers;
   readonly content: Buffer;
 }
 
 /** Reads the first file in an archive. Rejects if there is none. */
-export async function onlyFileOf(archive: NodeJS.ReadableStream): Promise<OnlyFile> {
-  const files: OnlyFile[] = [];
+export async function firstFileOf(archive: NodeJS.ReadableStream): Promise<ArchiveFile> {
+  const files: ArchiveFile[] = [];
   await eachFile(archive, (header) => {
     const pieces: Buffer[] = [];
-    return { see: (piece) => pieces.push(piece), end: () => files.push({ header, content: Buffer.concat(pieces) }) };
+    return { onData: (piece) => pieces.push(piece), end: () => files.push({ header, content: Buffer.concat(pieces) }) };
   });
   const [file] = files;
   if (file === undefined) throw new Error('expected an archive with a file in it');
@@ -91,7 +91,7 @@ export async function onlyFileOf(archive: NodeJS.ReadableStream): Promise<OnlyFi
 }
 
 /** Archives one file with its original metadata and its current content. */
-export function archiveOf({ header, content }: OnlyFile): Promise<Buffer> {
+export function archiveOf({ header, content }: ArchiveFile): Promise<Buffer> {
   const archive = pack();
   archive.entry({ ...header, size: content.length }, content);
   archive.finalize();
@@ -139,7 +139,7 @@ export function ownerOf(user: string): Owner | undefined {
 }
 
 interface Reader {
-  see(piece: Buffer): void;
+  onData(piece: Buffer): void;
   end(): void;
 }
 
@@ -160,7 +160,7 @@ export async function eachFile(archive: NodeJS.ReadableStream, read: (header: He
   entries.on('entry', (header, content, next) => {
     if (header.type === 'file') {
       const reader = read(header);
-      content.on('data', (piece: Buffer) => reader.see(piece));
+      content.on('data', (piece: Buffer) => reader.onData(piece));
       content.on('end', () => reader.end());
     }
     content.on('end', next).resume();

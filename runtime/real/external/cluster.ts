@@ -56,7 +56,7 @@ class Node {
   }
 }
 
-export class ClusterInUse implements ClusterView {
+export class ExistingCluster implements ClusterView {
   readonly nodeIds: readonly string[];
   readonly #cluster: ExternalCluster;
   readonly #test: Test;
@@ -67,7 +67,7 @@ export class ClusterInUse implements ClusterView {
   readonly #command: ClientCommand | undefined;
   readonly #settled: (() => Promise<boolean>) | undefined;
   readonly #reach: Reach;
-  #over = false;
+  #isClosed = false;
   #faultInFlight: Promise<unknown> = Promise.resolve();
 
   /** @param run The run's id, from which the clients' key prefix is derived. */
@@ -108,7 +108,7 @@ export class ClusterInUse implements ClusterView {
   /** Waits for all nodes to be ready. Rejects with a RuntimeFailed on timeout, since ftest cannot start them. */
   async ready(signal: AbortSignal | undefined): Promise<void> {
     const ready = this.#cluster.ready?.bind(this.#cluster);
-    const due = performance.now() + readyWithinMs;
+    const deadlineMs = performance.now() + readyWithinMs;
     await settleAll(
       this.#cluster.nodes.map(async (endpoint) => {
         let reason = 'it does not accept connections';
@@ -124,7 +124,7 @@ export class ClusterInUse implements ClusterView {
           }))
         ) {
           signal?.throwIfAborted();
-          if (performance.now() >= due) {
+          if (performance.now() >= deadlineMs) {
             throw new RuntimeFailed(
               `${endpoint.node} of ${this.#cluster.name} (${endpoint.address}) was not ready within ${readyWithinMs / 1000} s: ${reason}; start the cluster before running ftest`,
             );
@@ -140,7 +140,7 @@ export class ClusterInUse implements ClusterView {
     const status = this.#cluster.status?.bind(this.#cluster);
     for (const node of this.#nodes.values()) {
       this.#observer.changed(node);
-      if (status !== undefined) void this.#watch(node, (signal) => status(node.endpoint, signal));
+      if (status !== undefined) void this.#pollStatus(node, (signal) => status(node.endpoint, signal));
     }
   }
 
@@ -148,13 +148,13 @@ export class ClusterInUse implements ClusterView {
   async invoke(op: Op, signal?: AbortSignal): Promise<Completion> {
     const { process, value } = op;
     if (process === 'nemesis' && op.f === 'settle') {
-      return settle(op, this.#settled, () => signal?.aborted === true || this.#over);
+      return settle(op, this.#settled, () => signal?.aborted === true || this.#isClosed);
     }
     if (isFaultOp(op)) {
       this.#command?.faultBegins();
-      const carriedOut = this.#inject(op.value);
-      this.#faultInFlight = carriedOut.catch(() => {});
-      return carriedOut;
+      const injection = this.#inject(op.value);
+      this.#faultInFlight = injection.catch(() => {});
+      return injection;
     }
     const node = nodeIn(this.#nodes, op.node as string);
     if (!node.up && !clientsFindNodes(this.#cluster))
@@ -168,7 +168,7 @@ export class ClusterInUse implements ClusterView {
 
   /** Stops all requests to the nodes, and waits for the fault in flight to finish. */
   async close(): Promise<void> {
-    this.#over = true;
+    this.#isClosed = true;
     this.#clients.close();
     this.#command?.close();
     await this.#faultInFlight;
@@ -191,25 +191,25 @@ export class ClusterInUse implements ClusterView {
     const service = this.#test.service.name;
     const shared = { ...setting, endpoints: this.#cluster.nodes, reach: this.#reach };
     if (this.#command !== undefined) return this.#command.open({ ...shared, prefix });
-    let asked = false;
+    let hasReadPrefix = false;
     const client = this.#cluster.clients[service]!({
       ...shared,
       get prefix() {
-        asked = true;
+        hasReadPrefix = true;
         return prefix;
       },
     });
-    if (asked) return client;
+    if (hasReadPrefix) return client;
     throw SpecError.invalidDefinition(
       `clients.${service} of ${this.#cluster.name} must read prefix from its argument, as in ({ endpoint, prefix }) => …, and start every key that it writes with it`,
     );
   }
 
-  async #watch(node: Node, ask: (signal: AbortSignal) => Promise<MemberStatus>): Promise<void> {
-    while (!this.#over) {
+  async #pollStatus(node: Node, getStatus: (signal: AbortSignal) => Promise<MemberStatus>): Promise<void> {
+    while (!this.#isClosed) {
       if (node.up && !node.paused) {
-        const status = await withTimeout(answerTimeoutMs, ask).catch(() => undefined);
-        if (this.#over) return;
+        const status = await withTimeout(answerTimeoutMs, getStatus).catch(() => undefined);
+        if (this.#isClosed) return;
         node.description = status;
         this.#observer.changed(node);
       }

@@ -10,7 +10,7 @@ import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { ExternalCluster, FaultControl } from '../../../harness/systems/external-cluster.ts';
 import { settleAll } from '../../interruption.ts';
 import { describeError, withTimeout } from '../../with-timeout.ts';
-import { changesFor, type Injected, idOf, narrowFault } from './injected.ts';
+import { changesFor, type InjectedFault, idOf, narrowFault } from './injected.ts';
 
 /** The timeout for each callback. */
 const answerTimeoutMs = 60_000;
@@ -27,17 +27,17 @@ export class FaultHadNoEffect extends Error {
 interface Options {
   readonly nodes: readonly Endpoint[];
   /** Persists all faults that may be active. Called before each injection and after each undo. */
-  readonly persist: (there: readonly Injected[]) => void;
+  readonly persist: (active: readonly InjectedFault[]) => void;
   /** Logs an injection, an undo, or a failure for the affected node. */
-  readonly log: (node: string, words: string) => void;
+  readonly log: (node: string, message: string) => void;
   /** Faults that an earlier run may have left active. */
-  readonly active?: readonly Injected[];
+  readonly active?: readonly InjectedFault[];
 }
 
 export class ControlledFaults {
   readonly #cluster: ExternalCluster;
   readonly #options: Options;
-  #active: readonly Injected[];
+  #active: readonly InjectedFault[];
 
   constructor(cluster: ExternalCluster, options: Options) {
     this.#cluster = cluster;
@@ -46,7 +46,7 @@ export class ControlledFaults {
   }
 
   /** The faults that have been injected or attempted, and not yet undone. */
-  get active(): readonly Injected[] {
+  get active(): readonly InjectedFault[] {
     return this.#active;
   }
 
@@ -57,19 +57,19 @@ export class ControlledFaults {
   async apply(fault: Fault): Promise<Fault> {
     const { undoneBefore, injected, undoneAfter } = changesFor(fault, this.#active);
     await this.#undo(undoneBefore);
-    this.#note([...this.#active, ...injected]);
-    const reasons = await this.#atEach(injected, (each) => this.#inject(each));
+    this.#setActive([...this.#active, ...injected]);
+    const reasons = await this.#forEachByNode(injected, (each) => this.#inject(each));
     await this.#undo(undoneAfter);
-    const happened = injected.filter((_, index) => reasons[index] === undefined);
+    const effective = injected.filter((_, index) => reasons[index] === undefined);
     const reason = reasons.find((each) => each !== undefined);
-    if (happened.length === 0 && reason !== undefined) throw new FaultHadNoEffect(reason);
+    if (effective.length === 0 && reason !== undefined) throw new FaultHadNoEffect(reason);
     // A partition includes the links that were already blocked.
     if (fault.f === 'partition')
       return narrowFault(
         fault,
         this.#active.filter((each) => each.f === 'partition'),
       );
-    return narrowFault(fault, injected.length > 0 ? happened : undoneBefore);
+    return narrowFault(fault, injected.length > 0 ? effective : undoneBefore);
   }
 
   /** Undoes all faults. Rejects with a RuntimeFailed if one remains, after trying those on the other nodes. */
@@ -78,56 +78,56 @@ export class ControlledFaults {
   }
 
   /** Injects a fault at one node or link. Returns the reason if it did not take effect. */
-  async #inject(injected: Injected): Promise<string | undefined> {
+  async #inject(injected: InjectedFault): Promise<string | undefined> {
     this.#log(injected, `injecting ${this.#name(injected)}`);
     let reason = await this.#call(injected, 'inject');
-    const seen = await this.#pollUntil(injected, true, reason === undefined ? injectTimeoutMs : 0);
-    if (seen === true) return undefined;
-    reason ??= `it was not seen within ${injectTimeoutMs / 1000} s${seen === false ? '' : `: ${seen}`}`;
-    const words = `${this.#name(injected)} did not take effect: ${reason}`;
-    this.#log(injected, words);
+    const observed = await this.#pollUntil(injected, true, reason === undefined ? injectTimeoutMs : 0);
+    if (observed === true) return undefined;
+    reason ??= `it was not seen within ${injectTimeoutMs / 1000} s${observed === false ? '' : `: ${observed}`}`;
+    const message = `${this.#name(injected)} did not take effect: ${reason}`;
+    this.#log(injected, message);
     // The fault may have been applied in part.
     await this.#undo([injected]);
-    return words;
+    return message;
   }
 
-  async #undo(undone: readonly Injected[]): Promise<void> {
-    await this.#atEach(undone, async (each) => {
+  async #undo(undone: readonly InjectedFault[]): Promise<void> {
+    await this.#forEachByNode(undone, async (each) => {
       let reason: string | undefined;
       // Try twice, because the failure may be transient.
       this.#log(each, `undoing ${this.#name(each)}`);
       for (const _ of [1, 2]) {
         reason = await this.#call(each, 'undo');
-        const seen = await this.#pollUntil(each, false, reason === undefined ? undoTimeoutMs : pollIntervalMs);
-        if (seen === true) {
-          this.#note(this.#active.filter((other) => idOf(other) !== idOf(each)));
+        const observed = await this.#pollUntil(each, false, reason === undefined ? undoTimeoutMs : pollIntervalMs);
+        if (observed === true) {
+          this.#setActive(this.#active.filter((other) => idOf(other) !== idOf(each)));
           return;
         }
-        reason ??= seen === false ? 'it is still active' : seen;
+        reason ??= observed === false ? 'it is still active' : observed;
       }
       throw new RuntimeFailed(`could not undo ${this.#name(each)}: ${reason}`);
     });
   }
 
-  #log({ node, link }: Injected, words: string): void {
-    this.#options.log(node ?? (link?.to as string), words);
+  #log({ node, link }: InjectedFault, message: string): void {
+    this.#options.log(node ?? (link?.to as string), message);
   }
 
-  #note(there: readonly Injected[]): void {
-    this.#options.persist(there);
-    this.#active = there;
+  #setActive(active: readonly InjectedFault[]): void {
+    this.#options.persist(active);
+    this.#active = active;
   }
 
-  /** Applies `act` concurrently across nodes and sequentially within each node. */
-  async #atEach<Result>(
-    all: readonly Injected[],
-    act: (injected: Injected) => Promise<Result>,
+  /** Applies `action` concurrently across nodes and sequentially within each node. */
+  async #forEachByNode<Result>(
+    all: readonly InjectedFault[],
+    action: (injected: InjectedFault) => Promise<Result>,
   ): Promise<readonly Result[]> {
     const results: Result[] = [];
-    const nodeOf = ({ node, link }: Injected): string | undefined => node ?? link?.to;
+    const nodeOf = ({ node, link }: InjectedFault): string | undefined => node ?? link?.to;
     await settleAll(
       [...new Set(all.map(nodeOf))].map(async (node) => {
-        for (const [index, each] of all.entries()) if (nodeOf(each) === node) results[index] = await act(each);
+        for (const [index, each] of all.entries()) if (nodeOf(each) === node) results[index] = await action(each);
       }),
     );
     return results;
@@ -137,17 +137,17 @@ export class ControlledFaults {
    * Calls a fault's callback and returns the reason if it failed. Rejects on a timeout, because the callback could then
    * take effect at any time.
    */
-  async #call(injected: Injected, part: 'inject' | 'undo'): Promise<string | undefined> {
+  async #call(injected: InjectedFault, part: 'inject' | 'undo'): Promise<string | undefined> {
     const control = this.#controlOf(injected);
-    let isLate = false;
+    let hasTimedOut = false;
     try {
       await withTimeout(answerTimeoutMs, async (signal) => {
-        signal.addEventListener('abort', () => (isLate = true));
-        await control[part](this.#placeOf(injected), signal);
+        signal.addEventListener('abort', () => (hasTimedOut = true));
+        await control[part](this.#argumentOf(injected), signal);
       });
       return undefined;
     } catch (error) {
-      if (!isLate) return describeError(error);
+      if (!hasTimedOut) return describeError(error);
       throw new RuntimeFailed(
         `faults.${injected.f}.${part} of ${this.#cluster.name} did not return within ${answerTimeoutMs / 1000} s and may still take effect`,
       );
@@ -155,28 +155,28 @@ export class ControlledFaults {
   }
 
   /**
-   * Polls until the fault's state equals `isWanted`. On timeout, returns false or the reason why the last check failed.
+   * Polls until the fault's state equals `expected`. On timeout, returns false or the reason why the last check failed.
    */
-  async #pollUntil(injected: Injected, isWanted: boolean, withinMs: number): Promise<true | false | string> {
+  async #pollUntil(injected: InjectedFault, expected: boolean, withinMs: number): Promise<true | false | string> {
     const control = this.#controlOf(injected);
-    const due = performance.now() + withinMs;
+    const deadlineMs = performance.now() + withinMs;
     while (true) {
-      let seen: false | string = false;
+      let observed: false | string = false;
       try {
-        const isThere = await withTimeout(answerTimeoutMs, async (signal) =>
-          control.isThere(this.#placeOf(injected), signal),
+        const isActive = await withTimeout(answerTimeoutMs, async (signal) =>
+          control.isThere(this.#argumentOf(injected), signal),
         );
-        if (isThere === isWanted) return true;
-        if (typeof isThere !== 'boolean') seen = `isActive returned ${String(isThere)} instead of true or false`;
+        if (isActive === expected) return true;
+        if (typeof isActive !== 'boolean') observed = `isActive returned ${String(isActive)} instead of true or false`;
       } catch (error) {
-        seen = describeError(error);
+        observed = describeError(error);
       }
-      if (performance.now() >= due) return seen;
+      if (performance.now() >= deadlineMs) return observed;
       await sleep(pollIntervalMs);
     }
   }
 
-  #controlOf({ f }: Injected): FaultControl<unknown> {
+  #controlOf({ f }: InjectedFault): FaultControl<unknown> {
     const control = this.#cluster.faults[f];
     if (control === undefined)
       throw new RuntimeFailed(`cannot undo ${f}: ${this.#cluster.name} no longer defines this fault`);
@@ -184,7 +184,7 @@ export class ControlledFaults {
   }
 
   /** Builds the argument for a fault's callbacks. */
-  #placeOf({ node, link, details }: Injected): unknown {
+  #argumentOf({ node, link, details }: InjectedFault): unknown {
     if (link === undefined) return { ...this.#endpoint(node), ...details };
     return { from: this.#endpoint(link.from), to: this.#endpoint(link.to), ...details };
   }
@@ -194,8 +194,10 @@ export class ControlledFaults {
   }
 
   /** Describes a fault, as in `kill of n2 (10.0.0.2:2379)`. */
-  #name({ f, node, link }: Injected): string {
-    const shown = (id: string | undefined): string => `${id} (${this.#endpoint(id).address})`;
-    return link === undefined ? `${f} of ${shown(node)}` : `${f} from ${shown(link.from)} to ${shown(link.to)}`;
+  #name({ f, node, link }: InjectedFault): string {
+    const describeNode = (id: string | undefined): string => `${id} (${this.#endpoint(id).address})`;
+    return link === undefined
+      ? `${f} of ${describeNode(node)}`
+      : `${f} from ${describeNode(link.from)} to ${describeNode(link.to)}`;
   }
 }

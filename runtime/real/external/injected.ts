@@ -7,7 +7,7 @@ import { type Fault, inverses, type Link } from '../../../harness/fault.ts';
 import { type ClusterFaultName, clusterFaultNames } from '../../../harness/systems/external-cluster.ts';
 
 /** A fault on one node or link. Stored as JSON. */
-export interface Injected {
+export interface InjectedFault {
   readonly f: ClusterFaultName;
   /** Exactly one of `node` and `link` is set. */
   readonly node?: string;
@@ -18,25 +18,25 @@ export interface Injected {
 
 /** The steps that apply a fault, in the order of execution. */
 export interface Changes {
-  readonly undoneBefore: readonly Injected[];
-  readonly injected: readonly Injected[];
-  readonly undoneAfter: readonly Injected[];
+  readonly undoneBefore: readonly InjectedFault[];
+  readonly injected: readonly InjectedFault[];
+  readonly undoneAfter: readonly InjectedFault[];
 }
 
 /** Identifies a fault by its kind and location, as in `kill n2` or `partition n1 n3`. */
-export const idOf = ({ f, node, link }: Injected): string => [f, node ?? `${link?.from} ${link?.to}`].join(' ');
+export const idOf = ({ f, node, link }: InjectedFault): string => [f, node ?? `${link?.from} ${link?.to}`].join(' ');
 
-const stopped: readonly string[] = inverses.start ?? [];
-export const isDown = (node: string, there: readonly Injected[]): boolean =>
-  there.some((each) => each.node === node && stopped.includes(each.f));
-export const isPaused = (node: string, there: readonly Injected[]): boolean =>
-  there.some((each) => each.node === node && each.f === 'pause');
+const stoppingFaults: readonly string[] = inverses.start ?? [];
+export const isDown = (node: string, active: readonly InjectedFault[]): boolean =>
+  active.some((each) => each.node === node && stoppingFaults.includes(each.f));
+export const isPaused = (node: string, active: readonly InjectedFault[]): boolean =>
+  active.some((each) => each.node === node && each.f === 'pause');
 
 /** Splits a fault into one entry per node or link. Returns undefined for healing and unsupported faults. */
-function placesOf(fault: Fault, there: readonly Injected[]): readonly Injected[] | undefined {
+function splitByLocation(fault: Fault, active: readonly InjectedFault[]): readonly InjectedFault[] | undefined {
   const f = clusterFaultNames.find((name) => name === fault.f);
   if (f === undefined) return undefined;
-  const perNode = (field: string, amounts: Readonly<Record<string, number>>): Injected[] =>
+  const perNode = (field: string, amounts: Readonly<Record<string, number>>): InjectedFault[] =>
     Object.entries(amounts).map(([node, amount]) => ({ f, node, details: { [field]: amount } }));
   if (fault.f === 'bump') return perNode('deltaMs', fault.deltaMs);
   if (fault.f === 'drift') return perNode('partsPerMillion', fault.partsPerMillion);
@@ -45,47 +45,47 @@ function placesOf(fault: Fault, there: readonly Injected[]): readonly Injected[]
   if (fault.f === 'partition') return fault.cut.map((link) => ({ f, link, details }));
   if ('links' in fault) return fault.links.map((link) => ({ f, link, details }));
   const isAlreadyStopped = (node: string): boolean =>
-    f === 'pause' ? isDown(node, there) || isPaused(node, there) : stopped.includes(f) && isDown(node, there);
+    f === 'pause' ? isDown(node, active) || isPaused(node, active) : stoppingFaults.includes(f) && isDown(node, active);
   const nodes = 'nodes' in fault ? fault.nodes : [];
   return nodes.filter((node) => !isAlreadyStopped(node)).map((node) => ({ f, node, details }));
 }
 
-/** @param there All active faults. */
-export function changesFor(fault: Fault, there: readonly Injected[]): Changes {
-  const wanted = placesOf(fault, there);
-  if (wanted === undefined) {
+/** @param active All active faults. */
+export function changesFor(fault: Fault, active: readonly InjectedFault[]): Changes {
+  const requested = splitByLocation(fault, active);
+  if (requested === undefined) {
     const ended: readonly string[] = inverses[fault.f] ?? [];
     const nodes =
       'nodes' in fault ? fault.nodes : fault.f === 'add' && fault.node !== undefined ? [fault.node] : undefined;
-    const isMeant = ({ f, node }: Injected): boolean =>
+    const isEnded = ({ f, node }: InjectedFault): boolean =>
       ended.includes(f) && (nodes === undefined || nodes.some((each) => each === node));
-    return { undoneBefore: there.filter(isMeant), injected: [], undoneAfter: [] };
+    return { undoneBefore: active.filter(isEnded), injected: [], undoneAfter: [] };
   }
-  const ids = new Set(wanted.map(idOf));
+  const ids = new Set(requested.map(idOf));
   if (fault.f === 'partition') {
     // Keep the links that both partitions block, and unblock the others last, so the cluster is never fully connected.
-    const before = new Set(there.map(idOf));
+    const activeIds = new Set(active.map(idOf));
     return {
       undoneBefore: [],
-      injected: wanted.filter((each) => !before.has(idOf(each))),
-      undoneAfter: there.filter((each) => each.f === 'partition' && !ids.has(idOf(each))),
+      injected: requested.filter((each) => !activeIds.has(idOf(each))),
+      undoneAfter: active.filter((each) => each.f === 'partition' && !ids.has(idOf(each))),
     };
   }
   // Resume a node before stopping it, because the pause mechanism may outlive the process.
-  const isHeld = ({ f, node }: Injected): boolean =>
-    f === 'pause' && stopped.includes(fault.f) && wanted.some((each) => each.node === node);
+  const needsResume = ({ f, node }: InjectedFault): boolean =>
+    f === 'pause' && stoppingFaults.includes(fault.f) && requested.some((each) => each.node === node);
   return {
-    undoneBefore: there.filter((each) => ids.has(idOf(each)) || isHeld(each)),
-    injected: wanted,
+    undoneBefore: active.filter((each) => ids.has(idOf(each)) || needsResume(each)),
+    injected: requested,
     undoneAfter: [],
   };
 }
 
 /** Narrows a fault to the nodes and links where it took effect. */
-export function narrowFault(fault: Fault, happened: readonly Injected[]): Fault {
-  const isNode = (node: string): boolean => happened.some((each) => each.node === node);
+export function narrowFault(fault: Fault, effective: readonly InjectedFault[]): Fault {
+  const isNode = (node: string): boolean => effective.some((each) => each.node === node);
   const isLink = ({ from, to }: Link): boolean =>
-    happened.some(({ link }) => link !== undefined && link.from === from && link.to === to);
+    effective.some(({ link }) => link !== undefined && link.from === from && link.to === to);
   const only = <Value>(byNode: Readonly<Record<string, Value>>): Record<string, Value> =>
     Object.fromEntries(Object.entries(byNode).filter(([node]) => isNode(node)));
   switch (fault.f) {

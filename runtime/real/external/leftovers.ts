@@ -7,21 +7,21 @@ import { ControlledFaults } from './faults.ts';
 import { idOf } from './injected.ts';
 import { listRecords, type RunRecord, removeRecord, writeRecord } from './record.ts';
 
-const removesWithinMs = 60_000;
+const removeTimeoutMs = 60_000;
 
 /** Undoes a run's faults and removes its data. On failure, rejects with a RuntimeFailed and keeps the record. */
-export async function undoRun(left: RunRecord, cluster: ExternalCluster): Promise<void> {
-  const { nodes, faults: active } = left;
-  const persist = (faults: RunRecord['faults']): void => writeRecord({ ...left, faults });
+export async function undoRun(record: RunRecord, cluster: ExternalCluster): Promise<void> {
+  const { nodes, faults: active } = record;
+  const persist = (faults: RunRecord['faults']): void => writeRecord({ ...record, faults });
   await new ControlledFaults(cluster, { nodes, active, persist, log() {} }).undoAll();
-  await removeData(left, cluster);
-  removeRecord(left.run);
+  await removeData(record, cluster);
+  removeRecord(record.run);
 }
 
 async function removeData({ run, nodes }: RunRecord, cluster: ExternalCluster): Promise<void> {
   const prefix = prefixOf(run);
   try {
-    await withTimeout(removesWithinMs, async (signal) => cluster.removeData(prefix, nodes, signal));
+    await withTimeout(removeTimeoutMs, async (signal) => cluster.removeData(prefix, nodes, signal));
   } catch (error) {
     throw new RuntimeFailed(
       `could not remove the keys that begin with ${prefix} from ${cluster.name}: ${describeError(error)}`,
@@ -34,17 +34,17 @@ export const describeLeftovers = ({ faults, run }: RunRecord): string =>
   [...faults.map(idOf), `keys that begin with ${prefixOf(run)}`].join(', ');
 
 /** Undoes the leftovers of killed runs in a cluster. Rejects with a RuntimeFailed if another run is using it. */
-export async function undoEarlierRuns(cluster: ExternalCluster, announce: (words: string) => void): Promise<void> {
+export async function undoEarlierRuns(cluster: ExternalCluster, announce: (notice: string) => void): Promise<void> {
   const addresses = cluster.nodes.map(({ address }) => address);
-  for (const left of await listRecords()) {
-    const shared = left.nodes.find(({ address }) => addresses.includes(address));
+  for (const record of await listRecords()) {
+    const shared = record.nodes.find(({ address }) => addresses.includes(address));
     if (shared === undefined) continue;
-    if (!isOrphan(left.labels)) {
+    if (!isOrphan(record.labels)) {
       throw new RuntimeFailed(
-        `another ftest run (process ${ownerPid(left.labels)}) is using ${shared.address}: try again after it ends`,
+        `another ftest run (process ${ownerPid(record.labels)}) is using ${shared.address}: try again after it ends`,
       );
     }
-    announce(`undoing the leftovers of a killed run in ${left.target}: ${describeLeftovers(left)}\n`);
-    await undoRun(left, cluster);
+    announce(`undoing the leftovers of a killed run in ${record.target}: ${describeLeftovers(record)}\n`);
+    await undoRun(record, cluster);
   }
 }

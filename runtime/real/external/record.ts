@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Labels } from '../os/labels.ts';
-import type { Injected } from './injected.ts';
+import type { InjectedFault } from './injected.ts';
 
 export interface RunRecord {
   readonly format: 1;
@@ -25,7 +25,7 @@ export interface RunRecord {
   readonly folder: string;
   readonly nodes: readonly Endpoint[];
   /** The faults that may be active. */
-  readonly faults: readonly Injected[];
+  readonly faults: readonly InjectedFault[];
 }
 
 const folder = (): string =>
@@ -35,22 +35,22 @@ const folder = (): string =>
 export const pathOf = (run: string): string => join(folder(), `${run}.json`);
 
 /** Writes a record atomically and syncs it. Throws a RuntimeFailed on failure. */
-export function writeRecord(left: RunRecord): void {
-  const path = pathOf(left.run);
+export function writeRecord(record: RunRecord): void {
+  const path = pathOf(record.run);
   try {
     mkdirSync(folder(), { recursive: true });
     const temporary = `${path}.partial`;
     const fd = openSync(temporary, 'w');
     try {
-      writeSync(fd, `${JSON.stringify(left, null, 2)}\n`);
+      writeSync(fd, `${JSON.stringify(record, null, 2)}\n`);
       fsyncSync(fd);
     } finally {
       closeSync(fd);
     }
     renameSync(temporary, path);
   } catch (error) {
-    const words = error instanceof Error ? error.message : String(error);
-    throw new RuntimeFailed(`cannot write the record that ftest needs to undo its faults: ${words}`);
+    const reason = error instanceof Error ? error.message : String(error);
+    throw new RuntimeFailed(`cannot write the record that ftest needs to undo its faults: ${reason}`);
   }
 }
 
@@ -66,7 +66,7 @@ export async function listRecords(): Promise<readonly RunRecord[]> {
   );
   return texts.flatMap((text) => {
     // Skip records that were just removed or that have a newer format.
-    const left = text === '' ? undefined : (JSON.parse(text) as RunRecord);
-    return left?.format === 1 ? [left] : [];
+    const record = text === '' ? undefined : (JSON.parse(text) as RunRecord);
+    return record?.format === 1 ? [record] : [];
   });
 }

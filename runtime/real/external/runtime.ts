@@ -14,7 +14,7 @@ import { triggerRefusal } from '../real-time/node-faults.ts';
 import { machineNs, Observer } from '../real-time/observer.ts';
 import { ServerVersion, serversOf } from '../third-party/server-versions.ts';
 import { setUp } from '../third-party/set-up.ts';
-import { ClusterInUse } from './cluster.ts';
+import { ExistingCluster } from './cluster.ts';
 import { ControlledFaults } from './faults.ts';
 import { undoEarlierRuns, undoRun } from './leftovers.ts';
 import { type RunRecord, writeRecord } from './record.ts';
@@ -22,7 +22,7 @@ import { type RunRecord, writeRecord } from './record.ts';
 export interface ExternalOptions {
   /** Called if this process exits during a run. It should start another process that undoes the run's changes. */
   readonly abandon?: (run: string) => void;
-  readonly announce?: (words: string) => void;
+  readonly announce?: (text: string) => void;
 }
 
 export const externalRuntime = (options: ExternalOptions = {}): Runtime => ({
@@ -44,7 +44,7 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
   await undoEarlierRuns(cluster, announce);
   const labels = newRunLabels();
   const run = labels[runLabel];
-  let left: RunRecord = {
+  let record: RunRecord = {
     format: 1,
     run,
     labels,
@@ -57,38 +57,38 @@ async function execute({ test, journal, signal, begin }: Session, options: Exter
   const observer = new Observer(journal);
   const faults = new ControlledFaults(cluster, {
     nodes: cluster.nodes,
-    persist(there) {
-      left = { ...left, faults: there };
-      writeRecord(left);
+    persist(active) {
+      record = { ...record, faults: active };
+      writeRecord(record);
     },
-    log: (node, words) => observer.log(node, words),
+    log: (node, text) => observer.log(node, text),
   });
-  const inUse = new ClusterInUse(cluster, test, run, faults, observer);
-  writeRecord(left);
+  const existing = new ExistingCluster(cluster, test, run, faults, observer);
+  writeRecord(record);
   const release = onExit(() => abandon(run));
   try {
-    await unlessAborted(inUse.ready(signal), signal);
+    await unlessAborted(existing.ready(signal), signal);
     await unlessAborted(setUp(cluster, cluster.nodes, test.targetOptions), signal);
     const versions = cluster.nodes.map(({ node }) => new ServerVersion(node, undefined));
     await Promise.all(cluster.nodes.map((endpoint, i) => versions[i]?.query(cluster, endpoint)));
     observer.begin();
-    inUse.watch();
+    existing.watch();
     const watch = new EventLoopWatch();
-    const invoke = (op: Parameters<ClusterInUse['invoke']>[0]) => inUse.invoke(op, signal);
-    const duration = await driveRealTime({ decider: begin(inUse), journal, signal, clock: machineNs, invoke });
+    const invoke = (op: Parameters<ExistingCluster['invoke']>[0]) => existing.invoke(op, signal);
+    const duration = await driveRealTime({ decider: begin(existing), journal, signal, clock: machineNs, invoke });
     return {
       duration,
       ...observer.observed(),
       remarks: watch.end(),
-      thrownErrors: inUse.thrownErrors,
+      thrownErrors: existing.thrownErrors,
       servers: serversOf(versions),
     };
   } catch (error) {
     return observer.interrupted(error, signal);
   } finally {
     // Wait for the fault in flight. Otherwise it could take effect after the undo and remain unnoticed.
-    await inUse.close();
-    await undoRun(left, cluster).catch((error: Error) =>
+    await existing.close();
+    await undoRun(record, cluster).catch((error: Error) =>
       announce(`could not undo all changes: run ${asTyped('ftest clean')} to retry (${error.message})\n`),
     );
     release();

@@ -163,12 +163,12 @@ export class Disk {
     this.#change([{ folder, name, node: undefined }], [node]);
   }
 
-  /** @param replaces Whether an existing entry at the new name may be overwritten. */
-  rename(from: Folder, name: string, to: Folder, newName: string, replaces: boolean): void {
+  /** @param mayReplace Whether an existing entry at the new name may be overwritten. */
+  rename(from: Folder, name: string, to: Folder, newName: string, mayReplace: boolean): void {
     const node = from.get(name);
     const replaced = to.entries.get(newName)?.node;
     if (replaced === node) return;
-    if (replaced !== undefined && !replaces) throw new FileError('EEXIST');
+    if (replaced !== undefined && !mayReplace) throw new FileError('EEXIST');
     if (replaced instanceof Folder) {
       if (!(node instanceof Folder)) throw new FileError('EISDIR');
       if (replaced.entries.size > 0) throw new FileError('ENOTEMPTY');
@@ -180,8 +180,8 @@ export class Disk {
       { folder: from, name, node: undefined },
       { folder: to, name: newName, node },
     ];
-    const concerned = replaced === undefined ? [node] : [node, replaced];
-    this.#change(edits, concerned, replaced !== undefined && node instanceof File ? node : undefined);
+    const affected = replaced === undefined ? [node] : [node, replaced];
+    this.#change(edits, affected, replaced !== undefined && node instanceof File ? node : undefined);
   }
 
   write(file: File, offset: number, data: Uint8Array): void {
@@ -232,11 +232,11 @@ export class Disk {
     }
     this.#journal = [];
     this.#lastWritten = undefined;
-    const revived = new Map<Node, Node>();
-    for (const { node } of this.root.entries.values()) revive(node as Folder, node as Folder, revived);
+    const restored = new Map<Node, Node>();
+    for (const { node } of this.root.entries.values()) restoreEntries(node as Folder, node as Folder, restored);
   }
 
-  #change(edits: readonly Edit[], concerned: readonly Node[], file?: File, size?: number): void {
+  #change(edits: readonly Edit[], affected: readonly Node[], file?: File, size?: number): void {
     this.#changes++;
     if (this.model !== 'posix') this.#journal.push({ edits, file, size });
     for (const { folder, name, node } of edits) {
@@ -245,7 +245,7 @@ export class Disk {
       folder.lastChange = this.#changes;
       folder.attributes.changedMs = Date.now();
     }
-    for (const node of concerned) node.lastChange = this.#changes;
+    for (const node of affected) node.lastChange = this.#changes;
   }
 
   /**
@@ -277,17 +277,17 @@ function persistEntries(folder: Folder, isRecursive = false): void {
 }
 
 /** Fills `to` with copies of the persisted entries of `from`. */
-function revive(from: Folder, to: Folder, revived: Map<Node, Node>): void {
+function restoreEntries(from: Folder, to: Folder, restored: Map<Node, Node>): void {
   const onDisk = [...from.onDisk];
   to.entries.clear();
   to.onDisk.clear();
   for (const [name, old] of onDisk) {
     // Without a journal, a folder that was moved may be in two places, but it can have only one parent.
-    if (old instanceof Folder && revived.has(old)) continue;
-    const node = revived.get(old) ?? revivedOf(old);
-    if (!revived.has(old)) {
-      revived.set(old, node);
-      if (old instanceof Folder) revive(old, node as Folder, revived);
+    if (old instanceof Folder && restored.has(old)) continue;
+    const node = restored.get(old) ?? restoredCopyOf(old);
+    if (!restored.has(old)) {
+      restored.set(old, node);
+      if (old instanceof Folder) restoreEntries(old, node as Folder, restored);
     }
     node.links++;
     to.set(name, node);
@@ -295,7 +295,7 @@ function revive(from: Folder, to: Folder, revived: Map<Node, Node>): void {
   }
 }
 
-function revivedOf(old: Node): Node {
+function restoredCopyOf(old: Node): Node {
   const attributes = { ...old.attributes };
   if (old instanceof Folder) return new Folder(attributes);
   if (old instanceof Special) return new Special(attributes, old.target, old.device);

@@ -30,10 +30,10 @@ export interface NodeDisk {
   /** Whether syncs may have silently lost data. If so, a kill must also fail the power, to expose the loss. */
   readonly hasLostWrites: boolean;
   inject(fault: DiskFault): Promise<void>;
-  /** Holds the nth sync from now for a moment, and calls `held` when it begins. A count of 0 cancels the request. */
-  holdSync?(nth: number, held: () => void): Promise<void>;
+  /** Holds the nth sync from now for a moment, and calls `onHeld` when it begins. A count of 0 cancels the request. */
+  holdSync?(nth: number, onHeld: () => void): Promise<void>;
   /** Makes the current contents durable. */
-  keep(): Promise<void>;
+  syncAll(): Promise<void>;
   /** Discards the data that failed syncs lost. Call this before starting the node. */
   reread(): Promise<void>;
   /**
@@ -72,14 +72,14 @@ export class Disks {
   /** The resolvers of pending commands, oldest first. */
   readonly #waiting: (() => void)[];
   /** The callback of each node whose sync is to be held. */
-  readonly #held = new Map<string, () => void>();
+  readonly #onHeld = new Map<string, () => void>();
   #model: DiskModel = 'ext4';
 
-  private constructor(labels: Labels, folder: string, program: Program, said: string[], waiting: (() => void)[]) {
+  private constructor(labels: Labels, folder: string, program: Program, output: string[], waiting: (() => void)[]) {
     this.#labels = labels;
     this.#folder = folder;
     this.#program = program;
-    this.#output = said;
+    this.#output = output;
     this.#waiting = waiting;
   }
 
@@ -90,14 +90,14 @@ export class Disks {
   static async open(program: string, labels: Labels, model: DiskModel = 'ext4'): Promise<Disks> {
     await removeDisks(isOrphan);
     const folder = join(tmpdir(), `ftest-disks-${labels[runLabel]}`);
-    const said: string[] = [];
+    const output: string[] = [];
     const waiting: (() => void)[] = [];
     const started = startProgram([process.execPath, program, folder, JSON.stringify(labels)], (line) => {
       if (line === 'done') waiting.shift()?.();
-      else if (line.startsWith('holding ')) disks.#held.get(line.slice('holding '.length))?.();
-      else said.push(line);
+      else if (line.startsWith('holding ')) disks.#onHeld.get(line.slice('holding '.length))?.();
+      else output.push(line);
     });
-    const disks: Disks = new Disks(labels, folder, started, said, waiting);
+    const disks: Disks = new Disks(labels, folder, started, output, waiting);
     disks.#model = model;
     await disks.#answer();
     return disks;
@@ -105,23 +105,23 @@ export class Disks {
 
   async add(node: string, volumes: number): Promise<NodeDisk> {
     await this.#command({ do: 'add', node, volumes, model: this.#model });
-    let hasLost = false;
+    let hasLostWrites = false;
     return {
       ended: this.#program.ended,
       folders: Array.from({ length: volumes }, (_, i) => join(this.#folder, node, String(i + 1))),
       get hasLostWrites() {
-        return hasLost;
+        return hasLostWrites;
       },
       inject: (fault) => {
-        if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') hasLost = true;
-        if (fault.f === 'restore-disks') hasLost = false;
+        if (fault.f === 'misdirect' || fault.f === 'ignored-fsync') hasLostWrites = true;
+        if (fault.f === 'restore-disks') hasLostWrites = false;
         return this.#command({ do: 'inject', node, fault });
       },
-      holdSync: (nth, held) => {
-        this.#held.set(node, held);
+      holdSync: (nth, onHeld) => {
+        this.#onHeld.set(node, onHeld);
         return this.#command({ do: 'hold', node, nth });
       },
-      keep: () => this.#command({ do: 'keep', node }),
+      syncAll: () => this.#command({ do: 'keep', node }),
       reread: () => this.#command({ do: 'reread', node }),
       failPower: async (kill) => {
         await this.#command({ do: 'cut-power', node });
@@ -143,8 +143,8 @@ export class Disks {
     });
   }
 
-  #command(order: DiskCommand): Promise<void> {
-    this.#program.write(`${JSON.stringify(order)}\n`);
+  #command(command: DiskCommand): Promise<void> {
+    this.#program.write(`${JSON.stringify(command)}\n`);
     return this.#answer();
   }
 
@@ -152,10 +152,10 @@ export class Disks {
     const answered = new Promise<void>((resolve) => {
       this.#waiting.push(resolve);
     });
-    const gone = this.#program.ended.then(() => {
+    const exited = this.#program.ended.then(() => {
       throw new RuntimeFailed(`the disk server exited: ${this.#output.join(' ')}`);
     });
-    await withTimeout(answerTimeoutMs, () => Promise.race([answered, gone])).catch((error: Error) => {
+    await withTimeout(answerTimeoutMs, () => Promise.race([answered, exited])).catch((error: Error) => {
       throw error instanceof RuntimeFailed
         ? error
         : new RuntimeFailed(`a request to the disk server failed: ${error.message}`);

@@ -130,12 +130,12 @@ test('eio fails the requested percentage of the syncs that have data to write', 
 test('a full disk accepts writes to allocated pages', () => {
   const { disk, file } = new OneFile('ab');
   disk.inject({ f: 'enospc', nodes });
-  expect(() => disk.requireSpace(file.content.growth(pageBytes, 2 * pageBytes))).toThrow('ENOSPC');
-  disk.requireSpace(file.content.growth(0, 2 * pageBytes));
+  expect(() => disk.requireSpace(file.content.bytesToAllocate(pageBytes, 2 * pageBytes))).toThrow('ENOSPC');
+  disk.requireSpace(file.content.bytesToAllocate(0, 2 * pageBytes));
   file.content.reserve(0, 9 * pageBytes);
-  disk.requireSpace(file.content.growth(pageBytes, 8 * pageBytes));
+  disk.requireSpace(file.content.bytesToAllocate(pageBytes, 8 * pageBytes));
   disk.inject({ f: 'restore-disks' });
-  disk.requireSpace(file.content.growth(0, 10 * pageBytes));
+  disk.requireSpace(file.content.bytesToAllocate(0, 10 * pageBytes));
 });
 
 test('ignored syncs persist nothing until the disk is restored', () => {
@@ -195,11 +195,11 @@ describe('a power failure during a write', () => {
     log.inject({ f: 'torn-write', nodes });
     log.write(1, 'X');
     log.write(2, 'cdef');
-    expect(log.disk.diedAtMs).toBeUndefined();
+    expect(log.disk.powerFailedAtMs).toBeUndefined();
     log.sync();
-    expect(log.disk.diedAtMs).toBeDefined();
+    expect(log.disk.powerFailedAtMs).toBeDefined();
     log.disk.restart();
-    expect([log.disk.diedAtMs, log.pages]).toEqual([undefined, 'aXcd']);
+    expect([log.disk.powerFailedAtMs, log.pages]).toEqual([undefined, 'aXcd']);
     log.disk.restart();
     expect(log.pages).toBe('aXcd');
   });

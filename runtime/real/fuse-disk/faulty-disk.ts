@@ -23,19 +23,19 @@ const holdMs = 300;
 export class FaultyDisk extends Disk {
   #failingPercent = 0;
   /** Accumulates `failingPercent` on each sync, which fails at 100. At 30%, every third or fourth sync fails. */
-  #due = 0;
+  #failureCredit = 0;
   #isFull = false;
   #ignoresSyncs = false;
   /** The fault for the next sync that has data to write. */
-  #next: 'failed-fsync' | 'torn-write' | 'misdirect' | undefined;
+  #nextFault: 'failed-fsync' | 'torn-write' | 'misdirect' | undefined;
   /** Whether a sync has failed since the node started. */
-  #hasLost = false;
+  #hasLostWrites = false;
   /** The extra latency of each sync. */
   delayMs = 0;
   #syncsUntilHold = 0;
-  #held = (): void => {};
+  #onHeld = (): void => {};
   /** When the power failed, by `performance.now()`. Undefined while the disk has power. */
-  diedAtMs: number | undefined;
+  powerFailedAtMs: number | undefined;
 
   inject(fault: DiskFault): void {
     switch (fault.f) {
@@ -55,27 +55,27 @@ export class FaultyDisk extends Disk {
         this.#failingPercent = 0;
         this.#isFull = false;
         this.#ignoresSyncs = false;
-        this.#next = undefined;
+        this.#nextFault = undefined;
         this.delayMs = 0;
         break;
       default:
-        this.#next = fault.f;
+        this.#nextFault = fault.f;
     }
   }
 
-  /** Delays the nth sync from now, and calls `held` when it begins. A count of 0 cancels the request. */
-  holdSync(nth: number, held: () => void): void {
-    [this.#syncsUntilHold, this.#held] = [nth, held];
+  /** Delays the nth sync from now, and calls `onHeld` when it begins. A count of 0 cancels the request. */
+  holdSync(nth: number, onHeld: () => void): void {
+    [this.#syncsUntilHold, this.#onHeld] = [nth, onHeld];
   }
 
   get mayDelaySyncs(): boolean {
-    return (this.delayMs > 0 || this.#syncsUntilHold > 0) && this.diedAtMs === undefined;
+    return (this.delayMs > 0 || this.#syncsUntilHold > 0) && this.powerFailedAtMs === undefined;
   }
 
   /** Returns the extra latency of a sync that begins now, in milliseconds. */
   beginSync(): number {
     if (this.#syncsUntilHold === 0 || --this.#syncsUntilHold > 0) return this.delayMs;
-    this.#held();
+    this.#onHeld();
     return holdMs;
   }
 
@@ -94,20 +94,20 @@ export class FaultyDisk extends Disk {
       super.sync(node);
       return;
     }
-    const next = this.#next;
-    this.#next = undefined;
-    this.#due += this.#failingPercent;
-    if (next === 'failed-fsync' || this.#due >= 100) {
-      if (next !== 'failed-fsync') this.#due -= 100;
+    const nextFault = this.#nextFault;
+    this.#nextFault = undefined;
+    this.#failureCredit += this.#failingPercent;
+    if (nextFault === 'failed-fsync' || this.#failureCredit >= 100) {
+      if (nextFault !== 'failed-fsync') this.#failureCredit -= 100;
       node.content.loseSync();
-      this.#hasLost = true;
+      this.#hasLostWrites = true;
       throw new FileError('EIO');
     }
-    if (next === 'torn-write') {
-      this.#die(true);
+    if (nextFault === 'torn-write') {
+      this.#powerOff(true);
       return;
     }
-    super.sync(node, next === 'misdirect');
+    super.sync(node, nextFault === 'misdirect');
   }
 
   /**
@@ -115,30 +115,30 @@ export class FaultyDisk extends Disk {
    * such pages at any time. Other unsynced data is kept.
    */
   reread(): void {
-    if (!this.#hasLost) return;
-    this.#hasLost = false;
+    if (!this.#hasLostWrites) return;
+    this.#hasLostWrites = false;
     for (const { content } of this.files()) content.reread();
   }
 
   override failPower(torn = false): void {
-    this.#hasLost = false;
+    this.#hasLostWrites = false;
     super.failPower(torn);
   }
 
   /** Fails the power, unless it is off already. */
   cutPower(): void {
-    if (this.diedAtMs === undefined) this.#die(this.#next === 'torn-write');
-    if (this.#next === 'torn-write') this.#next = undefined;
+    if (this.powerFailedAtMs === undefined) this.#powerOff(this.#nextFault === 'torn-write');
+    if (this.#nextFault === 'torn-write') this.#nextFault = undefined;
   }
 
   /** Fails the power, unless it is off already, and restores it. */
   restart(): void {
     this.cutPower();
-    this.diedAtMs = undefined;
+    this.powerFailedAtMs = undefined;
   }
 
-  #die(torn: boolean): void {
-    this.diedAtMs = performance.now();
+  #powerOff(torn: boolean): void {
+    this.powerFailedAtMs = performance.now();
     this.failPower(torn);
   }
 }

@@ -25,7 +25,7 @@ export class FileContent {
   /** The size that a failed sync should have persisted. */
   #lostSize: number | undefined;
   /** The smallest size since the last sync. A truncation reaches the disk before any later write. */
-  #cutTo = Number.POSITIVE_INFINITY;
+  #truncatedTo = Number.POSITIVE_INFINITY;
   #lastWrite: { readonly start: number; readonly end: number } | undefined;
 
   get size(): number {
@@ -42,7 +42,7 @@ export class FileContent {
   }
 
   /** Returns the number of bytes that a write would have to allocate. */
-  growth(offset: number, length: number): number {
+  bytesToAllocate(offset: number, length: number): number {
     const missing = slices(offset, length).filter(({ page }) => !this.#pages.has(page) && !this.#reserved.has(page));
     return missing.length * pageBytes;
   }
@@ -71,7 +71,7 @@ export class FileContent {
 
   /** Truncates the file or extends it with zeros. */
   resize(size: number): void {
-    if (size < this.#size) this.#cut(size);
+    if (size < this.#size) this.#truncate(size);
     this.#size = size;
   }
 
@@ -88,7 +88,7 @@ export class FileContent {
    * @param misdirected Whether one page is written to the wrong offset.
    */
   sync(misdirected = false): void {
-    this.truncateOnDisk(this.#cutTo);
+    this.truncateOnDisk(this.#truncatedTo);
     const page = misdirected ? [...this.#unsynced].find((each) => this.#pages.has(each)) : undefined;
     const old = page === undefined ? undefined : this.#onDisk.get(page);
     const isLonger = [...this.#unsynced].some((each) => (each + 1) * pageBytes > this.#sizeOnDisk);
@@ -100,8 +100,8 @@ export class FileContent {
     }
     if (page === undefined) return;
     this.#onDisk.set(page, old);
-    const elsewhere = page >>> 1;
-    if (elsewhere !== page) this.#onDisk.set(elsewhere, this.#pages.get(page)?.slice());
+    const wrongPage = page >>> 1;
+    if (wrongPage !== page) this.#onDisk.set(wrongPage, this.#pages.get(page)?.slice());
   }
 
   /**
@@ -141,7 +141,7 @@ export class FileContent {
   tear(): void {
     const torn = this.#lastWrite;
     if (this.isSynced || torn === undefined) return;
-    this.truncateOnDisk(this.#cutTo);
+    this.truncateOnDisk(this.#truncatedTo);
     const middle = Math.round((torn.start + torn.end) / 2 / sectorBytes) * sectorBytes;
     const start = Math.min(torn.end, Math.max(torn.start, middle));
     const missing = slices(start, torn.end - start).map((slice) => {
@@ -155,8 +155,8 @@ export class FileContent {
     this.sync();
   }
 
-  #cut(size: number): void {
-    this.#cutTo = Math.min(this.#cutTo, size);
+  #truncate(size: number): void {
+    this.#truncatedTo = Math.min(this.#truncatedTo, size);
     for (const page of this.#pages.keys()) if (page * pageBytes >= size) this.#drop(page);
     const rest = size % pageBytes;
     const last = (size - rest) / pageBytes;
@@ -175,7 +175,7 @@ export class FileContent {
   }
 
   #forgetUnsynced(): void {
-    this.#cutTo = Number.POSITIVE_INFINITY;
+    this.#truncatedTo = Number.POSITIVE_INFINITY;
     this.#unsynced.clear();
     this.#lastWrite = undefined;
   }

@@ -22,7 +22,7 @@ const rootId = 1;
  * How long after a power failure requests hang before they fail. The node is killed in that time, so it never sees the
  * error. They must fail eventually, because a killed process cannot exit while it has a request in flight.
  */
-const deadMs = 1000;
+const hangMs = 1000;
 
 const kinds = { folder: 0o040000, file: 0o100000, link: 0o120000 } as const;
 const permissions = 0o7777;
@@ -32,10 +32,10 @@ const setGroupId = 0o2000;
 const dsyncFlag = 0o10000;
 
 /** The FATTR_* bits that say which fields of a `setattr` request are valid. */
-const set = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32, atimeNow: 128, mtimeNow: 256 } as const;
+const validFields = { mode: 1, uid: 2, gid: 4, size: 8, atime: 16, mtime: 32, atimeNow: 128, mtimeNow: 256 } as const;
 
 /** The `fallocate` mode bits: KEEP_SIZE, PUNCH_HOLE, and PUNCH_HOLE or ZERO_RANGE. */
-const allocating = { keepsSize: 1, frees: 2, clears: 2 | 16 } as const;
+const fallocateModes = { keepsSize: 1, frees: 2, clears: 2 | 16 } as const;
 
 /** RENAME_NOREPLACE, a flag of `rename2`. */
 const noReplace = 1;
@@ -54,67 +54,67 @@ const blockBytes = 4096;
 const blocks = 2 ** 40 / blockBytes;
 
 /** An inode that the kernel references, with its lookup count. */
-interface Known {
+interface ReferencedInode {
   readonly node: Node;
   readonly disk: FaultyDisk;
   lookups: number;
 }
 
-type Handler = (request: Request, answer: Reply) => void;
+type Handler = (request: Request, response: Reply) => void;
 
 export class FileSystem {
   readonly #root = new Folder(newAttributes(kinds.folder | 0o700));
   readonly #disks = new Map<string, FaultyDisk>();
-  readonly #known = new Map<number, Known>();
+  readonly #inodes = new Map<number, ReferencedInode>();
   /** For each slow sync in flight, the function that completes it, and its disk. */
   readonly #slowSyncs = new Map<() => void, FaultyDisk>();
   /** Files whose last request was a write with O_DSYNC. */
   readonly #syncedByWrite = new Set<number>();
-  readonly #answer = new Reply();
-  readonly #reply: (answer: Buffer) => void;
+  readonly #response = new Reply();
+  readonly #reply: (response: Buffer) => void;
   /** Other opcodes get ENOSYS, after which the kernel uses a fallback or reports them as unsupported. */
   readonly #handlers: Readonly<Record<number, Handler>> = {
     [opcodes.init]: initialize,
     [opcodes.destroy]: () => {},
     [opcodes.release]: () => {},
-    [opcodes.statfs]: (request, answer) => {
-      const free = this.#known.get(request.node)?.disk.isFull === true ? 0 : blocks;
-      answer.uint64(blocks, free, free, blocks, blocks).uint32(blockBytes, 255, blockBytes, 0, 0, 0, 0, 0, 0, 0);
+    [opcodes.statfs]: (request, response) => {
+      const free = this.#inodes.get(request.node)?.disk.isFull === true ? 0 : blocks;
+      response.uint64(blocks, free, free, blocks, blocks).uint32(blockBytes, 255, blockBytes, 0, 0, 0, 0, 0, 0, 0);
     },
-    [opcodes.getattr]: ({ node }, answer) => answer.attributes(this.#nodeOf(node)),
-    [opcodes.setattr]: (request, answer) => this.#setAttributes(request, answer),
-    [opcodes.lookup]: (request, answer) => this.#lookUp(request, answer),
-    [opcodes.readdir]: (request, answer) => this.#list(request, answer),
-    [opcodes.readlink]: ({ node }, answer) => answer.text((this.#nodeOf(node) as Special).target),
-    [opcodes.read]: (request, answer) => {
+    [opcodes.getattr]: ({ node }, response) => response.attributes(this.#nodeOf(node)),
+    [opcodes.setattr]: (request, response) => this.#setAttributes(request, response),
+    [opcodes.lookup]: (request, response) => this.#lookUp(request, response),
+    [opcodes.readdir]: (request, response) => this.#list(request, response),
+    [opcodes.readlink]: ({ node }, response) => response.text((this.#nodeOf(node) as Special).target),
+    [opcodes.read]: (request, response) => {
       const { content } = this.#nodeOf(request.node) as File;
       const [, offset, length] = [request.uint64(), request.uint64(), request.uint32()];
-      answer.fill(length, (target) => content.read(offset, target));
+      response.fill(length, (target) => content.read(offset, target));
     },
-    [opcodes.write]: (request, answer) => this.#write(request, answer),
+    [opcodes.write]: (request, response) => this.#write(request, response),
     [opcodes.fallocate]: (request) => this.#allocate(request),
     [opcodes.fsync]: ({ node }) => this.#diskWith(node).sync(this.#nodeOf(node)),
     [opcodes.fsyncdir]: ({ node }) => this.#diskWith(node).sync(this.#nodeOf(node)),
-    [opcodes.mkdir]: (request, answer) => {
+    [opcodes.mkdir]: (request, response) => {
       const [mode] = [request.uint32(), request.uint32()];
-      this.#make(request, answer, new Folder(this.#attributesIn(request, kinds.folder | mode)));
+      this.#linkInode(request, response, new Folder(this.#attributesIn(request, kinds.folder | mode)));
     },
-    [opcodes.mknod]: (request, answer) => {
+    [opcodes.mknod]: (request, response) => {
       const [mode, device] = [request.uint32(), request.uint32(), request.uint64()];
       const attributes = this.#attributesIn(request, mode);
       const isFile = (mode & ~permissions) === kinds.file;
-      this.#make(request, answer, isFile ? new File(attributes) : new Special(attributes, '', device));
+      this.#linkInode(request, response, isFile ? new File(attributes) : new Special(attributes, '', device));
     },
-    [opcodes.create]: (request, answer) => {
+    [opcodes.create]: (request, response) => {
       const [, mode] = [request.uint32(), request.uint32(), request.uint64()];
-      this.#make(request, answer, new File(this.#attributesIn(request, kinds.file | (mode & permissions))));
-      answer.uint64(0).uint32(keepsCache, 0);
+      this.#linkInode(request, response, new File(this.#attributesIn(request, kinds.file | (mode & permissions))));
+      response.uint64(0).uint32(keepsCache, 0);
     },
-    [opcodes.symlink]: (request, answer) => {
+    [opcodes.symlink]: (request, response) => {
       const [name, target] = [request.name(), request.name()];
-      this.#make(request, answer, new Special(this.#attributesIn(request, kinds.link | 0o777), target, 0), name);
+      this.#linkInode(request, response, new Special(this.#attributesIn(request, kinds.link | 0o777), target, 0), name);
     },
-    [opcodes.link]: (request, answer) => this.#make(request, answer, this.#nodeOf(request.uint64())),
+    [opcodes.link]: (request, response) => this.#linkInode(request, response, this.#nodeOf(request.uint64())),
     [opcodes.unlink]: (request) => this.#diskWith(request.node).unlink(this.#folderOf(request.node), request.name()),
     [opcodes.rmdir]: (request) =>
       this.#diskWith(request.node).removeFolder(this.#folderOf(request.node), request.name()),
@@ -126,7 +126,7 @@ export class FileSystem {
   };
 
   /** @param reply Sends a reply to the kernel synchronously. */
-  constructor(reply: (answer: Buffer) => void) {
+  constructor(reply: (response: Buffer) => void) {
     this.#reply = reply;
   }
 
@@ -156,7 +156,7 @@ export class FileSystem {
   handle(message: Buffer): void {
     const request = new Request(message);
     const { opcode, node } = request;
-    const disk = this.#known.get(node)?.disk;
+    const disk = this.#inodes.get(node)?.disk;
     if (opcode === opcodes.forget) this.#forget(node, request.uint64());
     else if (opcode === opcodes.batchForget) this.#forgetAll(request);
     else if (disk?.mayDelaySyncs && this.#isSync(message)) this.#delay(Buffer.from(message), disk);
@@ -187,16 +187,16 @@ export class FileSystem {
 
   #execute(request: Request, disk: FaultyDisk | undefined): void {
     const { opcode, unique } = request;
-    const diedAtMs = (): number | undefined => (allowedWithoutPower.has(opcode) ? undefined : disk?.diedAtMs);
+    const diedAtMs = (): number | undefined => (allowedWithoutPower.has(opcode) ? undefined : disk?.powerFailedAtMs);
     const error = diedAtMs() === undefined ? this.#errorOf(request) : undefined;
     // This request may have caused the power failure.
     const sinceMs = diedAtMs();
     if (sinceMs === undefined) {
-      this.#reply(this.#answer.finish(unique, error === undefined ? 0 : constants.errno[error]));
+      this.#reply(this.#response.finish(unique, error === undefined ? 0 : constants.errno[error]));
       return;
     }
-    const failure = Buffer.from(this.#answer.finish(unique, constants.errno.EIO));
-    setTimeout(() => this.#reply(failure), Math.max(0, sinceMs + deadMs - performance.now()));
+    const failure = Buffer.from(this.#response.finish(unique, constants.errno.EIO));
+    setTimeout(() => this.#reply(failure), Math.max(0, sinceMs + hangMs - performance.now()));
   }
 
   /** Executes a request and fills in the reply. Returns the error code if it fails. */
@@ -204,7 +204,7 @@ export class FileSystem {
     const handler = this.#handlers[request.opcode];
     if (handler === undefined) return 'ENOSYS';
     try {
-      handler(request, this.#answer.begin());
+      handler(request, this.#response.begin());
       return undefined;
     } catch (error) {
       if (error instanceof FileError) return error.code;
@@ -213,11 +213,11 @@ export class FileSystem {
   }
 
   /** Links an inode into the request's folder. */
-  #make(request: Request, answer: Reply, node: Node, name = request.name()): void {
+  #linkInode(request: Request, response: Reply, node: Node, name = request.name()): void {
     const disk = this.#diskWith(request.node);
     disk.requireSpace(blockBytes);
     disk.link(this.#folderOf(request.node), name, node);
-    this.#replyWithEntry(node, disk, answer);
+    this.#replyWithEntry(node, disk, response);
   }
 
   /** Returns the attributes for a new inode in the request's folder, honoring the folder's setgid bit. */
@@ -234,74 +234,74 @@ export class FileSystem {
     this.#diskWith(request.node).rename(this.#folderOf(request.node), name, to, newName, flags === 0);
   }
 
-  #lookUp(request: Request, answer: Reply): void {
+  #lookUp(request: Request, response: Reply): void {
     const name = request.name();
     const node = (this.#nodeOf(request.node) as Folder).get(name);
-    this.#replyWithEntry(node, request.node === rootId ? this.diskOf(name) : this.#diskWith(request.node), answer);
+    this.#replyWithEntry(node, request.node === rootId ? this.diskOf(name) : this.#diskWith(request.node), response);
   }
 
-  #list(request: Request, answer: Reply): void {
+  #list(request: Request, response: Reply): void {
     const { entries } = this.#nodeOf(request.node) as Folder;
     const [, after, capacity] = [request.uint64(), request.uint64(), request.uint32()];
     for (const [name, entry] of entries) {
-      if (entry.position > after && !answer.listed(name, entry, capacity)) return;
+      if (entry.position > after && !response.directoryEntry(name, entry, capacity)) return;
     }
   }
 
-  #setAttributes(request: Request, answer: Reply): void {
+  #setAttributes(request: Request, response: Reply): void {
     const node = this.#nodeOf(request.node);
     const { attributes } = node;
     const [fields, , , size] = [request.uint32(), request.uint32(), request.uint64(), request.uint64()];
     const [, readS, changedS] = [request.uint64(), request.uint64(), request.uint64(), request.uint64()];
     const [readNs, changedNs] = [request.uint32(), request.uint32(), request.uint32()];
     const [mode, , uid, gid] = [request.uint32(), request.uint32(), request.uint32(), request.uint32()];
-    if ((fields & set.size) !== 0) this.#diskWith(request.node).resize(node as File, size);
-    if ((fields & set.mode) !== 0) attributes.mode = (attributes.mode & ~permissions) | (mode & permissions);
-    if ((fields & set.uid) !== 0) attributes.uid = uid;
-    if ((fields & set.gid) !== 0) attributes.gid = gid;
-    if ((fields & set.atime) !== 0) attributes.readMs = readS * 1000 + readNs / 1e6;
-    if ((fields & set.atimeNow) !== 0) attributes.readMs = Date.now();
-    if ((fields & set.mtime) !== 0) attributes.changedMs = changedS * 1000 + changedNs / 1e6;
-    if ((fields & (set.mtimeNow | set.size)) !== 0) attributes.changedMs = Date.now();
-    answer.attributes(node);
+    if ((fields & validFields.size) !== 0) this.#diskWith(request.node).resize(node as File, size);
+    if ((fields & validFields.mode) !== 0) attributes.mode = (attributes.mode & ~permissions) | (mode & permissions);
+    if ((fields & validFields.uid) !== 0) attributes.uid = uid;
+    if ((fields & validFields.gid) !== 0) attributes.gid = gid;
+    if ((fields & validFields.atime) !== 0) attributes.readMs = readS * 1000 + readNs / 1e6;
+    if ((fields & validFields.atimeNow) !== 0) attributes.readMs = Date.now();
+    if ((fields & validFields.mtime) !== 0) attributes.changedMs = changedS * 1000 + changedNs / 1e6;
+    if ((fields & (validFields.mtimeNow | validFields.size)) !== 0) attributes.changedMs = Date.now();
+    response.attributes(node);
   }
 
-  #write(request: Request, answer: Reply): void {
+  #write(request: Request, response: Reply): void {
     const disk = this.#diskWith(request.node);
     const file = this.#nodeOf(request.node) as File;
     const { offset, length, isSync } = writeOf(request);
-    disk.requireSpace(file.content.growth(offset, length));
+    disk.requireSpace(file.content.bytesToAllocate(offset, length));
     disk.write(file, offset, request.rest(length));
     file.attributes.changedMs = Date.now();
     // Some kernels also send a separate fsync.
     if (isSync) disk.sync(file);
-    answer.uint32(length, 0);
+    response.uint32(length, 0);
   }
 
   #allocate(request: Request): void {
     const disk = this.#diskWith(request.node);
     const file = this.#nodeOf(request.node) as File;
     const [, offset, length, mode] = [request.uint64(), request.uint64(), request.uint64(), request.uint32()];
-    if ((mode & allocating.clears) !== 0) file.content.clear(offset, length);
-    disk.requireSpace((mode & allocating.frees) !== 0 ? 0 : file.content.growth(offset, length));
-    if ((mode & allocating.frees) === 0) file.content.reserve(offset, length);
-    const keepsSize = (mode & allocating.keepsSize) !== 0;
+    if ((mode & fallocateModes.clears) !== 0) file.content.clear(offset, length);
+    disk.requireSpace((mode & fallocateModes.frees) !== 0 ? 0 : file.content.bytesToAllocate(offset, length));
+    if ((mode & fallocateModes.frees) === 0) file.content.reserve(offset, length);
+    const keepsSize = (mode & fallocateModes.keepsSize) !== 0;
     if (!keepsSize && offset + length > file.content.size) disk.resize(file, offset + length);
   }
 
   /** Replies with an inode's entry and increments its lookup count, which `forget` decrements. */
-  #replyWithEntry(node: Node, disk: FaultyDisk, answer: Reply): void {
-    const known = this.#known.get(node.id);
-    if (known === undefined) this.#known.set(node.id, { node, disk, lookups: 1 });
-    else known.lookups++;
-    answer.entry(node);
+  #replyWithEntry(node: Node, disk: FaultyDisk, response: Reply): void {
+    const inode = this.#inodes.get(node.id);
+    if (inode === undefined) this.#inodes.set(node.id, { node, disk, lookups: 1 });
+    else inode.lookups++;
+    response.entry(node);
   }
 
   #forget(id: number, lookups: number): void {
-    const known = this.#known.get(id);
-    if (known === undefined) return;
-    known.lookups -= lookups;
-    if (known.lookups <= 0) this.#known.delete(id);
+    const inode = this.#inodes.get(id);
+    if (inode === undefined) return;
+    inode.lookups -= lookups;
+    if (inode.lookups <= 0) this.#inodes.delete(id);
   }
 
   #forgetAll(request: Request): void {
@@ -310,7 +310,7 @@ export class FileSystem {
   }
 
   #nodeOf(id: number): Node {
-    const node = id === rootId ? this.#root : this.#known.get(id)?.node;
+    const node = id === rootId ? this.#root : this.#inodes.get(id)?.node;
     if (node === undefined) throw new FileError('ENOENT');
     return node;
   }
@@ -318,12 +318,12 @@ export class FileSystem {
   /** Returns a folder that a node may modify. A disk's root is off limits, because its entries are the volumes. */
   #folderOf(id: number): Folder {
     const node = this.#nodeOf(id) as Folder;
-    if (node === this.#known.get(id)?.disk.root) throw new FileError('EPERM');
+    if (node === this.#inodes.get(id)?.disk.root) throw new FileError('EPERM');
     return node;
   }
 
   #diskWith(id: number): FaultyDisk {
-    const disk = this.#known.get(id)?.disk;
+    const disk = this.#inodes.get(id)?.disk;
     if (disk === undefined) throw new FileError('EPERM');
     return disk;
   }
@@ -336,9 +336,9 @@ function writeOf(request: Request): { readonly offset: number; readonly length: 
   return { offset, length, isSync: (flags & dsyncFlag) !== 0 };
 }
 
-function initialize(request: Request, answer: Reply): void {
+function initialize(request: Request, response: Reply): void {
   const [, , readAheadBytes, offered] = [request.uint32(), request.uint32(), request.uint32(), request.uint32()];
-  answer
+  response
     .uint32(7, 31, readAheadBytes, offered & featureFlags)
     // max_background and congestion_threshold.
     .uint16(16, 12)

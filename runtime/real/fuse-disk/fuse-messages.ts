@@ -139,13 +139,17 @@ export class Reply {
   }
 
   /** Passes a buffer of `length` bytes to `fill`, which returns the number of bytes that it wrote. */
-  fill(length: number, fill: (room: Buffer) => number): this {
+  fill(length: number, fill: (buffer: Buffer) => number): this {
     this.#at += fill(this.#bytes.subarray(this.#at, this.#at + length));
     return this;
   }
 
   /** Appends a directory entry. Returns false if the reply would exceed `end` bytes. */
-  listed(name: string, { node, position }: { readonly node: Node; readonly position: number }, end: number): boolean {
+  directoryEntry(
+    name: string,
+    { node, position }: { readonly node: Node; readonly position: number },
+    end: number,
+  ): boolean {
     const length = (24 + name.length + 7) & ~7;
     if (this.length + length > end) return false;
     const start = this.#at;

@@ -15,24 +15,24 @@ export const mountOf = (folder: string, labels: Labels): readonly string[] => [
 ];
 
 /** Unmounts the selected disks, even if their server is unresponsive, and returns their number. */
-export async function removeDisks(isMeant: (labels: Labels) => boolean): Promise<number> {
+export async function removeDisks(isSelected: (labels: Labels) => boolean): Promise<number> {
   if (process.platform !== 'linux' || !isRoot()) return 0;
-  const meant = mounted().filter(({ labels }) => isMeant(labels));
-  for (const { folder } of meant) {
+  const selected = listMounts().filter(({ labels }) => isSelected(labels));
+  for (const { folder } of selected) {
     // Forcing the unmount fails all pending requests. The other flags keep umount from making requests itself.
     await runAsRoot('umount', '-i', '-f', '-l', '-c', folder);
     await runAsRoot('rmdir', '--', folder).catch(() => {});
   }
-  return meant.length;
+  return selected.length;
 }
 
 /** Lists ftest's mounts; see proc_pid_mountinfo(5). Containers' bind mounts are skipped by their different root. */
-function mounted(): readonly { readonly folder: string; readonly labels: Labels }[] {
+function listMounts(): readonly { readonly folder: string; readonly labels: Labels }[] {
   const lines = readFileSync('/proc/self/mountinfo', 'utf8').split('\n');
   return lines.flatMap((line) => {
-    const [own = '', [found, source] = []] = line.split(' - ').map((part) => part.split(' '));
-    const [, , , root, folder] = own;
-    if (found !== kind || root !== '/' || folder === undefined) return [];
+    const [mountFields = '', [type, source] = []] = line.split(' - ').map((part) => part.split(' '));
+    const [, , , root, folder] = mountFields;
+    if (type !== kind || root !== '/' || folder === undefined) return [];
     return [{ folder, labels: JSON.parse(decodeURIComponent(source as string)) as Labels }];
   });
 }

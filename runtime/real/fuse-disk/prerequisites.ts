@@ -6,14 +6,14 @@ import { isRoot, soleUser } from '../os/root.ts';
 export const fuseDevice = '/dev/fuse';
 
 /** The bit for CAP_SYS_ADMIN, which mounting requires. */
-const mounting = 1n << 21n;
+const capSysAdmin = 1n << 21n;
 
 /** Returns the first missing prerequisite, phrased to follow "it needs", or undefined if there is none. */
 export function missingDiskPrerequisite(): string | undefined {
   if (process.platform !== 'linux') return 'Linux';
   if (!isRoot() || soleUser() !== undefined) return 'root (use sudo)';
   const [, capabilities = '0'] = /^CapBnd:\s*(\w+)/m.exec(readFileSync('/proc/self/status', 'utf8')) ?? [];
-  if ((BigInt(`0x${capabilities}`) & mounting) === 0n)
+  if ((BigInt(`0x${capabilities}`) & capSysAdmin) === 0n)
     return 'permission to mount (CAP_SYS_ADMIN), which this container lacks';
   for (const program of ['mount', 'umount']) {
     if (findProgram(program) === undefined) return `${program}: apt-get install mount`;

@@ -41,15 +41,15 @@ export async function serveDisks(folder: string, labels: Labels): Promise<void> 
   end(folder);
 }
 
-function execute(system: FileSystem, order: DiskCommand): void {
-  const { node } = order;
-  if (order.do === 'add') system.addDisk(node, order.volumes, order.model);
-  if (order.do === 'keep') system.diskOf(node).syncAll();
-  if (order.do === 'reread') system.diskOf(node).reread();
-  if (order.do === 'cut-power') system.cutPower(node);
-  if (order.do === 'restart') system.diskOf(node).restart();
-  if (order.do === 'hold') system.diskOf(node).holdSync(order.nth, () => console.log(`holding ${node}`));
-  if (order.do === 'inject') system.diskOf(node).inject(order.fault);
+function execute(system: FileSystem, command: DiskCommand): void {
+  const { node } = command;
+  if (command.do === 'add') system.addDisk(node, command.volumes, command.model);
+  if (command.do === 'keep') system.diskOf(node).syncAll();
+  if (command.do === 'reread') system.diskOf(node).reread();
+  if (command.do === 'cut-power') system.cutPower(node);
+  if (command.do === 'restart') system.diskOf(node).restart();
+  if (command.do === 'hold') system.diskOf(node).holdSync(command.nth, () => console.log(`holding ${node}`));
+  if (command.do === 'inject') system.diskOf(node).inject(command.fault);
 }
 
 function reply(device: number, answer: Buffer): void {
@@ -61,11 +61,11 @@ function reply(device: number, answer: Buffer): void {
   }
 }
 
-function receive(device: number, system: FileSystem, unmounted: () => void): void {
+function receive(device: number, system: FileSystem, onUnmount: () => void): void {
   const buffer = Buffer.alloc(requestBytesMax);
   const next = (): void =>
     read(device, buffer, 0, buffer.length, null, (error, length) => {
-      if (error?.code === 'ENODEV') return unmounted();
+      if (error?.code === 'ENODEV') return onUnmount();
       if (error === null) system.handle(buffer.subarray(0, length));
       // These errors mean that the request was interrupted; see fuse(4).
       else if (!['ENOENT', 'EINTR', 'EAGAIN'].includes(error.code ?? '')) throw error;

@@ -143,7 +143,7 @@ export class LoopbackMachine implements PodMaker, SystemMaker {
     }
   }
 
-  async #followLogs(id: string, files: readonly string[], onLine: (onLine: string) => void): Promise<void> {
+  async #followLogs(id: string, files: readonly string[], onLine: (line: string) => void): Promise<void> {
     if (files.length === 0) return;
     const { reaper } = this.#options;
     const follower = new LoopbackSandbox({ id, command: [...followCommand, ...files], plan: {}, reaper });

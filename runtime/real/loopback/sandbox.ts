@@ -58,7 +58,7 @@ export class LoopbackSandbox implements Sandbox {
     for (const folder of this.#options.plan.volumes ?? []) await mkdir(folder, { recursive: true });
   }
 
-  attach(onLine: (onLine: string) => void): Promise<Attached> {
+  attach(onLine: (line: string) => void): Promise<Attached> {
     const ended = new Promise<void>((resolve) => {
       this.#spawn = () => this.#run(onLine, resolve);
     });
@@ -103,7 +103,7 @@ export class LoopbackSandbox implements Sandbox {
     const all = await this.listProcesses();
     const running = all.length > 0;
     const paused = running && this.#paused && all.every(({ isStopped }) => isStopped);
-    return { running, paused, words: paused ? 'paused' : running ? 'running' : 'down' };
+    return { running, paused, summary: paused ? 'paused' : running ? 'running' : 'down' };
   }
 
   async limitCpu(percent: number): Promise<void> {
@@ -125,7 +125,7 @@ export class LoopbackSandbox implements Sandbox {
     );
   }
 
-  #run(onLine: (onLine: string) => void, ended: () => void): void {
+  #run(onLine: (line: string) => void, ended: () => void): void {
     const { command, plan, reaper } = this.#options;
     const [name, ...args] = command;
     const marker = randomUUID();

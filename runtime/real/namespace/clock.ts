@@ -23,13 +23,13 @@ export class ProcessClock {
   readonly mount: Volume;
   readonly #library: string;
   readonly #id: string;
-  readonly #space: Namespaces;
+  readonly #namespaces: Namespaces;
 
-  private constructor(folder: string, library: string, id: string, space: Namespaces) {
+  private constructor(folder: string, library: string, id: string, namespaces: Namespaces) {
     this.mount = { source: folder, folder: clockFolder };
     this.#library = library;
     this.#id = id;
-    this.#space = space;
+    this.#namespaces = namespaces;
   }
 
   /**
@@ -37,7 +37,7 @@ export class ProcessClock {
    *
    * @param folder The folder for the settings file.
    */
-  static async make(folder: string, id: string, space: Namespaces): Promise<ProcessClock> {
+  static async make(folder: string, id: string, namespaces: Namespaces): Promise<ProcessClock> {
     const library = findLibfaketime();
     if (library === undefined)
       throw new RuntimeFailed(
@@ -45,7 +45,7 @@ export class ProcessClock {
       );
     await mkdir(folder, { recursive: true });
     await writeFile(join(folder, settingFile), settingText(neutralSetting));
-    return new ProcessClock(folder, library, id, space);
+    return new ProcessClock(folder, library, id, namespaces);
   }
 
   /** Adds the variables that make a node's programs use the fake clock. */
@@ -83,7 +83,7 @@ export class ProcessClock {
 
   async #date(): Promise<string> {
     const variables = Object.entries(this.environment()).map(([name, value]) => `${name}=${value}`);
-    const [enter, ...args] = this.#space.enter(['env', ...variables, 'date', '+%s.%N']);
+    const [enter, ...args] = this.#namespaces.enter(['env', ...variables, 'date', '+%s.%N']);
     return runAsRoot(enter as string, ...args);
   }
 }

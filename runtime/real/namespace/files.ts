@@ -15,7 +15,7 @@ export interface Volume {
 }
 
 /** A file that is mounted into a node. */
-export interface Mounted {
+export interface MountedFile {
   /** The path on this machine. */
   readonly source: string;
   /** The absolute path as the node sees it. */
@@ -62,15 +62,15 @@ real() { realpath --canonicalize-missing "$1"; }`;
  * Returns a script that makes the pod's shell switch to the node's root. The run's folder must contain an empty folder
  * `root` and a file `hosts`.
  */
-export function filesScript(runFolder: string, volumes: readonly Volume[], files: readonly Mounted[] = []): string {
+export function filesScript(runFolder: string, volumes: readonly Volume[], files: readonly MountedFile[] = []): string {
   // Recreating a folder hides its mounts, so create all mount points first, from the outermost to the innermost.
-  const places = [
+  const mountPoints = [
     ...volumes.map(({ folder }) => ({ path: folder, how: 'place' })),
     ...files.map(({ path }) => ({ path, how: 'place_file' })),
   ].sort((a, b) => depthOf(a.path) - depthOf(b.path));
   const mounts = [...volumes.map(({ source, folder }) => ({ source, path: folder })), ...files];
-  const placed = [
-    ...places.map(({ path, how }) => `${how} "$(real ${shellWord(path)})"`),
+  const commands = [
+    ...mountPoints.map(({ path, how }) => `${how} "$(real ${shellWord(path)})"`),
     ...mounts.map(({ source, path }) => `mount --bind ${shellWord(source)} "$root$(real ${shellWord(path)})"`),
   ];
   return `(
@@ -82,7 +82,7 @@ ${functions}
 mount --bind "$root" "$root"
 mount --make-unbindable "$root"
 rebuild ''
-${placed.join('\n')}
+${commands.join('\n')}
 [ ! -e /etc/hosts ] || mount --bind ${shellWord(join(runFolder, 'hosts'))} "$root/etc/hosts"
 cd "$root"
 mkdir .ftest-old

@@ -42,7 +42,7 @@ const prefixOf = (uid: number, gid: number, groups: string): Command => [
  * Like `prefixOf`, for a user namespace with a single user. A nested namespace maps that user to the requested ids and
  * has no privileges over the network.
  */
-const nameFor = (uid: number, gid: number): Command => [
+const nestedPrefixOf = (uid: number, gid: number): Command => [
   ...['setpriv', '--no-new-privs', '--'],
   ...['unshare', '--user', `--map-user=${uid}`, `--map-group=${gid}`, '--'],
 ];
@@ -62,7 +62,7 @@ export async function identityOf(user = String((soleUser() ?? sudoUser())?.uid ?
   return {
     uid,
     gid,
-    prefix: soleUser() === undefined ? prefixOf(uid, gid, groups) : nameFor(uid, gid),
+    prefix: soleUser() === undefined ? prefixOf(uid, gid, groups) : nestedPrefixOf(uid, gid),
     environment: uid === 0 ? {} : { HOME: entry?.home ?? '/', USER: entry?.name ?? name },
   };
 }

@@ -66,16 +66,16 @@ exec 3>&-
 wait "$program"`;
 
 /** A command normally takes milliseconds, but a process cannot stop while it is blocked in the kernel. */
-const orderTimeoutMs = 30_000;
+const commandTimeoutMs = 30_000;
 
 const slowPeriodS = 0.1;
 
-type Order = 'kill' | 'pause' | 'resume' | `slow${string}` | `maps ${string}`;
+type ControlCommand = 'kill' | 'pause' | 'resume' | `slow${string}` | `maps ${string}`;
 
 export class ProcessIncarnation {
   paused = false;
   /** Whether the program has exited. */
-  over = false;
+  hasExited = false;
   readonly #program: Program;
   /** The resolvers of pending commands, oldest first. */
   readonly #waiting: ((answer: string) => void)[] = [];
@@ -84,14 +84,26 @@ export class ProcessIncarnation {
    * @param enter Wraps a command so that it runs in the node's namespaces.
    * @param folder The program's working folder.
    */
-  constructor(enter: (command: Command) => Command, folder: string, command: Command, line: (line: string) => void) {
-    const first = ['unshare', '--pid', '--ipc', '--fork', '--mount-proc', '--', 'bash', '-c', script, 'ftest', folder];
-    this.#program = startProgram(enter([...first, ...command]), line);
+  constructor(enter: (command: Command) => Command, folder: string, command: Command, onLine: (line: string) => void) {
+    const initCommand = [
+      'unshare',
+      '--pid',
+      '--ipc',
+      '--fork',
+      '--mount-proc',
+      '--',
+      'bash',
+      '-c',
+      script,
+      'ftest',
+      folder,
+    ];
+    this.#program = startProgram(enter([...initCommand, ...command]), onLine);
     const answers = new LineSplitter((answer) => this.#waiting.shift()?.(answer));
     this.#program.control.on('data', (chunk: Buffer) => answers.push(chunk));
     this.code
       .then(() => {
-        this.over = true;
+        this.hasExited = true;
       })
       .catch(() => {});
   }
@@ -102,43 +114,43 @@ export class ProcessIncarnation {
   }
 
   async kill(): Promise<void> {
-    await this.#order('kill');
-    await withTimeout(orderTimeoutMs, () => this.code);
+    await this.#sendCommand('kill');
+    await withTimeout(commandTimeoutMs, () => this.code);
   }
 
   /** Resolves when all threads have stopped. */
   async pause(): Promise<void> {
-    await this.#order('pause');
-    this.paused = !this.over;
+    await this.#sendCommand('pause');
+    this.paused = !this.hasExited;
   }
 
   async resume(): Promise<void> {
-    await this.#order('resume');
+    await this.#sendCommand('resume');
     this.paused = false;
   }
 
   /** Lets the program run for only `percent` of the time. */
   async slow(percent: number): Promise<void> {
-    const runs = (slowPeriodS * percent) / 100;
-    await this.#order(percent === 100 ? 'slow' : `slow ${(slowPeriodS - runs).toFixed(4)} ${runs.toFixed(4)}`);
+    const runS = (slowPeriodS * percent) / 100;
+    await this.#sendCommand(percent === 100 ? 'slow' : `slow ${(slowPeriodS - runS).toFixed(4)} ${runS.toFixed(4)}`);
   }
 
   /** Whether the program has mapped a file with this name. Undefined if it has exited. */
-  async maps(name: string): Promise<boolean | undefined> {
-    const lines = await this.#order(`maps ${name}`);
+  async hasMapped(name: string): Promise<boolean | undefined> {
+    const lines = await this.#sendCommand(`maps ${name}`);
     return lines === undefined ? undefined : lines !== '0';
   }
 
   /** Executes a command and resolves with its reply, or with undefined if the program has exited. */
-  async #order(order: Order): Promise<string | undefined> {
-    if (this.over) return undefined;
+  async #sendCommand(command: ControlCommand): Promise<string | undefined> {
+    if (this.hasExited) return undefined;
     const answer = new Promise<string>((resolve) => {
       this.#waiting.push(resolve);
     });
-    this.#program.control.write(`${order}\n`);
+    this.#program.control.write(`${command}\n`);
     const ended = this.code.then(() => undefined);
-    return withTimeout(orderTimeoutMs, () => Promise.race([answer, ended])).catch((error: Error) => {
-      throw new RuntimeFailed(`the command "${order}" failed on a node: ${error.message}`);
+    return withTimeout(commandTimeoutMs, () => Promise.race([answer, ended])).catch((error: Error) => {
+      throw new RuntimeFailed(`the command "${command}" failed on a node: ${error.message}`);
     });
   }
 }

@@ -23,11 +23,11 @@ export function fingerprintOf(plan: ContainerPlan): string | undefined {
     '/etc/ld.so.cache',
   ];
   const statOf = (path: string) => statSync(path, { throwIfNoEntry: false });
-  const below = (root: string): string[] =>
+  const descendantsOf = (root: string): string[] =>
     statOf(root)?.isDirectory()
       ? readdirSync(root, { recursive: true, encoding: 'utf8' }).map((name) => join(root, name))
       : [];
-  const paths = roots.flatMap((root) => (root === undefined ? [] : [root, ...below(root)]));
+  const paths = roots.flatMap((root) => (root === undefined ? [] : [root, ...descendantsOf(root)]));
   return JSON.stringify(paths.map((path) => [path, statOf(path)?.size, statOf(path)?.mtimeMs]));
 }
 

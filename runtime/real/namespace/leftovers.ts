@@ -19,7 +19,7 @@ export const folderOf = (run: string): string => join(tmpdir(), `${folderPrefix}
 export const linkOf = (run: string): string => `ftest-${run}`;
 
 const removeTries = 50;
-const removeAgainMs = 100;
+const removeRetryMs = 100;
 
 /** The file in a run's folder that holds its labels as JSON. */
 export const ownerFile = 'owner.json';
@@ -57,7 +57,7 @@ async function removeAll(paths: readonly string[]): Promise<void> {
       return;
     } catch (error) {
       if (tries === removeTries) throw error;
-      await sleep(removeAgainMs);
+      await sleep(removeRetryMs);
     }
   }
 }

@@ -26,12 +26,12 @@ export class Namespaces {
   }
 
   static async open(): Promise<Namespaces> {
-    const said: string[] = [];
+    const output: string[] = [];
     let owner: Program | undefined;
     const shell = await Shell.open((line) => {
-      owner = startProgram(ownerCommand, (words) => {
-        said.push(words);
-        line(words);
+      owner = startProgram(ownerCommand, (text) => {
+        output.push(text);
+        line(text);
       });
       return Promise.resolve(owner);
     });
@@ -41,7 +41,7 @@ export class Namespaces {
       await shell.run('ip link set lo up');
     } catch (error) {
       end();
-      throw new RuntimeFailed(`cannot create namespaces: ${said[0] ?? (error as Error).message}`);
+      throw new RuntimeFailed(`cannot create namespaces: ${output[0] ?? (error as Error).message}`);
     }
     return new Namespaces(shell, pid as number, owner as Program);
   }

@@ -22,10 +22,10 @@ import type { Volume } from './files.ts';
 import { checkInstallation, fingerprintOf } from './installation.ts';
 import { folderOf, linkOf, ownerFile } from './leftovers.ts';
 import { Namespaces } from './namespaces.ts';
-import { prefixLength, Range } from './range.ts';
+import { AddressRange, prefixLength } from './range.ts';
 import { type ProcessOptions, ProcessSandbox } from './sandbox.ts';
 
-const ip = (...words: readonly string[]): Promise<string> => runAsRoot('ip', ...words);
+const ip = (...args: readonly string[]): Promise<string> => runAsRoot('ip', ...args);
 
 /** IPv6 traffic would bypass the fault rules. */
 const withoutIpv6 = `for each in /proc/sys/net/ipv6/conf/{all,default}/disable_ipv6; do
@@ -47,11 +47,11 @@ export class Processes implements PodMaker, SystemMaker {
   readonly #options: ProcessesOptions;
   readonly #run: string;
   readonly #folder: string;
-  readonly #spaces = new Map<string, Namespaces>();
+  readonly #namespaces = new Map<string, Namespaces>();
   readonly #sandboxes: ProcessSandbox[] = [];
   /** The state-machine nodes whose mounts an earlier sandbox has set up. */
   readonly #mountedNodes = new Set<string>();
-  #range: Range | undefined;
+  #range: AddressRange | undefined;
   #bridge: Namespaces | undefined;
   #closed = false;
 
@@ -65,7 +65,7 @@ export class Processes implements PodMaker, SystemMaker {
     await mkdir(join(this.#folder, 'root'), { recursive: true, mode: 0o700 });
     await writeFile(join(this.#folder, ownerFile), JSON.stringify(this.#options.labels));
     await writeFile(join(this.#folder, 'hosts'), '127.0.0.1 localhost\n');
-    this.#range = await Range.find(this.#run);
+    this.#range = await AddressRange.find(this.#run);
     const link = linkOf(this.#run);
     const address = `${this.#range.next()}/${prefixLength}`;
     const bridge = await this.#open('bridge');
@@ -80,7 +80,7 @@ export class Processes implements PodMaker, SystemMaker {
   }
 
   async makePod({ id, hostNames, ports, tcpRetries }: PodSpec): Promise<Pod> {
-    const address = (this.#range as Range).next();
+    const address = (this.#range as AddressRange).next();
     await appendFile(join(this.#folder, 'hosts'), `${[address, id, ...hostNames].join(' ')}\n`);
     const { shell, pid } = await this.#open(id);
     const bridge = this.#bridge as Namespaces;
@@ -124,7 +124,7 @@ export class Processes implements PodMaker, SystemMaker {
     const clock =
       plan.clock === undefined || !needsClock
         ? undefined
-        : await ProcessClock.make(join(this.#folder, id, 'clock'), id, this.#spaceOf(id));
+        : await ProcessClock.make(join(this.#folder, id, 'clock'), id, this.#namespacesOf(id));
     const disk = await this.#options.disks?.add(id, folders.length);
     const volumes = folders.map((folder, index) => ({
       source: disk?.folders[index] ?? join(this.#folder, id, `volume${index + 1}`),
@@ -145,18 +145,18 @@ export class Processes implements PodMaker, SystemMaker {
           sharesFiles: isUpgrade || !isFirst,
         }),
       );
-    let [made, latest] = [make(plan, false), plan];
+    let [current, latest] = [make(plan, false), plan];
     const followLogs = (line: (line: string) => void): Promise<void> => {
       const followed = logFiles.map((file) => sourceOf(file, volumes));
-      if (followed.length > 0) startProgram(this.#spaceOf(id).enterNetwork([...followCommand, ...followed]), line);
+      if (followed.length > 0) startProgram(this.#namespacesOf(id).enterNetwork([...followCommand, ...followed]), line);
       return Promise.resolve();
     };
     return {
-      sandbox: made.sandbox,
+      sandbox: current.sandbox,
       upgraded: async (next) => {
         await checkInstallation(id, next);
-        [made, latest] = [make(next, true), next];
-        return made.sandbox;
+        [current, latest] = [make(next, true), next];
+        return current.sandbox;
       },
       initialize: async () => {
         const installation = plan.initialize && findProgram('tar') && fingerprintOf(plan);
@@ -165,13 +165,13 @@ export class Processes implements PodMaker, SystemMaker {
           installation,
           sandboxFor: ({ entrypoint: command = [], environment, user, workingFolder, files }) =>
             this.#sandbox({ id, volumes, command, environment, user, workingFolder, files, sharesFiles: true }),
-          pack: (folder) => made.first.tar(folder),
-          unpack: async (folder, archive) => void (await made.first.tar(folder, archive)),
+          pack: (folder) => current.first.tar(folder),
+          unpack: async (folder, archive) => void (await current.first.tar(folder, archive)),
         });
       },
       source: () => serverOf(latest),
       disk,
-      clock: clock?.of(() => made.first),
+      clock: clock?.of(() => current.first),
       followLogs,
     };
   }
@@ -179,7 +179,7 @@ export class Processes implements PodMaker, SystemMaker {
   proxyIn(id: string): Attach {
     const group = ['setpriv', `--regid=${proxyGroupId}`, '--clear-groups', '--no-new-privs', '--'];
     const command = [...group, process.execPath, this.#options.proxyProgram];
-    return (line) => Promise.resolve(startProgram(this.#spaceOf(id).enterNetwork(command), line));
+    return (line) => Promise.resolve(startProgram(this.#namespacesOf(id).enterNetwork(command), line));
   }
 
   /** Kills all processes and waits for them to exit. No pods can be created afterwards. */
@@ -187,25 +187,29 @@ export class Processes implements PodMaker, SystemMaker {
     this.#closed = true;
     // Kill the nodes first, so that their connections are closed while their network still exists.
     await Promise.allSettled(this.#sandboxes.map((sandbox) => sandbox.kill()));
-    await settleAll([...this.#spaces.values()].map((space) => space.close()));
+    await settleAll([...this.#namespaces.values()].map((namespaces) => namespaces.close()));
   }
 
   async #open(name: string): Promise<Namespaces> {
-    const space = await Namespaces.open();
-    this.#spaces.set(name, space);
-    if (!this.#closed) return space;
-    await space.close();
+    const namespaces = await Namespaces.open();
+    this.#namespaces.set(name, namespaces);
+    if (!this.#closed) return namespaces;
+    await namespaces.close();
     throw new RuntimeFailed('the run has ended');
   }
 
-  #sandbox(options: Omit<ProcessOptions, 'space' | 'runFolder'>): ProcessSandbox {
-    const sandbox = new ProcessSandbox({ ...options, space: this.#spaceOf(options.id), runFolder: this.#folder });
+  #sandbox(options: Omit<ProcessOptions, 'namespaces' | 'runFolder'>): ProcessSandbox {
+    const sandbox = new ProcessSandbox({
+      ...options,
+      namespaces: this.#namespacesOf(options.id),
+      runFolder: this.#folder,
+    });
     this.#sandboxes.push(sandbox);
     return sandbox;
   }
 
-  #spaceOf(id: string): Namespaces {
-    return this.#spaces.get(id) as Namespaces;
+  #namespacesOf(id: string): Namespaces {
+    return this.#namespaces.get(id) as Namespaces;
   }
 }
 

@@ -46,7 +46,7 @@ export function freeRange(taken: readonly string[], start: number): string | und
 }
 
 /** Hands out a run's addresses in sequence. */
-export class Range {
+export class AddressRange {
   #last: number;
 
   private constructor(first: string) {
@@ -54,14 +54,14 @@ export class Range {
   }
 
   /** @param run The run's hexadecimal id. It seeds the search, so that concurrent runs get different ranges. */
-  static async find(run: string): Promise<Range> {
+  static async find(run: string): Promise<AddressRange> {
     const listed = await runAsRoot('ip', '-4', '-json', 'route', 'show', 'table', 'all');
     const routes = (JSON.parse(listed) as readonly { readonly dst: string }[]).map(({ dst }) => dst);
     const taken = [...routes, ...getServers()].filter((network) => isIPv4(network.split('/')[0] as string));
     const first = freeRange(taken, Number.parseInt(run, 16));
     if (first === undefined)
       throw new RuntimeFailed('cannot find a subnet for the nodes: all private networks are in use on this machine');
-    return new Range(first);
+    return new AddressRange(first);
   }
 
   next(): string {

@@ -34,7 +34,7 @@ import { Processes } from './processes.ts';
 export interface NamespaceOptions extends PodRuntimeOptions {
   /** Returns extra arguments for `program`. */
   readonly argumentsOf?: (test: Test) => readonly string[];
-  readonly announce?: (words: string) => void;
+  readonly announce?: (text: string) => void;
 }
 
 /** Opens the namespace runtime. Throws a RuntimeFailed if this process cannot create namespaces. */
@@ -56,13 +56,13 @@ const refusalWithoutRoot = (fault: FaultName, system: TestedSystem | undefined):
 
 /** Probes the kernel's features. Throws a RuntimeFailed if this process cannot create namespaces. */
 export async function probeKernel(): Promise<Kernel> {
-  const lack = missingNamespacePrerequisite();
-  if (lack !== undefined) throw new RuntimeFailed(`--runtime namespace needs ${lack}; ${namespaceAlternatives}`);
-  const space = await Namespaces.open();
+  const missing = missingNamespacePrerequisite();
+  if (missing !== undefined) throw new RuntimeFailed(`--runtime namespace needs ${missing}; ${namespaceAlternatives}`);
+  const namespaces = await Namespaces.open();
   try {
-    return readKernel((await space.shell.run(kernelScript)).split('\n'));
+    return readKernel((await namespaces.shell.run(kernelScript)).split('\n'));
   } finally {
-    await space.close();
+    await namespaces.close();
   }
 }
 
@@ -73,16 +73,16 @@ async function execute(session: Session, options: NamespaceOptions): Promise<Exe
     );
   const { test, signal } = session;
   const { abandon = () => {}, announce = () => {}, proxyProgram = '', diskProgram = '' } = options;
-  const complain = (error: Error): void =>
+  const warnOfLeftovers = (error: Error): void =>
     announce(`could not remove all leftovers: run ${asTyped('ftest clean')} to retry (${error.message})\n`);
-  await removeOrphans().catch(complain);
+  await removeOrphans().catch(warnOfLeftovers);
   const labels = newRunLabels();
   const run = labels[runLabel];
   const observer = new Observer(session.journal);
   // Mount the disks first, because a namespace inherits only the mounts that exist when it is created.
   const disks = await disksFor(test, diskProgram, labels);
   const processes = new Processes({ labels, proxyProgram, disks });
-  const hosting = host(test, processes, observer, options);
+  const hosting = hostingFor(test, processes, observer, options);
   const cluster = new PodCluster(test, processes, hosting, observer);
   const release = onExit(() => abandon(run));
   try {
@@ -94,12 +94,12 @@ async function execute(session: Session, options: NamespaceOptions): Promise<Exe
     await processes.close();
     await cluster.startEnded;
     await disks?.close();
-    await removeRun(run).catch(complain);
+    await removeRun(run).catch(warnOfLeftovers);
     release();
   }
 }
 
-function host(
+function hostingFor(
   test: Test,
   processes: Processes,
   observer: Observer,

@@ -22,7 +22,7 @@ export interface ProcessOptions {
   /** The node's id. */
   readonly id: string;
   /** The namespaces of the node's pod. */
-  readonly space: Namespaces;
+  readonly namespaces: Namespaces;
   readonly runFolder: string;
   readonly volumes: readonly Volume[];
   /** Additional mounts, which file damage does not affect. */
@@ -48,14 +48,14 @@ export class ProcessSandbox implements Sandbox {
   readonly #options: ProcessOptions;
   #prefix: Command = [];
   #incarnation: ProcessIncarnation | undefined;
-  #begin: () => void = () => {};
+  #spawn: () => void = () => {};
 
   constructor(options: ProcessOptions) {
     this.#options = options;
   }
 
   async create(): Promise<void> {
-    const { id, space, runFolder, volumes, mounts = [], user } = this.#options;
+    const { id, namespaces, runFolder, volumes, mounts = [], user } = this.#options;
     const identity = await identityOf(user);
     this.#prefix = [...identity.prefix, 'env', ...variablesOf(identity.environment)];
     if (this.#options.sharesFiles) return;
@@ -72,17 +72,17 @@ export class ProcessSandbox implements Sandbox {
       await writeFile(source, '');
       await chownTo(identity, source);
     }
-    await space.shell.run(filesScript(runFolder, [...volumes, ...mounts], files));
+    await namespaces.shell.run(filesScript(runFolder, [...volumes, ...mounts], files));
   }
 
-  attach(line: (line: string) => void): Promise<Attached> {
-    const { space, command, environment = {}, workingFolder = process.cwd() } = this.#options;
+  attach(onLine: (line: string) => void): Promise<Attached> {
+    const { namespaces, command, environment = {}, workingFolder = process.cwd() } = this.#options;
     const ended = new Promise<void>((resolve, reject) => {
-      this.#begin = () => {
-        const enter = (each: Command): Command => space.enter(each);
+      this.#spawn = () => {
+        const enter = (each: Command): Command => namespaces.enter(each);
         // Set the variables last, so that they affect only the program and not its wrappers.
-        const started = [...this.#prefix, ...variablesOf(environment), ...command];
-        const incarnation = new ProcessIncarnation(enter, workingFolder, started, line);
+        const fullCommand = [...this.#prefix, ...variablesOf(environment), ...command];
+        const incarnation = new ProcessIncarnation(enter, workingFolder, fullCommand, onLine);
         this.#incarnation = incarnation;
         incarnation.code.then(() => resolve(), reject);
       };
@@ -92,7 +92,7 @@ export class ProcessSandbox implements Sandbox {
 
   async start(): Promise<void> {
     for (const file of filesToWrite(this.#plan, this.#incarnation === undefined)) await this.#write(file);
-    this.#begin();
+    this.#spawn();
   }
 
   async kill(): Promise<void> {
@@ -112,9 +112,9 @@ export class ProcessSandbox implements Sandbox {
   }
 
   state(): Promise<SandboxState> {
-    const running = this.#incarnation !== undefined && !this.#incarnation.over;
+    const running = this.#incarnation !== undefined && !this.#incarnation.hasExited;
     const paused = running && this.#incarnation?.paused === true;
-    return Promise.resolve({ running, paused, words: paused ? 'paused' : running ? 'running' : 'down' });
+    return Promise.resolve({ running, paused, summary: paused ? 'paused' : running ? 'running' : 'down' });
   }
 
   async limitCpu(percent: number): Promise<void> {
@@ -123,13 +123,15 @@ export class ProcessSandbox implements Sandbox {
 
   /** Whether the program has loaded a library. Undefined if it is not running. */
   async hasLoaded(library: string): Promise<boolean | undefined> {
-    return this.#incarnation?.maps(library);
+    return this.#incarnation?.hasMapped(library);
   }
 
   /** Runs tar in a folder of the node, as the node's user. Extracts `archive` if it is given, and otherwise creates one. */
   async tar(folder: string, archive?: Buffer): Promise<Buffer> {
     const action = archive === undefined ? ['-cf', '-', '.'] : ['-xpmf', '-', '--no-same-owner'];
-    const { command, options } = asRoot(this.#options.space.enter([...this.#prefix, 'tar', '-C', folder, ...action]));
+    const { command, options } = asRoot(
+      this.#options.namespaces.enter([...this.#prefix, 'tar', '-C', folder, ...action]),
+    );
     const [program = '', ...args] = command;
     const done = promisify(execFile)(program, args, { ...options, encoding: 'buffer', maxBuffer: 2 ** 30 });
     done.child.stdin?.on('error', () => {}).end(archive);
@@ -149,13 +151,13 @@ export class ProcessSandbox implements Sandbox {
    */
   async #write({ path, text, secret }: PlannedFile): Promise<void> {
     const script = `mkdir -p -- "\${1%/*}/" && cat > "$1"${secret ? ' && chmod 600 -- "$1"' : ''}`;
-    const said: string[] = [];
-    const command = this.#options.space.enter([...this.#prefix, 'bash', '-c', script, 'ftest', path]);
-    const program = startProgram(command, (line) => said.push(line));
+    const output: string[] = [];
+    const command = this.#options.namespaces.enter([...this.#prefix, 'bash', '-c', script, 'ftest', path]);
+    const program = startProgram(command, (line) => output.push(line));
     program.write(text);
     program.end();
     if ((await program.code) !== 0)
-      throw new RuntimeFailed(`could not write ${path} on ${this.#options.id}: ${said.join(' ')}`);
+      throw new RuntimeFailed(`could not write ${path} on ${this.#options.id}: ${output.join(' ')}`);
   }
 
   damage(fault: FileDamage): Promise<DamagedFile | undefined> {

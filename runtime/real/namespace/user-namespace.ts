@@ -24,13 +24,13 @@ export async function reexecInUserNamespace(): Promise<number | undefined> {
   if (isRoot() || missingNamespacePrerequisite() !== undefined) return undefined;
   const [program, ...args] = [...command, ...process.execArgv, ...process.argv.slice(1)];
   // Use a new session, so that the child gets each Ctrl-C only once, forwarded from here.
-  const again = spawn(program as string, args, { stdio: 'inherit', detached: true });
-  const listeners = forwarded.map((signal) => [signal, () => void again.kill(signal)] as const);
+  const child = spawn(program as string, args, { stdio: 'inherit', detached: true });
+  const listeners = forwarded.map((signal) => [signal, () => void child.kill(signal)] as const);
   for (const [signal, listener] of listeners) process.on(signal, listener);
   try {
     return await new Promise<number>((resolve, reject) => {
-      again.on('error', reject);
-      again.on('close', (code, signal) => resolve(exitCodeOf(code, signal)));
+      child.on('error', reject);
+      child.on('close', (code, signal) => resolve(exitCodeOf(code, signal)));
     });
   } finally {
     for (const [signal, listener] of listeners) process.off(signal, listener);

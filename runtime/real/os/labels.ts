@@ -11,8 +11,8 @@ export type Labels = Readonly<Record<string, string>>;
 
 /** Returns the labels for a new run that this process owns. */
 export function newRunLabels(kept = false): Labels & { readonly [runLabel]: string } {
-  const own = { [runLabel]: randomBytes(4).toString('hex'), [ownerLabel]: ownerOf(process.pid) };
-  return kept ? { ...own, [keptLabel]: 'true' } : own;
+  const labels = { [runLabel]: randomBytes(4).toString('hex'), [ownerLabel]: ownerOf(process.pid) };
+  return kept ? { ...labels, [keptLabel]: 'true' } : labels;
 }
 
 /**

@@ -62,7 +62,7 @@ export class NodeProcess {
     this.ended = this.#subprocess.then((result) => {
       lines.end();
       logLines.end();
-      const ended = { how: ending(result), code: result.exitCode, killed: result.signal === 'SIGKILL' };
+      const ended = { how: describeExit(result), code: result.exitCode, killed: result.signal === 'SIGKILL' };
       events.exited(ended);
       return ended;
     });
@@ -100,7 +100,7 @@ interface Ending {
   readonly originalMessage?: string | undefined;
 }
 
-function ending({ exitCode, signal, originalMessage }: Ending): string {
+function describeExit({ exitCode, signal, originalMessage }: Ending): string {
   if (exitCode !== undefined) return `exited with code ${exitCode}`;
   if (signal !== undefined) return `was terminated by ${signal}`;
   return `could not be started (${originalMessage})`;

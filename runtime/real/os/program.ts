@@ -17,32 +17,32 @@ export interface Program extends Attached {
   end(): void;
 }
 
-/** @param line Receives each line of stdout and stderr. */
-export function startProgram(words: Command, line: (line: string) => void): Program {
-  const { command, options } = asRoot(words);
+/** @param onLine Receives each line of stdout and stderr. */
+export function startProgram(argv: Command, onLine: (line: string) => void): Program {
+  const { command, options } = asRoot(argv);
   const [name, ...args] = command;
   const program = spawn(name as string, args, {
     detached: true,
     stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
     ...options,
   });
-  const [stdin, , , orders] = program.stdio;
-  const endLines = followOutput(program, line);
+  const [stdin, , , control] = program.stdio;
+  const flushLines = followOutput(program, onLine);
   // Input for a program that has just exited is dropped.
-  for (const stream of [stdin, orders]) stream?.on('error', () => {});
+  for (const stream of [stdin, control]) stream?.on('error', () => {});
   const code = new Promise<number>((resolve) => {
     program.on('error', (error) => {
-      line(error.message);
+      onLine(error.message);
       resolve(127);
     });
     program.on('close', (exitCode, signal) => {
-      endLines();
+      flushLines();
       resolve(exitCodeOf(exitCode, signal));
     });
   });
   return {
     pid: program.pid,
-    control: orders as Duplex,
+    control: control as Duplex,
     code,
     ended: code.then(() => {}),
     write: (text) => void stdin?.write(text),
@@ -50,10 +50,10 @@ export function startProgram(words: Command, line: (line: string) => void): Prog
   };
 }
 
-/** Passes each line of stdout and stderr to `line`. Returns a function that flushes any unterminated last lines. */
-export function followOutput({ stdout, stderr }: ChildProcess, line: (line: string) => void): () => void {
+/** Passes each line of stdout and stderr to `onLine`. Returns a function that flushes any unterminated last lines. */
+export function followOutput({ stdout, stderr }: ChildProcess, onLine: (line: string) => void): () => void {
   const splitters = [stdout, stderr].map((stream) => {
-    const lines = new LineSplitter(line);
+    const lines = new LineSplitter(onLine);
     stream?.on('data', (chunk: Buffer) => lines.push(chunk));
     return lines;
   });

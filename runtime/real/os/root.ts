@@ -25,8 +25,8 @@ export const asRoot = (command: Command): RootCommand =>
   isRoot() ? { command, options: { uid: 0, gid: 0 } } : { command: [...inUserNamespace, ...command], options: {} };
 
 /** Runs a command as root and resolves with its stdout. Rejects if it fails. */
-export async function runAsRoot(...words: Command): Promise<string> {
-  const { command, options } = asRoot(words);
+export async function runAsRoot(...argv: Command): Promise<string> {
+  const { command, options } = asRoot(argv);
   const [program, ...args] = command;
   return (await promisify(execFile)(program as string, args, options)).stdout;
 }

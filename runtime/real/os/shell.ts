@@ -14,7 +14,7 @@ export type Attach = (line: (line: string) => void) => Promise<Attached>;
 /** A script normally takes milliseconds. */
 const scriptTimeoutMs = 20_000;
 
-const done = 'ftest-done';
+const doneMarker = 'ftest-done';
 
 interface Script {
   readonly output: string[];
@@ -38,7 +38,7 @@ export class Shell {
   static async open(attach: Attach): Promise<Shell> {
     const scripts: Script[] = [];
     const attached = await attach((line) => {
-      const [, code] = line.match(new RegExp(`^${done} (\\d+)$`)) ?? [];
+      const [, code] = line.match(new RegExp(`^${doneMarker} (\\d+)$`)) ?? [];
       if (code === undefined) scripts[0]?.output.push(line);
       else scripts.shift()?.end(Number(code));
     });
@@ -48,7 +48,7 @@ export class Shell {
   /** Runs a script after all earlier ones and resolves with its output. Rejects with a RuntimeFailed if it fails. */
   async run(script: string): Promise<string> {
     let timer: NodeJS.Timeout | undefined;
-    const ran = new Promise<string>((resolve, reject) => {
+    const result = new Promise<string>((resolve, reject) => {
       const output: string[] = [];
       const end = (code: number): void => {
         const text = output.join('\n');
@@ -57,13 +57,13 @@ export class Shell {
       };
       timer = setTimeout(() => reject(new RuntimeFailed('a pod did not respond within 20 s')), scriptTimeoutMs);
       this.#scripts.push({ output, end });
-      this.#attached.write(`{ :\n${script}\n} 2>&1\necho "${done} $?"\n`);
+      this.#attached.write(`{ :\n${script}\n} 2>&1\necho "${doneMarker} $?"\n`);
     });
-    const gone = this.ended.then((): never => {
+    const exited = this.ended.then((): never => {
       throw new RuntimeFailed("a pod, which owns a node's network, has exited");
     });
     try {
-      return await Promise.race([ran, gone]);
+      return await Promise.race([result, exited]);
     } finally {
       clearTimeout(timer);
     }

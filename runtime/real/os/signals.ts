@@ -6,10 +6,10 @@
 const fatal = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 /** The listeners that this module installed. All others belong to the embedding program. */
-const own = new Set<unknown>();
+const ourListeners = new Set<unknown>();
 
 const hasOnlyOurListeners = (signal: NodeJS.Signals): boolean =>
-  process.listeners(signal).every((listener) => own.has(listener));
+  process.listeners(signal).every((listener) => ourListeners.has(listener));
 
 /**
  * Calls `abandon`, which must be synchronous, before this process exits or a signal terminates it. Does nothing for a
@@ -28,14 +28,14 @@ export function onExit(abandon: () => void): () => void {
       // Raise the signal again. Other runs may be listening too, and it becomes fatal after the last one has stopped.
       process.kill(process.pid, signal);
     };
-    own.add(listener);
+    ourListeners.add(listener);
     process.once(signal, listener);
     return { signal, listener };
   });
   const stopListening = (): void => {
     for (const { signal, listener } of listeners) {
       process.off(signal, listener);
-      own.delete(listener);
+      ourListeners.delete(listener);
     }
   };
   return () => {

@@ -21,10 +21,10 @@ export class Throttle {
     this.#interval = undefined;
     if (wasSlow) this.#process()?.signal('SIGCONT');
     if (percent >= 100) return;
-    const stillMs = (periodMs * (100 - percent)) / 100;
+    const stoppedMs = (periodMs * (100 - percent)) / 100;
     this.#interval = setInterval(() => {
       this.#process()?.signal('SIGSTOP');
-      this.#timeout = setTimeout(() => this.#process()?.signal('SIGCONT'), stillMs);
+      this.#timeout = setTimeout(() => this.#process()?.signal('SIGCONT'), stoppedMs);
     }, periodMs);
   }
 }

@@ -33,7 +33,7 @@ function clusterOf(nodes: readonly Partial<PodNode>[]): PodCluster {
     request: () => new Promise(() => {}),
     delay: async () => {},
     restoreLinks: async () => ({}),
-    endedByItself() {},
+    crashed() {},
     close() {},
   };
   return new PodCluster(
@@ -73,7 +73,7 @@ describe('startup', () => {
     steps.endAll();
     expect(await stateOf(start)).toBe('no such folder');
     expect(await stateOf(cluster.startEnded)).toBe('resolved');
-    expect(cluster.begun).toBe(false);
+    expect(cluster.hasStarted).toBe(false);
   });
 
   test("reports a node's failure without waiting for the other nodes", async () => {
@@ -100,6 +100,6 @@ describe('startup', () => {
     steps.endAll();
     expect(await stateOf(cluster.startEnded)).toBe('resolved');
     expect(await stateOf(start)).toContain('stopped');
-    expect([steps.begun, cluster.begun]).toEqual([['make n1'], false]);
+    expect([steps.begun, cluster.hasStarted]).toEqual([['make n1'], false]);
   });
 });

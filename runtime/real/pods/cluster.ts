@@ -34,7 +34,7 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   readonly #hosting: Hosting;
   readonly #observer: Observer;
   #network: PodNetwork = new Network(new Map());
-  #begun = false;
+  #hasStarted = false;
   #startEnded = Promise.resolve();
   #stopped = false;
 
@@ -47,8 +47,8 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   }
 
   /** Whether startup has completed. */
-  get begun(): boolean {
-    return this.#begun;
+  get hasStarted(): boolean {
+    return this.#hasStarted;
   }
 
   /**
@@ -131,10 +131,10 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     this.triggers.reported(node.id, node.description?.role);
   }
 
-  endedByItself(node: PodNode, code: number): void {
+  crashed(node: PodNode, code: number): void {
     // A node is allowed to exit if its files are damaged.
     if (this.#stopped || this.isDamaged(node) || this.#hosting.toleratesExit?.(node, code)) return;
-    if (this.#begun) this.#hosting.endedByItself(node, code);
+    if (this.#hasStarted) this.#hosting.crashed(node, code);
     else this.fail(new RuntimeFailed(`${node.id} exited with code ${code} before it was ready. ${node.logTailText}`));
   }
 
@@ -159,20 +159,20 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
     const nodes = await this.#hosting.create({
       pods,
       callbacks: this,
-      podBeside: (id, ports, hostNames = []) => this.#makePod(id, { hostNames, ports }),
+      auxiliaryPod: (id, ports, hostNames = []) => this.#makePod(id, { hostNames, ports }),
       passes: (from, to) => this.#network.passes(from, to),
     });
     this.#throwIfStopped();
     await settleAll(nodes.map((node) => node.create()));
     this.nodes = new Map(nodes.map((node) => [node.id, node]));
     this.#throwIfStopped();
-    const works: readonly Promise<unknown>[] = [this.#network.apply(), ...nodes.map((node) => node.start())];
+    const steps: readonly Promise<unknown>[] = [this.#network.apply(), ...nodes.map((node) => node.start())];
     // Report a failure immediately, because the other nodes may take a minute to become ready.
-    await settleAll(works.map((work) => work.catch((error) => this.#failStart(error))));
+    await settleAll(steps.map((step) => step.catch((error) => this.#failStart(error))));
     this.#throwIfStopped();
     await this.#hosting.setUp();
     this.#throwIfStopped();
-    this.#begun = true;
+    this.#hasStarted = true;
   }
 
   #failStart(error: Error): never {
@@ -187,9 +187,9 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
 
   async #makePod(
     id: string,
-    needs = { hostNames: this.#hosting.hostNames(id), ...this.#hosting.network },
+    spec = { hostNames: this.#hosting.hostNames(id), ...this.#hosting.network },
   ): Promise<Pod> {
-    const pod = await this.#maker.makePod({ id, ...needs });
+    const pod = await this.#maker.makePod({ id, ...spec });
     pod.ended.then(() => this.fail(new Error(`the pod that owns the network of ${id} has exited`))).catch(() => {});
     return pod;
   }

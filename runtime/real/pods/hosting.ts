@@ -14,7 +14,7 @@ export interface ClusterParts {
   readonly pods: ReadonlyMap<string, Pod>;
   readonly callbacks: ClusterCallbacks;
   /** Creates an extra pod on the same network, which faults do not affect. */
-  podBeside(id: string, ports: readonly number[], hostNames?: readonly string[]): Promise<Pod>;
+  auxiliaryPod(id: string, ports: readonly number[], hostNames?: readonly string[]): Promise<Pod>;
   /** Whether a link is free of partitions and packet loss. */
   passes(from: string, to: string): boolean;
 }
@@ -26,7 +26,7 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   /** Returns a node's host names other than its id. */
   hostNames(id: string): readonly string[];
   /** Creates the nodes. Called once. */
-  create(building: ClusterParts): Promise<readonly PodNode[]>;
+  create(parts: ClusterParts): Promise<readonly PodNode[]>;
   /** Switches a node to the version in `test`. If the node was running, resolves when it is ready again. */
   upgrade(node: PodNode, test: Test): Promise<void>;
   /** Called once, when all nodes are ready for the first time. */
@@ -58,7 +58,7 @@ export interface Hosting extends Pick<ClusterView, 'testCommands' | 'isSpared'> 
   /** Returns further observations, once the run has ended. */
   observed?(): Promise<Partial<Execution>>;
   /** Handles a node that exits during the run without being killed. */
-  endedByItself(node: PodNode, code: number): void;
+  crashed(node: PodNode, code: number): void;
   /** The crashes that did not end the run. */
   readonly exits?: readonly NodeExit[];
   /** The software that the nodes of a third-party system have run so far. */

@@ -30,7 +30,7 @@ meta skgid != 1 ip daddr ${peer} tcp dport 1 redirect to :2
 }`;
 
 const scripts: Readonly<Record<keyof Kernel, string>> = {
-  nftables: nft({ ...noRules, cut: new Set([peer]) }),
+  nftables: nft({ ...noRules, blocked: new Set([peer]) }),
   numgen: nft(lossy),
   tbf: rateScript(slow, 'lo'),
   redirect: `nft -f - <<'rules'\n${redirection}\nrules`,
@@ -46,22 +46,22 @@ export const kernelScript = names
 
 /** Parses the output of `kernelScript`. */
 export function readKernel(lines: readonly string[]): Kernel {
-  const said = (name: keyof Kernel): string | undefined => {
-    const [, code, words] = lines.map((line) => line.match(`^${name} (\\d+) ?(.*)$`)).find((match) => match) ?? [];
-    return code === '0' ? undefined : words || 'no answer';
+  const errorOf = (name: keyof Kernel): string | undefined => {
+    const [, code, output] = lines.map((line) => line.match(`^${name} (\\d+) ?(.*)$`)).find((match) => match) ?? [];
+    return code === '0' ? undefined : output || 'no answer';
   };
   return {
-    nftables: said('nftables'),
-    numgen: said('numgen'),
-    tbf: said('tbf'),
-    redirect: said('redirect'),
-    netem: said('netem'),
+    nftables: errorOf('nftables'),
+    numgen: errorOf('numgen'),
+    tbf: errorOf('tbf'),
+    redirect: errorOf('redirect'),
+    netem: errorOf('netem'),
   };
 }
 
 /** Describes a missing feature, given its error message. Returns undefined if there is no error. */
-export const missingFeature = (what: string, words: string | undefined): string | undefined =>
-  words === undefined ? undefined : `the kernel does not support ${what} (${words})`;
+export const missingFeature = (feature: string, output: string | undefined): string | undefined =>
+  output === undefined ? undefined : `the kernel does not support ${feature} (${output})`;
 
 /** Returns the reason why the kernel cannot inject a fault, or undefined if it can. */
 export function kernelRefusal(fault: FaultName, { nftables, numgen, tbf }: Kernel): string | undefined {

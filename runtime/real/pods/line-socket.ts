@@ -31,29 +31,29 @@ export class LineSocket {
 /**
  * Connects and sends `greeting` repeatedly until it is answered. A successful connect is not enough, because Docker
  * accepts and then closes connections while the program is not listening. Resolves with the answered connection, or
- * with undefined once `over` resolves.
+ * with undefined once `stopped` resolves.
  */
 export async function greet(
   host: string,
   port: number,
   greeting: string,
-  hear: (line: string, answered: () => void) => void,
-  over: Promise<unknown>,
+  onLine: (line: string, onAnswer: () => void) => void,
+  stopped: Promise<unknown>,
 ): Promise<LineSocket | undefined> {
-  let isOver = false;
-  const ended = over.then(() => {
-    isOver = true;
+  let isStopped = false;
+  const ended = stopped.then(() => {
+    isStopped = true;
     return false;
   });
-  while (!isOver) {
-    let answered = (): void => {};
+  while (!isStopped) {
+    let onAnswer = (): void => {};
     const answer = new Promise<boolean>((resolve) => {
-      answered = () => resolve(true);
+      onAnswer = () => resolve(true);
     });
-    const link = new LineSocket(connect({ host, port, noDelay: true }), (line) => hear(line, answered));
-    link.write(greeting);
-    if (await Promise.race([answer, link.closed.then(() => false), ended])) return link;
-    link.close();
+    const socket = new LineSocket(connect({ host, port, noDelay: true }), (line) => onLine(line, onAnswer));
+    socket.write(greeting);
+    if (await Promise.race([answer, socket.closed.then(() => false), ended])) return socket;
+    socket.close();
     await sleep(retryMs);
   }
   return undefined;

@@ -14,7 +14,7 @@ const probeRounds = 20;
 const probePauseMs = 25;
 
 /** The expected count of the rarer outcome, loss or delivery. The chance of seeing none is then about e^-20. */
-const countExpected = 20;
+const rareOutcomeCount = 20;
 const probesMax = 20_000;
 
 const linkKey = (from: string, to: string): string => `${from} ${to}`;
@@ -22,7 +22,7 @@ const linkKey = (from: string, to: string): string => `${from} ${to}`;
 export class Network implements PodNetwork {
   /** The pods by node id, in node order. */
   readonly #pods: ReadonlyMap<string, Pod>;
-  readonly #cut = new Set<string>();
+  readonly #blocked = new Set<string>();
   readonly #loss = new Map<string, number>();
   readonly #rate = new Map<string, number>();
   #ratesSet = false;
@@ -31,9 +31,9 @@ export class Network implements PodNetwork {
     this.#pods = pods;
   }
 
-  async partition(cut: readonly Link[]): Promise<void> {
-    this.#cut.clear();
-    for (const { from, to } of cut) this.#cut.add(linkKey(from, to));
+  async partition(blocked: readonly Link[]): Promise<void> {
+    this.#blocked.clear();
+    for (const { from, to } of blocked) this.#blocked.add(linkKey(from, to));
     await this.apply();
   }
 
@@ -55,15 +55,15 @@ export class Network implements PodNetwork {
 
   passes(from: string, to: string): boolean {
     const key = linkKey(from, to);
-    return !this.#cut.has(key) && !this.#loss.has(key);
+    return !this.#blocked.has(key) && !this.#loss.has(key);
   }
 
   /** Installs each pod's rules. Throws a RuntimeFailed if the probes do not confirm them. */
   async apply(): Promise<void> {
     const peers = this.#addresses();
-    await this.#each((pod, id) => pod.feed('nft -f -', nftRuleset(this.#rulesOf(id), peers)));
+    await this.#forEachPod((pod, id) => pod.feed('nft -f -', nftRuleset(this.#rulesOf(id), peers)));
     if (this.#ratesSet || this.#rate.size > 0) {
-      await this.#each((pod, id) => pod.run(rateScript(this.#rulesOf(id))));
+      await this.#forEachPod((pod, id) => pod.run(rateScript(this.#rulesOf(id))));
       this.#ratesSet = this.#rate.size > 0;
     }
     await this.#verify();
@@ -72,31 +72,31 @@ export class Network implements PodNetwork {
   #rulesOf(id: string): Rules {
     const address = (from: string): string => this.#pod(from).address;
     const others = [...this.#pods.keys()].filter((other) => other !== id);
-    const valued = (values: ReadonlyMap<string, number>, key: (other: string) => string): Map<string, number> =>
+    const byAddress = (values: ReadonlyMap<string, number>, key: (other: string) => string): Map<string, number> =>
       new Map(
         others.filter((other) => values.has(key(other))).map((other) => [address(other), values.get(key(other))!]),
       );
     return {
-      cut: new Set(others.filter((from) => this.#cut.has(linkKey(from, id))).map(address)),
-      loss: valued(this.#loss, (from) => linkKey(from, id)),
-      rate: valued(this.#rate, (to) => linkKey(id, to)),
+      blocked: new Set(others.filter((from) => this.#blocked.has(linkKey(from, id))).map(address)),
+      loss: byAddress(this.#loss, (from) => linkKey(from, id)),
+      rate: byAddress(this.#rate, (to) => linkKey(id, to)),
     };
   }
 
   async #verify(): Promise<void> {
-    let wrong = 'nothing';
+    let mismatch = 'nothing';
     for (let round = 0; round < probeRounds; round++) {
       const probes = await this.#probe();
-      const link = probes.find(({ is, shouldBe }) => is !== shouldBe);
+      const link = probes.find(({ actual, expected }) => actual !== expected);
       if (link === undefined) return;
-      wrong = `the link from ${link.from} to ${link.to} should be ${link.shouldBe}, but is ${link.is}`;
+      mismatch = `the link from ${link.from} to ${link.to} should be ${link.expected}, but is ${link.actual}`;
       await sleep(probePauseMs);
     }
-    throw new RuntimeFailed(`network verification failed: ${wrong}`);
+    throw new RuntimeFailed(`network verification failed: ${mismatch}`);
   }
 
   async #probe() {
-    await this.#each((pod, from) =>
+    await this.#forEachPod((pod, from) =>
       pod.run(
         probeScript(
           new Map(
@@ -106,7 +106,7 @@ export class Network implements PodNetwork {
       ),
     );
     const received = new Map<string, ReadonlyMap<string, number>>();
-    await this.#each(async (pod, to) => received.set(to, receivedProbes(await pod.run(countersScript))));
+    await this.#forEachPod(async (pod, to) => received.set(to, receivedProbes(await pod.run(countersScript))));
     return [...this.#pods.keys()].flatMap((from) =>
       this.#others(from).map((to) => {
         const count = received.get(to)?.get(this.#pod(from).address) ?? 0;
@@ -116,15 +116,15 @@ export class Network implements PodNetwork {
   }
 
   /** Returns a link's observed and expected state, given that `count` probes arrived. */
-  #classify(key: string, count: number): { readonly is: string; readonly shouldBe: string } {
+  #classify(key: string, count: number): { readonly actual: string; readonly expected: string } {
     const percent = this.#loss.get(key);
     const sent = probesFor(percent);
-    const is = count === 0 ? 'blocked' : count < sent ? 'lossy' : 'open';
-    if (this.#cut.has(key) || percent === 100) return { is, shouldBe: 'blocked' };
-    if (percent === undefined) return { is, shouldBe: 'open' };
+    const actual = count === 0 ? 'blocked' : count < sent ? 'lossy' : 'open';
+    if (this.#blocked.has(key) || percent === 100) return { actual, expected: 'blocked' };
+    if (percent === undefined) return { actual, expected: 'open' };
     // At an extreme loss rate, even the maximum number of probes may all have the same outcome.
-    const mayBe = percent < 50 ? 'open' : 'blocked';
-    return { is, shouldBe: sent === probesMax && is === mayBe ? is : 'lossy' };
+    const plausible = percent < 50 ? 'open' : 'blocked';
+    return { actual, expected: sent === probesMax && actual === plausible ? actual : 'lossy' };
   }
 
   #others(id: string): readonly string[] {
@@ -139,8 +139,8 @@ export class Network implements PodNetwork {
     return this.#pods.get(id) as Pod;
   }
 
-  async #each(act: (pod: Pod, id: string) => Promise<unknown>): Promise<void> {
-    await Promise.all([...this.#pods].map(([id, pod]) => act(pod, id)));
+  async #forEachPod(action: (pod: Pod, id: string) => Promise<unknown>): Promise<void> {
+    await Promise.all([...this.#pods].map(([id, pod]) => action(pod, id)));
   }
 }
 
@@ -148,5 +148,5 @@ export class Network implements PodNetwork {
 function probesFor(percent: number | undefined): number {
   if (percent === undefined || percent === 100) return 1;
   const rarer = Math.min(percent, 100 - percent) / 100;
-  return Math.min(probesMax, Math.ceil(countExpected / rarer));
+  return Math.min(probesMax, Math.ceil(rareOutcomeCount / rarer));
 }

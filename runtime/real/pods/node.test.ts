@@ -7,7 +7,7 @@ import type { Sandbox } from './sandbox.ts';
 class TestNode extends PodNode {
   deaths = 0;
   changeClock(): void {}
-  protected serves(): Promise<boolean> {
+  protected awaitReady(): Promise<boolean> {
     return Promise.resolve(true);
   }
   protected override died(): void {
@@ -27,7 +27,7 @@ async function nodeThatEndsWith(code: number) {
     start: async () => {},
     kill: async () => end(),
     wait: async () => code,
-    state: async () => ({ running: false, paused: false, words: 'exited' }),
+    state: async () => ({ running: false, paused: false, summary: 'exited' }),
   };
   const ends: number[] = [];
   const logs: string[] = [];
@@ -35,7 +35,7 @@ async function nodeThatEndsWith(code: number) {
     isDamaged: () => false,
     log: (_node, line) => logs.push(line),
     changed() {},
-    endedByItself: (_node, endedWith) => ends.push(endedWith),
+    crashed: (_node, endedWith) => ends.push(endedWith),
     fail(error) {
       throw error;
     },

@@ -25,7 +25,7 @@ export interface ClusterCallbacks {
   /** Called when the node's role or description changes. */
   changed(node: PodNode): void;
   /** Called when the node exits without being killed. */
-  endedByItself(node: PodNode, code: number): void;
+  crashed(node: PodNode, code: number): void;
   /** Called if the run cannot continue. */
   fail(error: Error): void;
 }
@@ -41,7 +41,7 @@ export interface Incarnation {
   /** Resolves when the program has exited and all its output has been read. */
   readonly ended: Promise<void>;
   /** Whether the program has exited or is being killed. */
-  over: boolean;
+  hasEnded: boolean;
 }
 
 export abstract class PodNode extends RealNode<Incarnation> {
@@ -78,17 +78,19 @@ export abstract class PodNode extends RealNode<Incarnation> {
       .finally(() => {
         this.#isAttaching = false;
       });
-    const incarnation: Incarnation = { ended: attached.ended, over: false };
+    const incarnation: Incarnation = { ended: attached.ended, hasEnded: false };
     this.incarnation = incarnation;
-    const settled = attached.ended.then(() => this.#ended(incarnation)).catch((error) => this.callbacks.fail(error));
+    const settled = attached.ended
+      .then(() => this.#handleExit(incarnation))
+      .catch((error) => this.callbacks.fail(error));
     await this.starting();
     if (this.#limitPercent !== 100) await this.#limitCpu(100);
     await this.#sandbox.start();
     await this.started();
-    const serves = await this.serves(incarnation);
+    const awaitReady = await this.awaitReady(incarnation);
     // If it crashed, wait until that is recorded, so that the next caller sees it as down.
-    if (!serves && incarnation.over) await settled;
-    this.up = serves && this.incarnation === incarnation;
+    if (!awaitReady && incarnation.hasEnded) await settled;
+    this.up = awaitReady && this.incarnation === incarnation;
     if (this.up && this.#speedPercent !== 100) await this.#limitCpu(this.#speedPercent);
     if (this.up) this.changed();
     return this.up;
@@ -99,10 +101,10 @@ export abstract class PodNode extends RealNode<Incarnation> {
     const incarnation = this.incarnation;
     if (incarnation === undefined) return false;
     this.endIncarnation();
-    incarnation.over = true;
+    incarnation.hasEnded = true;
     await this.#sandbox.kill();
     const code = await this.#sandbox.wait();
-    await withTimeout(drainTimeoutMs, () => Promise.all([incarnation.ended, this.lastHeard()]));
+    await withTimeout(drainTimeoutMs, () => Promise.all([incarnation.ended, this.drainOutput()]));
     await expectState(this.#sandbox, this.id, (state) => !state.running, 'killed');
     if (!this.wasKilled(code)) {
       this.#handleCrash(code);
@@ -116,12 +118,12 @@ export abstract class PodNode extends RealNode<Incarnation> {
 
   /** Moves the node to a sandbox that shares its files. A running node is killed and restarted. */
   async upgrade(sandbox: Sandbox): Promise<void> {
-    const ran = await this.kill();
+    const wasRunning = await this.kill();
     await this.#sandbox.remove?.();
     await sandbox.create();
     this.#sandbox = sandbox;
     this.#limitPercent = 100;
-    if (ran) await this.start();
+    if (wasRunning) await this.start();
   }
 
   /** Pauses the node. Returns false if it is down, is already paused, or has just exited. */
@@ -147,12 +149,12 @@ export abstract class PodNode extends RealNode<Incarnation> {
 
   /** Kills one of the node's processes. Returns false if the node is not running or has no such process. */
   async killProcess(name: string): Promise<boolean> {
-    return this.runs && ((await this.#sandbox.processes?.kill(name)) ?? false);
+    return this.isRunning && ((await this.#sandbox.processes?.kill(name)) ?? false);
   }
 
   /** Like `killProcess`, but pauses the process. */
   async pauseProcess(name: string): Promise<boolean> {
-    return this.runs && ((await this.#sandbox.processes?.pause(name)) ?? false);
+    return this.isRunning && ((await this.#sandbox.processes?.pause(name)) ?? false);
   }
 
   /** Restarts the processes that were killed individually, and waits for the node to recover. */
@@ -160,7 +162,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     const incarnation = this.incarnation;
     if (incarnation === undefined || this.#sandbox.processes === undefined) return;
     await this.#sandbox.processes.startAll();
-    await this.comesBack(incarnation);
+    await this.awaitRecovery(incarnation);
   }
 
   async resumeProcesses(): Promise<void> {
@@ -216,15 +218,15 @@ export abstract class PodNode extends RealNode<Incarnation> {
   }
 
   /** Resolves with true once this incarnation is ready, or with false if it never will be. */
-  protected abstract serves(incarnation: Incarnation): Promise<boolean>;
+  protected abstract awaitReady(incarnation: Incarnation): Promise<boolean>;
 
   /** Resolves when the node is ready again after one of its processes restarted, or after a timeout. */
-  protected comesBack(_incarnation: Incarnation): Promise<unknown> {
+  protected awaitRecovery(_incarnation: Incarnation): Promise<unknown> {
     return Promise.resolve();
   }
 
   /** Resolves when a killed node's output on channels other than its log has been read. */
-  protected lastHeard(): Promise<unknown> {
+  protected drainOutput(): Promise<unknown> {
     return Promise.resolve();
   }
 
@@ -232,13 +234,13 @@ export abstract class PodNode extends RealNode<Incarnation> {
   protected died(): void {}
 
   /** Whether `incarnation` is the current, running incarnation. */
-  protected isNow(incarnation: Incarnation): boolean {
-    return this.incarnation === incarnation && !incarnation.over;
+  protected isCurrent(incarnation: Incarnation): boolean {
+    return this.incarnation === incarnation && !incarnation.hasEnded;
   }
 
   /** Whether the node is running and not paused. */
-  protected get runs(): boolean {
-    return this.incarnation !== undefined && !this.incarnation.over && !this.paused;
+  protected get isRunning(): boolean {
+    return this.incarnation !== undefined && !this.incarnation.hasEnded && !this.paused;
   }
 
   protected changed(): void {
@@ -246,8 +248,8 @@ export abstract class PodNode extends RealNode<Incarnation> {
   }
 
   /** Handles the program's exit, whether it was killed or crashed. */
-  async #ended(incarnation: Incarnation): Promise<void> {
-    incarnation.over = true;
+  async #handleExit(incarnation: Incarnation): Promise<void> {
+    incarnation.hasEnded = true;
     if (this.incarnation !== incarnation) return;
     const code = await this.#sandbox.wait();
     if (this.incarnation !== incarnation) return;
@@ -260,7 +262,7 @@ export abstract class PodNode extends RealNode<Incarnation> {
     this.description = undefined;
     this.callbacks.log(this, `${this.id} exited with code ${code}`);
     this.changed();
-    this.callbacks.endedByItself(this, code);
+    this.callbacks.crashed(this, code);
     this.died();
   }
 

@@ -16,7 +16,7 @@ export interface Delay {
 const connectTimeoutMs = 250;
 const retryMs = 50;
 /** Messages that wait longer than this for a connection are dropped. */
-const keepMs = 1000;
+const waitMsMax = 1000;
 /** Messages beyond this backlog are dropped, which happens if the peer is paused. */
 const backlogBytesMax = 64 << 20;
 
@@ -33,7 +33,7 @@ export class PeerLink {
   #waiting: Waiting[] = [];
   /** When the last delayed message is due. Later messages never overtake it. */
   #lastDueMs = 0;
-  readonly #heldBack: string[] = [];
+  readonly #delayed: string[] = [];
   #closed = false;
   #connecting: Socket | undefined;
 
@@ -50,16 +50,16 @@ export class PeerLink {
   send(line: string): void {
     const now = performance.now();
     const { timeMs, jitterMs } = this.delay ?? { timeMs: 0, jitterMs: 0 };
-    const heldBackMs = Math.max(0, timeMs + (Math.random() * 2 - 1) * jitterMs);
-    const dueMs = Math.max(this.#lastDueMs, now + heldBackMs);
-    if (dueMs <= now && this.#heldBack.length === 0) {
+    const delayMs = Math.max(0, timeMs + (Math.random() * 2 - 1) * jitterMs);
+    const dueMs = Math.max(this.#lastDueMs, now + delayMs);
+    if (dueMs <= now && this.#delayed.length === 0) {
       this.#transmit(line);
       return;
     }
     this.#lastDueMs = dueMs;
     // Timers with different durations may fire out of order, so each one sends the oldest message.
-    this.#heldBack.push(line);
-    setTimeout(() => this.#transmit(this.#heldBack.shift()!), dueMs - now);
+    this.#delayed.push(line);
+    setTimeout(() => this.#transmit(this.#delayed.shift()!), dueMs - now);
   }
 
   /** The number of messages that are waiting for a connection. */
@@ -80,7 +80,7 @@ export class PeerLink {
   }
 
   #connect(): void {
-    this.#forgetOld();
+    this.#dropExpired();
     const socket = connect({ host: this.#host, port: this.#port, noDelay: true });
     this.#connecting = socket;
     const timeout = setTimeout(() => socket.destroy(), connectTimeoutMs);
@@ -88,7 +88,7 @@ export class PeerLink {
       clearTimeout(timeout);
       this.#socket = socket;
       this.#writer = new LineWriter(socket);
-      this.#forgetOld();
+      this.#dropExpired();
       for (const { line } of this.#waiting.splice(0)) this.#transmit(line);
     });
     socket.on('error', ({ code }: NodeJS.ErrnoException) => {
@@ -104,8 +104,8 @@ export class PeerLink {
     });
   }
 
-  #forgetOld(): void {
-    const oldest = performance.now() - keepMs;
+  #dropExpired(): void {
+    const oldest = performance.now() - waitMsMax;
     this.#waiting = this.#waiting.filter(({ sinceMs }) => sinceMs > oldest);
   }
 }

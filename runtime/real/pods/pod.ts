@@ -38,7 +38,7 @@ export interface Pod extends Pick<Shell, 'run' | 'feed' | 'ended'> {
  */
 export interface PodNetwork {
   /** Blocks exactly these links. */
-  partition(cut: readonly Link[]): Promise<void>;
+  partition(blocked: readonly Link[]): Promise<void>;
   lose(links: readonly Link[], percent: number): Promise<void>;
   limit(links: readonly Link[], bitsPerSecond: number): Promise<void>;
   /** Removes packet loss and rate limits, but not partitions. */
@@ -53,7 +53,7 @@ export interface PodNetwork {
 export interface PodMaker {
   /** Called once, before any pod is created. */
   makeNetwork(): Promise<void>;
-  makePod(needs: PodSpec): Promise<Pod>;
+  makePod(spec: PodSpec): Promise<Pod>;
   /** A custom network, available after `makeNetwork`. By default each pod's kernel injects the faults. */
   readonly network?: PodNetwork | undefined;
 }

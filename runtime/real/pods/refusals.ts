@@ -32,17 +32,17 @@ function thirdPartyRefusal(fault: FaultName, { redirect }: Kernel, system: Conta
 function diskRefusal(system: ContainerSystem): string | undefined {
   if ((firstPlan(system).volumes ?? []).length === 0)
     return "the target's plan has no volumes to place on a faulty disk";
-  const lack = missingDiskPrerequisite();
-  return lack === undefined ? undefined : `disk faults need ${lack}`;
+  const missing = missingDiskPrerequisite();
+  return missing === undefined ? undefined : `disk faults need ${missing}`;
 }
 
 /** Returns the reason why a fault cannot be injected into a system's pods on this kernel, or undefined if it can. */
 export function refusalOf(fault: FaultName, kernel: Kernel, system: TestedSystem | undefined): string | undefined {
-  const others = system?.kind === 'server' ? system : undefined;
-  if (others?.stack !== undefined && (diskFaults.has(fault) || isClockFault(fault) || fault === 'upgrade')) {
+  const server = system?.kind === 'server' ? system : undefined;
+  if (server?.stack !== undefined && (diskFaults.has(fault) || isClockFault(fault) || fault === 'upgrade')) {
     return "a stack's clocks, disks, and images belong to Compose; define the target with defineTarget instead";
   }
-  if (others !== undefined && diskFaults.has(fault)) return diskRefusal(others);
-  const refusal = others === undefined ? connectionRefusals[fault] : thirdPartyRefusal(fault, kernel, others);
+  if (server !== undefined && diskFaults.has(fault)) return diskRefusal(server);
+  const refusal = server === undefined ? connectionRefusals[fault] : thirdPartyRefusal(fault, kernel, server);
   return impossibleFaults[fault] ?? undeclaredRefusal(fault, system) ?? refusal ?? kernelRefusal(fault, kernel);
 }

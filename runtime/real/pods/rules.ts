@@ -9,32 +9,33 @@
 /** The faults between a pod and its peers, which are identified by IPv4 address. */
 export interface Rules {
   /** The peers whose packets are all dropped. */
-  readonly cut: ReadonlySet<string>;
+  readonly blocked: ReadonlySet<string>;
   /** The percentage of each peer's packets to drop. */
   readonly loss: ReadonlyMap<string, number>;
   /** The rate limit to each peer, in bits per second. */
   readonly rate: ReadonlyMap<string, number>;
 }
 
-export const noRules: Rules = { cut: new Set(), loss: new Map(), rate: new Map() };
+export const noRules: Rules = { blocked: new Set(), loss: new Map(), rate: new Map() };
 
 /** The port for probes. Nothing listens on it: the kernel counts the probes that pass the rules and drops them. */
 const probePort = 9;
 
 const table = 'table ip ftest';
-const outOf = 1_000_000;
+const lossModulus = 1_000_000;
 
 /** Returns the input for `nft -f -`, which applies it as one transaction. It also resets the probe counters. */
-export function nftRuleset({ cut, loss, rate }: Rules, peers: readonly string[]): string {
+export function nftRuleset({ blocked, loss, rate }: Rules, peers: readonly string[]): string {
   const lines = [table, `delete ${table}`, `${table} {`];
   for (const peer of peers) lines.push(`counter ${counterOf(peer)} {`, '}');
   lines.push('chain faults {', 'type filter hook input priority -10; policy accept;');
-  if (cut.size > 0) lines.push(`ip saddr { ${[...cut].join(', ')} } drop`);
+  if (blocked.size > 0) lines.push(`ip saddr { ${[...blocked].join(', ')} } drop`);
   for (const [peer, percent] of loss) {
     // Omit the comparison at 100%, because the kernel rejects a bound that equals the modulus.
-    const some = percent === 100 ? '' : ` numgen random mod ${outOf} < ${Math.round((percent / 100) * outOf)}`;
+    const condition =
+      percent === 100 ? '' : ` numgen random mod ${lossModulus} < ${Math.round((percent / 100) * lossModulus)}`;
     // Exempt loopback, because the packets that a proxy forwards were already subject to loss on arrival.
-    lines.push(`iifname != lo ip saddr ${peer}${some} drop`);
+    lines.push(`iifname != lo ip saddr ${peer}${condition} drop`);
   }
   lines.push('}', 'chain probes {', 'type filter hook input priority 0; policy accept;');
   for (const peer of peers) lines.push(`ip saddr ${peer} udp dport ${probePort} counter name ${counterOf(peer)} drop`);

@@ -44,13 +44,13 @@ export async function runOn(
     invoke: (op) => cluster.invoke(op, signal),
   });
   const remarks = watch?.end() ?? [];
-  const further = await hosting.observed?.();
+  const extra = await hosting.observed?.();
   cluster.check();
   return {
     duration,
     ...observer.observed(),
-    ...further,
-    remarks: [...remarks, ...(further?.remarks ?? [])],
+    ...extra,
+    remarks: [...remarks, ...(extra?.remarks ?? [])],
     servers: hosting.servers ?? [],
     thrownErrors: hosting.thrownErrors ?? [],
     ...(exits === undefined ? {} : { exits }),

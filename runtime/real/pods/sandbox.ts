@@ -10,7 +10,7 @@ export interface SandboxState {
   readonly running: boolean;
   readonly paused: boolean;
   /** The state as one word, for messages. */
-  readonly words: string;
+  readonly summary: string;
 }
 
 /** Controls the named processes of a node that has several. */
@@ -55,9 +55,9 @@ export async function expectState(
   sandbox: Sandbox,
   name: string,
   matches: (state: SandboxState) => boolean,
-  what: string,
+  action: string,
 ): Promise<SandboxState> {
   const state = await sandbox.state();
-  if (!matches(state)) throw new RuntimeFailed(`${name} was ${what}, but its state is ${state.words}`);
+  if (!matches(state)) throw new RuntimeFailed(`${name} was ${action}, but its state is ${state.summary}`);
   return state;
 }

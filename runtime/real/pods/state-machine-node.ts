@@ -22,7 +22,7 @@ export const nodePort = 7000;
 
 export interface StateMachineNodeOptions extends NodeOptions {
   /** Called for each message to a client or the harness. */
-  said(node: StateMachineNode, message: Message): void;
+  onMessage(node: StateMachineNode, message: Message): void;
   /** Called after an incarnation has ended and can send no more messages. */
   died(node: StateMachineNode): void;
   /** Every node's address by id, such as `172.18.0.2:7000`. */
@@ -33,7 +33,7 @@ export class StateMachineNode extends PodNode {
   readonly #options: StateMachineNodeOptions;
   readonly #faults = new HostFaults((body) => this.#send(harnessId, body));
   #delays: Readonly<Record<string, Delay>> = {};
-  #link: LineSocket | undefined;
+  #socket: LineSocket | undefined;
 
   constructor(options: StateMachineNodeOptions, callbacks: ClusterCallbacks) {
     super(options, callbacks);
@@ -57,26 +57,26 @@ export class StateMachineNode extends PodNode {
 
   /** Sends an encoded message to the node. */
   deliver(line: string): void {
-    this.#link?.write(line);
+    this.#socket?.write(line);
   }
 
   /** The node is ready once it has answered `init`. */
-  protected async serves(incarnation: Incarnation): Promise<boolean> {
-    const link = await this.#greet(incarnation);
-    if (link === undefined && this.isNow(incarnation)) {
+  protected async awaitReady(incarnation: Incarnation): Promise<boolean> {
+    const socket = await this.#greet(incarnation);
+    if (socket === undefined && this.isCurrent(incarnation)) {
       if (this.callbacks.isDamaged(this)) await this.kill();
       else this.#fail(`${this.id} did not answer init within 30 s`);
     }
-    if (link === undefined || !this.isNow(incarnation)) return false;
-    this.#link = link;
-    link.closed.then(() => this.#cutOff(incarnation)).catch(() => {});
+    if (socket === undefined || !this.isCurrent(incarnation)) return false;
+    this.#socket = socket;
+    socket.closed.then(() => this.#handleDisconnect(incarnation)).catch(() => {});
     return true;
   }
 
-  protected override async lastHeard(): Promise<void> {
-    const link = this.#link;
-    this.#link = undefined;
-    await link?.closed;
+  protected override async drainOutput(): Promise<void> {
+    const socket = this.#socket;
+    this.#socket = undefined;
+    await socket?.closed;
   }
 
   protected override died(): void {
@@ -88,10 +88,10 @@ export class StateMachineNode extends PodNode {
     const timeout = new Promise((resolve) => {
       timer = setTimeout(resolve, initTimeoutMs);
     });
-    const over = Promise.race([incarnation.ended, timeout]);
-    const hear = (line: string, answered: () => void): void => this.#hear(line, answered);
+    const stopped = Promise.race([incarnation.ended, timeout]);
+    const onLine = (line: string, onAnswer: () => void): void => this.#handleLine(line, onAnswer);
     try {
-      return await greet(this.pod.host, this.pod.ports[nodePort] as number, this.#greeting(), hear, over);
+      return await greet(this.pod.host, this.pod.ports[nodePort] as number, this.#greeting(), onLine, stopped);
     } finally {
       clearTimeout(timer);
     }
@@ -107,27 +107,27 @@ export class StateMachineNode extends PodNode {
       addresses: this.#options.addresses,
     };
     return [
-      ...this.#faults.active.map((order) => this.#line(harnessId, order)),
+      ...this.#faults.active.map((body) => this.#line(harnessId, body)),
       this.#line(initClientId, init),
       this.#line(harnessId, this.#delaysBody()),
     ].join('\n');
   }
 
-  #hear(line: string, answered: () => void): void {
+  #handleLine(line: string, onAnswer: () => void): void {
     const message = parseMessage(line);
     if (message === undefined || message.src !== this.id) {
       this.#fail(`${this.id} must send one JSON message per line with its id as src, but sent: ${line.slice(0, 200)}`);
     } else if (message.dest === initClientId) {
-      if (message.body.type === 'init_ok') answered();
+      if (message.body.type === 'init_ok') onAnswer();
     } else {
-      this.#options.said(this, message);
+      this.#options.onMessage(this, message);
     }
   }
 
   /** Fails the run if the connection has closed and the node does not exit soon after. */
-  async #cutOff(incarnation: Incarnation): Promise<void> {
+  async #handleDisconnect(incarnation: Incarnation): Promise<void> {
     await Promise.race([incarnation.ended, new Promise((resolve) => setTimeout(resolve, 5000))]);
-    if (this.isNow(incarnation)) this.#fail(`${this.id} closed its connection to the harness`);
+    if (this.isCurrent(incarnation)) this.#fail(`${this.id} closed its connection to the harness`);
   }
 
   #delaysBody(): DelaysBody {

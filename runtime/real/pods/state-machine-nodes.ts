@@ -51,18 +51,22 @@ export class StateMachineNodes implements Hosting {
     this.#callbacks = callbacks;
     const addresses = Object.fromEntries([...pods].map(([id, { address }]) => [id, `${address}:${nodePort}`]));
     // An exit is reported the same way during startup as later, so the cluster does not handle it.
-    const reporting: ClusterCallbacks = {
+    const nodeCallbacks: ClusterCallbacks = {
       isDamaged: (node) => callbacks.isDamaged(node),
       log: (node, line) => callbacks.log(node, line),
       changed: (node) => callbacks.changed(node),
       fail: (error) => callbacks.fail(error),
-      endedByItself: (node, code) => this.endedByItself(node, code),
+      crashed: (node, code) => this.crashed(node, code),
     };
-    const shared = { addresses, said: this.#said.bind(this), died: ({ id }: PodNode) => this.#clients.reset(id) };
+    const shared = {
+      addresses,
+      onMessage: this.#handleMessage.bind(this),
+      died: ({ id }: PodNode) => this.#clients.reset(id),
+    };
     const nodes = await Promise.all(
       [...pods].map(
         async ([id, pod]) =>
-          new StateMachineNode({ id, pod, sandbox: await this.#sandboxOf(id, this.#test), ...shared }, reporting),
+          new StateMachineNode({ id, pod, sandbox: await this.#sandboxOf(id, this.#test), ...shared }, nodeCallbacks),
       ),
     );
     this.#nodes = new Map(nodes.map((node) => [node.id, node]));
@@ -70,7 +74,7 @@ export class StateMachineNodes implements Hosting {
   }
 
   changeMembers(fault: MembershipFault): void {
-    this.#operator.carryOut(fault);
+    this.#operator.apply(fault);
   }
 
   async upgrade(node: PodNode, test: Test): Promise<void> {
@@ -82,7 +86,7 @@ export class StateMachineNodes implements Hosting {
   }
 
   request(op: Op, node: PodNode): Promise<Completion> {
-    return this.#clients.ask(op, node.id, (message) => (node as StateMachineNode).deliver(JSON.stringify(message)));
+    return this.#clients.request(op, node.id, (message) => (node as StateMachineNode).deliver(JSON.stringify(message)));
   }
 
   delay(links: readonly Link[], delay: Delay): Promise<void> {
@@ -101,7 +105,7 @@ export class StateMachineNodes implements Hosting {
   }
 
   /** Fails the run, because these nodes must run until they are killed unless their files are damaged. */
-  endedByItself(node: PodNode, code: number): void {
+  crashed(node: PodNode, code: number): void {
     if (this.#callbacks?.isDamaged(node)) return;
     this.#callbacks?.fail(new Error(`${node.id} exited with code ${code} unexpectedly. ${node.logTailText}`));
   }
@@ -111,14 +115,14 @@ export class StateMachineNodes implements Hosting {
     if (error !== undefined) this.#clients.fail(error);
   }
 
-  #said(node: StateMachineNode, message: Message): void {
+  #handleMessage(node: StateMachineNode, message: Message): void {
     const { dest } = message;
     if (isClientId(dest)) this.#clients.reply(message);
-    else if (dest === harnessId) this.#hear(node, message.body as DescribeBody | MarkBody);
+    else if (dest === harnessId) this.#handleReport(node, message.body as DescribeBody | MarkBody);
     else this.#callbacks?.fail(new Error(`${node.id} sent a message to ${dest}, which is neither a node nor a client`));
   }
 
-  #hear(node: StateMachineNode, body: DescribeBody | MarkBody): void {
+  #handleReport(node: StateMachineNode, body: DescribeBody | MarkBody): void {
     if (body.type === 'mark') {
       this.#observer.mark(body.name);
       return;

@@ -43,11 +43,11 @@ class Network {
   readonly #others = new Map<string, LineWriter>();
 
   listen(socket: Socket): void {
-    const answers = new LineWriter(socket);
+    const writer = new LineWriter(socket);
     const lines = new LineSplitter((line) => {
       const message = parseMessage(line);
       if (message === undefined) this.failed(`expected one JSON message per line, got: ${line}`);
-      else this.#hear(answers, message);
+      else this.#handleMessage(writer, message);
     });
     socket.on('data', (chunk: Buffer) => lines.push(chunk));
     // The other side reconnects after an error.
@@ -62,18 +62,18 @@ class Network {
     else (this.#others.get(dest) ?? this.#others.get(harnessId))?.write(line);
   }
 
-  #hear(answers: LineWriter, message: Message): void {
+  #handleMessage(writer: LineWriter, message: Message): void {
     const { src, body } = message;
-    if (!this.#peers.has(src)) this.#others.set(src, answers);
+    if (!this.#peers.has(src)) this.#others.set(src, writer);
     if (body.type === 'init') {
-      this.#others.set(harnessId, answers);
-      this.#meet(body as AddressedInitBody);
+      this.#others.set(harnessId, writer);
+      this.#connectToPeers(body as AddressedInitBody);
     }
     if (body.type === 'delays') this.#delay(body as DelaysBody);
     else this.received(message);
   }
 
-  #meet({ node_id, addresses }: AddressedInitBody): void {
+  #connectToPeers({ node_id, addresses }: AddressedInitBody): void {
     this.#id = node_id;
     for (const [id, address] of Object.entries(addresses)) {
       if (id !== node_id && !this.#peers.has(id)) this.#peers.set(id, new PeerLink(address));

@@ -91,7 +91,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
   readonly #commandOf: (test: Test, id: string) => Command;
   readonly #clients: Clients;
   readonly #network: Network<Envelope>;
-  readonly #provided = providedServices();
+  readonly #services = providedServices();
   readonly #random: Random;
   readonly #log: LiveLogs;
   readonly #programNetwork: ProgramNetwork;
@@ -120,16 +120,16 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     this.#commandOf = (each, id) => command(each, platform.folderOf(id));
     this.#random = randomStream(test.spec.seed, 'services');
     this.#programNetwork = programNetwork(test.spec, randomStream(test.spec.seed, 'latency'));
-    const ofProgram = test.system.kind === 'program';
-    this.#violations = ofProgram ? new ProtocolViolations((id) => this.nodes.get(id)?.lastLines ?? []) : undefined;
+    const isProgram = test.system.kind === 'program';
+    this.#violations = isProgram ? new ProtocolViolations((id) => this.nodes.get(id)?.lastLines ?? []) : undefined;
     this.#workload = test.spec.workload;
-    this.#clients = new Clients(test.service, (answer) => this.#violations?.answered(answer));
+    this.#clients = new Clients(test.service, (answer) => this.#violations?.unexpectedReply(answer));
     this.#log = logOf(specOptions(test.spec), announce);
     this.nodes = new Map(
       test.nodeIds.map((id) => {
         const greeting = test.greeting?.(id);
-        const env = { [serviceVariable]: test.service.name, ...(ofProgram && assertionsToStderr) };
-        const start = { command: this.#commandOf(test, id), isProgram: ofProgram, greeting, initTimeoutMs };
+        const env = { [serviceVariable]: test.service.name, ...(isProgram && assertionsToStderr) };
+        const start = { command: this.#commandOf(test, id), isProgram, greeting, initTimeoutMs };
         return [
           id,
           new PipeNode(
@@ -145,9 +145,9 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
       now: machineNs,
       latencyNs: () => this.#programNetwork.latencyNs(),
       sizeOf: ({ line }) => headerBytes + Buffer.byteLength(line),
-      deliver: (delayNs, from, to, letter) => {
+      deliver: (delayNs, from, to, envelope) => {
         platform.transmit(test.nodeIds[from] as string, test.nodeIds[to] as string, delayNs, () =>
-          this.#arrive(from, to, letter),
+          this.#arrive(from, to, envelope),
         );
       },
     });
@@ -173,7 +173,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
   }
 
   observed(): Pick<Execution, 'traffic' | 'messages' | 'misdeeds' | 'remarks' | 'lastLines'> {
-    const { misdeeds, remarks } = this.#violations ?? {};
+    const { violations: misdeeds, remarks } = this.#violations ?? {};
     const lastLines = Object.fromEntries([...this.nodes.values()].map(({ id, lastLines: lines }) => [id, lines]));
     return {
       traffic: this.#traffic.counted(),
@@ -203,7 +203,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     }
     const node = nodeIn(this.nodes, op.node as string);
     if (!node.up) return { process, type: 'fail', value, error: 'connection-refused' };
-    return this.#clients.ask(op, node.id, (message) => {
+    return this.#clients.request(op, node.id, (message) => {
       const line = stringifyExact(message);
       this.#log.sent?.(line);
       this.#deliver(node, {
@@ -216,26 +216,26 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
 
   // Callbacks from the nodes.
 
-  said(node: PipeNode, written: string, message: Message): void {
+  onMessage(node: PipeNode, rawLine: string, message: Message): void {
     const { dest } = message;
     const receiver = this.nodes.get(dest);
     if (dest === harnessId) {
-      this.#hear(node, message.body as DescribeBody | MarkBody);
+      this.#handleReport(node, message.body as DescribeBody | MarkBody);
       return;
     }
     this.#violations?.malformed(node.id, envelopeSchemaError(message));
-    const line = this.#violations === undefined ? written : plainLine(message, written);
+    const line = this.#violations === undefined ? rawLine : plainLine(message, rawLine);
     this.#log.sent?.(line);
     if (receiver !== undefined) this.#route(node, receiver, message, line);
     else if (isClientId(dest)) {
-      const op = this.#clients.askedBy(message);
+      const op = this.#clients.opAnsweredBy(message);
       this.#messages.arrived(this.#messages.sent(node.id, allClients, typeOf(message), op));
       if (op !== undefined) this.#violations?.malformed(node.id, replySchemaError(this.#workload, message.body));
       this.#clients.reply(message, node.id);
-    } else if (this.#provided.has(dest)) this.#serve(node, message, line);
+    } else if (this.#services.has(dest)) this.#serve(node, message, line);
     else
-      node.misbehave(
-        `sent a message to ${dest}, which is not a node, a client, or a service (${[...this.#provided.keys()].join(', ')})`,
+      node.killForViolation(
+        `sent a message to ${dest}, which is not a node, a client, or a service (${[...this.#services.keys()].join(', ')})`,
       );
   }
 
@@ -258,7 +258,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     if (this.#programNetwork.loses()) return;
     this.#transmit(node.id, dest, () => {
       this.#messages.arrived(row);
-      const answer = this.#provided.get(dest)?.answer(node.id, body, this.#random);
+      const answer = this.#services.get(dest)?.answer(node.id, body, this.#random);
       if (answer === undefined) return;
       const reply = stringifyExact({ src: dest, dest: node.id, body: answer });
       this.#traffic.add(answer.type, reply.length);
@@ -269,11 +269,12 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     });
   }
 
-  misbehaved(node: PipeNode, deed: string): void {
+  violatedProtocol(node: PipeNode, violation: string): void {
     const { id, lastLines } = node;
-    if (this.#violations?.misbehaved(id, deed)) return;
-    const words = lastLines.length === 0 ? 'Its stderr is empty.' : `Its stderr ends with:\n${lastLines.join('\n')}`;
-    this.fail(new Error(`${id} ${deed}. ${words}`));
+    if (this.#violations?.record(id, violation)) return;
+    const stderrTail =
+      lastLines.length === 0 ? 'Its stderr is empty.' : `Its stderr ends with:\n${lastLines.join('\n')}`;
+    this.fail(new Error(`${id} ${violation}. ${stderrTail}`));
   }
 
   log(node: PipeNode, line: string): void {
@@ -296,16 +297,16 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
   #route(from: PipeNode, to: PipeNode, message: Message, line: string): void {
     const [sender, receiver] = [from.index, to.index];
     const isReply = (message.body.in_reply_to ?? null) !== null;
-    const letter = { line, row: this.#messages.sent(from.id, to.id, typeOf(message)), isReply };
+    const envelope = { line, row: this.#messages.sent(from.id, to.id, typeOf(message)), isReply };
     // Maelstrom classifies messages by `src`, so a request that is forwarded unchanged still counts as the client's.
     if (isClientId(message.src)) {
-      this.#deliver(to, letter);
+      this.#deliver(to, envelope);
       return;
     }
     this.#traffic.add(typeOf(message), line.length);
     if (this.#programNetwork.loses()) return;
-    if (from !== to) this.#network.send(sender, receiver, letter);
-    else this.#transmit(from.id, to.id, () => this.#arrive(sender, receiver, letter));
+    if (from !== to) this.#network.send(sender, receiver, envelope);
+    else this.#transmit(from.id, to.id, () => this.#arrive(sender, receiver, envelope));
   }
 
   /** Sends over a link that faults do not affect. */
@@ -313,13 +314,13 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     this.#platform.transmit(from, to, this.#programNetwork.latencyNs(), arrive);
   }
 
-  #arrive(from: number, to: number, letter: Envelope): void {
+  #arrive(from: number, to: number, envelope: Envelope): void {
     if (!this.#network.admits(from, to)) {
       this.#events.mark('messages-cut');
       return;
     }
     this.#events.mark('messages');
-    this.#deliver(nodeIn(this.nodes, this.nodeIds[to] as string), letter);
+    this.#deliver(nodeIn(this.nodes, this.nodeIds[to] as string), envelope);
   }
 
   #deliver(receiver: PipeNode, { line, row, isReply }: Envelope): void {
@@ -329,7 +330,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     receiver.receive(line, isReply);
   }
 
-  #hear(node: PipeNode, body: DescribeBody | MarkBody): void {
+  #handleReport(node: PipeNode, body: DescribeBody | MarkBody): void {
     if (body.type === 'mark') {
       this.#events.mark(body.name);
       return;
@@ -353,7 +354,7 @@ export class PipeCluster extends RealCluster<PipeNode> implements ClusterCallbac
     // Do not restart nodes after a protocol violation has ended the run.
     if (fault.f === 'start' && this.ended?.aborted) return { ...fault, nodes: [] };
     if (isMembershipFault(fault)) {
-      this.#operator.carryOut(fault);
+      this.#operator.apply(fault);
       return fault;
     }
     return this.injectIntoNodes(fault);

@@ -17,16 +17,16 @@ import { refusals } from './refusals.ts';
 
 type Watcher = Pick<Reaper, 'watch' | 'forget'>;
 
-/** @param ofProgram Whether the nodes are a user's program, which runs with its data folder as the working folder. */
-export function localPlatform(directory: string, reaper: Watcher, ofProgram: boolean): Platform {
+/** @param isProgram Whether the nodes are a user's program, which runs with its data folder as the working folder. */
+export function localPlatform(directory: string, reaper: Watcher, isProgram: boolean): Platform {
   const folderOf = (id: string): string => join(directory, id);
   return {
     time: { clock: machineNs },
     folderOf,
     machineOf(node, env) {
       const folder = folderOf(node.id);
-      if (ofProgram) mkdirSync(folder);
-      return new LocalMachine(node, folder, reaper, { cwd: ofProgram ? folder : undefined, env });
+      if (isProgram) mkdirSync(folder);
+      return new LocalMachine(node, folder, reaper, { cwd: isProgram ? folder : undefined, env });
     },
     transmit(_from, _to, delayNs, arrive) {
       if (delayNs === 0) arrive();
@@ -40,7 +40,7 @@ class LocalMachine implements NodeMachine {
   readonly #folder: string;
   readonly #reaper: Watcher;
   readonly #options: SpawnOptions;
-  readonly #faults = new HostFaults((body) => this.#node.order(body));
+  readonly #faults = new HostFaults((body) => this.#node.sendControl(body));
   readonly #throttle = new Throttle(() => this.#node.running());
 
   constructor(node: MachineNode, folder: string, reaper: Watcher, options: SpawnOptions) {
@@ -61,7 +61,7 @@ class LocalMachine implements NodeMachine {
   }
 
   started(): void {
-    for (const order of this.#faults.active) this.#node.order(order);
+    for (const body of this.#faults.active) this.#node.sendControl(body);
   }
 
   setSpeed(percent: number): void {

@@ -44,11 +44,11 @@ export function envelopeSchemaError(message: Message): string | undefined {
 }
 
 /** The maximum number of fields to name in one warning. */
-const namedMax = 5;
+const listedFieldsMax = 5;
 
 function extraFields(object: object, allowed: readonly string[]): string | undefined {
   const extra = Object.keys(object).filter((name) => !allowed.includes(name));
   if (extra.length === 0) return undefined;
-  const names = extra.slice(0, namedMax).map((name) => JSON.stringify(name.slice(0, 40)));
+  const names = extra.slice(0, listedFieldsMax).map((name) => JSON.stringify(name.slice(0, 40)));
   return `the extra ${extra.length === 1 ? 'field' : 'fields'} ${names.join(', ')}`;
 }

@@ -12,18 +12,18 @@ process.stdin.on('data', () => {
   console.log(JSON.stringify({ src: 'n1', dest: 'c0', body: { type: 'init_ok', in_reply_to: 1 } }));
 });`;
 
-async function mortalNode(script = mortal, options = {}, said: ClusterCallbacks['said'] = () => {}) {
+async function mortalNode(script = mortal, options = {}, said: ClusterCallbacks['onMessage'] = () => {}) {
   const failures: string[] = [];
   let group = 0;
   const surroundings: ClusterCallbacks = {
-    said,
+    onMessage: said,
     greeted() {},
     nextMessageId: () => 0,
     log() {},
     changed() {},
     died() {},
     isDamaged: () => false,
-    misbehaved: ({ id }, deed) => failures.push(`${id} ${deed}`),
+    violatedProtocol: ({ id }, deed) => failures.push(`${id} ${deed}`),
     failure: new Promise<never>(() => {}),
   };
   const reaper = {

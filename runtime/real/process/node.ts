@@ -20,7 +20,7 @@ const defaultInitTimeoutMs = 30_000;
 const waitingLengthMax = 256 * 1024 * 1024;
 
 /** The maximum number of messages to queue until a node has answered `init` and the greeting. */
-const earlyMax = 1_000_000;
+const earlyMessagesMax = 1_000_000;
 
 /** The maximum number of characters to keep from a node's log. */
 const logLengthMax = 256 * 1024 * 1024;
@@ -31,7 +31,7 @@ const greetingMsgId = 2;
 /** The callbacks through which a node reports to its cluster. */
 export interface ClusterCallbacks {
   /** Called for each message that the node sends. */
-  said(node: PipeNode, line: string, message: Message): void;
+  onMessage(node: PipeNode, line: string, message: Message): void;
   /** Called when the node answers the greeting. */
   greeted(node: PipeNode, reply: Body): void;
   /** Returns the `id` for the envelope of the next message to a program. */
@@ -46,9 +46,9 @@ export interface ClusterCallbacks {
   /**
    * Reports a protocol violation. The node has already exited or been killed.
    *
-   * @param deed The predicate of a sentence whose subject is the node.
+   * @param violation The predicate of a sentence whose subject is the node.
    */
-  misbehaved(node: PipeNode, deed: string): void;
+  violatedProtocol(node: PipeNode, violation: string): void;
   /** Rejects when the run cannot continue. */
   readonly failure: Promise<never>;
 }
@@ -73,17 +73,17 @@ export class PipeNode extends RealNode<RunningProcess> {
   readonly #callbacks: ClusterCallbacks;
   readonly #machine: NodeMachine;
   /** The resolvers of the harness's pending requests, by msg_id. */
-  readonly #awaited = new Map<number, () => void>();
+  readonly #pendingRequests = new Map<number, () => void>();
   #logLength = 0;
   readonly #logTail = new LogTail();
 
   #hasBeenGreeted = false;
   /** Messages that are queued until the node has answered `init` and, after a restart, the greeting. */
-  #early: string[] | undefined;
+  #earlyMessages: string[] | undefined;
   /** Whether this incarnation has sent a message that could be answered. */
   #hasSent = false;
   /** The incarnation that was killed for a protocol violation. */
-  #dismissed: RunningProcess | undefined;
+  #killedForViolation: RunningProcess | undefined;
 
   constructor(options: NodeOptions, callbacks: ClusterCallbacks) {
     super(options.id);
@@ -93,7 +93,7 @@ export class PipeNode extends RealNode<RunningProcess> {
     this.#callbacks = callbacks;
     this.#machine = options.machineOf({
       id: this.id,
-      order: (body) => this.#send(harnessId, body),
+      sendControl: (body) => this.#send(harnessId, body),
       running: () => (this.up && !this.paused ? this.incarnation : undefined),
     });
   }
@@ -110,12 +110,12 @@ export class PipeNode extends RealNode<RunningProcess> {
     this.incarnation = incarnation;
     this.#machine.started?.();
     const init: InitBody = { type: 'init', msg_id: initMsgId, node_id: this.id, node_ids: this.#options.nodeIds };
-    const early: string[] = [];
-    this.#early = early;
-    await this.#ask(incarnation, init);
+    const queued: string[] = [];
+    this.#earlyMessages = queued;
+    await this.#request(incarnation, init);
     if (this.#hasBeenGreeted && this.incarnation === incarnation) await this.greet();
-    if (this.#early === early) this.#early = undefined;
-    if (this.incarnation === incarnation) for (const line of early) this.deliver(line);
+    if (this.#earlyMessages === queued) this.#earlyMessages = undefined;
+    if (this.incarnation === incarnation) for (const line of queued) this.deliver(line);
     this.up = this.incarnation === incarnation;
     if (this.up) this.#callbacks.changed(this);
     return this.up;
@@ -126,16 +126,16 @@ export class PipeNode extends RealNode<RunningProcess> {
     const { greeting } = this.#options;
     if (greeting === undefined || this.incarnation === undefined) return;
     this.#hasBeenGreeted = true;
-    await this.#ask(this.incarnation, { ...greeting, msg_id: greetingMsgId });
+    await this.#request(this.incarnation, { ...greeting, msg_id: greetingMsgId });
   }
 
   /** Sends a request and resolves when the node answers or exits. Rejects if the cluster fails. */
-  async #ask(incarnation: RunningProcess, body: Body & { readonly msg_id: number }): Promise<void> {
+  async #request(incarnation: RunningProcess, body: Body & { readonly msg_id: number }): Promise<void> {
     const answered = new Promise<void>((resolve) => {
-      this.#awaited.set(body.msg_id, resolve);
+      this.#pendingRequests.set(body.msg_id, resolve);
     });
     const { initTimeoutMs = defaultInitTimeoutMs } = this.#options;
-    const timeout = setTimeout(() => this.#isLate(incarnation, body.type, initTimeoutMs), initTimeoutMs);
+    const timeout = setTimeout(() => this.#handleTimeout(incarnation, body.type, initTimeoutMs), initTimeoutMs);
     this.#send(initClientId, body);
     try {
       await Promise.race([answered, incarnation.ended, this.#callbacks.failure]);
@@ -149,7 +149,7 @@ export class PipeNode extends RealNode<RunningProcess> {
     if (this.#machine.hasLostWrites) this.#machine.failPower?.();
     const incarnation = this.incarnation;
     if (incarnation === undefined) {
-      await this.#dismissed?.ended;
+      await this.#killedForViolation?.ended;
       return false;
     }
     this.endIncarnation();
@@ -173,9 +173,9 @@ export class PipeNode extends RealNode<RunningProcess> {
 
   /** Replaces the node's command. A running node is killed and restarted. */
   async upgrade(command: Command): Promise<void> {
-    const ran = await this.kill();
+    const wasRunning = await this.kill();
     this.#command = command;
-    if (ran) await this.start();
+    if (wasRunning) await this.start();
   }
 
   pause(): boolean {
@@ -219,9 +219,9 @@ export class PipeNode extends RealNode<RunningProcess> {
    * enough. A reply is delivered at once, because the node may be waiting for it in order to get ready.
    */
   receive(line: string, isReply = false): void {
-    if (this.#early === undefined || (isReply && this.#hasSent)) this.deliver(line);
-    else if (this.#early.push(line) > earlyMax) {
-      this.misbehave(`did not finish starting before ${earlyMax} messages were queued for it`);
+    if (this.#earlyMessages === undefined || (isReply && this.#hasSent)) this.deliver(line);
+    else if (this.#earlyMessages.push(line) > earlyMessagesMax) {
+      this.killForViolation(`did not finish starting before ${earlyMessagesMax} messages were queued for it`);
     }
   }
 
@@ -231,7 +231,7 @@ export class PipeNode extends RealNode<RunningProcess> {
     if (incarnation === undefined) return;
     incarnation.write(this.#options.isProgram ? withId(line, this.#callbacks.nextMessageId()) : line);
     if (incarnation.waitingLength <= waitingLengthMax) return;
-    this.misbehave(`fell behind: more than ${waitingLengthMax / 1024 / 1024} MiB of its input is unread`);
+    this.killForViolation(`fell behind: more than ${waitingLengthMax / 1024 / 1024} MiB of its input is unread`);
   }
 
   get lastLines(): readonly string[] {
@@ -247,7 +247,7 @@ export class PipeNode extends RealNode<RunningProcess> {
     const events = {
       line: (line: string) => {
         // Ignore further output from an incarnation that violated the protocol.
-        if (this.#dismissed !== incarnation) this.#hear(line);
+        if (this.#killedForViolation !== incarnation) this.#handleLine(line);
       },
       log: (line: string) => this.#log(line),
       exited: ({ how }: Ended) => {
@@ -277,32 +277,34 @@ export class PipeNode extends RealNode<RunningProcess> {
     this.#callbacks.log(this, `${this.id} ${how}`);
     // End the run before notifying the clients, which would otherwise continue.
     if (!this.#callbacks.isDamaged(this)) {
-      this.#callbacks.misbehaved(this, `${how}, although ftest did not kill it`);
+      this.#callbacks.violatedProtocol(this, `${how}, although ftest did not kill it`);
     }
     this.#callbacks.died(this);
     this.#callbacks.changed(this);
   }
 
   /** Handles a request that timed out. */
-  #isLate(incarnation: RunningProcess, question: string, timeoutMs: number): void {
+  #handleTimeout(incarnation: RunningProcess, requestType: string, timeoutMs: number): void {
     if (!this.#callbacks.isDamaged(this)) {
-      this.misbehave(`did not answer ${question} within ${timeoutMs / 1000} s`);
+      this.killForViolation(`did not answer ${requestType} within ${timeoutMs / 1000} s`);
     } else if (this.incarnation === incarnation) incarnation.signal('SIGKILL');
   }
 
-  #hear(line: string): void {
+  #handleLine(line: string): void {
     const message = this.#options.isProgram ? parseProgramMessage(line) : parseMessage(line);
     if (message === undefined) {
-      const most =
+      const lengthLimit =
         line.length > messageLengthMax ? `, at most ${messageLengthMax / 1024 / 1024} Mi characters long` : '';
-      this.misbehave(`must write one JSON message per line to stdout${most}, but wrote: ${shortened(line)}`);
+      this.killForViolation(
+        `must write one JSON message per line to stdout${lengthLimit}, but wrote: ${shortened(line)}`,
+      );
     } else if (message.src !== this.id && !this.#mayForward(message.src)) {
-      this.misbehave(`wrote a message whose src is not its own id: ${shortened(line)}`);
+      this.killForViolation(`wrote a message whose src is not its own id: ${shortened(line)}`);
     } else if (message.dest === initClientId) {
-      this.#hearAnswer(message.body, line);
+      this.#handleReply(message.body, line);
     } else {
       if (message.dest !== harnessId) this.#hasSent = true;
-      this.#callbacks.said(this, line, message);
+      this.#callbacks.onMessage(this, line, message);
     }
   }
 
@@ -312,16 +314,16 @@ export class PipeNode extends RealNode<RunningProcess> {
     return isProgram && (isClientId(src) || nodeIds.includes(src));
   }
 
-  #hearAnswer(body: Body, line: string): void {
+  #handleReply(body: Body, line: string): void {
     const { in_reply_to: msgId = 0, type } = body;
-    const asked = msgId === initMsgId ? 'init' : this.#options.greeting?.type;
-    const resolve = this.#awaited.get(msgId);
+    const requestType = msgId === initMsgId ? 'init' : this.#options.greeting?.type;
+    const resolve = this.#pendingRequests.get(msgId);
     if (resolve === undefined) return;
     // A program may reject the greeting as unsupported, but it must accept `init`.
-    const may = msgId === greetingMsgId && errorCode(body) === errorCodes.notSupported.code;
+    const isAllowedError = msgId === greetingMsgId && errorCode(body) === errorCodes.notSupported.code;
     if (msgId === greetingMsgId) this.#callbacks.greeted(this, body);
-    if (type === `${asked}_ok` || may) resolve();
-    else this.misbehave(`must answer ${asked} with ${asked}_ok, but answered: ${shortened(line)}`);
+    if (type === `${requestType}_ok` || isAllowedError) resolve();
+    else this.killForViolation(`must answer ${requestType} with ${requestType}_ok, but answered: ${shortened(line)}`);
   }
 
   #send<B extends Body>(src: string, body: B): void {
@@ -329,14 +331,14 @@ export class PipeNode extends RealNode<RunningProcess> {
   }
 
   /** Kills this incarnation for a protocol violation and ignores its further output. */
-  misbehave(deed: string): void {
+  killForViolation(violation: string): void {
     const incarnation = this.incarnation;
     if (incarnation === undefined) return;
     this.endIncarnation();
-    this.#dismissed = incarnation;
+    this.#killedForViolation = incarnation;
     this.description = undefined;
     incarnation.signal('SIGKILL');
-    this.#callbacks.misbehaved(this, deed);
+    this.#callbacks.violatedProtocol(this, violation);
     this.#callbacks.died(this);
     this.#callbacks.changed(this);
   }

@@ -14,7 +14,7 @@ export type RunningProcess = Pick<NodeProcess, 'ended' | 'write' | 'waitingLengt
 export interface MachineNode {
   readonly id: string;
   /** Sends a message from the harness, if the node is running. */
-  order(body: Body): void;
+  sendControl(body: Body): void;
   /** Returns the node's process if it is ready and not paused. */
   running(): RunningProcess | undefined;
 }

@@ -13,8 +13,9 @@ import type { Command } from '../os/node-process.ts';
  * that name files are made absolute. A bare name that is not a local file is looked up on PATH.
  */
 export function programCommand({ bin, args }: ProgramSpec): Command {
-  const found = (word: string): string => (statSync(word, { throwIfNoEntry: false })?.isFile() ? resolve(word) : word);
-  return [bin.includes('/') ? resolve(bin) : found(bin), ...args.map(found)];
+  const resolveIfFile = (word: string): string =>
+    statSync(word, { throwIfNoEntry: false })?.isFile() ? resolve(word) : word;
+  return [bin.includes('/') ? resolve(bin) : resolveIfFile(bin), ...args.map(resolveIfFile)];
 }
 
 /** The latency and loss between a program's nodes, as set by Maelstrom's options. */

@@ -18,7 +18,7 @@ interface Client {
 export interface UnexpectedReply {
   readonly node: string;
   readonly kind: 'unasked' | 'nonsense';
-  readonly words: string;
+  readonly text: string;
 }
 
 interface Request {
@@ -34,14 +34,14 @@ export class Clients {
   readonly #clients = new Map<number, Client>();
   readonly #onUnexpected: (answer: UnexpectedReply) => void;
 
-  /** @param onStrange Called for each unsolicited or invalid reply. */
-  constructor(service: Service, onStrange: (answer: UnexpectedReply) => void = () => {}) {
+  /** @param onUnexpected Called for each unsolicited or invalid reply. */
+  constructor(service: Service, onUnexpected: (answer: UnexpectedReply) => void = () => {}) {
     this.#service = service;
-    this.#onUnexpected = onStrange;
+    this.#onUnexpected = onUnexpected;
   }
 
   /** Sends an op through `deliver` and resolves with its completion. May never settle. */
-  ask(op: Op, node: string, deliver: (message: Message) => void): Promise<Completion> {
+  request(op: Op, node: string, deliver: (message: Message) => void): Promise<Completion> {
     const process = op.process as number;
     const client = this.#client(process);
     const msgId = client.nextMsgId++;
@@ -61,18 +61,18 @@ export class Clients {
     if (request === undefined || request.msgId !== msgId) {
       // A late reply to an earlier request is legitimate.
       if (request !== undefined && !(typeof msgId === 'number' && msgId > 0 && msgId < request.msgId)) {
-        this.#onUnexpected({ node, kind: 'unasked', words: stringifyExact(message.body) });
+        this.#onUnexpected({ node, kind: 'unasked', text: stringifyExact(message.body) });
       }
       return;
     }
     const outcome = this.#service.outcome(request.op, message.body);
     const { type, value = request.op.value, error } = outcome;
-    if (outcome.isNonsense) this.#onUnexpected({ node, kind: 'nonsense', words: String(error) });
-    this.#end(request, { type, value: value as Value, error: error as Value | undefined });
+    if (outcome.isNonsense) this.#onUnexpected({ node, kind: 'nonsense', text: String(error) });
+    this.#complete(request, { type, value: value as Value, error: error as Value | undefined });
   }
 
   /** Returns the op that a reply answers, or undefined if no client is waiting for it. */
-  askedBy({ dest, body }: Message): Op | undefined {
+  opAnsweredBy({ dest, body }: Message): Op | undefined {
     const request = this.#clients.get(clientProcess(dest))?.outstanding;
     return request?.msgId === body.in_reply_to ? request?.op : undefined;
   }
@@ -82,7 +82,11 @@ export class Clients {
     for (const { outstanding } of this.#clients.values()) {
       if (outstanding?.node !== node) continue;
       const { f, value } = outstanding.op;
-      this.#end(outstanding, { type: this.#service.isRead(f) ? 'fail' : 'info', value, error: 'connection-reset' });
+      this.#complete(outstanding, {
+        type: this.#service.isRead(f) ? 'fail' : 'info',
+        value,
+        error: 'connection-reset',
+      });
     }
   }
 
@@ -100,15 +104,15 @@ export class Clients {
     return client;
   }
 
-  #end(
+  #complete(
     { op, resolve }: Request,
-    ending: Pick<Completion, 'type' | 'value'> & { readonly error: Value | undefined },
+    outcome: Pick<Completion, 'type' | 'value'> & { readonly error: Value | undefined },
   ): void {
     const process = op.process as number;
     // A process is retired after an `info`, and its successor is a new client.
-    if (ending.type === 'info') this.#clients.delete(process);
+    if (outcome.type === 'info') this.#clients.delete(process);
     else this.#client(process).outstanding = undefined;
-    const { type, value, error } = ending;
+    const { type, value, error } = outcome;
     resolve({ process, type, value, ...(error === undefined ? undefined : { error }) });
   }
 }

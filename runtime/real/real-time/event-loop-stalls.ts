@@ -18,12 +18,12 @@ export class EventLoopWatch {
   #longestMs = 0;
 
   constructor() {
-    this.#timer = setInterval(() => this.#look(), everyMs).unref();
+    this.#timer = setInterval(() => this.#sample(), everyMs).unref();
   }
 
   /** Stops watching. Returns a warning for the report if the stalls were significant. */
   end(): readonly string[] {
-    this.#look();
+    this.#sample();
     clearInterval(this.#timer);
     if (this.#totalMs < shareMin * (performance.now() - this.#begunMs)) return [];
     return [
@@ -31,7 +31,7 @@ export class EventLoopWatch {
     ];
   }
 
-  #look(): void {
+  #sample(): void {
     const now = performance.now();
     const lateMs = now - this.#lastMs - everyMs;
     this.#lastMs = now;

@@ -11,7 +11,7 @@ import { nodeIn } from './real-nodes.ts';
 export const triggerRefusal = 'real nodes keep running while a fault is being injected; use the simulator';
 
 /** How long to wait for a node's next write to be torn. After that the node is killed. */
-const tearingMs = 200;
+const tornWriteWaitMs = 200;
 
 /** The fault operations of a node. Those that return a boolean return false if they had no effect. */
 export interface FaultyNode {
@@ -45,18 +45,21 @@ export async function injectIntoNodes(
   fault: Fault,
   nodes: ReadonlyMap<string, FaultyNode>,
 ): Promise<Fault | undefined> {
-  /** Applies `act` to each node and resolves with the ids of those that it affected. */
-  const concerned = async (
+  /** Applies `action` to each node and resolves with the ids of those that it affected. */
+  const affected = async (
     ids: readonly string[],
-    act: (node: FaultyNode) => boolean | undefined | Promise<boolean>,
+    action: (node: FaultyNode) => boolean | undefined | Promise<boolean>,
   ): Promise<readonly string[]> => {
-    const answers = await Promise.all(ids.map((id) => act(nodeIn(nodes, id))));
+    const answers = await Promise.all(ids.map((id) => action(nodeIn(nodes, id))));
     return ids.filter((_, index) => answers[index]);
   };
   const all = [...nodes.keys()];
-  /** Applies `act` to each node and resolves with the unchanged fault. */
-  const applied = async (ids: readonly string[], act: (node: FaultyNode, id: string) => unknown): Promise<Fault> => {
-    await Promise.all(ids.map((id) => act(nodeIn(nodes, id), id)));
+  /** Applies `action` to each node and resolves with the unchanged fault. */
+  const applyToAll = async (
+    ids: readonly string[],
+    action: (node: FaultyNode, id: string) => unknown,
+  ): Promise<Fault> => {
+    await Promise.all(ids.map((id) => action(nodeIn(nodes, id), id)));
     return fault;
   };
   switch (fault.f) {
@@ -64,22 +67,22 @@ export async function injectIntoNodes(
     case 'start':
     case 'pause':
     case 'resume':
-      return { ...fault, nodes: await concerned(fault.nodes, (node) => node[fault.f]()) };
+      return { ...fault, nodes: await affected(fault.nodes, (node) => node[fault.f]()) };
     case 'kill-process':
-      return { ...fault, nodes: await concerned(fault.nodes, (node) => node.killProcess?.(fault.process)) };
+      return { ...fault, nodes: await affected(fault.nodes, (node) => node.killProcess?.(fault.process)) };
     case 'pause-process':
-      return { ...fault, nodes: await concerned(fault.nodes, (node) => node.pauseProcess?.(fault.process)) };
+      return { ...fault, nodes: await affected(fault.nodes, (node) => node.pauseProcess?.(fault.process)) };
     case 'start-process':
-      return applied(all, (node) => node.startProcesses?.());
+      return applyToAll(all, (node) => node.startProcesses?.());
     case 'resume-process':
-      return applied(all, (node) => node.resumeProcesses?.());
+      return applyToAll(all, (node) => node.resumeProcesses?.());
     case 'lose-unfsynced':
-      return { ...fault, nodes: await concerned(fault.nodes, failPower) };
+      return { ...fault, nodes: await affected(fault.nodes, failPower) };
     case 'torn-write': {
-      const writing = await concerned(fault.nodes, (node) => node.failDisk?.(fault));
-      await wait(tearingMs);
+      const writing = await affected(fault.nodes, (node) => node.failDisk?.(fault));
+      await wait(tornWriteWaitMs);
       // Kill the nodes that did not write anything in the meantime.
-      await concerned(writing, failPower);
+      await affected(writing, failPower);
       return { ...fault, nodes: writing };
     }
     case 'eio':
@@ -87,32 +90,32 @@ export async function injectIntoNodes(
     case 'failed-fsync':
     case 'slow-disk':
     case 'misdirect':
-      return applied(fault.nodes, (node) => node.failDisk?.(fault));
+      return applyToAll(fault.nodes, (node) => node.failDisk?.(fault));
     case 'ignored-fsync':
       // The hosts of state machines do not support this fault.
       if (fault.nodes.some((id) => nodeIn(nodes, id).failPower === undefined)) return undefined;
-      return applied(fault.nodes, (node) => node.failDisk?.(fault));
+      return applyToAll(fault.nodes, (node) => node.failDisk?.(fault));
     case 'restore-disks':
-      return applied(all, async (node) => {
+      return applyToAll(all, async (node) => {
         await node.failDisk?.(fault);
         return node.hasCrashed && node.start();
       });
     case 'bump':
-      return applied(Object.keys(fault.deltaMs), (node, id) =>
+      return applyToAll(Object.keys(fault.deltaMs), (node, id) =>
         node.changeClock({ f: 'bump', deltaMs: fault.deltaMs[id]! }),
       );
     case 'drift':
-      return applied(Object.keys(fault.partsPerMillion), (node, id) =>
+      return applyToAll(Object.keys(fault.partsPerMillion), (node, id) =>
         node.changeClock({ f: 'drift', partsPerMillion: fault.partsPerMillion[id]! }),
       );
     case 'strobe':
-      return applied(fault.nodes, (node) => node.changeClock(fault));
+      return applyToAll(fault.nodes, (node) => node.changeClock(fault));
     case 'reset-clock':
-      return applied(all, (node) => node.changeClock(fault));
+      return applyToAll(all, (node) => node.changeClock(fault));
     case 'slow':
-      return applied(fault.nodes, (node) => node.setSpeed(fault.percent));
+      return applyToAll(fault.nodes, (node) => node.setSpeed(fault.percent));
     case 'restore-speed':
-      return applied(all, (node) => node.setSpeed(100));
+      return applyToAll(all, (node) => node.setSpeed(100));
     case 'truncate':
     case 'bitflip': {
       const files = await Promise.all(fault.nodes.map((id) => nodeIn(nodes, id).damage(fault)));

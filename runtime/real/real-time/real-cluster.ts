@@ -4,15 +4,15 @@ import type { ClusterView, NodeState } from '../../../harness/generators/generat
 import type { Test } from '../../../harness/resolved-test.ts';
 import { isUpgrade, Versions } from '../../rollout.ts';
 import { type FaultyNode, injectIntoNodes } from './node-faults.ts';
-import { nodeIn, primariesIn, type SeenNode, stateIn } from './real-nodes.ts';
+import { nodeIn, type ObservedNode, primariesIn, stateIn } from './real-nodes.ts';
 
 /** The faults that make a node's reads or writes fail, so that it may crash. Ignored syncs fail nothing. */
-const damaging: ReadonlySet<FaultName> = new Set<FaultName>([
+const damagingFaults: ReadonlySet<FaultName> = new Set<FaultName>([
   ...faultsWhere(({ family, loses }) => family === 'disk' && loses !== undefined).filter((f) => f !== 'ignored-fsync'),
   'torn-write',
 ]);
 
-export abstract class RealCluster<Node extends SeenNode & FaultyNode> implements ClusterView {
+export abstract class RealCluster<Node extends ObservedNode & FaultyNode> implements ClusterView {
   readonly nodeIds: readonly string[];
   /** Rejects when the run cannot continue, and never resolves. */
   readonly failure: Promise<never>;
@@ -69,7 +69,7 @@ export abstract class RealCluster<Node extends SeenNode & FaultyNode> implements
       for (const id of nodes) await this.upgrade(nodeIn(this.nodes, id), test);
       return fault.f === 'upgrade' ? { ...fault, nodes } : fault;
     }
-    if ('nodes' in fault && damaging.has(fault.f)) for (const id of fault.nodes) this.#damaged.add(id);
+    if ('nodes' in fault && damagingFaults.has(fault.f)) for (const id of fault.nodes) this.#damaged.add(id);
     const done = await injectIntoNodes(fault, this.nodes);
     if (done === undefined) throw new Error(`cannot inject ${fault.f} into these nodes`);
     return done;

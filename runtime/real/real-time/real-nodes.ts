@@ -37,7 +37,7 @@ export abstract class RealNode<Incarnation> {
   }
 }
 
-export type SeenNode = Readonly<Pick<RealNode<unknown>, 'id' | 'up' | 'paused' | 'description'>>;
+export type ObservedNode = Readonly<Pick<RealNode<unknown>, 'id' | 'up' | 'paused' | 'description'>>;
 
 /** Returns the node with this id, or throws if there is none. */
 export function nodeIn<Node>(nodes: ReadonlyMap<string, Node>, id: string): Node {
@@ -47,14 +47,14 @@ export function nodeIn<Node>(nodes: ReadonlyMap<string, Node>, id: string): Node
   return node;
 }
 
-export function stateIn(nodes: ReadonlyMap<string, SeenNode>, id: string): NodeState {
+export function stateIn(nodes: ReadonlyMap<string, ObservedNode>, id: string): NodeState {
   const node = nodeIn(nodes, id);
   if (!node.up) return 'down';
   return node.paused ? 'paused' : 'running';
 }
 
 /** Returns the nodes that claim to be primary, highest term first. */
-export const primariesIn = (nodes: ReadonlyMap<string, SeenNode>): readonly string[] =>
+export const primariesIn = (nodes: ReadonlyMap<string, ObservedNode>): readonly string[] =>
   [...nodes.values()]
     .filter((node) => node.description?.primary === true)
     .sort((a, b) => (b.description?.term ?? 0) - (a.description?.term ?? 0))

@@ -22,14 +22,14 @@ export class RealOperator<Node extends DescribedNode> {
   #operator: Operator | undefined;
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(test: Test, nodes: () => Iterable<Node>, tell: (node: Node, message: Message) => void) {
+  constructor(test: Test, nodes: () => Iterable<Node>, send: (node: Node, message: Message) => void) {
     this.#test = test;
     this.#nodes = nodes;
-    this.#send = tell;
+    this.#send = send;
   }
 
   /** Applies a membership fault. The first one starts the polling. */
-  carryOut(fault: MembershipFault): void {
+  apply(fault: MembershipFault): void {
     this.#operator ??= new Operator(this.#test);
     this.#operator.apply(fault);
     this.#timer ??= setInterval(() => this.#poll(), pollIntervalMs).unref();

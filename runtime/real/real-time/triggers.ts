@@ -8,8 +8,8 @@ import { readServerTrigger, type ServerTrigger } from '../../../harness/systems/
 
 interface WatchedNode {
   readonly id: string;
-  /** Holds the node's nth sync from now, and calls `held` when it begins. A count of 0 cancels the request. */
-  holdSync?(nth: number, held: () => void): void;
+  /** Holds the node's nth sync from now, and calls `onHeld` when it begins. A count of 0 cancels the request. */
+  holdSync?(nth: number, onHeld: () => void): void;
 }
 
 export class Triggers {
@@ -42,12 +42,12 @@ export class Triggers {
     if (trigger?.on !== 'fsync' || this.#isHolding) return;
     this.#isHolding = true;
     const all = [...nodes];
-    const held = (node: string): void => {
+    const onHeld = (node: string): void => {
       this.#isHolding = false;
       for (const each of all) each.holdSync?.(0, () => {});
       this.#fire(node, (each) => each === trigger);
     };
-    for (const node of all) node.holdSync?.(trigger.nth, () => held(node.id));
+    for (const node of all) node.holdSync?.(trigger.nth, () => onHeld(node.id));
   }
 
   /** Returns the current triggers if the fault involves their node. The fault's completion records them. */

@@ -26,7 +26,7 @@ import { awaitQuiescence } from '../quiescence.ts';
 import { type Clients, RandomSteps } from './random-steps.ts';
 import { RecordedSteps } from './recorded-steps.ts';
 import { ScheduledSteps } from './scheduled-steps.ts';
-import { type Act, type Node, SteppedCluster, type Timer } from './stepped-cluster.ts';
+import { type ChosenStep, type Node, SteppedCluster, type Timer } from './stepped-cluster.ts';
 
 const stepNs = 1_000_000;
 
@@ -45,7 +45,7 @@ const operatorEveryNs = 20_000_000;
 /** A longer chain of messages, each caused by the previous one, is treated as endless. */
 const messageChainMax = 1000;
 /** The same limit on the total number of messages, for chains that branch. */
-const lastMessagesMax = 20_000;
+const drainMessagesMax = 20_000;
 
 /** The number of steps between yields to the real event loop, which handles signals. */
 const stepsPerTurn = 20_000;
@@ -85,7 +85,7 @@ class AnyOrderRun {
   #operatorAt = Number.POSITIVE_INFINITY;
   readonly #requests: ClientRequests;
   /** The nodes that steps have selected for the next client requests. */
-  readonly #turnsGiven: string[] = [];
+  readonly #pendingTurns: string[] = [];
   #turn: ClientTurn | undefined;
   #turnsTaken = 0;
   /** The number of idle clients of each node, by node index. */
@@ -111,10 +111,10 @@ class AnyOrderRun {
     const { trace } = session.journal;
     this.#deadlines = nodeIds.map(() => new Map());
     const isScheduled = spec.schedule?.steps !== undefined;
-    const asked = clientNodesOf(session.test);
+    const targetNodes = clientNodesOf(session.test);
     this.#idleClients = nodeIds.map((id) => {
-      const place = asked.indexOf(id);
-      return place < 0 ? 0 : Math.floor((spec.concurrency - place - 1) / asked.length) + 1;
+      const position = targetNodes.indexOf(id);
+      return position < 0 ? 0 : Math.floor((spec.concurrency - position - 1) / targetNodes.length) + 1;
     });
     this.#cluster = new SteppedCluster<unknown, unknown, Body, Description>(nodeSystemOf(session.test), {
       nodes: nodeIds.length,
@@ -134,7 +134,7 @@ class AnyOrderRun {
         recorded || trace
           ? (act) => {
               recorded?.act(this.#now, act, this.#steps !== undefined && !(this.#isTimed && act.does === 'fire'));
-              if (trace !== undefined) this.#traceEnd(trace, act);
+              if (trace !== undefined) this.#traceMessageEnd(trace, act);
             }
           : undefined,
       onDecided:
@@ -187,7 +187,7 @@ class AnyOrderRun {
     let decision = this.#decide(decider);
     for (let steps = 0; steps < stepsPerTurn && this.#now < until && !decision.done; steps++) {
       if (this.#completions.length > 0 || this.#now >= decision.wakeAt) decision = this.#decide(decider);
-      else if (this.#turnsGiven.length > 0) decision = this.#takeTurn(decider, decision);
+      else if (this.#pendingTurns.length > 0) decision = this.#takeTurn(decider, decision);
       else if (this.#steps === undefined) this.#stepInOrder(decision.wakeAt);
       else this.#stepInAnyOrder(this.#steps, decision.wakeAt);
     }
@@ -210,12 +210,12 @@ class AnyOrderRun {
   #drain(): boolean {
     const cluster = this.#cluster;
     for (const node of cluster.nodes) node.timers.clear();
-    for (let links = 0, messages = 0; links < messageChainMax && messages < lastMessagesMax; links++) {
+    for (let links = 0, messages = 0; links < messageChainMax && messages < drainMessagesMax; links++) {
       while (cluster.syncAny());
       // Messages that are in flight together cannot have caused each other, so they count as one link in the chain.
-      const together = cluster.network.length;
-      if (together === 0) return true;
-      for (let i = 0; i < together && messages < lastMessagesMax; i++, messages++) {
+      const batchSize = cluster.network.length;
+      if (batchSize === 0) return true;
+      for (let i = 0; i < batchSize && messages < drainMessagesMax; i++, messages++) {
         this.#blameNode(() => cluster.deliver(0));
       }
     }
@@ -250,7 +250,7 @@ class AnyOrderRun {
 
   /** Lets a client of the selected node send a request. Keeps the current decision if all its clients are busy. */
   #takeTurn(decider: Decider, decision: Decision): Decision {
-    const node = this.#turnsGiven.shift() as string;
+    const node = this.#pendingTurns.shift() as string;
     if (this.#steps === undefined) return this.#decide(decider);
     if (this.#idleClients[this.#cluster.nodeIds.indexOf(node)] === 0) return decision;
     this.#turn = { node, ordinal: ++this.#turnsTaken };
@@ -309,10 +309,10 @@ class AnyOrderRun {
   #addMissing(): void {
     const cluster = this.#cluster;
     this.#operatorAt = this.#now + operatorEveryNs;
-    for (const asked of cluster.nodeIds.filter((id) => cluster.takesChanges(id))) {
-      const members = cluster.membersOf(asked);
+    for (const targetNodes of cluster.nodeIds.filter((id) => cluster.acceptsChanges(id))) {
+      const members = cluster.membersOf(targetNodes);
       const missing = cluster.nodeIds.find((id) => !members.includes(id));
-      if (missing !== undefined) this.#blameNode(() => cluster.change('add', missing, asked));
+      if (missing !== undefined) this.#blameNode(() => cluster.change('add', missing, targetNodes));
     }
   }
 
@@ -362,7 +362,7 @@ class AnyOrderRun {
   // Observing the nodes.
 
   /** Traces the end of a message's flight, unless a copy of it is still in flight. */
-  #traceEnd(trace: Trace, act: Act): void {
+  #traceMessageEnd(trace: Trace, act: ChosenStep): void {
     if (!('message' in act) || this.#cluster.network.includes(act.message)) return;
     const isUp = this.#cluster.node(act.message.dest).state !== undefined;
     const outcome = act.does === 'lose' ? 'lost' : isUp ? 'arrived' : 'down';
@@ -413,7 +413,7 @@ class AnyOrderRun {
     const { spec, nodeIds } = this.#session.test;
     this.#nextStepAt = this.#now + stepNs;
     const clients: Clients = {
-      askNext: (node) => this.#giveTurn(node),
+      requestNextFrom: (node) => this.#giveTurn(node),
       crashed: (node) => this.#noteDeath(node),
     };
     const texts = spec.schedule?.steps;
@@ -433,7 +433,7 @@ class AnyOrderRun {
     // A schedule skips the steps of nodes that are down, so it could not repeat this one.
     if (this.#cluster.node(node).state === undefined) return;
     this.#recorded?.act(this.#now, { does: 'ask', node }, true);
-    this.#turnsGiven.push(node);
+    this.#pendingTurns.push(node);
   }
 
   #reportSteps(): void {

@@ -16,10 +16,13 @@ function happens(onAct) {
       },
     });
     let requests = 0;
-    const askNext = (node) => {
+    const requestNextFrom = (node) => {
       if (cluster.node(node).state) cluster.request(`c${++requests}`, node, { type: 'write', key: 0, value: requests });
     };
-    const steps = new RandomSteps(cluster, { random: randomStream(seed, 'steps'), clients: { askNext, crashed() {} } });
+    const steps = new RandomSteps(cluster, {
+      random: randomStream(seed, 'steps'),
+      clients: { requestNextFrom, crashed() {} },
+    });
     for (let i = 0; i < 1000 && !hasHappened; i++) steps.step();
   }
   return hasHappened;
@@ -50,7 +53,7 @@ test('clocks jump in both directions, and are correct again at the end', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const cluster = new SteppedCluster(raft, {});
     const [{ nowMs }] = cluster.nodes;
-    const clients = { askNext() {}, crashed() {} };
+    const clients = { requestNextFrom() {}, crashed() {} };
     const steps = new RandomSteps(cluster, { random: randomStream(seed, 'steps'), clients });
     for (let i = 0; i < 600; i++) {
       steps.step();

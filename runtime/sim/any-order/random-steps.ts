@@ -21,7 +21,7 @@ import type { Random } from '../../../harness/random.ts';
 import type { Body, Message } from '../../../node-contract/message.ts';
 import type { Description } from '../../../node-contract/node.ts';
 import { StaleMessages } from './stale-messages.ts';
-import { type BurstFault, drawStepMix, type StepMix } from './step-mix.ts';
+import { type BurstFault, chooseStepMix, type StepMix } from './step-mix.ts';
 import type { SteppedCluster } from './stepped-cluster.ts';
 import { TimerOrder } from './timer-order.ts';
 
@@ -30,7 +30,7 @@ export type Fate = 'arrives' | 'lost' | 'twice' | 'late';
 /** The interface through which steps drive the clients. */
 export interface Clients {
   /** Suggests that a client send its next request to this node. */
-  askNext(node: string): void;
+  requestNextFrom(node: string): void;
   /** Reports that a node crashed, so its pending requests will not be answered. */
   crashed(node: string): void;
 }
@@ -54,14 +54,14 @@ export interface RandomStepsOptions {
   readonly fates?: Readonly<Record<string, Fate>>;
 }
 
-const keptMax = 10;
+const withheldMax = 10;
 
 /** The limits on the warm-up, in case clients get no replies. */
 const warmUpStepsPerReply = 150;
 const warmUpStepsMax = 400;
 
 /** The next message is chosen from this many of the oldest ones. */
-const dueMax = 8;
+const candidatesMax = 8;
 
 /** A group without a primary is replaced after this many timers for each of its nodes, because it may be unable to elect one. */
 const timersPerElection = 5;
@@ -100,9 +100,9 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   /** The most frequent fault for each message type in this schedule. */
   readonly #outcomes: Map<string, Fate>;
   /** Messages that are withheld for late or duplicate delivery. */
-  readonly #kept: Message<B>[] = [];
+  readonly #withheld: Message<B>[] = [];
   /** Reused buffers for the positions of messages to the group, from inside it and from outside. */
-  readonly #due: number[] = [];
+  readonly #candidates: number[] = [];
   readonly #fromOthers: number[] = [];
   #group: readonly string[];
   /** The number of timers that the group has fired while it was idle and had no primary. */
@@ -112,7 +112,7 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   #step = 0;
   #replies = 0;
   /** The node to query in the next step. A schedule could not order several ops and replies within one step. */
-  #nextAsked: string | undefined;
+  #nextQueried: string | undefined;
   /** The last step of the warm-up, in which the cluster runs in order. */
   #warmUpUntil: number;
   /** The step at which faults resume after a burst. */
@@ -127,7 +127,7 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
 
   constructor(cluster: SteppedCluster<State, Config, B, D>, options: RandomStepsOptions) {
     const { random, clients, wait, fates = {} } = options;
-    const mix = drawStepMix(random, { isTimed: wait !== undefined, isChangeable: cluster.isChangeable });
+    const mix = chooseStepMix(random, { isTimed: wait !== undefined, isChangeable: cluster.isChangeable });
     this.#cluster = cluster;
     this.#random = random;
     this.#clients = clients;
@@ -153,9 +153,9 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   step(): void {
     const step = ++this.#step;
     const due = this.#redeliveries.findIndex((planned) => planned.step <= step);
-    const asked = this.#nextAsked;
-    this.#nextAsked = undefined;
-    if (asked !== undefined) this.#clients.askNext(asked);
+    const target = this.#nextQueried;
+    this.#nextQueried = undefined;
+    if (target !== undefined) this.#clients.requestNextFrom(target);
     else if (step <= this.#warmUpUntil) this.#warmUp();
     else if (due >= 0) this.#redeliver(this.#redeliveries.splice(due, 1)[0]!.node);
     else if (this.#burst !== undefined && this.#burst.step <= step) this.#injectBurst(this.#burst);
@@ -167,19 +167,19 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const random = this.#random;
     const { per1000 } = this.#mix;
     const id = random.pick(this.#group);
-    let drawn = random.below(1000);
+    let roll = random.below(1000);
     const happens = (chance: number): boolean => {
-      drawn -= chance;
-      return drawn < 0;
+      roll -= chance;
+      return roll < 0;
     };
-    if (!this.#isCalm && happens(per1000.crash)) this.#crash(this.#orPrimary(id));
+    if (!this.#isCalm && happens(per1000.crash)) this.#crash(this.#nodeOrPrimary(id));
     else if (!this.#isCalm && happens(per1000.regroup)) this.#regroup();
     else if (happens(per1000.late)) {
-      if (!this.#passKept()) this.#proceed();
+      if (!this.#deliverWithheld()) this.#proceed();
     } else if (cluster.node(id).state === undefined) {
       if (random.chance(1, 8)) cluster.start(id);
       else this.#proceed();
-    } else if (happens(this.#requestsPer1000)) this.#clients.askNext(this.#orPrimary(id));
+    } else if (happens(this.#requestsPer1000)) this.#clients.requestNextFrom(this.#nodeOrPrimary(id));
     else if (happens(per1000.timer)) this.#fireTimer();
     else if (happens(per1000.change)) this.#changeMembers();
     else if (!happens(per1000.sync) || !cluster.sync(id)) this.#proceed();
@@ -195,9 +195,9 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const others = this.#cluster.nodeIds.filter((id) => id !== node);
     const stale = others.filter((id) => this.#cluster.isPrimary(id) && !isAmong(this.#group, id));
     if (others.length === 0 || !random.chance(1, stale.length > 0 ? 2 : 4)) return;
-    const asked = stale.length > 0 ? random.pick(stale) : random.pick(others);
-    this.#nextAsked = asked;
-    if (stale.length > 0 && random.chance(1, 2)) this.#planRedelivery(asked);
+    const target = stale.length > 0 ? random.pick(stale) : random.pick(others);
+    this.#nextQueried = target;
+    if (stale.length > 0 && random.chance(1, 2)) this.#planRedelivery(target);
   }
 
   /** Restarts all nodes, corrects their clocks, and delivers all withheld messages. */
@@ -207,7 +207,7 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     for (const { id, state } of cluster.nodes) if (state === undefined) cluster.start(id);
     for (const [id, ms] of this.#skewsMs) if (ms !== 0) cluster.bump(id, -ms);
     this.#group = cluster.nodeIds;
-    while (this.#passKept());
+    while (this.#deliverWithheld());
   }
 
   // Triggers and bursts.
@@ -223,7 +223,7 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   }
 
   /** Returns a step in the near future, which is the next one half of the time. */
-  #soon(): number {
+  #nearFutureStep(): number {
     return this.#step + (this.#random.chance(1, 2) ? 0 : this.#random.below(this.#mix.delayMax + 1));
   }
 
@@ -233,10 +233,10 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const isPrimary = this.#cluster.isPrimary(node);
     this.#hasPrimaries ||= isPrimary;
     const isNewRole = trigger === this.#cluster.node(node).role;
-    const mayMistake = isNewRole
+    const mayMisread = isNewRole
       ? isPrimary || random.chance(1, 10)
       : trigger === 'start' && random.chance(1, this.#hasPrimaries ? 8 : 2);
-    if (mayMistake) this.#planRedelivery(node);
+    if (mayMisread) this.#planRedelivery(node);
     const reaction = this.#reactionTo(trigger);
     const era = this.#eraOf(node);
     reaction.repeats = node === reaction.node && era === reaction.era ? reaction.repeats + 1 : 1;
@@ -246,7 +246,7 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     // The first commit of a term matters more than the tenth, and a primary more than the other nodes.
     if (!random.chance(reaction.percent, 100 * reaction.repeats * (isPrimary || !this.#hasPrimaries ? 1 : 3))) return;
     const fault = random.chance(1, 2) ? reaction.fault : random.pick(this.#mix.faults);
-    this.#burst = { node, fault, step: this.#soon() };
+    this.#burst = { node, fault, step: this.#nearFutureStep() };
   }
 
   #reactionTo(trigger: string): Reaction {
@@ -282,18 +282,18 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
         // If its last messages arrive, the replies wait for its return.
         const lastMessages = random.pick(['are lost', 'are lost', 'arrive', 'stay in flight']);
         if (lastMessages === 'are lost') this.#lose(({ src }) => src === id);
-        if (lastMessages === 'arrive') for (const other of others) this.#passLink(id, other);
+        if (lastMessages === 'arrive') for (const other of others) this.#deliverLink(id, other);
         break;
       }
       case 'minority':
       case 'majority':
         this.#group = [id, ...others.slice(0, fault === 'majority' ? half : Math.max(0, half - 1))];
-        if (cluster.isPrimary(id) && random.chance(1, 2)) this.#clients.askNext(id);
+        if (cluster.isPrimary(id) && random.chance(1, 2)) this.#clients.requestNextFrom(id);
         break;
       case 'partial-send': {
         const [receiver, ...rest] = others;
         if (receiver === undefined) return;
-        this.#passLink(id, receiver);
+        this.#deliverLink(id, receiver);
         while (cluster.sync(receiver));
         this.#lose(({ src }) => src === id);
         if (rest.length > half && random.chance(1, 2)) this.#group = rest;
@@ -327,11 +327,11 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   }
 
   #planRedelivery(node: string): void {
-    if (this.#mix.redelivers) this.#redeliveries.push({ node, step: this.#soon() });
+    if (this.#mix.redelivers) this.#redeliveries.push({ node, step: this.#nearFutureStep() });
   }
 
   #redeliver(id: string): void {
-    for (const message of this.#stale.draw(id)) this.#bring(message);
+    for (const message of this.#stale.chooseStale(id)) this.#deliverAny(message);
   }
 
   // The network.
@@ -339,86 +339,86 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   #outcomeOf({ src, dest, body: { type } }: Message<B>): Fate {
     const random = this.#random;
     if (src === dest || this.#isCalm || !random.chance(this.#mix.unreliablePercent, 100)) return 'arrives';
-    let usual = this.#outcomes.get(type);
-    if (usual === undefined) {
-      usual = random.pick<Fate>(['arrives', 'arrives', 'lost', 'twice', 'late']);
-      this.#outcomes.set(type, usual);
+    let commonFate = this.#outcomes.get(type);
+    if (commonFate === undefined) {
+      commonFate = random.pick<Fate>(['arrives', 'arrives', 'lost', 'twice', 'late']);
+      this.#outcomes.set(type, commonFate);
     }
-    if (random.chance(1, 3)) return usual;
+    if (random.chance(1, 3)) return commonFate;
     return random.chance(1, 20) ? random.pick<Fate>(['lost', 'twice', 'late']) : 'arrives';
   }
 
   /** Delivers, drops, or withholds one message. Returns false if none is in flight within the group. */
-  #passMessage(): boolean {
+  #processMessage(): boolean {
     const { network } = this.#cluster;
     const random = this.#random;
     const group = this.#group;
-    const due = this.#due;
+    const due = this.#candidates;
     const fromOthers = this.#fromOthers;
-    let dueCount = 0;
+    let candidateCount = 0;
     let othersCount = 0;
-    const isWhole = group.length === this.#cluster.nodeIds.length;
-    for (let i = 0; i < network.length && dueCount < dueMax; i++) {
+    const isWholeCluster = group.length === this.#cluster.nodeIds.length;
+    for (let i = 0; i < network.length && candidateCount < candidatesMax; i++) {
       const { src, dest } = network[i] as Message<B>;
-      if (!isWhole && !isAmong(group, dest)) continue;
-      if (isWhole || isAmong(group, src)) due[dueCount++] = i;
+      if (!isWholeCluster && !isAmong(group, dest)) continue;
+      if (isWholeCluster || isAmong(group, src)) due[candidateCount++] = i;
       else fromOthers[othersCount++] = i;
     }
-    if (random.chance(this.#mix.leakPercent, dueCount > 0 ? 3000 : 200)) {
-      if (random.chance(1, 2) && this.#passKept()) return true;
+    if (random.chance(this.#mix.leakPercent, candidateCount > 0 ? 3000 : 200)) {
+      if (random.chance(1, 2) && this.#deliverWithheld()) return true;
       if (othersCount > 0) {
         const last = network[fromOthers[random.below(othersCount)] as number] as Message<B>;
-        this.#passLink(last.src, last.dest, last);
+        this.#deliverLink(last.src, last.dest, last);
         return true;
       }
     }
-    if (dueCount === 0) return false;
-    const position = due[random.chance(1, 2) ? 0 : random.below(dueCount)] as number;
+    if (candidateCount === 0) return false;
+    const position = due[random.chance(1, 2) ? 0 : random.below(candidateCount)] as number;
     const message = network[position] as Message<B>;
     const outcome = this.#outcomeOf(message);
-    if (outcome === 'late' || outcome === 'twice') this.#keep(message);
+    if (outcome === 'late' || outcome === 'twice') this.#withhold(message);
     if (outcome === 'late' || outcome === 'lost') {
       this.#cluster.lose(position);
       // The sender may confuse the reply to its previous request with the reply to this one.
-      if (random.chance(1, 3)) this.#repeatLink(message.dest, message.src);
+      if (random.chance(1, 3)) this.#redeliverLink(message.dest, message.src);
     } else this.#cluster.deliver(position);
     return true;
   }
 
   /** Delivers the messages on one link in order, up to `last` or all, as if they had been delayed by a partition. */
-  #passLink(from: string, to: string, last?: Message<B>): void {
+  #deliverLink(from: string, to: string, last?: Message<B>): void {
     for (const message of this.#cluster.network.filter(({ src, dest }) => src === from && dest === to)) {
-      this.#bring(message);
+      this.#deliverAny(message);
       if (message === last) return;
     }
   }
 
-  #repeatLink(from: string, to: string): void {
-    for (const message of this.#stale.latest(from, to)) this.#bring(message);
+  #redeliverLink(from: string, to: string): void {
+    for (const message of this.#stale.latest(from, to)) this.#deliverAny(message);
   }
 
   /** Delivers a message that is in flight, or that was withheld, lost, or already delivered. */
-  #bring(message: Message<B>): void {
+  #deliverAny(message: Message<B>): void {
     const position = this.#cluster.network.indexOf(message);
-    if (position < 0) this.#cluster.bring(message);
+    if (position < 0) this.#cluster.deliverMessage(message);
     else this.#cluster.deliver(position);
   }
 
-  #keep(message: Message<B>): void {
-    const kept = this.#kept;
-    if (kept.length === keptMax) kept.splice(this.#random.below(keptMax), 1);
-    kept.push(message);
+  #withhold(message: Message<B>): void {
+    const withheld = this.#withheld;
+    if (withheld.length === withheldMax) withheld.splice(this.#random.below(withheldMax), 1);
+    withheld.push(message);
   }
 
-  #passKept(): boolean {
-    if (this.#kept.length === 0) return false;
-    const due = this.#kept.filter(({ dest }) => isAmong(this.#group, dest));
+  #deliverWithheld(): boolean {
+    if (this.#withheld.length === 0) return false;
+    const due = this.#withheld.filter(({ dest }) => isAmong(this.#group, dest));
     if (due.length === 0) return false;
     const message = this.#random.pick(due);
-    this.#kept.splice(this.#kept.indexOf(message), 1);
+    this.#withheld.splice(this.#withheld.indexOf(message), 1);
     // A sender that reconnects may send everything again.
-    if (this.#random.chance(1, 4)) this.#repeatLink(message.src, message.dest);
-    this.#cluster.bring(message);
+    if (this.#random.chance(1, 4)) this.#redeliverLink(message.src, message.dest);
+    this.#cluster.deliverMessage(message);
     return true;
   }
 
@@ -429,14 +429,14 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
       const message = network[i] as Message<B>;
       if (message.src === message.dest || !isLost(message)) continue;
       this.#cluster.lose(i);
-      if (this.#random.chance(1, 3)) this.#keep(message);
+      if (this.#random.chance(1, 3)) this.#withhold(message);
     }
   }
 
   // Nodes.
 
   /** Returns `id` half of the time, and otherwise a node that believes it is primary, if there is one. */
-  #orPrimary(id: string): string {
+  #nodeOrPrimary(id: string): string {
     if (this.#random.chance(1, 2)) return id;
     const primaries = this.#cluster.nodeIds.filter((other) => this.#cluster.isPrimary(other));
     return primaries.length === 0 ? id : this.#random.pick(primaries);
@@ -447,14 +447,14 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
     const random = this.#random;
     const others = nodeIds.filter((id) => !this.#group.includes(id));
     // Excluding the leader exposes the entries that it has sent to only some of its followers.
-    const leader = this.#orPrimary(random.pick(nodeIds));
+    const leader = this.#nodeOrPrimary(random.pick(nodeIds));
     const followers = nodeIds.filter((id) => id !== leader);
     this.#group = random.pick([nodeIds, others, followers, nodeIds.filter(() => random.chance(2, 3))]);
     if (this.#group.length === 0) this.#group = [random.pick(nodeIds)];
     this.#electionTimers = 0;
     if (network.length > this.#mix.backlogMax || random.chance(1, 3)) this.#lose(() => true);
     const primary = this.#group.find((id) => this.#cluster.isPrimary(id));
-    if (primary !== undefined && random.chance(1, 2)) this.#clients.askNext(primary);
+    if (primary !== undefined && random.chance(1, 2)) this.#clients.requestNextFrom(primary);
   }
 
   #crash(id: string): void {
@@ -474,14 +474,14 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
   #changeMembers(): void {
     const cluster = this.#cluster;
     const random = this.#random;
-    const asked = this.#orPrimary(random.pick(this.#group));
-    if (!cluster.takesChanges(asked)) return;
-    const members = cluster.membersOf(asked);
+    const target = this.#nodeOrPrimary(random.pick(this.#group));
+    if (!cluster.acceptsChanges(target)) return;
+    const members = cluster.membersOf(target);
     const absent = cluster.nodeIds.filter((id) => !members.includes(id));
     const mayShrink = (members.length - 1) * 2 > cluster.nodeIds.length;
     if (mayShrink && (absent.length === 0 || random.chance(1, 2)))
-      cluster.change('remove', random.pick(members), asked);
-    else if (absent.length > 0) cluster.change('add', random.pick(absent), asked);
+      cluster.change('remove', random.pick(members), target);
+    else if (absent.length > 0) cluster.change('add', random.pick(absent), target);
   }
 
   /** Fires one of the group's timers. */
@@ -496,14 +496,14 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
 
   #warmUp(): void {
     const cluster = this.#cluster;
-    if (this.#step % 16 === 0) this.#clients.askNext(this.#orPrimary(this.#random.pick(this.#group)));
+    if (this.#step % 16 === 0) this.#clients.requestNextFrom(this.#nodeOrPrimary(this.#random.pick(this.#group)));
     else if (cluster.syncAny()) return;
     else if (cluster.network.length > 0) cluster.deliver(0);
     else this.#fireTimer();
   }
 
   #proceed(): void {
-    if (this.#passMessage()) return;
+    if (this.#processMessage()) return;
     for (const id of this.#group) if (this.#cluster.sync(id)) return;
     this.#endIdleness();
   }
@@ -524,8 +524,8 @@ export class RandomSteps<State, Config, B extends Body, D extends Description> i
       this.#regroup();
     else if (primary !== undefined && mayBurst && random.chance(idlePercent, patience * 100)) {
       // The burst then meets a request in progress.
-      this.#clients.askNext(primary);
-      this.#burst = { node: primary, fault: random.pick(this.#mix.faults), step: this.#soon() };
+      this.#clients.requestNextFrom(primary);
+      this.#burst = { node: primary, fault: random.pick(this.#mix.faults), step: this.#nearFutureStep() };
     } else this.#fireTimer();
   }
 }

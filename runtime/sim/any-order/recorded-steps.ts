@@ -4,12 +4,12 @@
  */
 import type { MessageAt, Step, TimedStep } from '../../../harness/schedule/step-syntax.ts';
 import type { Message } from '../../../node-contract/message.ts';
-import type { Act } from './stepped-cluster.ts';
+import type { ChosenStep } from './stepped-cluster.ts';
 
 type Event =
   | { readonly at: number; readonly left: Message }
   /** `isStep` distinguishes any-order steps from actions that happened in order. */
-  | { readonly at: number; readonly act: Act; readonly isStep: boolean };
+  | { readonly at: number; readonly act: ChosenStep; readonly isStep: boolean };
 
 export class RecordedSteps {
   readonly #events: Event[] = [];
@@ -18,7 +18,7 @@ export class RecordedSteps {
     this.#events.push({ at, left: message });
   }
 
-  act(at: number, act: Act, isStep: boolean): void {
+  act(at: number, act: ChosenStep, isStep: boolean): void {
     this.#events.push({ at, act, isStep });
   }
 
@@ -39,13 +39,17 @@ export class RecordedSteps {
   }
 }
 
-function stepOf(act: Act, inFlight: InFlight, comesLater: (message: Message) => boolean): Step | undefined {
+function stepOf(
+  act: ChosenStep,
+  inFlight: InFlight,
+  isDeliveredLater: (message: Message) => boolean,
+): Step | undefined {
   if (!('message' in act)) return act;
   const { does, message } = act;
   const found = inFlight.find(message);
   // A copy that is never followed by another delivery was recorded as the delivery, so nothing is left to lose.
   if (found.place === 0) return undefined;
-  if (comesLater(message)) return does === 'lose' ? undefined : { does: 'copy', message: found };
+  if (isDeliveredLater(message)) return does === 'lose' ? undefined : { does: 'copy', message: found };
   inFlight.remove(message);
   return { does, message: found };
 }
@@ -55,7 +59,7 @@ class InFlight {
   readonly #kinds = new Map<string, Message[]>();
   readonly #sentAt = new Map<Message, number>();
 
-  #alike({ src, dest, body }: Message): Message[] {
+  #sameKind({ src, dest, body }: Message): Message[] {
     const kind = `${src}>${dest} ${body.type}`;
     const known = this.#kinds.get(kind);
     if (known !== undefined) return known;
@@ -66,18 +70,18 @@ class InFlight {
 
   add(message: Message, at: number): void {
     this.#sentAt.set(message, at);
-    this.#alike(message).push(message);
+    this.#sameKind(message).push(message);
   }
 
   find(message: Message): MessageAt {
     const { src, dest, body } = message;
     const since = this.#sentAt.get(message) as number;
-    const recent = this.#alike(message).filter((other) => (this.#sentAt.get(other) as number) >= since);
+    const recent = this.#sameKind(message).filter((other) => (this.#sentAt.get(other) as number) >= since);
     return { from: src, to: dest, type: body.type, place: recent.indexOf(message) + 1, since };
   }
 
   remove(message: Message): void {
-    const alike = this.#alike(message);
-    alike.splice(alike.indexOf(message), 1);
+    const sameKind = this.#sameKind(message);
+    sameKind.splice(sameKind.indexOf(message), 1);
   }
 }

@@ -36,14 +36,14 @@ export class ScheduledSteps implements Steps {
   step(): void {
     const { steps } = this.#options;
     const { nextAt } = this;
-    for (let timed = steps[this.#next]; timed?.at === nextAt; timed = steps[++this.#next]) this.#do(timed.step);
+    for (let timed = steps[this.#next]; timed?.at === nextAt; timed = steps[++this.#next]) this.#execute(timed.step);
   }
 
   end(): void {
     for (const { id, state } of this.#cluster.nodes) if (state === undefined) this.#cluster.start(id);
   }
 
-  #do(step: Step): void {
+  #execute(step: Step): void {
     const cluster = this.#cluster;
     if ('message' in step) {
       // A delay has no meaning here, because messages have no arrival times.
@@ -55,8 +55,8 @@ export class ScheduledSteps implements Steps {
       return;
     }
     if ('by' in step) {
-      const canAsk = cluster.isChangeable && cluster.node(step.by).state !== undefined;
-      if (canAsk) cluster.change(step.does, step.node, step.by);
+      const canRequest = cluster.isChangeable && cluster.node(step.by).state !== undefined;
+      if (canRequest) cluster.change(step.does, step.node, step.by);
       return;
     }
     const { isTimed } = this.#options;
@@ -64,7 +64,7 @@ export class ScheduledSteps implements Steps {
     if (step.does === 'start') {
       if (state === undefined) cluster.start(id);
     } else if (state === undefined) return;
-    else if (step.does === 'ask') this.#options.clients.askNext(id);
+    else if (step.does === 'ask') this.#options.clients.requestNextFrom(id);
     else if (step.does === 'sync') cluster.sync(id);
     else if (step.does === 'bump') {
       if (!isTimed) cluster.bump(id, step.ms);
@@ -77,10 +77,10 @@ export class ScheduledSteps implements Steps {
   }
 
   #positionOf({ from, to, type, place, since = 0 }: MessageAt): number | undefined {
-    let left = place;
+    let remaining = place;
     const position = this.#cluster.network.findIndex((message) => {
-      const isAlike = message.src === from && message.dest === to && message.body.type === type;
-      return isAlike && (this.#options.sentAt.get(message) as number) >= since && --left === 0;
+      const isSameKind = message.src === from && message.dest === to && message.body.type === type;
+      return isSameKind && (this.#options.sentAt.get(message) as number) >= since && --remaining === 0;
     });
     return position < 0 ? undefined : position;
   }

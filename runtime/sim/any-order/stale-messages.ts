@@ -44,16 +44,16 @@ export class StaleMessages<B extends Body> {
   }
 
   /** Chooses at most one message of each sender and type that was sent to a node in an earlier era. */
-  draw(dest: string): readonly Message<B>[] {
+  chooseStale(dest: string): readonly Message<B>[] {
     const random = this.#random;
-    const drawn: Message<B>[] = [];
+    const chosen: Message<B>[] = [];
     for (const types of this.#sent.get(dest)?.values() ?? []) {
       for (const eras of types.values()) {
         const stale = eras.filter(({ message, era }) => era !== this.#eraOf(message));
-        if (stale.length > 0) drawn.push((random.chance(1, 2) ? stale.at(-1)! : random.pick(stale)).message);
+        if (stale.length > 0) chosen.push((random.chance(1, 2) ? stale.at(-1)! : random.pick(stale)).message);
       }
     }
-    return random.shuffle(drawn);
+    return random.shuffle(chosen);
   }
 }
 

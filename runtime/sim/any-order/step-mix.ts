@@ -55,14 +55,14 @@ export interface StepMix {
   readonly warmUpReplies: number;
 }
 
-interface Abilities {
+interface SystemCapabilities {
   /** Whether the system trusts its clocks. */
   readonly isTimed: boolean;
   /** Whether it supports membership changes. */
   readonly isChangeable: boolean;
 }
 
-export function drawStepMix(random: Random, { isTimed, isChangeable }: Abilities): StepMix {
+export function chooseStepMix(random: Random, { isTimed, isChangeable }: SystemCapabilities): StepMix {
   const isPossible = (fault: BurstFault): boolean => (fault === 'bump' ? !isTimed : fault !== 'change' || isChangeable);
   // Some bugs need a long stretch of progress, such as several moves of a shard or the life of a lease.
   const isGentle = random.chance(isTimed ? 3 : 1, 5);

@@ -46,7 +46,7 @@ export interface Node<State, B extends Body> {
 }
 
 /** A step that the caller has chosen. */
-export type Act<B extends Body = Body> =
+export type ChosenStep<B extends Body = Body> =
   | { readonly does: 'deliver' | 'lose'; readonly message: Message<B> }
   | Exclude<Step, { readonly message: MessageAt }>;
 
@@ -78,7 +78,7 @@ export interface Options<Config, B extends Body> {
   /** Called when a message between nodes reaches a running node. */
   readonly onArrive?: ((message: Message<B>) => void) | undefined;
   /** Called for each chosen step, before it takes effect. */
-  readonly onAct?: ((act: Act<B>) => void) | undefined;
+  readonly onAct?: ((act: ChosenStep<B>) => void) | undefined;
   /** Called with a step's effects, before any of them is performed. */
   readonly onDecided?:
     | ((node: string, event: Event<B>, effects: readonly Effect<B>[], description: Description) => void)
@@ -220,20 +220,20 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     let released = 0;
     while (released < waiting.length && (waiting[released] as Waiting<B>).afterSync <= done) released++;
     node.waiting = without(waiting, released);
-    for (let i = 0; i < released; i++) this.#leave((waiting[i] as Waiting<B>).message);
+    for (let i = 0; i < released; i++) this.#transmit((waiting[i] as Waiting<B>).message);
     return true;
   }
 
-  /** Delivers the message at a position in `network`. With `again`, it also stays in flight. */
-  deliver(position: number, again = false): void {
+  /** Delivers the message at a position in `network`. With `keepsInFlight`, it also stays in flight. */
+  deliver(position: number, keepsInFlight = false): void {
     const message = this.network[position];
     if (message === undefined) throw new Error(`there is no message ${position}`);
-    if (!again) removeAt(this.network, position);
-    this.bring(message);
+    if (!keepsInFlight) removeAt(this.network, position);
+    this.deliverMessage(message);
   }
 
   /** Delivers a previously sent message, even if it is no longer in `network`. It is lost if its receiver is down. */
-  bring(message: Message<B>): void {
+  deliverMessage(message: Message<B>): void {
     this.#options.onAct?.({ does: 'deliver', message });
     const node = this.node(message.dest);
     if (node.state === undefined) return;
@@ -261,7 +261,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
   }
 
   /** Whether this node accepts membership changes. */
-  takesChanges(id: string): boolean {
+  acceptsChanges(id: string): boolean {
     return this.#system.membership?.byAnyNode ? this.node(id).state !== undefined : this.isPrimary(id);
   }
 
@@ -294,15 +294,16 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     return this.replies.find(({ dest, body }) => dest === client && body.in_reply_to === msgId)?.body;
   }
 
-  /** Syncs and delivers messages, oldest first, until the cluster is quiescent. The nodes in `cut` are isolated. */
-  settle(cut: readonly string[] = []): void {
-    const isCut = ({ src, dest }: Message): boolean => src !== dest && (cut.includes(src) || cut.includes(dest));
+  /** Syncs and delivers messages, oldest first, until the cluster is quiescent. The nodes in `isolated` are isolated. */
+  settle(isolated: readonly string[] = []): void {
+    const isBlocked = ({ src, dest }: Message): boolean =>
+      src !== dest && (isolated.includes(src) || isolated.includes(dest));
     for (let steps = 0; steps < 10_000; steps++) {
       const synced = this.nodeIds.filter((id) => this.sync(id)).length;
       const message = this.network[0];
       if (message === undefined) {
         if (synced === 0) return;
-      } else if (isCut(message)) this.network.shift();
+      } else if (isBlocked(message)) this.network.shift();
       else this.deliver(0);
     }
     throw new Error('the cluster did not become quiescent');
@@ -322,7 +323,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
       switch (effect.type) {
         case 'send': {
           const message = { src: node.id, dest: effect.to, body: effect.body };
-          if (node.syncs.length === 0) this.#leave(message);
+          if (node.syncs.length === 0) this.#transmit(message);
           else node.waiting.push({ message, afterSync: node.syncsRequested });
           break;
         }
@@ -353,7 +354,7 @@ export class SteppedCluster<State, Config, B extends Body, D extends Description
     this.#observe(node);
   }
 
-  #leave(message: Message<B>): void {
+  #transmit(message: Message<B>): void {
     if (isClientId(message.dest)) this.replies.push(message);
     else {
       this.#options.onLeave?.(message);

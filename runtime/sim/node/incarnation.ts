@@ -88,7 +88,7 @@ export class Incarnation {
    * Completes a request to the thread pool or the kernel, in the caller's async context. By default the delay is
    * random, so that concurrent requests complete in any order.
    */
-  complete(work: () => void, delayNs = clientLatency.draw(this.timing)): void {
+  complete(work: () => void, delayNs = clientLatency.sample(this.timing)): void {
     const context = new AsyncResource('SimulatedRequest');
     this.refs++;
     this.after(delayNs, () => {

@@ -52,6 +52,6 @@ export class TimedClients {
   }
 
   #afterLatency(kind: number, node: NodeHost, payload: Request | Reply | Completion): void {
-    this.#cluster.queue.push(this.#cluster.now + clientLatency.draw(this.#random), kind, node.index, payload);
+    this.#cluster.queue.push(this.#cluster.now + clientLatency.sample(this.#random), kind, node.index, payload);
   }
 }

@@ -5,7 +5,7 @@
  */
 
 import { nsPerMs } from '../../../history/time-units.ts';
-import { type Strobe, strobeAhead } from '../../strobe.ts';
+import { type Strobe, strobeOffset } from '../../strobe.ts';
 
 const million = 1_000_000;
 
@@ -24,7 +24,7 @@ export class NodeClock {
   #strobeSinceNs = 0;
   /** The simulated time of the last rate change. */
   #sinceNs = 0;
-  #monotonicNsThen = 0;
+  #baseMonotonicNs = 0;
 
   /** @param naturalDriftPpm The drift without any fault, to which `reset` returns. */
   constructor(skewNs: number, naturalDriftPpm: number) {
@@ -36,20 +36,20 @@ export class NodeClock {
   /** Returns the monotonic clock's reading at simulated time `now`. */
   monotonicNs(now: number): number {
     const elapsed = now - this.#sinceNs;
-    return this.#monotonicNsThen + elapsed + Math.floor((elapsed * this.#driftPpm) / million);
+    return this.#baseMonotonicNs + elapsed + Math.floor((elapsed * this.#driftPpm) / million);
   }
 
   /** Returns the wall clock's reading at simulated time `now`, rounded down. */
   wallMs(now: number): number {
-    const strobeNs = this.#strobe === undefined ? 0 : strobeAhead(this.#strobe, now - this.#strobeSinceNs);
+    const strobeNs = this.#strobe === undefined ? 0 : strobeOffset(this.#strobe, now - this.#strobeSinceNs);
     return epochMs + Math.floor((this.monotonicNs(now) + this.#skewNs + this.#bumpNs + strobeNs) / nsPerMs);
   }
 
   /** Returns the simulated time, no earlier than `now`, when the monotonic clock reaches `monotonicNs` at this rate. */
   whenMonotonic(monotonicNs: number, now: number): number {
-    const left = monotonicNs - this.monotonicNs(now);
-    if (left <= 0) return now;
-    return now + Math.ceil((left * million) / (million + this.#driftPpm));
+    const remainingNs = monotonicNs - this.monotonicNs(now);
+    if (remainingNs <= 0) return now;
+    return now + Math.ceil((remainingNs * million) / (million + this.#driftPpm));
   }
 
   bump(deltaMs: number): void {
@@ -64,7 +64,7 @@ export class NodeClock {
 
   /** Sets a drift on top of the natural one. The caller must reschedule pending timers. */
   drift(partsPerMillion: number, now: number): void {
-    this.#monotonicNsThen = this.monotonicNs(now);
+    this.#baseMonotonicNs = this.monotonicNs(now);
     this.#sinceNs = now;
     this.#driftPpm = this.#naturalDriftPpm + partsPerMillion;
   }
@@ -73,6 +73,6 @@ export class NodeClock {
   reset(now: number): void {
     this.drift(0, now);
     this.#strobe = undefined;
-    this.#bumpNs = now - this.#monotonicNsThen;
+    this.#bumpNs = now - this.#baseMonotonicNs;
   }
 }

@@ -114,7 +114,7 @@ describe('disk faults', () => {
   test('a failed sync loses its writes, which is detectable only after a later write', () => {
     const disk = written(1);
     disk.write(append(2));
-    disk.forget(1);
+    disk.dropFailedWrites(1);
     expect(disk.isDamaged).toBe(false);
     disk.write(append(3));
     disk.sync(1);

@@ -80,7 +80,7 @@ export class Disk {
   }
 
   /** Drops the oldest `count` writes after their sync failed and the node chose to continue. */
-  forget(count: number): void {
+  dropFailedWrites(count: number): void {
     if (count === 0) return;
     this.#unsynced.splice(0, count);
     this.#gap ??= 'hidden';
@@ -97,13 +97,13 @@ export class Disk {
   }
 
   /** Simulates a crash: a random prefix of the unsynced writes survives, and the last of them may be torn. */
-  crash(random: Random, how: Crash = 'usual'): void {
+  crash(random: Random, crashKind: Crash = 'usual'): void {
     const unsynced = this.#unsynced;
     this.#unsynced = [];
     const isCacheLost = this.#cached.length > 0;
     this.#cached = [];
-    if (how === 'lose-unfsynced' || isCacheLost) return;
-    const kept = how === 'usual' ? random.below(unsynced.length + 1) : unsynced.length;
+    if (crashKind === 'lose-unfsynced' || isCacheLost) return;
+    const kept = crashKind === 'usual' ? random.below(unsynced.length + 1) : unsynced.length;
     if (this.#gap !== undefined) {
       this.#writeBehindGap(kept);
       return;
@@ -111,9 +111,9 @@ export class Disk {
     for (let i = 0; i < kept - 1; i++) this.#store(unsynced[i] as Write);
     const last = kept > 0 ? unsynced[kept - 1] : undefined;
     if (last?.type === 'append') {
-      const entries = random.below(last.entries.length + (how === 'torn-write' ? 0 : 1));
+      const entries = random.below(last.entries.length + (crashKind === 'torn-write' ? 0 : 1));
       this.#store(entries === last.entries.length ? last : { ...last, entries: last.entries.slice(0, entries) });
-    } else if (last !== undefined && how === 'usual') {
+    } else if (last !== undefined && crashKind === 'usual') {
       this.#store(last);
     }
   }

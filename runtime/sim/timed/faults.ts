@@ -177,7 +177,7 @@ export class FaultInjector {
   /** Kills a node. Half of the time it dies immediately, and otherwise between two effects of an upcoming step. */
   #kill(node: NodeHost): boolean {
     if (node.condition === 'down') return false;
-    if (node.paused || node.isHeld || this.#random.chance(1, 2)) {
+    if (node.paused || node.isAtTrigger || this.#random.chance(1, 2)) {
       node.kill();
     } else {
       node.killInNextStep();

@@ -10,7 +10,7 @@ const cases = [
 
 describe.each(cases)('$name latency', ({ distribution, minUs, medianUs, maxUs }) => {
   const random = randomStream(1, 'latency');
-  const draws = Array.from({ length: 20_000 }, () => distribution.draw(random)).sort((a, b) => a - b);
+  const draws = Array.from({ length: 20_000 }, () => distribution.sample(random)).sort((a, b) => a - b);
 
   test('is a whole number of nanoseconds within its bounds', () => {
     expect(draws.every(Number.isInteger)).toBe(true);

@@ -15,7 +15,7 @@ export class LatencyDistribution {
   }
 
   /** Samples a latency in whole nanoseconds. */
-  draw(random: Random): number {
+  sample(random: Random): number {
     const bits = random.uint32();
     const index = bits >>> 26;
     const low = this.#quantilesNs[index] as number;

@@ -32,7 +32,7 @@ export class NodeMessages {
     const random = randomStream(spec.seed, 'network');
     this.network = new Network(nodeIds, random, {
       now: () => cluster.now,
-      latencyNs: () => networkLatency.draw(random),
+      latencyNs: () => networkLatency.sample(random),
       sizeOf: (message) => headerBytes + JSON.stringify(message).length,
       deliver: (delayNs, from, to, message) => this.#putInFlight(cluster.now + delayNs, from, to, message),
     });
@@ -96,7 +96,7 @@ export class NodeMessages {
     }
     const { from, to, type, place } = step.message;
     const [source, target] = [this.#cluster.node(from).index, this.#cluster.node(to).index];
-    const found = this.#cluster.queue.withdraw(
+    const found = this.#cluster.queue.removeMatching(
       (kind, node, payload) =>
         kind === eventKinds.delivery + source && node === target && (payload as Message).body.type === type,
       place,

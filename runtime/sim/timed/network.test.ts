@@ -11,7 +11,7 @@ function setUp() {
   const random = randomStream(7, 'network');
   const network = new Network<number>(['n1', 'n2', 'n3'], random, {
     now: () => clock.now,
-    latencyNs: () => networkLatency.draw(random),
+    latencyNs: () => networkLatency.sample(random),
     sizeOf: () => 1000,
     deliver: (delayNs, from, to, packet) => sent.push({ delayNs, from, to, packet }),
   });
@@ -47,18 +47,18 @@ describe('the simulated network', () => {
 
   test('a loss of 30% drops about 30% of the messages until it is restored', () => {
     const { network, send } = setUp();
-    network.disturb({ f: 'loss', links: [link], percent: 30 });
+    network.applyPacketFault({ f: 'loss', links: [link], percent: 30 });
     const arrived = send(10_000).length;
     expect(arrived).toBeGreaterThan(6700);
     expect(arrived).toBeLessThan(7300);
-    network.disturb({ f: 'loss', links: [{ from: 'n2', to: 'n1' }], percent: 100 });
+    network.applyPacketFault({ f: 'loss', links: [{ from: 'n2', to: 'n1' }], percent: 100 });
     network.restore();
     expect(send(1000)).toHaveLength(1000);
   });
 
   test('a duplicate arrives after the original', () => {
     const { network, send } = setUp();
-    network.disturb({ f: 'duplicate', links: [link], percent: 100 });
+    network.applyPacketFault({ f: 'duplicate', links: [link], percent: 100 });
     const [first, copy, ...rest] = send(1);
     expect(rest).toEqual([]);
     expect(copy!.packet).toBe(first!.packet);
@@ -67,7 +67,7 @@ describe('the simulated network', () => {
 
   test('a delay adds its time, plus or minus the jitter', () => {
     const { network, send } = setUp();
-    network.disturb({ f: 'delay', links: [link], timeMs: 100, jitterMs: 10 });
+    network.applyPacketFault({ f: 'delay', links: [link], timeMs: 100, jitterMs: 10 });
     for (const { delayNs } of send(500)) {
       expect(delayNs).toBeGreaterThanOrEqual(90_000_000);
       expect(delayNs).toBeLessThanOrEqual(140_000_000);
@@ -76,7 +76,7 @@ describe('the simulated network', () => {
 
   test('reordered messages wait longer than any latency', () => {
     const { network, send } = setUp();
-    network.disturb({ f: 'reorder', links: [link], percent: 50 });
+    network.applyPacketFault({ f: 'reorder', links: [link], percent: 50 });
     const delays = send(1000).map(({ delayNs }) => delayNs);
     expect(Math.max(...delays)).toBeGreaterThan(30_000_000);
     expect(delays.filter((delayNs) => delayNs < 10_000_000).length).toBeGreaterThan(400);
@@ -84,7 +84,7 @@ describe('the simulated network', () => {
 
   test('corrupt messages are dropped at the given rate until the link is restored', () => {
     const { network, send } = setUp();
-    network.disturb({ f: 'corrupt', links: [link], percent: 20 });
+    network.applyPacketFault({ f: 'corrupt', links: [link], percent: 20 });
     const arrived = send(10_000).length;
     expect(arrived).toBeGreaterThan(7700);
     expect(arrived).toBeLessThan(8300);
@@ -95,7 +95,7 @@ describe('the simulated network', () => {
   test('a rate limit serializes messages and queues them for up to a second', () => {
     const { network, send, clock } = setUp();
     // 1000 bytes take 100 ms.
-    network.disturb({ f: 'rate', links: [link], bitsPerSecond: 80_000 });
+    network.applyPacketFault({ f: 'rate', links: [link], bitsPerSecond: 80_000 });
     const delays = send(20).map(({ delayNs }) => delayNs);
     expect(delays).toHaveLength(11);
     for (const [i, delayNs] of delays.entries()) {
@@ -110,7 +110,7 @@ describe('the simulated network', () => {
 
   test('held messages wait and are all delivered on release', () => {
     const { network, send } = setUp();
-    network.disturb({ f: 'hold', links: [link] });
+    network.applyPacketFault({ f: 'hold', links: [link] });
     expect(send(5)).toEqual([]);
     network.release();
     expect(send(0).map(({ packet }) => packet)).toEqual([0, 1, 2, 3, 4]);

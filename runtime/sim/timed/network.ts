@@ -44,7 +44,7 @@ export class Network<Packet> {
   readonly #indexOf: ReadonlyMap<string, number>;
   readonly #size: number;
   readonly #transport: Transport<Packet>;
-  readonly #cut: Uint8Array;
+  readonly #blocked: Uint8Array;
   readonly #lossPercent: Float64Array;
   readonly #duplicatePercent: Float64Array;
   readonly #reorderPercent: Float64Array;
@@ -58,7 +58,7 @@ export class Network<Packet> {
   readonly #held: Uint8Array;
   readonly #waiting: { readonly from: number; readonly to: number; readonly packet: Packet }[] = [];
   /** False while no packet fault is active, which enables a fast path. */
-  #disturbed = false;
+  #hasPacketFault = false;
 
   constructor(nodeIds: readonly string[], random: Random, transport: Transport<Packet>) {
     this.#random = random;
@@ -66,7 +66,7 @@ export class Network<Packet> {
     this.#indexOf = new Map(nodeIds.map((id, index) => [id, index]));
     this.#size = nodeIds.length;
     const links = nodeIds.length * nodeIds.length;
-    this.#cut = new Uint8Array(links);
+    this.#blocked = new Uint8Array(links);
     this.#lossPercent = new Float64Array(links);
     this.#duplicatePercent = new Float64Array(links);
     this.#reorderPercent = new Float64Array(links);
@@ -80,16 +80,16 @@ export class Network<Packet> {
 
   send(from: number, to: number, packet: Packet): void {
     const latency = this.#transport.latencyNs();
-    if (this.#disturbed) this.#sendDisturbed(from, to, packet, latency);
+    if (this.#hasPacketFault) this.#sendWithFaults(from, to, packet, latency);
     else this.#transport.deliver(latency, from, to, packet);
   }
 
   /** Whether a packet that arrives now gets through. */
   admits(from: number, to: number): boolean {
-    return this.#cut[from * this.#size + to] === 0;
+    return this.#blocked[from * this.#size + to] === 0;
   }
 
-  #sendDisturbed(from: number, to: number, packet: Packet, latency: number): void {
+  #sendWithFaults(from: number, to: number, packet: Packet, latency: number): void {
     const link = from * this.#size + to;
     const random = this.#random;
     if (this.#held[link] === 1) {
@@ -101,25 +101,25 @@ export class Network<Packet> {
     let delay = latency + (this.#delayNs[link] as number) + (jitter === 0 ? 0 : random.below(2 * jitter) - jitter);
     if (this.#happens(this.#reorderPercent[link] as number)) delay += random.below(reorderDelayNsMax);
     if (this.#happens(this.#corruptPercent[link] as number)) return;
-    const turnNs = this.#takeTurn(link, packet);
-    if (turnNs === undefined) return;
-    const arrivalNs = Math.max(0, delay) + turnNs;
+    const queueingNs = this.#enqueue(link, packet);
+    if (queueingNs === undefined) return;
+    const arrivalNs = Math.max(0, delay) + queueingNs;
     this.#transport.deliver(arrivalNs, from, to, packet);
     if (this.#happens(this.#duplicatePercent[link] as number)) {
-      this.#transport.deliver(arrivalNs + networkLatency.draw(random), from, to, packet);
+      this.#transport.deliver(arrivalNs + networkLatency.sample(random), from, to, packet);
     }
   }
 
   /** Queues a packet on a link. Returns the time until it is transmitted, or undefined if the queue is full. */
-  #takeTurn(link: number, packet: Packet): number | undefined {
+  #enqueue(link: number, packet: Packet): number | undefined {
     const nsPerBit = this.#nsPerBit[link] as number;
     if (nsPerBit === 0) return 0;
     const now = this.#transport.now();
-    const begins = Math.max(now, this.#busyUntil[link] as number);
-    if (begins - now > queueNsMax) return undefined;
-    const ends = begins + Math.ceil(8 * this.#transport.sizeOf(packet) * nsPerBit);
-    this.#busyUntil[link] = ends;
-    return ends - now;
+    const startNs = Math.max(now, this.#busyUntil[link] as number);
+    if (startNs - now > queueNsMax) return undefined;
+    const endNs = startNs + Math.ceil(8 * this.#transport.sizeOf(packet) * nsPerBit);
+    this.#busyUntil[link] = endNs;
+    return endNs - now;
   }
 
   #happens(percent: number): boolean {
@@ -142,7 +142,7 @@ export class Network<Packet> {
       case 'corrupt':
       case 'rate':
       case 'hold':
-        this.disturb(fault);
+        this.applyPacketFault(fault);
         return true;
       case 'release':
         this.release();
@@ -156,16 +156,16 @@ export class Network<Packet> {
   }
 
   /** Blocks exactly these links, replacing any earlier partition. */
-  partition(cut: readonly Link[]): void {
-    this.#cut.fill(0);
-    for (const link of cut) this.#cut[this.#linkIndex(link)] = 1;
+  partition(blocked: readonly Link[]): void {
+    this.#blocked.fill(0);
+    for (const link of blocked) this.#blocked[this.#linkIndex(link)] = 1;
   }
 
   heal(): void {
-    this.#cut.fill(0);
+    this.#blocked.fill(0);
   }
 
-  disturb(fault: PacketFault): void {
+  applyPacketFault(fault: PacketFault): void {
     for (const link of fault.links) {
       const index = this.#linkIndex(link);
       switch (fault.f) {
@@ -194,7 +194,7 @@ export class Network<Packet> {
           break;
       }
     }
-    this.#disturbed = true;
+    this.#hasPacketFault = true;
   }
 
   /** Sends the held messages in their original order. */
@@ -216,7 +216,7 @@ export class Network<Packet> {
     ]) {
       column.fill(0);
     }
-    this.#disturbed = false;
+    this.#hasPacketFault = false;
     this.release();
   }
 

@@ -14,7 +14,7 @@ import type { NodeClock } from './clock.ts';
 import { type Crash, Disk } from './disk.ts';
 import { dropFirst } from './drop-first.ts';
 import { syncLatency } from './latency.ts';
-import type { Stop, TriggerWatch } from './trigger-watch.ts';
+import type { StopPoint, TriggerWatch } from './trigger-watch.ts';
 
 /** A slowed node's step takes this long, multiplied by its slowdown factor. At full speed a step takes no time. */
 const slowStepNs = 100_000;
@@ -48,12 +48,12 @@ type Deferred =
   | { readonly type: 'sync-failed'; readonly sync: RunningSync; readonly error: SyncError };
 
 /** The remainder of a step that is suspended at a trigger. */
-interface Held {
+interface SuspendedStep {
   readonly effects: readonly Effect[];
   /** The index of the first effect that has not been performed. */
   readonly from: number;
   /** The step's remaining stops. */
-  readonly stops: readonly Stop[];
+  readonly stops: readonly StopPoint[];
 }
 
 interface WaitingSend {
@@ -73,7 +73,7 @@ export interface SimulationCallbacks {
   scheduleStepEnd(node: NodeHost, incarnation: number, at: number): void;
   log(node: NodeHost, text: string): void;
   mark(name: string): void;
-  /** Called when the node reaches watched triggers. It stays suspended until `goOn`. */
+  /** Called when the node reaches watched triggers. It stays suspended until `continueAfterTrigger`. */
   reached(node: NodeHost, triggers: readonly string[]): void;
   /** Called after each step, once all its effects have been performed. */
   stepped(node: NodeHost, description: Description): void;
@@ -95,7 +95,7 @@ export class NodeHost {
   readonly #system: NodeSystem;
   #config: unknown;
   readonly #nodeIds: readonly string[];
-  readonly #surroundings: SimulationCallbacks;
+  readonly #callbacks: SimulationCallbacks;
   readonly #timerRandom: Random;
   readonly #diskRandom: Random;
   readonly #diskFaultRandom: Random;
@@ -126,7 +126,7 @@ export class NodeHost {
   #wroteSinceSync = false;
   #waitingSends: WaitingSend[] = [];
   #deferred: Deferred[] = [];
-  #held: Held | undefined;
+  #suspendedStep: SuspendedStep | undefined;
   /** The duration of each step, which is 0 at full speed. */
   #stepNs = 0;
   /** Whether a slowed step is in progress. */
@@ -146,7 +146,7 @@ export class NodeHost {
     readonly diskRandom: Random;
     /** A separate random stream for disk faults. */
     readonly diskFaultRandom: Random;
-    readonly surroundings: SimulationCallbacks;
+    readonly callbacks: SimulationCallbacks;
     readonly triggers: TriggerWatch | undefined;
     /** Whether to freeze all effects, to catch a node that mutates them later. */
     readonly paranoid: boolean;
@@ -161,7 +161,7 @@ export class NodeHost {
     this.#timerRandom = options.timerRandom;
     this.#diskRandom = options.diskRandom;
     this.#diskFaultRandom = options.diskFaultRandom;
-    this.#surroundings = options.surroundings;
+    this.#callbacks = options.callbacks;
     this.#triggers = options.triggers;
     this.#paranoid = options.paranoid;
   }
@@ -177,7 +177,7 @@ export class NodeHost {
     if (this.alive) return false;
     const machine = this.disk.isDamaged ? this.#system.onDamagedDisk?.(this.#config) : this.#system;
     if (machine === undefined) {
-      this.#surroundings.log(this, 'cannot start: its disk has lost synced data');
+      this.#callbacks.log(this, 'cannot start: its disk has lost synced data');
       return false;
     }
     this.#machine = machine;
@@ -206,7 +206,7 @@ export class NodeHost {
 
   /** Whether incoming events must be deferred. */
   get #isSuspended(): boolean {
-    return this.paused || this.#busy || this.#held !== undefined;
+    return this.paused || this.#busy || this.#suspendedStep !== undefined;
   }
 
   receive(message: Message): void {
@@ -217,10 +217,10 @@ export class NodeHost {
   /** Handles a timer's queued event. The timer fires if it is active and due, and is rescheduled if it was extended. */
   timerDue(timer: Timer): void {
     // This event is stale: the timer was rescheduled for an earlier time.
-    if (timer.scheduledAt !== this.#surroundings.now) return;
+    if (timer.scheduledAt !== this.#callbacks.now) return;
     timer.scheduledAt = Number.POSITIVE_INFINITY;
     if (!timer.active) return;
-    if (this.clock.monotonicNs(this.#surroundings.now) < timer.deadlineNs) {
+    if (this.clock.monotonicNs(this.#callbacks.now) < timer.deadlineNs) {
       this.#schedule(timer);
     } else if (this.#isSuspended) {
       this.#deferred.push({ type: 'timer', timer });
@@ -261,18 +261,18 @@ export class NodeHost {
 
   /** Reports a failed sync to the node, which either stops or continues without that sync's writes. */
   #syncFailed(sync: RunningSync, error: SyncError): void {
-    this.#surroundings.mark('sync-failed');
+    this.#callbacks.mark('sync-failed');
     const effects = this.#call('sync-failed', () =>
       this.#machine.syncFailed?.(this.#state, { type: 'sync-failed', nowMs: this.#nowMs(), error }),
     );
     if (effects === undefined) {
-      this.#surroundings.log(this, `stops: a sync failed with ${error}`);
+      this.#callbacks.log(this, `stops: a sync failed with ${error}`);
       this.kill();
       this.#stoppedByDisk = true;
       if (sync === this.#outlivedSync) this.start();
       return;
     }
-    this.disk.forget(sync.writes);
+    this.disk.dropFailedWrites(sync.writes);
     this.#syncRunning = false;
     this.#wroteSinceSync = true;
     this.#applyStep(effects);
@@ -287,15 +287,15 @@ export class NodeHost {
   resume(): void {
     if (!this.paused) return;
     this.paused = false;
-    this.#finishHeldStep();
-    this.#catchUp();
+    this.#finishSuspendedStep();
+    this.#handleDeferred();
   }
 
   /** Continues after a trigger, unless the node was killed or paused there. */
-  goOn(): void {
+  continueAfterTrigger(): void {
     if (this.paused) return;
-    this.#finishHeldStep();
-    this.#catchUp();
+    this.#finishSuspendedStep();
+    this.#handleDeferred();
   }
 
   /** Stops watching for triggers. */
@@ -303,15 +303,15 @@ export class NodeHost {
     this.#triggers = undefined;
   }
 
-  get isHeld(): boolean {
-    return this.#held !== undefined;
+  get isAtTrigger(): boolean {
+    return this.#suspendedStep !== undefined;
   }
 
-  #finishHeldStep(): void {
-    const held = this.#held;
-    if (held === undefined) return;
-    this.#held = undefined;
-    this.#performUntilStop(held);
+  #finishSuspendedStep(): void {
+    const suspended = this.#suspendedStep;
+    if (suspended === undefined) return;
+    this.#suspendedStep = undefined;
+    this.#performUntilStop(suspended);
   }
 
   /** Makes the node run at `percent` of full speed. */
@@ -322,18 +322,18 @@ export class NodeHost {
   stepEnded(incarnation: number): void {
     if (incarnation !== this.incarnation || !this.#busy) return;
     this.#busy = false;
-    this.#catchUp();
+    this.#handleDeferred();
   }
 
   /** Handles deferred events until none are left or the node is suspended again. */
-  #catchUp(): void {
+  #handleDeferred(): void {
     while (this.alive && !this.#isSuspended) {
       const event = this.#deferred.shift();
       if (event === undefined) return;
       if (event.type === 'message') this.receive(event.message);
       else if (event.type === 'synced') this.#release(event.satisfies);
       else if (event.type === 'sync-failed') this.#syncFailed(event.sync, event.error);
-      else if (event.timer.active && this.clock.monotonicNs(this.#surroundings.now) >= event.timer.deadlineNs) {
+      else if (event.timer.active && this.clock.monotonicNs(this.#callbacks.now) >= event.timer.deadlineNs) {
         this.#fire(event.timer);
       } else if (event.timer.active) this.#schedule(event.timer);
     }
@@ -355,16 +355,16 @@ export class NodeHost {
   }
 
   /** Kills the node immediately. By default a random prefix of its unsynced writes survives. */
-  kill(how: Crash = 'usual'): void {
+  kill(crashKind: Crash = 'usual'): void {
     if (!this.alive) return;
-    if (this.disk.unsyncedWrites > 0) this.#surroundings.mark('crash-between-write-and-sync');
-    if (how !== 'usual' && this.disk.unsyncedWrites > 0) this.#surroundings.mark(how);
-    this.disk.crash(this.#diskRandom, how);
+    if (this.disk.unsyncedWrites > 0) this.#callbacks.mark('crash-between-write-and-sync');
+    if (crashKind !== 'usual' && this.disk.unsyncedWrites > 0) this.#callbacks.mark(crashKind);
+    this.disk.crash(this.#diskRandom, crashKind);
     this.alive = false;
     this.paused = false;
     this.description = undefined;
     this.#dying = false;
-    this.#held = undefined;
+    this.#suspendedStep = undefined;
     this.#busy = false;
     this.#dyingInWrite = false;
     this.#state = undefined;
@@ -377,7 +377,7 @@ export class NodeHost {
     this.#wroteSinceSync = false;
     this.#waitingSends = [];
     this.#deferred = [];
-    this.#surroundings.died(this);
+    this.#callbacks.died(this);
   }
 
   /** Ends the disk's faults. Restarts the node if a disk fault has stopped it or is about to. */
@@ -388,12 +388,12 @@ export class NodeHost {
   }
 
   drift(partsPerMillion: number): void {
-    this.clock.drift(partsPerMillion, this.#surroundings.now);
+    this.clock.drift(partsPerMillion, this.#callbacks.now);
     this.#rescheduleTimers();
   }
 
   resetClock(): void {
-    this.clock.reset(this.#surroundings.now);
+    this.clock.reset(this.#callbacks.now);
     this.#rescheduleTimers();
   }
 
@@ -402,14 +402,14 @@ export class NodeHost {
   }
 
   #nowMs(): number {
-    return this.clock.wallMs(this.#surroundings.now);
+    return this.clock.wallMs(this.#callbacks.now);
   }
 
   #step(event: Event): void {
     const triggers = this.isStandIn ? undefined : this.#triggers;
     triggers?.before(this.description);
     const effects = this.#stepOrThrow(event);
-    const { now, trace } = this.#surroundings;
+    const { now, trace } = this.#callbacks;
     trace?.stepped(now, this.id, event, effects, this.#machine.describe(this.#state));
     this.#applyStep(effects, triggers);
   }
@@ -418,7 +418,7 @@ export class NodeHost {
   #applyStep(effects: readonly Effect[], triggers?: TriggerWatch): void {
     const count = effects.length;
     if (this.#dying && count > 1) {
-      this.#surroundings.mark('crash-between-effects');
+      this.#callbacks.mark('crash-between-effects');
       this.#perform(effects, 0, 1 + this.#diskRandom.below(count - 1));
       this.kill();
       return;
@@ -432,45 +432,46 @@ export class NodeHost {
   }
 
   /** Performs a step's effects up to its next stop or its end. */
-  #performUntilStop({ effects, from, stops: [stop, ...stops] }: Held): void {
+  #performUntilStop({ effects, from, stops: [stop, ...stops] }: SuspendedStep): void {
     this.#perform(effects, from, stop?.effects ?? effects.length);
     if (stop === undefined) {
       this.#endStep();
       return;
     }
-    this.#held = { effects, from: stop.effects, stops };
-    this.#surroundings.reached(this, stop.triggers);
+    this.#suspendedStep = { effects, from: stop.effects, stops };
+    this.#callbacks.reached(this, stop.triggers);
   }
 
   #endStep(): void {
     this.description = this.#machine.describe(this.#state);
     if (this.#stepNs > 0) {
       this.#busy = true;
-      this.#surroundings.scheduleStepEnd(this, this.incarnation, this.#surroundings.now + this.#stepNs);
+      this.#callbacks.scheduleStepEnd(this, this.incarnation, this.#callbacks.now + this.#stepNs);
     }
-    this.#surroundings.stepped(this, this.description);
+    this.#callbacks.stepped(this, this.description);
   }
 
   #stepOrThrow(event: Event): readonly Effect[] {
     try {
       return this.#machine.step(this.#state, event);
     } catch (error) {
-      const what = event.type === 'message' ? event.message.body.type : event.type === 'timer' ? event.name : 'start';
-      throw this.#threw(what, error);
+      const eventName =
+        event.type === 'message' ? event.message.body.type : event.type === 'timer' ? event.name : 'start';
+      throw this.#threw(eventName, error);
     }
   }
 
   /** Calls a function of the state machine other than `step`, which is too frequent for a closure. */
-  #call<Result>(what: string, call: () => Result): Result {
+  #call<Result>(eventName: string, call: () => Result): Result {
     try {
       return call();
     } catch (error) {
-      throw this.#threw(what, error);
+      throw this.#threw(eventName, error);
     }
   }
 
-  #threw(what: string, cause: unknown): NodeThrew {
-    const when = `at ${this.#surroundings.now / 1e9} s, on ${what}`;
+  #threw(eventName: string, cause: unknown): NodeThrew {
+    const when = `at ${this.#callbacks.now / 1e9} s, on ${eventName}`;
     const message = cause instanceof Error ? cause.message : String(cause);
     return new NodeThrew(withLocation(`${this.id} of ${this.#system.name} threw ${when}: ${message}`, cause), {
       cause,
@@ -484,7 +485,7 @@ export class NodeHost {
       const effect = effects[i] as Effect;
       switch (effect.type) {
         case 'send':
-          if (this.#syncsRequested === this.#syncsDone) this.#surroundings.transmit(this, effect.to, effect.body);
+          if (this.#syncsRequested === this.#syncsDone) this.#callbacks.transmit(this, effect.to, effect.body);
           else this.#waitingSends.push({ to: effect.to, body: effect.body, afterSync: this.#syncsRequested });
           break;
         case 'put':
@@ -506,10 +507,10 @@ export class NodeHost {
           break;
         }
         case 'log':
-          this.#surroundings.log(this, effect.text);
+          this.#callbacks.log(this, effect.text);
           break;
         case 'mark':
-          this.#surroundings.mark(effect.name);
+          this.#callbacks.mark(effect.name);
           break;
       }
     }
@@ -527,9 +528,9 @@ export class NodeHost {
   #startSync(): void {
     this.#syncRunning = true;
     const writes = this.disk.unsyncedWrites;
-    const latencyNs = (syncLatency.draw(this.#diskRandom) + writes * writeLatencyNs) * this.disk.slowness;
+    const latencyNs = (syncLatency.sample(this.#diskRandom) + writes * writeLatencyNs) * this.disk.slowness;
     const sync = { incarnation: this.incarnation, writes, satisfies: this.#syncsRequested };
-    this.#surroundings.scheduleSync(this, sync, this.#surroundings.now + latencyNs);
+    this.#callbacks.scheduleSync(this, sync, this.#callbacks.now + latencyNs);
   }
 
   /** Releases the sends that were waiting for syncs up to `satisfied`. */
@@ -541,7 +542,7 @@ export class NodeHost {
       const send = waiting[count] as WaitingSend;
       if (send.afterSync > satisfied) break;
       count++;
-      this.#surroundings.transmit(this, send.to, send.body);
+      this.#callbacks.transmit(this, send.to, send.body);
     }
     dropFirst(waiting, count);
   }
@@ -553,21 +554,21 @@ export class NodeHost {
       this.#timers.set(name, timer);
     }
     const delayUs = minMs * 1000 + this.#timerRandom.below((maxMs - minMs) * 1000 + 1);
-    const deadlineNs = this.clock.monotonicNs(this.#surroundings.now) + delayUs * 1000;
+    const deadlineNs = this.clock.monotonicNs(this.#callbacks.now) + delayUs * 1000;
     // Most timers are extended repeatedly. Their queued event comes before the new deadline, so it can be reused.
-    const isPutOff =
+    const isPostponed =
       timer.active && deadlineNs > timer.deadlineNs + nsPerMs && timer.scheduledAt < Number.POSITIVE_INFINITY;
     timer.deadlineNs = deadlineNs;
     timer.active = true;
     this.#lastSet = timer;
-    if (!isPutOff) this.#schedule(timer);
+    if (!isPostponed) this.#schedule(timer);
   }
 
   /** Queues an event for a timer, unless it already has one that is early enough. */
   #schedule(timer: Timer): void {
-    const at = this.clock.whenMonotonic(timer.deadlineNs, this.#surroundings.now);
+    const at = this.clock.whenMonotonic(timer.deadlineNs, this.#callbacks.now);
     if (at >= timer.scheduledAt) return;
     timer.scheduledAt = at;
-    this.#surroundings.scheduleTimer(this, timer, at);
+    this.#callbacks.scheduleTimer(this, timer, at);
   }
 }

@@ -28,7 +28,7 @@ describe('the event queue', () => {
             const found = expected.filter(({ id: each }) => each % 2 === step.odd).sort((a, b) => a.id - b.id)[
               step.place - 1
             ];
-            const event = queue.withdraw((_, target) => target === step.odd, step.place);
+            const event = queue.removeMatching((_, target) => target === step.odd, step.place);
             expect(event).toEqual(found && { time: found.time, payload: found.id });
             if (found !== undefined) expected.splice(expected.indexOf(found), 1);
           } else {

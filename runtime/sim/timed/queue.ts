@@ -64,12 +64,12 @@ export class EventQueue<Payload> {
   }
 
   /**
-   * Removes the `place`th matching event in insertion order, counting from 1. Returns undefined if there is none. O(n
+   * Removes the `ordinal`th matching event in insertion order, counting from 1. Returns undefined if there is none. O(n
    * log n).
    */
-  withdraw(
+  removeMatching(
     matches: (kind: number, target: number, payload: Payload) => boolean,
-    place: number,
+    ordinal: number,
   ): { readonly time: number; readonly payload: Payload } | undefined {
     const events = Array.from({ length: this.#size }, (_, i) => ({
       time: this.#times[i] as number,
@@ -80,11 +80,11 @@ export class EventQueue<Payload> {
       .filter(({ slot }) =>
         matches(this.#kinds[slot] as number, this.#targets[slot] as number, this.#payloads[slot] as Payload),
       )
-      .sort((a, b) => a.seq - b.seq)[place - 1];
+      .sort((a, b) => a.seq - b.seq)[ordinal - 1];
     if (found === undefined) return undefined;
     // A sorted array is a valid heap.
-    const left = events.filter((event) => event !== found).sort((a, b) => a.time - b.time || a.seq - b.seq);
-    for (const [i, { time, seq, slot }] of left.entries()) {
+    const remaining = events.filter((event) => event !== found).sort((a, b) => a.time - b.time || a.seq - b.seq);
+    for (const [i, { time, seq, slot }] of remaining.entries()) {
       this.#times[i] = time;
       this.#seqs[i] = seq;
       this.#slots[i] = slot;

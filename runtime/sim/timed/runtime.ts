@@ -72,7 +72,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
   readonly #coveragePoints = new Map<string, number>();
   readonly #invariants: InvariantMonitors<Description>;
   /** The highest progress of any node at the last nemesis op. All nodes must reach it before the final reads. */
-  #goal = 0;
+  #targetProgress = 0;
   #areTimersStopped = false;
 
   constructor(session: Session) {
@@ -101,7 +101,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
           timerRandom: randomStream(seed, `timers-${id}`),
           diskRandom: randomStream(seed, `disk-${id}`),
           diskFaultRandom: randomStream(seed, `disk-faults-${id}`),
-          surroundings: this,
+          callbacks: this,
           triggers:
             test.triggers === undefined || test.triggers.length === 0
               ? undefined
@@ -126,7 +126,7 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
       nodeIds: this.#session.test.nodeIds,
       stateOf: (id) => this.node(id).condition,
       primaries: () => this.#primaries(),
-      hasConverged: () => describeLag(this.nodes, this.#goal) === undefined,
+      hasConverged: () => describeLag(this.nodes, this.#targetProgress) === undefined,
       get atTrigger() {
         return atTriggers[0];
       },
@@ -134,9 +134,9 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
     let decision = this.#decide(decider);
     let events = 0;
     while (!decision.done) {
-      const hasNews = this.#completions.length > 0 || atTriggers.length > 0;
-      if (hasNews || !this.queue.isDueBefore(decision.wakeAt)) {
-        if (!hasNews) {
+      const hasInput = this.#completions.length > 0 || atTriggers.length > 0;
+      if (hasInput || !this.queue.isDueBefore(decision.wakeAt)) {
+        if (!hasInput) {
           if (decision.wakeAt === Number.POSITIVE_INFINITY)
             throw new Error('the simulation is stuck: no events are pending');
           this.now = Math.max(this.now, decision.wakeAt);
@@ -201,8 +201,8 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
     const decision = decider.next(this.now, completions);
     for (const op of decision.record) this.#session.journal.record(op);
     for (const op of decision.invoke) this.#invoke(op);
-    const held = this.#atTriggers.shift();
-    if (held !== undefined) this.node(held.node).goOn();
+    const triggered = this.#atTriggers.shift();
+    if (triggered !== undefined) this.node(triggered.node).continueAfterTrigger();
     return decision;
   }
 
@@ -214,14 +214,14 @@ class Simulation implements SimulationCallbacks, SimulatedCluster {
       const fault = op.value;
       if (isUpgrade(fault)) this.#faults.upgrade(fault);
       else this.#completions.push(this.#faults.inject(fault, this.#atTriggers));
-      this.#goal = highestProgress(this.nodes);
+      this.#targetProgress = highestProgress(this.nodes);
     }
   }
 
   /** Completes a `settle` op once all nodes have reached the goal, or with an error when its time is up. */
   #pollSettle(settle: PendingSettle): void {
     const { op, untilNs } = settle;
-    const lag = describeLag(this.nodes, this.#goal);
+    const lag = describeLag(this.nodes, this.#targetProgress);
     if (lag !== undefined && this.now < untilNs) {
       this.queue.push(this.now + pollIntervalNs, eventKinds.settlePoll, 0, settle);
       return;

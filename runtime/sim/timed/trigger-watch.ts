@@ -8,7 +8,7 @@ import type { Description, Effect } from '../../../node-contract/node.ts';
 import type { Trigger } from '../../../node-contract/system.ts';
 
 /** A point within a step at which the node can be stopped. */
-export interface Stop {
+export interface StopPoint {
   /** The number of the step's effects that are performed before the stop. */
   readonly effects: number;
   /** The triggers that are reached at this point. */
@@ -37,7 +37,7 @@ export class TriggerWatch {
   }
 
   /** Returns the triggers that a step reaches, in order. */
-  after(description: Description, effects: readonly Effect[]): readonly Stop[] {
+  after(description: Description, effects: readonly Effect[]): readonly StopPoint[] {
     const byCount = new Map<number, string[]>();
     for (const [i, { name, condition, primary }] of this.#triggers.entries()) {
       if (primary && !description.primary) continue;

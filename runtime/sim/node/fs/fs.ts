@@ -83,7 +83,7 @@ class Driver {
     );
 
   #syncNs(): number {
-    return syncLatency.draw(this.#program.timing) + Math.round(this.calls.machineDisk.disk.delayMs * nsPerMs);
+    return syncLatency.sample(this.#program.timing) + Math.round(this.calls.machineDisk.disk.delayMs * nsPerMs);
   }
 
   #readInput(target: Buffer, callback: Callback): void {

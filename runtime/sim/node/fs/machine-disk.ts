@@ -148,7 +148,7 @@ export class MachineDisk implements NodeDisk {
 
   sync(node: Node): void {
     this.disk.sync(node);
-    if (this.disk.diedAtMs === undefined) return;
+    if (this.disk.powerFailedAtMs === undefined) return;
     this.#goSilent();
     for (const kill of this.onPowerFailure) kill();
     this.disk.restart();
@@ -160,7 +160,7 @@ export class MachineDisk implements NodeDisk {
     this.disk.inject(fault);
   }
 
-  async keep(): Promise<void> {
+  async syncAll(): Promise<void> {
     this.disk.syncAll();
   }
 

@@ -198,7 +198,7 @@ export class SystemCalls {
       if (device !== undefined) return bytes.length;
       if (!(node instanceof File && flags & (O_WRONLY | O_RDWR))) return fail('EBADF');
       const at = flags & O_APPEND ? node.content.size : position < 0 ? file.position : position;
-      this.machineDisk.disk.requireSpace(node.content.growth(at, bytes.length));
+      this.machineDisk.disk.requireSpace(node.content.bytesToAllocate(at, bytes.length));
       if (bytes.length > 0) this.machineDisk.disk.write(node, at, bytes);
       node.attributes.changedMs = Date.now();
       if (position < 0) file.position = at + bytes.length;

@@ -56,7 +56,7 @@ export function simulatedPlatform(world: World): Platform {
     },
     transmit(from, to, delayNs, arrive) {
       const link = `${from} ${to}`;
-      const time = Math.max(world.now + clientLatency.draw(random), lastArrivals.get(link) ?? 0);
+      const time = Math.max(world.now + clientLatency.sample(random), lastArrivals.get(link) ?? 0);
       lastArrivals.set(link, time);
       world.at(time + Math.round(delayNs), world.harness, arrive);
     },
@@ -67,7 +67,7 @@ function nodeMachineOf(machine: Machine, startFor: (command: Command) => Start):
   const disk = diskOf(machine);
   let latest: SimulatedProcess | undefined;
   disk.addVolume(folder);
-  void disk.keep();
+  void disk.syncAll();
   disk.onPowerFailure.add(() => latest?.signal('SIGKILL'));
   return {
     spawn(command, events) {

@@ -90,7 +90,7 @@ export class SimulatedProcess implements RunningProcess {
     const { world, timing, isAlive } = this.#program;
     if (!isAlive) return;
     this.#pipeLength += line.length + 1;
-    this.#input.write(`${line}\n`, world.now + clientLatency.draw(timing));
+    this.#input.write(`${line}\n`, world.now + clientLatency.sample(timing));
   }
 
   get waitingLength(): number {

@@ -127,14 +127,14 @@ export class ConnectionEnd {
     }
     if (bytes.length === 0) return true;
     if (!this.#sentLast) this.#applyConnectionFaults();
-    const row = this.#traffic.sent(this, this.#to, bytes);
+    const logRow = this.#traffic.sent(this, this.#to, bytes);
     const { random } = this.#outbound;
     const isSplit = random.chance(1, splitOneIn) && !this.isEncrypted && bytes.length > 1;
     let size = isSplit ? 1 + random.below(Math.min(segmentBytesMax, bytes.length - 1)) : segmentBytesMax;
     const isHandshake = this.isEncrypted && this.#writes++ < tlsHandshakeWrites && bytes.length < 16_384;
     for (let at = 0; at < bytes.length; at += size, size = segmentBytesMax) {
       const piece = bytes.subarray(at, at + size);
-      this.#send(piece, isHandshake ? 1024 : piece.length, at + size >= bytes.length ? row : -1);
+      this.#send(piece, isHandshake ? 1024 : piece.length, at + size >= bytes.length ? logRow : -1);
     }
     if (this.#unreadBytes <= bufferBytes) return true;
     this.owner.refs++;
@@ -189,23 +189,23 @@ export class ConnectionEnd {
     const inbox = this.#inbox;
     if (!receiver?.isReading) return;
     const pieces: Buffer[] = [];
-    let weight = 0;
-    while (inbox[0]?.content instanceof Buffer && weight + inbox[0].sizeBytes <= segmentBytesMax) {
+    let sizeBytes = 0;
+    while (inbox[0]?.content instanceof Buffer && sizeBytes + inbox[0].sizeBytes <= segmentBytesMax) {
       const segment = inbox.shift() as Segment;
       pieces.push(segment.content as Buffer);
-      weight += segment.sizeBytes;
+      sizeBytes += segment.sizeBytes;
       this.#traffic.arrived(segment.logRow);
     }
     if (pieces.length > 0) {
-      if (peer !== undefined) peer.#acknowledgeRead(weight);
+      if (peer !== undefined) peer.#acknowledgeRead(sizeBytes);
       this.scheduleRead();
       receiver.received(pieces.length === 1 ? (pieces[0] as Buffer) : Buffer.concat(pieces));
     } else if (inbox.shift() !== undefined) receiver.received(null);
     else if (this.#error !== undefined) receiver.failed(this.#error);
   };
 
-  #acknowledgeRead(weight: number): void {
-    this.#unreadBytes -= weight;
+  #acknowledgeRead(sizeBytes: number): void {
+    this.#unreadBytes -= sizeBytes;
     if (this.#unreadBytes <= bufferBytes / 2) this.#wakeWriter();
   }
 
@@ -241,10 +241,10 @@ export class ConnectionEnd {
     for (const end of [this, this.peer]) if (end !== undefined) end.#fail('ECONNRESET');
   };
 
-  #send(content: Segment['content'], weight = 0, row = -1): void {
+  #send(content: Segment['content'], sizeBytes = 0, logRow = -1): void {
     const arrivesAt = this.#outbound.arrivalOf(this.owner.now);
-    this.#unreadBytes += weight;
-    if (!this.#isSilent) this.#outbox.add({ content, sizeBytes: weight, logRow: row, arrivesAt });
+    this.#unreadBytes += sizeBytes;
+    if (!this.#isSilent) this.#outbox.add({ content, sizeBytes, logRow, arrivesAt });
   }
 
   #arrive(segment: Segment): void {

@@ -47,12 +47,12 @@ export class OneWayLink {
     const [from, to, { random, delay }] = [this.#from, this.#to, this];
     if (from === to) return now + loopbackNs;
     const clients = from.world.harness.machine;
-    if (from === clients || to === clients) return now + clientLatency.draw(random);
+    if (from === clients || to === clients) return now + clientLatency.sample(random);
     const jitterUs = Math.round(1000 * (delay?.jitterMs ?? 0));
     const delayNs = delay
       ? Math.round(delay.timeMs * nsPerMs) + 1000 * (random.between(0, 2 * jitterUs) - jitterUs)
       : 0;
-    return now + Math.max(0, delayNs) + networkLatency.draw(random);
+    return now + Math.max(0, delayNs) + networkLatency.sample(random);
   }
 
   /** Queues bytes at the rate limit, and returns the time at which they have passed it. */

@@ -37,7 +37,7 @@ export class Traffic {
     this.#log = new MessageLog([allClients, ...nodeIds], nowUs, fromMs * 1000);
   }
 
-  /** Attributes what a client sends during `ask` to the op. */
+  /** Attributes what a client sends during `invoke` to the op. */
   during<Result>(op: Op, invoke: () => Result): Result {
     return this.#log === undefined ? invoke() : currentOp.run(op, invoke);
   }

@@ -86,7 +86,7 @@ export class SimulatedSandbox implements Sandbox {
   async state(): Promise<SandboxState> {
     const running = this.#program?.isAlive ?? false;
     const paused = running && this.#program?.backlog !== undefined;
-    return { running, paused, words: paused ? 'paused' : running ? 'running' : 'exited' };
+    return { running, paused, summary: paused ? 'paused' : running ? 'running' : 'exited' };
   }
 
   async limitCpu(percent: number): Promise<void> {

@@ -56,7 +56,7 @@ export function runSchedule<State, Config, B extends Body, D extends Description
     return call;
   }
 
-  function askNext(node: string): void {
+  function requestNextFrom(node: string): void {
     if (open.size > nodeIds.length) hangUp(({ invoked }) => invoked < now - 100);
     if (open.size <= nodeIds.length) ask(node, script.request(random, calls.length));
   }
@@ -81,7 +81,7 @@ export function runSchedule<State, Config, B extends Body, D extends Description
   const schedule = new RandomSteps(cluster, {
     random,
     fates: script.fates,
-    clients: { askNext, crashed: (id) => hangUp((call) => call.node === id) },
+    clients: { requestNextFrom, crashed: (id) => hangUp((call) => call.node === id) },
   });
   for (; now < steps; now++) {
     schedule.step();
