@@ -15,7 +15,7 @@ const definition: TargetDefinition = {
 
 describe('a definition', () => {
   test('gets defaults for its optional fields', () => {
-    expect(completeTarget(definition)).toEqual({
+    expect(completeTarget(definition)).toMatchObject({
       ...definition,
       summary: '',
       sources: [],

@@ -3,6 +3,7 @@
 import type { Validity, Verdict } from '../../checkers/checker.ts';
 import type { KeyFailure, LinearizableVerdict } from '../../checkers/linearizable/evidence.ts';
 import type { Fault, Link } from '../../harness/fault.ts';
+import { withBothNames } from '../../harness/former-names.ts';
 import type { NodeChange } from '../../harness/ports.ts';
 import { type Random, randomStream } from '../../harness/random.ts';
 import type { Results } from '../../harness/results.ts';
@@ -249,7 +250,9 @@ export function sampleRun({ valid = true, ops: count = 600, seed = 7, hostile }:
     report: 'store/raft-register-partition+kill/20261121T040243.123Z-7/index.html',
     reproduce: `ftest raft --workload register --nemesis partition,kill --seed ${seed}${bug}`,
     interrupted: false,
-    coveragePoints: { elections: 9, truncations: 3, 'crash-between-write-and-sync': 2, messages: 48_210 },
+    ...withBothNames({
+      coveragePoints: { elections: 9, truncations: 3, 'crash-between-write-and-sync': 2, messages: 48_210 },
+    }),
     nodeChanges: nodeChanges(durationMs, random),
     brokenInvariants:
       valid === false
