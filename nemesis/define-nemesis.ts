@@ -1,12 +1,17 @@
 /** Custom nemeses. */
 
+import {
+  checkFieldNames,
+  checkFieldTypes,
+  checkName,
+  errorsOf,
+  type Fields,
+} from '../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
-import { checkFieldTypes } from '../harness/diagnostics/field-types.ts';
 import { beginsFault, type Fault, type FaultName, faultNames } from '../harness/fault.ts';
 import { inversesOf, undoAll } from '../harness/generators/undo-all.ts';
 import type { Random } from '../harness/random.ts';
-import { SpecError } from '../harness/spec.ts';
 import type { Nemesis } from '../harness/test-parts.ts';
 import { schedule } from './fault-times.ts';
 import { running } from './node-selectors.ts';
@@ -42,15 +47,13 @@ export interface NemesisDefinition {
   next(turn: FaultTurn): Fault;
 }
 
-const known: Readonly<Record<keyof NemesisDefinition, true>> = {
+const knownFields: Fields<NemesisDefinition> = {
   name: true,
   summary: true,
   faults: true,
-  nodesMin: true,
+  nodesMin: 'a number',
   next: true,
 };
-
-const nameForm = /^[a-z][a-z0-9-]*$/;
 
 /** Returns the nodes that a fault names, or `[undefined]` if its required `nodes` field is missing. */
 function nodesIn(fault: Fault): readonly (string | undefined)[] {
@@ -80,23 +83,15 @@ interface State {
  */
 export function defineNemesis(definition: NemesisDefinition): Nemesis {
   const { name, summary = '', faults, nodesMin, next } = definition;
-  if (typeof name !== 'string' || !nameForm.test(name)) {
-    throw SpecError.invalidDefinition(
-      `invalid nemesis name ${JSON.stringify(name)}: use a-z, 0-9, and -, and start with a letter`,
-    );
-  }
-  const wrong = (what: string): SpecError => SpecError.invalidDefinition(`the nemesis ${name} ${what}`);
-  const unknown = Object.keys(definition).find((field) => !(field in known));
-  if (unknown !== undefined) {
-    throw SpecError.invalidDefinition(unknownName(`field of the nemesis ${name}`, unknown, Object.keys(known)));
-  }
+  checkName('nemesis', name);
+  checkFieldNames(`the nemesis ${name}`, definition, knownFields);
+  const definitionError = errorsOf(`the nemesis ${name}`);
   if (!Array.isArray(faults) || faults.length === 0)
-    throw wrong("must list the faults that it injects, such as faults: ['kill']");
+    throw definitionError("must list the faults that it injects, such as faults: ['kill']");
   const unknownFault = faults.find((fault) => !faultNames.includes(fault));
-  if (unknownFault !== undefined)
-    throw SpecError.invalidDefinition(`the nemesis ${name} has an ${unknownName('fault', unknownFault, faultNames)}`);
-  if (typeof next !== 'function') throw wrong('must have a next function that returns the next fault');
-  checkFieldTypes(definition, { 'a number': ['nodesMin'] }, wrong);
+  if (unknownFault !== undefined) throw definitionError(`has an ${unknownName('fault', unknownFault, faultNames)}`);
+  if (typeof next !== 'function') throw definitionError('must have a next function that returns the next fault');
+  checkFieldTypes(definition, knownFields, definitionError);
   const ends = inversesOf(faults);
   const all = [...faults, ...ends];
   const choose = attributedTo(`the nemesis ${name}`, next);
@@ -115,13 +110,13 @@ export function defineNemesis(definition: NemesisDefinition): Nemesis {
         draw({ count }, random, { view }) {
           const fault = choose({ random, count, nodes: nodeIds, running: running(view), primaries: view.primaries() });
           if (!all.includes(fault?.f)) {
-            throw wrong(
+            throw definitionError(
               `returned an invalid fault ${JSON.stringify(fault)}: expected an object such as { f: '${faults[0]}', … } whose f is one of ${all.join(', ')}`,
             );
           }
           const hasKnownNodes = nodesIn(fault).every((node) => node !== undefined && nodeIds.includes(node));
           if (!hasKnownNodes)
-            throw wrong(
+            throw definitionError(
               `returned a fault with missing or unknown nodes, ${JSON.stringify(fault)}: the nodes are ${nodeIds.join(', ')}`,
             );
           return { fault, next: { count: count + 1, lasts: beginsFault(fault.f) } };

@@ -3,9 +3,15 @@
 import type { Checker, Verdict } from '../checkers/checker.ts';
 import { linearizable } from '../checkers/linearizable/linearizable.ts';
 import type { Model } from '../checkers/models/model.ts';
+import {
+  checkFieldNames,
+  checkFieldTypes,
+  checkName,
+  errorsOf,
+  type Fields,
+} from '../harness/diagnostics/definition-checks.ts';
 import { unknownName } from '../harness/diagnostics/did-you-mean.ts';
 import { attributedTo } from '../harness/diagnostics/failures.ts';
-import { checkFieldTypes } from '../harness/diagnostics/field-types.ts';
 import { definitionWithBothNames } from '../harness/former-names.ts';
 import { each } from '../harness/generators/combinators.ts';
 import type { Context, Generator, OpDraft } from '../harness/generators/generator.ts';
@@ -77,19 +83,17 @@ export interface WorkloadDefinition {
   check?(calls: readonly Call[], history: History): Verdict;
 }
 
-const knownFields: Readonly<Record<keyof WorkloadDefinition, true>> = {
+const knownFields: Fields<WorkloadDefinition> = {
   name: true,
   summary: true,
   service: true,
-  reads: true,
+  reads: 'an array',
   op: true,
   probes: true,
-  finalReads: true,
+  finalReads: 'a function',
   model: true,
-  check: true,
+  check: 'a function',
 };
-
-const namePattern = /^[a-z][a-z0-9-]*$/;
 
 /**
  * Defines a custom workload: the ops that clients send, and how their history is checked.
@@ -107,19 +111,9 @@ const namePattern = /^[a-z][a-z0-9-]*$/;
  */
 export function defineWorkload(definition: WorkloadDefinition): Workload {
   const { name, summary = '', service = name, reads = [], probes, model, check } = definition;
-  if (typeof name !== 'string' || !namePattern.test(name)) {
-    throw SpecError.invalidDefinition(
-      `invalid workload name ${JSON.stringify(name)}: use a-z, 0-9, and -, and start with a letter`,
-    );
-  }
-  const definitionError = (problem: string): SpecError =>
-    SpecError.invalidDefinition(`the workload ${name} ${problem}`);
-  const unknownField = Object.keys(definition).find((field) => !(field in knownFields));
-  if (unknownField !== undefined) {
-    throw SpecError.invalidDefinition(
-      unknownName(`field of the workload ${name}`, unknownField, Object.keys(knownFields)),
-    );
-  }
+  checkName('workload', name);
+  checkFieldNames(`the workload ${name}`, definition, knownFields);
+  const definitionError = errorsOf(`the workload ${name}`);
   if (definition.service !== undefined && !services.has(service)) {
     throw SpecError.invalidDefinition(
       `the workload ${name} has an ${unknownName('service', service, services.keys())} (omit service to define a new one)`,
@@ -135,7 +129,7 @@ export function defineWorkload(definition: WorkloadDefinition): Workload {
   }
   if (model === undefined && check === undefined)
     throw definitionError('must have a model or a check function to verify its history');
-  checkFieldTypes(definition, { 'a function': ['check', 'finalReads'], 'an array': ['reads'] }, definitionError);
+  checkFieldTypes(definition, knownFields, definitionError);
   if (model !== undefined && typeof model?.compile !== 'function') {
     throw definitionError('has an invalid model: create it with defineModel or createModel');
   }

@@ -1,6 +1,7 @@
 /** Defines and validates the contents of ftest.config.ts. */
 
 import type { Model } from '../../checkers/models/model.ts';
+import { namePattern } from '../../harness/diagnostics/definition-checks.ts';
 import { orList, unknownName } from '../../harness/diagnostics/did-you-mean.ts';
 import { targetWithBothNames } from '../../harness/former-names.ts';
 import { SpecError } from '../../harness/spec.ts';
@@ -110,7 +111,7 @@ const listsOfNodes = ['sources', 'services', 'bugs', 'invariants', 'guarantees']
 
 function checkNodeSystem(target: Readonly<Record<string, unknown>>, workloads: readonly Workload[]): NodeSystem {
   const { name, summary, coveragePoints } = target;
-  if (typeof name !== 'string' || !nameForm.test(name)) {
+  if (typeof name !== 'string' || !namePattern.test(name)) {
     throw invalid(`a target's name must start with a letter and contain only a-z, 0-9, and -, got ${shown(name)}`);
   }
   const check = (part: string, holds: boolean, what: string): void => {
@@ -147,9 +148,6 @@ function checkNames(names: readonly string[]): void {
     if (names.indexOf(name) !== index) throw invalid(`two targets are named ${name}: rename one`);
   }
 }
-
-/** The same rule as for server targets. */
-const nameForm = /^[a-z][a-z0-9-]*$/;
 
 const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);

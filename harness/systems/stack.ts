@@ -2,11 +2,12 @@
 
 import { displayList } from '../../history/display.ts';
 import type { ServiceName } from '../../node-contract/service.ts';
+import { asJson, checkName, type Fields } from '../diagnostics/definition-checks.ts';
 import { type Defined, targetWithBothNames } from '../former-names.ts';
 import { balanceOf, firstFlagSet, specOptions } from '../options/spec-options.ts';
 import { SpecError, type TestSpec } from '../spec.ts';
 import type { ContainerSystem, ThirdPartySystem } from './container-system.ts';
-import { checkClients, checkFields, checkName, shown, thirdPartyFields } from './validate-target.ts';
+import { checkClients, checkFields, defaultsFor, thirdPartyFields } from './validate-target.ts';
 
 /** Selects a Compose stack, and the services that clients call. */
 export interface StackSettings {
@@ -43,7 +44,7 @@ export const testCommands = 'test-commands';
 /** The key under which `fromCompose` gives a target a sentence to append to its startup errors. */
 export const startAdvice = Symbol.for('ftest.startAdvice');
 
-const known: Readonly<Record<keyof StackDefinition, true>> = {
+const stackFields: Fields<StackDefinition> = {
   ...thirdPartyFields,
   compose: true,
   service: true,
@@ -55,23 +56,20 @@ const known: Readonly<Record<keyof StackDefinition, true>> = {
 /** Returns a target without nodes or ports. They are added when a test resolves the Compose files. */
 export function completeStack(definition: StackDefinition): Defined<ContainerSystem> {
   const { compose, service, profile, quorums, allowNetwork, clients = {}, ...rest } = definition;
-  checkName(rest.name);
-  checkFields({ ...definition, clients }, known);
+  checkName('target', rest.name);
+  checkFields({ ...definition, clients }, stackFields);
   const stack = { compose, service, profile, quorums, allowNetwork };
   for (const field of ['compose', 'service', 'profile', 'quorums'] as const) {
     const values = [stack[field] ?? []].flat();
     if (values.every((value) => typeof value === 'string') && (values.length > 0 || field !== 'compose')) continue;
     throw SpecError.invalidDefinition(
-      `the target ${rest.name} has an invalid ${field}: expected one or more strings, got ${shown(stack[field])}`,
+      `the target ${rest.name} has an invalid ${field}: expected one or more strings, got ${asJson(stack[field])}`,
     );
   }
   const services = Object.keys(clients) as ServiceName[];
   const system: Defined<ContainerSystem> = {
+    ...defaultsFor(clients),
     summary: `The Compose stack in ${[compose].flat().join(', ')}.`,
-    sources: [],
-    bugs: [],
-    invariants: [],
-    options: [],
     defaultWorkload: services[0] ?? testCommands,
     ...targetWithBothNames(rest),
     services: [...new Set([...services, testCommands])],

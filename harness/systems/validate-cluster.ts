@@ -1,6 +1,6 @@
 /** Validates the definition of an existing cluster, so that errors are reported before the cluster is touched. */
 
-import type { ServiceName } from '../../node-contract/service.ts';
+import { asJson, checkName, errorsOf, type Fields } from '../diagnostics/definition-checks.ts';
 import { unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Defined, targetWithBothNames } from '../former-names.ts';
 import { SpecError } from '../spec.ts';
@@ -14,17 +14,14 @@ import {
   type FaultDefinitions,
 } from './external-cluster.ts';
 import { partsOf } from './reach.ts';
-import { checkClients, checkFields, checkName, isPort, shown, thirdPartyFields } from './validate-target.ts';
-
-type DefaultedField =
-  | 'summary'
-  | 'sources'
-  | 'services'
-  | 'bugs'
-  | 'invariants'
-  | 'promises'
-  | 'options'
-  | 'disposable';
+import {
+  checkClients,
+  checkFields,
+  type DefaultedField,
+  defaultsFor,
+  isPort,
+  thirdPartyFields,
+} from './validate-target.ts';
 
 /**
  * The argument of `defineCluster`. By default, the cluster offers the services that it has clients for, declares no
@@ -32,9 +29,9 @@ type DefaultedField =
  */
 export type ClusterDefinition<Faults extends FaultDefinitions = ClusterFaults> = Omit<
   ExternalCluster,
-  DefaultedField | 'nodes' | 'faults'
+  DefaultedField | 'disposable' | 'nodes' | 'faults'
 > &
-  Partial<Pick<ExternalCluster, DefaultedField>> & {
+  Partial<Pick<ExternalCluster, DefaultedField | 'disposable'>> & {
     /** The faults that the cluster supports. */
     readonly faults: Faults;
     /**
@@ -47,7 +44,7 @@ export type ClusterDefinition<Faults extends FaultDefinitions = ClusterFaults> =
     )[];
   };
 
-const known: Readonly<Record<keyof ExternalCluster, true>> = {
+const clusterFields: Fields<ExternalCluster> = {
   ...thirdPartyFields,
   nodes: true,
   faults: true,
@@ -58,66 +55,61 @@ const known: Readonly<Record<keyof ExternalCluster, true>> = {
 /** Fills in the defaults and validates the definition. Throws a `SpecError` if it is invalid. */
 export function completeCluster(definition: ClusterDefinition<FaultDefinitions>): Defined<ExternalCluster> {
   const { name, clients, nodes, faults, removeData } = definition;
-  checkName(name);
-  const wrong = (what: string): SpecError => SpecError.invalidDefinition(`the target ${name} ${what}`);
-  checkFields(definition, known);
+  checkName('target', name);
+  const invalid = errorsOf(`the target ${name}`);
+  checkFields(definition, clusterFields);
   if (!Array.isArray(nodes) || nodes.length === 0 || nodes.length > 99) {
-    throw wrong("must list 1 to 99 nodes, each as 'host:port'");
+    throw invalid("must list 1 to 99 nodes, each as 'host:port'");
   }
   if (typeof removeData !== 'function') {
-    throw wrong("must have removeData, a function that deletes the data written by a run's clients");
+    throw invalid("must have removeData, a function that deletes the data written by a run's clients");
   }
   if (typeof faults !== 'object' || faults === null) {
-    throw wrong('must have faults, with inject, undo, and isActive for each fault: use {} for none');
+    throw invalid('must have faults, with inject, undo, and isActive for each fault: use {} for none');
   }
   const controls = Object.entries(faults).map(([fault, given]): [string, FaultControl<never>] => {
     if (!clusterFaultNames.some((each) => each === fault)) {
-      throw SpecError.invalidDefinition(`the target ${name} has an ${unknownName('fault', fault, clusterFaultNames)}`);
+      throw invalid(`has an ${unknownName('fault', fault, clusterFaultNames)}`);
     }
     const control = given as FaultControl<never> & FaultDefinition<never>;
     const parts = { inject: control?.inject, undo: control?.undo, isActive: control?.isActive ?? control?.isThere };
     const [missing] = Object.entries(parts).find(([, part]) => typeof part !== 'function') ?? [];
-    if (missing !== undefined) throw wrong(`must have the function ${missing} for the fault ${fault}`);
+    if (missing !== undefined) throw invalid(`must have the function ${missing} for the fault ${fault}`);
     if (control.isActive === undefined) return [fault, control];
     const { inject, undo, isActive } = parts;
     return [fault, { inject: inject.bind(control), undo: undo.bind(control), isThere: isActive.bind(control) }];
   });
   const cluster: Defined<ExternalCluster> = {
-    summary: '',
-    sources: [],
-    services: Object.keys(clients) as ServiceName[],
-    bugs: [],
-    invariants: [],
-    options: [],
+    ...defaultsFor(clients),
     disposable: false,
     ...targetWithBothNames(definition),
     faults: Object.fromEntries(controls),
     nodes: nodes.map((node, index) => endpointOf(name, node, index)),
   };
-  if (typeof cluster.disposable !== 'boolean') throw wrong('must set disposable to true or false');
+  if (typeof cluster.disposable !== 'boolean') throw invalid('must set disposable to true or false');
   checkClients(cluster);
   const addresses = cluster.nodes.map(({ address }) => address);
   const twice = addresses.find((address, index) => addresses.indexOf(address) !== index);
-  if (twice !== undefined) throw wrong(`lists the node ${twice} twice`);
+  if (twice !== undefined) throw invalid(`lists the node ${twice} twice`);
   return cluster;
 }
 
 function endpointOf(name: string, node: ClusterDefinition['nodes'][number], index: number): Endpoint {
-  const wrong = (): SpecError =>
+  const invalid = (): SpecError =>
     SpecError.invalidDefinition(
-      `the target ${name} has an invalid node: expected an address such as '10.0.0.1:2379' or { host, ports: { 2379: 2379 } }, got ${shown(node)}`,
+      `the target ${name} has an invalid node: expected an address such as '10.0.0.1:2379' or { host, ports: { 2379: 2379 } }, got ${asJson(node)}`,
     );
   const id = `n${index + 1}`;
   if (typeof node === 'string') {
     const parts = partsOf(node);
-    if (parts === undefined || !isPort(parts.port)) throw wrong();
+    if (parts === undefined || !isPort(parts.port)) throw invalid();
     const { host, port } = parts;
     return { node: id, host, ports: { [port]: port }, address: node };
   }
   const ports = Object.values(node?.ports ?? {});
-  if (typeof node?.host !== 'string' || node.host === '' || ports.length === 0 || !ports.every(isPort)) throw wrong();
+  if (typeof node?.host !== 'string' || node.host === '' || ports.length === 0 || !ports.every(isPort)) throw invalid();
   const { host, inside } = node;
-  if (!['string', 'undefined'].includes(typeof inside)) throw wrong();
+  if (!['string', 'undefined'].includes(typeof inside)) throw invalid();
   const { address = `${host.includes(':') ? `[${host}]` : host}:${ports[0]}` } = node as Partial<Endpoint>;
   return { node: id, host, ports: node.ports, address, ...(inside === undefined ? {} : { inside }) };
 }
