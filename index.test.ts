@@ -11,14 +11,14 @@ import {
   SpecError,
   type TargetDefinition,
 } from './index.ts';
-import type { RegisterRequest, WriteBody } from './node-contract/services/register.ts';
+import type { RequestBody } from './node-contract/service.ts';
 
 interface Memory {
-  readonly values: Map<unknown, WriteBody['value']>;
+  readonly values: Map<unknown, unknown>;
 }
 
 /** A target without replication, which is linearizable only with a single node. */
-const lonely: NodeSystem<Memory, object, RegisterRequest, { role: string; primary: boolean; term: number }> = {
+const lonely: NodeSystem<Memory, object, RequestBody, { role: string; primary: boolean; term: number }> = {
   name: 'lonely',
   summary: 'Nodes that never talk to each other.',
   sources: [],
@@ -36,7 +36,7 @@ const lonely: NodeSystem<Memory, object, RegisterRequest, { role: string; primar
     const { src, body } = event.message;
     const id = body.msg_id as number;
     const reply = (answer: object) =>
-      [{ type: 'send', to: src, body: { in_reply_to: id, ...answer } as RegisterRequest }] as const;
+      [{ type: 'send', to: src, body: { in_reply_to: id, ...answer } as RequestBody }] as const;
     switch (body.type) {
       case 'read':
         return reply({ type: 'read_ok', value: values.get(body.key) ?? null });

@@ -53,6 +53,9 @@ export interface Outcome {
   readonly isNonsense?: true;
 }
 
+/** The body of a client's request. The `rpcs` of its service describe the fields. */
+export type RequestBody = Body & Readonly<Record<string, unknown>>;
+
 /** The description of one RPC, for the generated reference. */
 export interface Rpc {
   readonly request: string;
@@ -68,7 +71,7 @@ export interface Service {
   /** Whether ops of this kind are read-only, so that a timeout can be recorded as `fail`. */
   isRead(f: string): boolean;
   /** Encodes an op as a request. The reply carries `msgId` as its `in_reply_to`. */
-  request(op: ServiceOp, msgId: number): Body;
+  request(op: ServiceOp, msgId: number): RequestBody;
   /** Decodes a reply, including Maelstrom's errors. A malformed reply gives `info` with `isNonsense` set. */
   outcome(op: ServiceOp, reply: Body): Outcome;
 }

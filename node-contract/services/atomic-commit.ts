@@ -2,21 +2,9 @@
  * Atomic commitment. A client starts a transaction on which all nodes vote, and later asks individual nodes for their
  * vote and the decision. The op's key identifies the transaction.
  */
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
-
-export interface TransactBody extends Body {
-  readonly type: 'transact';
-  readonly txn: Json;
-  /** The nodes that must vote no. */
-  readonly against: readonly string[];
-}
-
-export interface InspectBody extends Body {
-  readonly type: 'inspect';
-  readonly txn: Json;
-}
 
 export const atomicCommit: Service = {
   name: 'atomic-commit',
@@ -37,15 +25,11 @@ export const atomicCommit: Service = {
   ],
   isRead: (f) => f === 'inspect',
   request(op, msgId) {
-    const txn = op.key as Json;
-    if (op.f === 'inspect') {
-      const body: InspectBody = { type: 'inspect', txn, msg_id: msgId };
-      return body;
-    }
+    const txn = op.key;
+    if (op.f === 'inspect') return { type: 'inspect', txn, msg_id: msgId };
     if (op.f !== 'transact')
       throw new RangeError(`the atomic-commit service supports transact and inspect, not ${op.f}`);
-    const body: TransactBody = { type: 'transact', txn, against: op.value as readonly string[], msg_id: msgId };
-    return body;
+    return { type: 'transact', txn, against: op.value, msg_id: msgId };
   },
   outcome(op, reply) {
     if (op.f === 'transact') return acknowledgement(op, reply, 'transact_ok');

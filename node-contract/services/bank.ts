@@ -1,5 +1,5 @@
 /** A bank in which clients transfer money and read all balances at once, as in Jepsen's tests/bank.clj. */
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 
@@ -10,10 +10,6 @@ export const bankAccounts = 8;
 export const bankTotal = 100;
 
 export type Transfer = { readonly from: Json; readonly to: Json; readonly amount: number };
-
-export interface TransferBody extends Body, Transfer {
-  readonly type: 'transfer';
-}
 
 export const bank: Service = {
   name: 'bank',
@@ -36,8 +32,7 @@ export const bank: Service = {
     if (op.f === 'read') return { type: 'read', msg_id: msgId };
     if (op.f !== 'transfer') throw new RangeError(`the bank service supports transfer and read, not ${op.f}`);
     const { from, to, amount } = op.value as Transfer;
-    const body: TransferBody = { type: 'transfer', from, to, amount, msg_id: msgId };
-    return body;
+    return { type: 'transfer', from, to, amount, msg_id: msgId };
   },
   outcome(op, reply) {
     if (op.f === 'transfer') return acknowledgement(op, reply, 'transfer_ok');

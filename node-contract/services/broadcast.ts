@@ -4,14 +4,9 @@
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-broadcast
  */
 import { isList } from '../exact-json.ts';
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
-
-export interface BroadcastBody extends Body {
-  readonly type: 'broadcast';
-  readonly message: Json;
-}
 
 export const broadcast: Service = {
   name: 'broadcast',
@@ -37,8 +32,7 @@ export const broadcast: Service = {
   request(op, msgId) {
     if (op.f === 'read') return { type: 'read', msg_id: msgId };
     if (op.f !== 'broadcast') throw new RangeError(`the broadcast service supports broadcast and read, not ${op.f}`);
-    const body: BroadcastBody = { type: 'broadcast', message: op.value as Json, msg_id: msgId };
-    return body;
+    return { type: 'broadcast', message: op.value, msg_id: msgId };
   },
   outcome(op, reply) {
     if (op.f !== 'read') return acknowledgement(op, reply, 'broadcast_ok');

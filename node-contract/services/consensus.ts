@@ -2,20 +2,9 @@
  * Single-decree consensus for each key. A client that proposes a value learns the decided one, which may be another
  * client's. A client can also learn the decision without proposing.
  */
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { failure } from './errors.ts';
-
-interface ProposeBody extends Body {
-  readonly type: 'propose';
-  readonly key: Json;
-  readonly value: Json;
-}
-
-interface LearnBody extends Body {
-  readonly type: 'learn';
-  readonly key: Json;
-}
 
 export const consensus: Service = {
   name: 'consensus',
@@ -35,14 +24,10 @@ export const consensus: Service = {
   ],
   isRead: (f) => f === 'learn',
   request(op, msgId) {
-    const key = op.key as Json;
-    if (op.f === 'learn') {
-      const body: LearnBody = { type: 'learn', key, msg_id: msgId };
-      return body;
-    }
+    const { key } = op;
+    if (op.f === 'learn') return { type: 'learn', key, msg_id: msgId };
     if (op.f !== 'propose') throw new RangeError(`the consensus service supports propose and learn, not ${op.f}`);
-    const body: ProposeBody = { type: 'propose', key, value: op.value as Json, msg_id: msgId };
-    return body;
+    return { type: 'propose', key, value: op.value, msg_id: msgId };
   },
   outcome(op, reply) {
     const { value } = reply as { readonly value?: Json };

@@ -4,16 +4,10 @@
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-pn-counter
  */
 import { isInteger } from '../exact-json.ts';
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 import { onKey } from './keyed.ts';
-
-export interface AddDeltaBody extends Body {
-  readonly type: 'add';
-  readonly key?: Json;
-  readonly delta: Json;
-}
 
 export const counter: Service = {
   name: 'counter',
@@ -34,8 +28,7 @@ export const counter: Service = {
   request(op, msgId) {
     if (op.f === 'read') return onKey(op, { type: 'read', msg_id: msgId });
     if (op.f !== 'add') throw new RangeError(`the counter service supports add and read, not ${op.f}`);
-    const body: AddDeltaBody = { type: 'add', delta: op.value as Json, msg_id: msgId };
-    return onKey(op, body);
+    return onKey(op, { type: 'add', delta: op.value, msg_id: msgId });
   },
   outcome(op, reply) {
     if (op.f === 'add') return acknowledgement(op, reply, 'add_ok');

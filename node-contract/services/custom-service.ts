@@ -1,8 +1,3 @@
-/**
- * The service of a custom workload, in Maelstrom's style. An op is sent as a request of the same name with its key and
- * value. The reply is `<name>_ok`, with an optional value.
- */
-import type { Body, Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { failure } from './errors.ts';
 import { onKey } from './keyed.ts';
@@ -14,8 +9,8 @@ export const customService = (name: string, reads: readonly string[]): Service =
   rpcs: [],
   isRead: (f) => reads.includes(f),
   request(op, msgId) {
-    const body = { type: op.f, msg_id: msgId, ...(op.value === null ? {} : { value: op.value as Json }) };
-    return onKey(op, body satisfies Body);
+    const body = { type: op.f, msg_id: msgId, ...(op.value === null ? {} : { value: op.value }) };
+    return onKey(op, body);
   },
   outcome(op, reply) {
     const { value = op.value } = reply as { readonly value?: unknown };

@@ -3,19 +3,9 @@
  *
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-echo
  */
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { failure } from './errors.ts';
-
-export interface EchoBody extends Body {
-  readonly type: 'echo';
-  readonly echo: Json;
-}
-
-export interface EchoOkBody extends Body {
-  readonly type: 'echo_ok';
-  readonly echo: Json;
-}
 
 export const echo: Service = {
   name: 'echo',
@@ -28,12 +18,12 @@ export const echo: Service = {
     },
   ],
   isRead: (f) => f === 'echo',
-  request(op, msgId): EchoBody {
+  request(op, msgId) {
     if (op.f !== 'echo') throw new RangeError(`the echo service supports echo, not ${op.f}`);
-    return { type: 'echo', echo: op.value as Json, msg_id: msgId };
+    return { type: 'echo', echo: op.value, msg_id: msgId };
   },
   outcome(op, reply) {
-    const { echo: value } = reply as Partial<EchoOkBody>;
+    const { echo: value } = reply as { readonly echo?: Json };
     if (reply.type === 'echo_ok' && value !== undefined) return { type: 'ok', value };
     return failure(op, reply, true, 'echo_ok with what was sent or an error');
   },

@@ -3,18 +3,9 @@
  * The other checks nothing and relies on the holder's lease.
  */
 import { isInteger } from '../exact-json.ts';
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service, ServiceOp } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
-
-export interface FencingBody extends Body {
-  readonly type: 'acquire' | 'store' | 'use' | 'release';
-  readonly key: Json;
-  /** The acquiring client. It is explicit because connections come and go. */
-  readonly client?: Json;
-  /** The sequencer under which the lock is held. Every request except `acquire` has one. */
-  readonly sequencer?: Json;
-}
 
 interface Held {
   readonly client?: Json;
@@ -52,13 +43,12 @@ export const fencing: Service = {
     },
   ],
   isRead: (f) => f === 'use',
-  request(op, msgId): FencingBody {
+  request(op, msgId) {
     const { f } = op;
-    const key = op.key as Json;
+    const { key } = op;
     if (f === 'acquire') return { type: f, key, client: heldIn(op).client ?? null, msg_id: msgId };
-    if (f === 'store' || f === 'use' || f === 'release') {
+    if (f === 'store' || f === 'use' || f === 'release')
       return { type: f, key, sequencer: heldIn(op).sequencer ?? null, msg_id: msgId };
-    }
     throw new RangeError(`the fencing service supports acquire, store, use, and release, not ${f}`);
   },
   outcome(op, reply) {

@@ -1,5 +1,5 @@
 /** Append-only files of records. */
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 import { onKey } from './keyed.ts';
@@ -23,7 +23,7 @@ export const file: Service = {
   request(op, msgId) {
     if (op.f === 'read') return onKey(op, { type: 'read', msg_id: msgId });
     if (op.f !== 'append') throw new RangeError(`the file service supports append and read, not ${op.f}`);
-    return onKey(op, { type: 'append', value: op.value as Json, msg_id: msgId } as Body);
+    return onKey(op, { type: 'append', value: op.value, msg_id: msgId });
   },
   outcome(op, reply) {
     if (op.f !== 'read') return acknowledgement(op, reply, 'append_ok');

@@ -3,7 +3,7 @@
  * where the output goes.
  */
 import type { Body, Json } from '../message.ts';
-import type { Outcome, Service, ServiceOp } from '../service.ts';
+import type { Outcome, RequestBody, Service, ServiceOp } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 
 /** A job's function and its input. Each split is a list of words. */
@@ -17,11 +17,11 @@ export type JobState = {
 
 const states: readonly unknown[] = ['none', 'running', 'done', 'failed'] satisfies readonly JobState['state'][];
 
-function request({ f, key, value }: ServiceOp, msgId: number): Body {
-  const about = { type: f, key: key as Json, msg_id: msgId };
+function request({ f, key, value }: ServiceOp, msgId: number): RequestBody {
+  const about = { type: f, key, msg_id: msgId };
   if (f === 'result') return about;
   if (f !== 'submit') throw new RangeError(`the jobs service supports submit and result, not ${f}`);
-  return { ...about, ...(value as JobInput) } as Body;
+  return { ...about, ...(value as JobInput) };
 }
 
 function outcome(op: ServiceOp, reply: Body): Outcome {

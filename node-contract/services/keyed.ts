@@ -1,7 +1,6 @@
 /** Support for services whose key is optional. */
-import type { Body, Json } from '../message.ts';
-import type { ServiceOp } from '../service.ts';
+import type { RequestBody, ServiceOp } from '../service.ts';
 
 /** Adds the op's key to the request, if the op has one. */
-export const onKey = (op: ServiceOp, request: Body): Body =>
-  op.key === undefined ? request : ({ ...request, key: op.key as Json } as Body);
+export const onKey = (op: ServiceOp, request: RequestBody): RequestBody =>
+  op.key === undefined ? request : { ...request, key: op.key };

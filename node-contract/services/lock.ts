@@ -1,15 +1,8 @@
 /** Keyed locks. Each has at most one holder, and each new holder gets a greater fencing token. */
 import { isInteger } from '../exact-json.ts';
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service, ServiceOp } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
-
-export interface LockBody extends Body {
-  readonly type: 'acquire' | 'release';
-  readonly key: Json;
-  /** The client that holds or requests the lock. It is explicit because connections come and go. */
-  readonly client: Json;
-}
 
 const clientOf = ({ value }: ServiceOp): Json => (value as { readonly client: Json }).client;
 
@@ -30,12 +23,12 @@ export const lock: Service = {
     },
   ],
   isRead: () => false,
-  request(op, msgId): LockBody {
+  request(op, msgId) {
     const { f, key } = op;
     if (f !== 'acquire' && f !== 'release') {
       throw new RangeError(`the lock service supports acquire and release, not ${f}`);
     }
-    return { type: f, key: key as Json, client: clientOf(op), msg_id: msgId };
+    return { type: f, key, client: clientOf(op), msg_id: msgId };
   },
   outcome(op, reply) {
     if (op.f === 'release') return acknowledgement(op, reply, 'release_ok');

@@ -8,30 +8,8 @@ import type { Body, Json } from '../message.ts';
 import type { Outcome, Service, ServiceOp } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 
-export interface SendBody extends Body {
-  readonly type: 'send';
-  readonly key: string;
-  readonly msg: Json;
-}
-
-export interface PollBody extends Body {
-  readonly type: 'poll';
-  /** The first offset to return for each key. */
-  readonly offsets: Readonly<Record<string, number>>;
-}
-
-export interface CommitOffsetsBody extends Body {
-  readonly type: 'commit_offsets';
-  readonly offsets: Readonly<Record<string, number>>;
-}
-
-export interface ListCommittedOffsetsBody extends Body {
-  readonly type: 'list_committed_offsets';
-  readonly keys: readonly string[];
-}
-
 type SendValue = readonly [readonly ['send', string, Json]];
-type PollValue = readonly [readonly ['poll', null, PollBody['offsets']]];
+type PollValue = readonly [readonly ['poll', null, Readonly<Record<string, number>>]];
 
 export const log: Service = {
   name: 'log',
@@ -63,28 +41,20 @@ export const log: Service = {
   request(op, msgId) {
     if (op.f === 'send') {
       const [[, key, msg]] = op.value as SendValue;
-      const body: SendBody = { type: 'send', key, msg, msg_id: msgId };
-      return body;
+      return { type: 'send', key, msg, msg_id: msgId };
     }
-    if (op.f === 'assign') return { type: 'poll', offsets: {}, msg_id: msgId } as PollBody;
-    if (op.f === 'commit') {
-      const offsets = op.value as CommitOffsetsBody['offsets'];
-      return { type: 'commit_offsets', offsets, msg_id: msgId } as CommitOffsetsBody;
-    }
-    if (op.f === 'committed') {
-      const keys = op.value as readonly string[];
-      return { type: 'list_committed_offsets', keys, msg_id: msgId } as ListCommittedOffsetsBody;
-    }
+    if (op.f === 'assign') return { type: 'poll', offsets: {}, msg_id: msgId };
+    if (op.f === 'commit') return { type: 'commit_offsets', offsets: op.value, msg_id: msgId };
+    if (op.f === 'committed') return { type: 'list_committed_offsets', keys: op.value, msg_id: msgId };
     if (op.f !== 'poll') {
       throw new RangeError(`the log service supports send, poll, assign, commit, and committed, not ${op.f}`);
     }
     const [[, , offsets]] = op.value as PollValue;
-    const body: PollBody = { type: 'poll', offsets, msg_id: msgId };
-    return body;
+    return { type: 'poll', offsets, msg_id: msgId };
   },
   outcome(op, reply) {
     if (op.f === 'send') return sendOutcome(op, reply);
-    if (op.f === 'commit') return commitOutcome(op, reply);
+    if (op.f === 'commit') return acknowledgement(op, reply, 'commit_offsets_ok');
     return op.f === 'committed' ? committedOutcome(op, reply) : pollOutcome(op, reply);
   },
 };
@@ -105,8 +75,6 @@ function pollOutcome(op: ServiceOp, reply: Body): Outcome {
   }
   return failure(op, reply, true, 'poll_ok with pairs of offset and message by key, or an error');
 }
-
-const commitOutcome = (op: ServiceOp, reply: Body): Outcome => acknowledgement(op, reply, 'commit_offsets_ok');
 
 function committedOutcome(op: ServiceOp, reply: Body): Outcome {
   const offsets = mapOf((reply as { readonly offsets?: Json }).offsets);

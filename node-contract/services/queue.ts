@@ -1,12 +1,7 @@
 /** A FIFO queue. */
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
-
-export interface EnqueueBody extends Body {
-  readonly type: 'enqueue';
-  readonly value: Json;
-}
 
 export const queue: Service = {
   name: 'queue',
@@ -27,8 +22,7 @@ export const queue: Service = {
   request(op, msgId) {
     if (op.f === 'dequeue') return { type: 'dequeue', msg_id: msgId };
     if (op.f !== 'enqueue') throw new RangeError(`the queue service supports enqueue and dequeue, not ${op.f}`);
-    const body: EnqueueBody = { type: 'enqueue', value: op.value as Json, msg_id: msgId };
-    return body;
+    return { type: 'enqueue', value: op.value, msg_id: msgId };
   },
   outcome(op, reply) {
     if (op.f === 'enqueue') return acknowledgement(op, reply, 'enqueue_ok');

@@ -4,41 +4,16 @@
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-lin-kv
  */
 import { type Body, errorCodes, type Json } from '../message.ts';
-import type { Outcome, Service, ServiceOp } from '../service.ts';
+import type { Outcome, RequestBody, Service, ServiceOp } from '../service.ts';
 import { acknowledgement, errorCode, failure } from './errors.ts';
 
-export interface ReadBody extends Body {
-  readonly type: 'read';
-  readonly key: Json;
-}
-
-export interface ReadOkBody extends Body {
-  readonly type: 'read_ok';
-  readonly value: Json;
-}
-
-export interface WriteBody extends Body {
-  readonly type: 'write';
-  readonly key: Json;
-  readonly value: Json;
-}
-
-export interface CasBody extends Body {
-  readonly type: 'cas';
-  readonly key: Json;
-  readonly from: Json;
-  readonly to: Json;
-}
-
-export type RegisterRequest = ReadBody | WriteBody | CasBody;
-
-function request(op: ServiceOp, msgId: number): RegisterRequest {
-  const key = op.key as Json;
+function request(op: ServiceOp, msgId: number): RequestBody {
+  const { key } = op;
   switch (op.f) {
     case 'read':
       return { type: 'read', key, msg_id: msgId };
     case 'write':
-      return { type: 'write', key, value: op.value as Json, msg_id: msgId };
+      return { type: 'write', key, value: op.value, msg_id: msgId };
     case 'cas': {
       const [from, to] = op.value as readonly [Json, Json];
       return { type: 'cas', key, from, to, msg_id: msgId };
@@ -54,7 +29,7 @@ function outcome(op: ServiceOp, reply: Body): Outcome {
 }
 
 function readOutcome(op: ServiceOp, reply: Body): Outcome {
-  const { value } = reply as Partial<ReadOkBody>;
+  const { value } = reply as { readonly value?: Json };
   if (reply.type === 'read_ok' && value !== undefined) return { type: 'ok', value };
   if (errorCode(reply) === errorCodes.keyDoesNotExist.code) {
     // This error is a successful read of a key that was never written.

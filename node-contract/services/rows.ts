@@ -4,30 +4,11 @@
  * adya.clj and of its CockroachDB tests `monotonic` and `sequential`.
  */
 import type { Body, Json } from '../message.ts';
-import type { Outcome, Service, ServiceOp } from '../service.ts';
+import type { Outcome, RequestBody, Service, ServiceOp } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 
 /** The two tables that `insert` chooses between. */
 export const rowTables = ['a', 'b'] as const;
-
-export interface InsertBody extends Body {
-  readonly type: 'insert';
-  readonly key: Json;
-  readonly table: string;
-  readonly id: Json;
-}
-
-export interface WriteRowBody extends Body {
-  readonly type: 'write';
-  readonly key: Json;
-  readonly row: Json;
-}
-
-export interface FindRowsBody extends Body {
-  readonly type: 'find';
-  readonly key: Json;
-  readonly rows: readonly Json[];
-}
 
 /** `[key, rows]`, with the rows to look up or the rows that were found. */
 type FindValue = readonly [key: Json, rows: readonly Json[]];
@@ -35,7 +16,7 @@ type FindValue = readonly [key: Json, rows: readonly Json[]];
 /** `[key, [a, b]]`, with the new row's id in the position of its table and null in the other. */
 type InsertValue = readonly [key: Json, ids: readonly [Json, Json]];
 
-function insertBody({ value }: ServiceOp, msgId: number): InsertBody {
+function insertBody({ value }: ServiceOp, msgId: number): RequestBody {
   const [key, ids] = value as InsertValue;
   const place = ids[0] === null ? 1 : 0;
   return { type: 'insert', key, table: rowTables[place], id: ids[place], msg_id: msgId };
@@ -80,8 +61,7 @@ export const rows: Service = {
         return insertBody(op, msgId);
       case 'write': {
         const [key, row] = op.value as readonly [Json, Json];
-        const body: WriteRowBody = { type: 'write', key, row, msg_id: msgId };
-        return body;
+        return { type: 'write', key, row, msg_id: msgId };
       }
       case 'add':
         return { type: 'add', msg_id: msgId };
@@ -98,7 +78,7 @@ export const rows: Service = {
   },
 };
 
-const findBody = ([key, rows]: FindValue, msgId: number): FindRowsBody => ({ type: 'find', key, rows, msg_id: msgId });
+const findBody = ([key, rows]: FindValue, msgId: number): RequestBody => ({ type: 'find', key, rows, msg_id: msgId });
 
 function findOutcome(op: ServiceOp, reply: Body): Outcome {
   const [key, asked] = op.value as FindValue;

@@ -4,16 +4,10 @@
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-g-set
  */
 import { isList } from '../exact-json.ts';
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 import { onKey } from './keyed.ts';
-
-export interface AddElementBody extends Body {
-  readonly type: 'add';
-  readonly key?: Json;
-  readonly element: Json;
-}
 
 export const set: Service = {
   name: 'set',
@@ -35,8 +29,7 @@ export const set: Service = {
     if (op.f === 'read') return onKey(op, { type: 'read', msg_id: msgId });
     if (op.f !== 'add' && op.f !== 'write')
       throw new RangeError(`the set service supports add, write, and read, not ${op.f}`);
-    const body: AddElementBody = { type: 'add', element: op.value as Json, msg_id: msgId };
-    return onKey(op, body);
+    return onKey(op, { type: 'add', element: op.value, msg_id: msgId });
   },
   outcome(op, reply) {
     if (op.f !== 'read') return acknowledgement(op, reply, 'add_ok');

@@ -3,7 +3,7 @@
  * a write that includes that context replaces them.
  */
 import type { Body, Json } from '../message.ts';
-import type { Outcome, Service, ServiceOp } from '../service.ts';
+import type { Outcome, RequestBody, Service, ServiceOp } from '../service.ts';
 import { acknowledgement, failure } from './errors.ts';
 
 /** The result of a read. The context identifies the values to the nodes and is opaque to clients. */
@@ -12,12 +12,12 @@ export type Siblings = { readonly values: readonly Json[]; readonly context: Jso
 /** A write, with the values that the client last read and their context, if it has read any. */
 export type SiblingWrite = { readonly value: Json; readonly seen: readonly Json[]; readonly context?: Json };
 
-function request({ f, key, value }: ServiceOp, msgId: number): Body {
-  const about = { type: f, key: key as Json, msg_id: msgId };
+function request({ f, key, value }: ServiceOp, msgId: number): RequestBody {
+  const about = { type: f, key, msg_id: msgId };
   if (f === 'read') return about;
   if (f !== 'write') throw new RangeError(`the siblings service supports read and write, not ${f}`);
   const { value: written, context } = value as SiblingWrite;
-  return Object.assign(about, context === undefined ? { value: written } : { value: written, context }) as Body;
+  return Object.assign(about, context === undefined ? { value: written } : { value: written, context });
 }
 
 function outcome(op: ServiceOp, reply: Body): Outcome {

@@ -7,11 +7,6 @@ import type { Service } from '../service.ts';
 import { failure } from './errors.ts';
 import { log } from './message-log.ts';
 
-export interface ProcessBody extends Body {
-  readonly type: 'process';
-  readonly sends: readonly (readonly [key: string, msg: Json])[];
-}
-
 export interface ProcessOkBody extends Body {
   readonly type: 'process_ok';
   /** The `[offset, message]` pairs of each key. */
@@ -40,8 +35,7 @@ export const stream: Service = {
     if (op.f === 'subscribe') return log.request({ ...op, f: 'assign' }, msgId);
     if (op.f !== 'txn') return log.request(op, msgId);
     const [, ...sends] = op.value as ProcessValue;
-    const body: ProcessBody = { type: 'process', sends: sends.map(([, key, msg]) => [key, msg]), msg_id: msgId };
-    return body;
+    return { type: 'process', sends: sends.map(([, key, msg]) => [key, msg]), msg_id: msgId };
   },
   outcome(op, reply) {
     if (op.f === 'subscribe') return log.outcome({ ...op, f: 'assign' }, reply);

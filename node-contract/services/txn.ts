@@ -4,21 +4,11 @@
  *
  * @see https://github.com/jepsen-io/maelstrom/blob/main/doc/workloads.md#workload-txn-list-append
  */
-import type { Body, Json } from '../message.ts';
+import type { Json } from '../message.ts';
 import type { Service } from '../service.ts';
 import { failure } from './errors.ts';
 
 export type MicroOp = readonly [f: string, key: Json, value: Json];
-
-export interface TxnBody extends Body {
-  readonly type: 'txn';
-  readonly txn: readonly MicroOp[];
-}
-
-export interface TxnOkBody extends Body {
-  readonly type: 'txn_ok';
-  readonly txn: readonly MicroOp[];
-}
 
 export const txn: Service = {
   name: 'txn',
@@ -32,14 +22,14 @@ export const txn: Service = {
     },
   ],
   isRead: () => false,
-  request(op, msgId): TxnBody {
+  request(op, msgId) {
     if (op.f !== 'txn') throw new RangeError(`the txn service supports txn, not ${op.f}`);
-    return { type: 'txn', txn: op.value as readonly MicroOp[], msg_id: msgId };
+    return { type: 'txn', txn: op.value, msg_id: msgId };
   },
   outcome(op, reply) {
     const asked = op.value as readonly MicroOp[];
     if (reply.type === 'txn_ok') {
-      const { txn: done } = reply as Partial<TxnOkBody>;
+      const { txn: done } = reply as { readonly txn?: Json };
       if (Array.isArray(done) && done.length === asked.length && done.every(answers(asked))) {
         return { type: 'ok', value: done };
       }
