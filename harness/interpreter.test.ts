@@ -8,7 +8,6 @@ import {
   delay,
   each,
   limit,
-  log,
   nemesis,
   once,
   phase,
@@ -252,12 +251,6 @@ describe('waiting', () => {
     const interpreter = interpret(clients(sleep(20)));
     expect(interpreter.next(0, []).done).toBe(false);
     expect(interpreter.next(20 * ms, []).done).toBe(true);
-  });
-
-  test('log ops reach onLog with their time', () => {
-    const lines: unknown[] = [];
-    interpret(clients(log('hello')), { onLog: (time, text) => lines.push([time, text]) }).next(5, []);
-    expect(lines).toEqual([[5, 'hello']]);
   });
 
   test('waiting for a completion with nothing outstanding throws instead of hanging', () => {

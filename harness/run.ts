@@ -79,7 +79,7 @@ export async function runTest(
       journal: recording,
       signal,
       begin(view) {
-        decider = interpret(test, view, recording);
+        decider = interpret(test, view);
         if (signal?.aborted) decider.interrupt();
         return decider;
       },
@@ -134,7 +134,7 @@ export function checkFaults(test: Test, runtime: Runtime): void {
 }
 
 /** Creates the interpreter for a test. */
-export function interpret(test: Test, view: ClusterView, journal: Journal): Interpreter {
+export function interpret(test: Test, view: ClusterView): Interpreter {
   const { concurrency, opTimeoutMs, seed } = test.spec;
   const nodeIds = clientNodesOf(test);
   return new Interpreter({
@@ -148,7 +148,6 @@ export function interpret(test: Test, view: ClusterView, journal: Journal): Inte
     seed,
     view,
     nemeses: test.nemeses,
-    onLog: (time, text) => journal.log('harness', time, text),
   });
 }
 

@@ -1,21 +1,6 @@
 import { expect, test } from 'vitest';
 import { simulate, timetable } from '../testing/simulate.ts';
-import {
-  any,
-  clients,
-  cycle,
-  delay,
-  each,
-  flipFlop,
-  limit,
-  mix,
-  nemesis,
-  once,
-  repeat,
-  sequence,
-  stagger,
-  timeLimit,
-} from './combinators.ts';
+import { any, clients, delay, each, limit, mix, nemesis, repeat, stagger, timeLimit } from './combinators.ts';
 import type { Generator } from './generator.ts';
 
 const a = { f: 'a', value: null };
@@ -77,8 +62,4 @@ test("the nemesis's random choices do not depend on the client load", () => {
   const quiet = faults(500);
   expect(quiet.length).toBeGreaterThan(20);
   expect(faults(3).slice(0, 20)).toEqual(quiet.slice(0, 20));
-});
-
-test('flipFlop alternates until one generator is exhausted', () => {
-  expect(fs(flipFlop(cycle(sequence(once(a))), repeat(b, 2)))).toEqual(['a', 'b', 'a', 'b', 'a']);
 });

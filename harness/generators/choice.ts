@@ -122,20 +122,3 @@ export function soonest<Item>(
   if (best !== null) return [best, choice.replace(bestItem, bestRest)];
   return pending ? ['pending', choice] : null;
 }
-
-/** Alternates between two generators until either is exhausted. */
-export function flipFlop(first: Generator, second: Generator): Generator {
-  return {
-    op(context) {
-      const emission = first.op(context);
-      if (emission === null) return null;
-      const [op, rest] = emission;
-      return op === 'pending' ? [op, flipFlop(rest, second)] : [op, flipFlop(second, rest)];
-    },
-    update(context, event) {
-      const nextFirst = first.update(context, event);
-      const nextSecond = second.update(context, event);
-      return nextFirst === first && nextSecond === second ? this : flipFlop(nextFirst, nextSecond);
-    },
-  };
-}

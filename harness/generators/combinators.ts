@@ -1,24 +1,18 @@
 /** The generator combinators, named as in Jepsen. */
-export { any, anyInOrder, flipFlop, mix } from './choice.ts';
-export { concurrent, independentSequential } from './independent.ts';
+export { any, anyInOrder, mix } from './choice.ts';
+export { concurrent } from './independent.ts';
 export {
-  cycle,
   each,
-  filter,
-  fMap,
   limit,
-  log,
   map,
   nothing,
   once,
   phase,
-  processLimit,
   repeat,
   sequence,
   untilOk,
 } from './ops.ts';
 export {
-  andThen,
   clients,
   eachThread,
   nemesis,

@@ -25,11 +25,8 @@ export interface OpDraft {
   readonly node?: string;
   /** Replaces the run's op timeout for this op. */
   readonly timeoutMs?: number;
-  /**
-   * Default: `invoke`. The interpreter handles `sleep` (the value is in milliseconds) and `log` (the value is text)
-   * itself, and does not record them in the history.
-   */
-  readonly type?: 'invoke' | 'sleep' | 'log';
+  /** Default: `invoke`. A `sleep`, whose value is in milliseconds, keeps a thread busy and is not recorded. */
+  readonly type?: 'invoke' | 'sleep';
 }
 
 export type NodeState = 'running' | 'paused' | 'down';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Op } from '../../history/op.ts';
 import { simulate } from '../testing/simulate.ts';
-import { clients, concurrent, each, independentSequential, limit, repeat } from './combinators.ts';
+import { clients, concurrent, each, limit, repeat } from './combinators.ts';
 import type { Generator } from './generator.ts';
 
 const write = { f: 'write', value: 1 };
@@ -28,20 +28,6 @@ test('the last group may be smaller', () => {
   const generator = concurrent({ threadsPerKey: 2, keys: (i) => i, generator: () => repeat(write, 10) });
   const ops = invocations(simulate(clients(limit(100, generator)), { concurrency: 3 }));
   expect(new Set(ops.filter((op) => (op.key as number) % 2 === 1).map((op) => op.process))).toEqual(new Set([2]));
-});
-
-test('keys are taken in order, and their generators receive the ordinal', () => {
-  const made: unknown[] = [];
-  const generator = independentSequential({
-    keys: (i) => ['x', 'y', 'z'][i],
-    generator(key, ordinal) {
-      made.push([key, ordinal]);
-      return repeat(write, 2);
-    },
-  });
-  const ops = invocations(simulate(clients(generator), { concurrency: 1 }));
-  expect(ops.map((op) => op.key)).toEqual(['x', 'x', 'y', 'y', 'z', 'z']);
-  expect(made.slice(0, 3)).toEqual(expect.arrayContaining([['x', 0]]));
 });
 
 test("a key's generator sees only the events of that key", () => {

@@ -13,11 +13,6 @@ export interface IndependentKeys {
   generator(key: Value, ordinal: number): Generator;
 }
 
-/** Works through the keys one at a time, with all available threads. */
-export function independentSequential(independent: IndependentKeys): Generator {
-  return beforeKey(independent, 0, 1);
-}
-
 /**
  * Splits the threads into groups of `threadsPerKey`, each working on a separate key. The last group may be smaller.
  * With G groups, group g takes the keys g, g + G, g + 2G, and so on. A key's generator sees only that key's events.

@@ -2,18 +2,13 @@ import { expect, test } from 'vitest';
 import { type Simulation, simulate, timetable } from '../testing/simulate.ts';
 import {
   clients,
-  cycle,
   each,
-  filter,
-  fMap,
   limit,
-  log,
   map,
   mix,
   nothing,
   once,
   phase,
-  processLimit,
   repeat,
   sequence,
   sleep,
@@ -67,32 +62,14 @@ test('sequence skips exhausted generators', () => {
   expect(fs(sequence(nothing, once(write), nothing, nothing, once(read), nothing))).toEqual(['write 1', 'read null']);
 });
 
-test('cycle restarts an exhausted generator', () => {
-  const generator = limit(5, cycle(sequence(once(write), once(read))));
-  expect(fs(generator)).toEqual(['write 1', 'read null', 'write 1', 'read null', 'write 1']);
-});
-
-test('a cycle of an empty generator is empty', () => {
-  expect(fs(cycle(nothing))).toEqual([]);
-});
-
 test('limit counts the ops of all threads', () => {
   expect(timetable(simulate(limit(5, repeat(write)), { concurrency: 3 }))).toHaveLength(5 + 1);
   expect(fs(limit(5, repeat(write)), { concurrency: 3 })).toHaveLength(5);
 });
 
-test('filter drops rejected ops and keeps sleeps', () => {
-  const generator = filter((op) => op.f === 'read', sequence(once(write), sleep(50), once(read), once(write)));
-  expect(timetable(simulate(clients(generator), alone))).toEqual([[50, 0, 'read', null]]);
-});
-
 test('map transforms ops but not sleeps', () => {
   const generator = map((op) => ({ ...op, value: 7 }), sequence(sleep(20), once(write)));
   expect(timetable(simulate(clients(generator), alone))).toEqual([[20, 0, 'write', 7]]);
-});
-
-test('fMap renames only the listed ops', () => {
-  expect(fs(fMap({ write: 'w' }, sequence(once(write), once(read))))).toEqual(['w 1', 'read null']);
 });
 
 test('untilOk stops at the first success', () => {
@@ -109,14 +86,6 @@ test('untilOk ignores the ops of other generators', () => {
   expect(timetable(history).filter(([, , f]) => f === 'write')).toHaveLength(3);
 });
 
-test('processLimit ends when crashes have used up the processes', () => {
-  const respond = () => ({ type: 'info' as const });
-  const history = simulate(clients(processLimit(5, repeat(write))), { concurrency: 2, respond });
-  const processes = timetable(history).map(([, process]) => process);
-  expect(new Set(processes).size).toBeLessThanOrEqual(5);
-  expect(processes).toHaveLength(4);
-});
-
 test('phase records both lines immediately, without the runtime', () => {
   const history = simulate(sequence(phase('heal'), clients(once(write))), alone);
   expect(history.slice(0, 2)).toEqual([
@@ -127,7 +96,5 @@ test('phase records both lines immediately, without the runtime', () => {
 });
 
 test('sleeps and logs are not recorded in the history', () => {
-  expect(timetable(simulate(clients(sequence(log('hello'), sleep(30), once(write))), alone))).toEqual([
-    [30, 0, 'write', 1],
-  ]);
+  expect(timetable(simulate(clients(sequence(sleep(30), once(write))), alone))).toEqual([[30, 0, 'write', 1]]);
 });

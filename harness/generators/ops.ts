@@ -1,4 +1,4 @@
-/** Basic generators, and combinators that limit, filter, or transform the ops of another generator. */
+/** Basic generators, and combinators that limit or transform the ops of another generator. */
 
 import type { Op, Process } from '../../history/op.ts';
 import { isUnsupported } from '../../history/refusal.ts';
@@ -107,24 +107,6 @@ class Sequence implements Generator {
   }
 }
 
-/** Restarts a generator whenever it is exhausted. A generator without any ops ends the cycle. */
-export function cycle(generator: Generator): Generator {
-  return cycling(generator, generator);
-}
-
-function cycling(original: Generator, current: Generator): Generator {
-  return {
-    op(context) {
-      const emission = current.op(context) ?? original.op(context);
-      return rewrap(emission, (rest) => cycling(original, rest));
-    },
-    update(context, event) {
-      const next = current.update(context, event);
-      return next === current ? this : cycling(original, next);
-    },
-  };
-}
-
 /** Emits at most `count` ops. */
 export const limit = (count: number, generator: Generator): Generator => new Limited(count, generator);
 
@@ -154,28 +136,7 @@ class Limited implements Generator {
   }
 }
 
-/** Drops the ops that fail the predicate. Sleeps and logs are always kept. */
-export function filter(predicate: (op: OpDraft) => boolean, generator: Generator): Generator {
-  return {
-    op(context) {
-      let current = generator;
-      for (;;) {
-        const emission = current.op(context);
-        if (emission === null) return null;
-        const [op, rest] = emission;
-        if (op === 'pending') return [op, filter(predicate, rest)];
-        if (!entersHistory(op) || predicate(op)) return [op, filter(predicate, rest)];
-        current = rest;
-      }
-    },
-    update(context, event) {
-      const next = generator.update(context, event);
-      return next === generator ? this : filter(predicate, next);
-    },
-  };
-}
-
-/** Transforms each op, except sleeps and logs. The inner generator's `update` sees the transformed ops. */
+/** Transforms each op, except sleeps. The inner generator's `update` sees the transformed ops. */
 export function map(change: (op: OpDraft, context: Context) => OpDraft, generator: Generator): Generator {
   return {
     op(context) {
@@ -190,11 +151,6 @@ export function map(change: (op: OpDraft, context: Context) => OpDraft, generato
       return next === generator ? this : map(change, next);
     },
   };
-}
-
-/** Renames ops. For example, `{ start: 'kill' }` turns each `start` into a `kill`. */
-export function fMap(names: Readonly<Record<string, string>>, generator: Generator): Generator {
-  return map((op) => ({ ...op, f: names[op.f] ?? op.f }), generator);
 }
 
 /** Emits ops until one succeeds or its node reports it as unsupported. */
@@ -226,41 +182,13 @@ function unlessOk(generator: Generator, active: readonly Process[]): Generator {
   };
 }
 
-/** Stops before more than `count` distinct processes have been available. Every `info` uses up one process. */
-export function processLimit(count: number, generator: Generator): Generator {
-  return limitedProcesses(count, generator, new Set());
-}
-
-function limitedProcesses(count: number, generator: Generator, seen: ReadonlySet<Process>): Generator {
-  return {
-    op(context) {
-      const emission = generator.op(context);
-      if (emission === null) return null;
-      const [op, rest] = emission;
-      if (op === 'pending') return [op, limitedProcesses(count, rest, seen)];
-      const processes = context.threads.map((thread) => context.process(thread));
-      const all = processes.every((process) => seen.has(process)) ? seen : new Set([...seen, ...processes]);
-      return all.size > count ? null : [op, limitedProcesses(count, rest, all)];
-    },
-    update(context, event) {
-      const next = generator.update(context, event);
-      return next === generator ? this : limitedProcesses(count, next, seen);
-    },
-  };
-}
-
 /** Records the start of a phase in the history. */
 export function phase(name: string): Generator {
   return once({ process: 'nemesis', f: 'phase', value: name });
 }
 
-/** Writes a line to the harness's log. */
-export function log(text: string): Generator {
-  return once({ type: 'log', f: 'log', value: text });
-}
-
-/** Whether the draft is a real op, as opposed to a sleep or a log. */
-export const entersHistory = (op: OpDraft): boolean => op.type === undefined || op.type === 'invoke';
+/** Whether the draft is a real op, as opposed to a sleep. */
+export const entersHistory = (op: OpDraft): boolean => op.type !== 'sleep';
 
 /** Wraps the remainder of an emission in another generator. */
 export function rewrap(emission: Emission, around: (rest: Generator) => Generator): Emission {

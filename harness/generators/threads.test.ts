@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { simulate, timetable } from '../testing/simulate.ts';
 import {
-  andThen,
   any,
   clients,
   eachThread,
@@ -113,9 +112,4 @@ test("phases waits for the previous phase's ops, including nemesis ops", () => {
   const generator = phases(clients(repeat(op('a'), 3)), nemesis(once(op('cut'))), clients(repeat(op('b'), 2)));
   const drawn = timetable(simulate(generator, { concurrency: 2 })).map(([ms, , f]) => `${ms} ${f}`);
   expect(drawn).toEqual(['0 a', '0 a', '10 a', '20 cut', '30 cut', '30 b', '30 b']);
-});
-
-test("andThen starts the second generator after the first one's ops complete", () => {
-  const drawn = timetable(simulate(clients(andThen(repeat(op('a'), 2), once(op('b'))))));
-  expect(drawn.map(([ms, , f]) => `${ms} ${f}`)).toEqual(['0 a', '0 a', '10 b']);
 });

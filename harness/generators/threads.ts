@@ -170,11 +170,3 @@ class Synchronized implements Generator {
 export function phases(...generators: readonly Generator[]): Generator {
   return sequence(...generators.map(synchronize));
 }
-
-/**
- * Runs `second` after all ops of `first` have completed. Jepsen calls this `then`, but `import()` would treat a module
- * that exports `then` as a promise.
- */
-export function andThen(first: Generator, second: Generator): Generator {
-  return sequence(first, synchronize(second));
-}

@@ -1,9 +1,12 @@
 /** A fake registry and runtime, for testing the harness without a cluster. */
+
 import type { Checker } from '../../checkers/checker.ts';
 import type { Op } from '../../history/op.ts';
 import type { Service } from '../../node-contract/service.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
-import { cycle, delay, nemesis, once, repeat, sequence } from '../generators/combinators.ts';
+import { delay, nemesis, once, repeat, sequence } from '../generators/combinators.ts';
+import type { Generator } from '../generators/generator.ts';
+import { rewrap } from '../generators/ops.ts';
 import type { Completion, Execution, Runtime, Session } from '../ports.ts';
 import type { Registry } from '../resolved-test.ts';
 import { defaultSpec, type TestSpec } from '../spec.ts';
@@ -149,6 +152,24 @@ export function toyRuntime(options: ToyRuntime = {}): Runtime {
         nodeChanges: [],
         brokenInvariants: options.brokenInvariants ?? [],
       };
+    },
+  };
+}
+
+/** Restarts a generator whenever it is exhausted. A generator without any ops ends the cycle. */
+function cycle(generator: Generator): Generator {
+  return cycling(generator, generator);
+}
+
+function cycling(original: Generator, current: Generator): Generator {
+  return {
+    op(context) {
+      const emission = current.op(context) ?? original.op(context);
+      return rewrap(emission, (rest) => cycling(original, rest));
+    },
+    update(context, event) {
+      const next = current.update(context, event);
+      return next === current ? this : cycling(original, next);
     },
   };
 }
