@@ -1,8 +1,7 @@
 /** Parses a command line, runs the command, and turns any error into a message and an exit code. */
 
 import { CommanderError } from 'commander';
-import { commandNames } from '../engine/command-names.ts';
-import type { CommandName } from '../engine/options/definition.ts';
+import { type CommandName, commandNames } from '../engine/command-names.ts';
 import { type GivenOptions, withDefaults } from '../engine/options/table.ts';
 import { version } from '../engine/version.ts';
 import { BadInput } from '../harness/diagnostics/bad-input.ts';

@@ -1,6 +1,6 @@
 /** The commands, with their arguments and help texts. Their options are defined in engine/options/. */
 
-import type { CommandName } from '../../engine/options/definition.ts';
+import type { CommandName } from '../../engine/command-names.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 
 export interface CommandDefinition {

@@ -1,8 +1,8 @@
 /** Builds the Commander program from the tables of commands and options. */
 
 import { type Argument, Command, type CommandUnknownOpts, Option } from '@commander-js/extra-typings';
-import { commandNames } from '../../engine/command-names.ts';
-import { type CommandName, optionGroups } from '../../engine/options/definition.ts';
+import { type CommandName, commandNames } from '../../engine/command-names.ts';
+import { optionGroups } from '../../engine/options/definition.ts';
 import { type GivenOptions, helpOf, optionsOf } from '../../engine/options/table.ts';
 import { asTyped } from '../../harness/diagnostics/as-typed.ts';
 import { wrap } from '../../reports/terminal/summary-writer.ts';

@@ -1,6 +1,8 @@
 /** The generated reference of commands and options. Each option is described once. */
+
 import { commandTable } from '../../cli/parsing/command-table.ts';
-import { type CommandName, optionGroups } from '../../engine/options/definition.ts';
+import type { CommandName } from '../../engine/command-names.ts';
+import { optionGroups } from '../../engine/options/definition.ts';
 import { helpOf, type Option, optionsOf } from '../../engine/options/table.ts';
 import { code, markdownTable, wrapped } from './markdown.ts';
 

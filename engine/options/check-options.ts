@@ -4,7 +4,7 @@ import * as types from '../../harness/options/value-types.ts';
 import type { OptionDefinition, OptionTable } from './definition.ts';
 
 const row = <Value>(group: OptionDefinition['group'], flags: string, type: types.ValueType<Value>, help: string) =>
-  ({ flags, type, group, help, commands: ['check'], goesTo: 'command' }) as const;
+  ({ flags, type, group, help, commands: ['check'] }) as const;
 
 const fact = <Value>(flags: string, type: types.ValueType<Value>, help: string) => row('History', flags, type, help);
 

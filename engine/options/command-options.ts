@@ -36,7 +36,6 @@ export const commandOptions = {
     group: 'Verdict',
     help: 'heal and stop as soon as an online check detects a violation; most checks run only at the end',
     commands: ['test'],
-    goesTo: 'command',
   },
   seed: {
     flags: '--seed <n>',
@@ -72,7 +71,6 @@ export const commandOptions = {
         default: 5,
       },
     },
-    goesTo: 'command',
   },
   testCount: {
     flags: '--test-count <n>',
@@ -96,7 +94,6 @@ export const commandOptions = {
       },
       shrink: { help: 'the time limit for shrinking; five minutes in real time', default: 60_000 },
     },
-    goesTo: 'command',
   },
   rounds: {
     flags: '--rounds <n>',
@@ -104,7 +101,6 @@ export const commandOptions = {
     group: 'Search',
     help: 'search for this many rounds instead of a fixed time, which makes the result reproducible in the simulator',
     commands: ['explore'],
-    goesTo: 'command',
   },
   breadth: {
     flags: '--breadth <n>',
@@ -112,7 +108,6 @@ export const commandOptions = {
     group: 'Search',
     help: 'multiply the runs per round, to occupy many workers; it affects what is found (default: 1, or with --queue 16 in the simulator and 4 in real time)',
     commands: ['explore'],
-    goesTo: 'command',
   },
   shrinkForMs: {
     flags: '--shrink-for <s>',
@@ -120,7 +115,6 @@ export const commandOptions = {
     group: 'Search',
     help: 'the time limit for shrinking each finding (default: 30, 120 for Node.js programs, or no limit with --rounds; 300 in real time)',
     commands: ['explore'],
-    goesTo: 'command',
   },
   shard: {
     flags: '--shard <part>',
@@ -128,7 +122,6 @@ export const commandOptions = {
     group: 'Seeds and repetition',
     help: 'run only this part of --runs, such as 2/4; needs --seed',
     commands: ['test'],
-    goesTo: 'command',
   },
   queue: {
     flags: '--queue <url>',
@@ -137,7 +130,6 @@ export const commandOptions = {
     help: `distribute the runs to ${asTyped('ftest worker')} processes through this Redis (redis://…)`,
     commands: ['test', 'explore'],
     variants: { explore: { group: 'Search' } },
-    goesTo: 'command',
   },
   expect: {
     flags: '--expect <kind>',
@@ -154,7 +146,6 @@ export const commandOptions = {
     help: 'continue after the first violation, with --runs or --for',
     commands: ['test', 'bin', 'explore'],
     variants: { explore: { group: 'Search', help: 'continue after the first violation, and report one of each kind' } },
-    goesTo: 'command',
   },
   workers: {
     flags: '--workers <n>',
@@ -165,7 +156,6 @@ export const commandOptions = {
     variants: {
       check: { group: 'Limits', help: 'the number of threads that check keys (default: one per core)' },
     },
-    goesTo: 'command',
   },
   atLeast: {
     flags: '--at-least <model>',
@@ -184,7 +174,6 @@ export const commandOptions = {
     variants: {
       check: { group: 'Output', help: 'write a report with the evidence to this HTML file' },
     },
-    goesTo: 'command',
   },
   store: {
     flags: '--store <folder>',
@@ -193,7 +182,6 @@ export const commandOptions = {
     help: 'the folder in which runs are stored',
     default: 'store',
     commands: ['test', 'bin', 'explore', 'scorecard', 'shrink', 'open', 'playground', 'serve'],
-    goesTo: 'command',
   },
   report: {
     flags: '--no-report',
@@ -202,7 +190,6 @@ export const commandOptions = {
     help: 'do not write the HTML report',
     default: true,
     commands: ['test', 'bin', 'explore', 'scorecard', 'shrink'],
-    goesTo: 'command',
   },
   junit: {
     flags: '--junit <file>',
@@ -210,7 +197,6 @@ export const commandOptions = {
     group: 'Output',
     help: 'also write the verdict to this JUnit XML file',
     commands: ['test', 'bin', 'merge'],
-    goesTo: 'command',
   },
   kind: {
     flags: '--kind <kind>',
@@ -218,7 +204,6 @@ export const commandOptions = {
     group: 'Target',
     help: 'stack (a Compose file), service (a program with an HTTP or TCP API), or state-machine (a protocol for the simulator) (default: service with --command or --port, stack if there is a Compose file, otherwise state-machine)',
     commands: ['init'],
-    goesTo: 'command',
   },
   language: {
     flags: '--language <name>',
@@ -226,7 +211,6 @@ export const commandOptions = {
     group: 'Target',
     help: "the language of the stack's client: python, go, or javascript (default: that of the project, otherwise python)",
     commands: ['init'],
-    goesTo: 'command',
   },
   command: {
     flags: '--command <text>',
@@ -234,7 +218,6 @@ export const commandOptions = {
     group: 'Target',
     help: 'the shell command that starts a node of the service',
     commands: ['init'],
-    goesTo: 'command',
   },
   port: {
     flags: '--port <n>',
@@ -249,7 +232,6 @@ export const commandOptions = {
         default: 7357,
       },
     },
-    goesTo: 'command',
   },
   yes: {
     flags: '--yes',
@@ -265,7 +247,6 @@ export const commandOptions = {
     group: 'Target',
     help: 'remove only the resources of this run, and keep images',
     commands: ['clean'],
-    goesTo: 'command',
   },
   json: {
     flags: '--json',
@@ -299,7 +280,6 @@ export const commandOptions = {
       worker: { help: 'print nothing' },
       check: { help: 'print only the verdict, without progress or evidence' },
     },
-    goesTo: 'command',
   },
   ssh: ignored('--no-ssh'),
   username: ignored('--username <user>'),

@@ -3,26 +3,7 @@
 import type { ValueType } from '../../harness/options/value-types.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
-
-/** The commands that have options. `bin` is `test` with `--bin`. */
-export type CommandName =
-  | 'test'
-  | 'bin'
-  | 'explore'
-  | 'worker'
-  | 'check'
-  | 'shrink'
-  | 'replay'
-  | 'merge'
-  | 'report'
-  | 'open'
-  | 'playground'
-  | 'serve'
-  | 'scorecard'
-  | 'list'
-  | 'init'
-  | 'doctor'
-  | 'clean';
+import type { CommandName } from '../command-names.ts';
 
 /** The headings in help, in order. */
 export const optionGroups = [
@@ -56,14 +37,13 @@ export interface OptionDefinition extends OptionVariant {
   readonly commands: readonly CommandName[];
   readonly variants?: { readonly [Command in CommandName]?: Partial<OptionVariant> };
   /**
-   * The destination of the value.
+   * The destination of the value. Default: the command's function.
    *
    * - `spec`: into a field of the TestSpec. Schedule files may set it.
    * - `spec.options`: into `TestSpec.options`, as text under the name of the flag. Schedule files may set it.
-   * - `command`: to the command's function.
    * - `terminal`: only to the command line. The library does not take it.
    */
-  readonly goesTo: 'spec' | 'spec.options' | 'command' | 'terminal';
+  readonly goesTo?: 'spec' | 'spec.options' | 'terminal';
   /** One-line help for `ftest --help`, which lists only the most used options. */
   readonly commonHelp?: string;
   /** Whether `explore` varies the value unless it is given. */

@@ -2,9 +2,10 @@
  * The table of all options. Flags, help, the library's types, validation, the options of schedule files, and the
  * reference page derive from it.
  */
+import type { CommandName } from '../command-names.ts';
 import { checkOptions } from './check-options.ts';
 import { commandOptions } from './command-options.ts';
-import type { CommandName, OptionDefinition, OptionTable } from './definition.ts';
+import type { OptionDefinition, OptionTable } from './definition.ts';
 import { testOptions } from './test-options.ts';
 
 const table = { ...testOptions, ...checkOptions, ...commandOptions } as const;
@@ -20,7 +21,9 @@ type WithDefault<Row, Command> = Extract<Row | Variant<Row, Command>, { readonly
 type FieldOf<Command> = {
   [Field in keyof Table]: Command extends Table[Field]['commands'][number] ? Field : never;
 }[keyof Table];
-type TerminalField = { [Field in keyof Table]: Table[Field]['goesTo'] extends 'terminal' ? Field : never }[keyof Table];
+type TerminalField = {
+  [Field in keyof Table]: Table[Field] extends { goesTo: 'terminal' } ? Field : never;
+}[keyof Table];
 
 /** The options of a command as the command line passes them. All are optional. */
 export type GivenOptions<Command extends CommandName> = {

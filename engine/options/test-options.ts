@@ -37,10 +37,6 @@ const programNodesMax = 1000;
 
 const everyTest = ['test', 'bin', 'explore', 'scorecard'] as const;
 
-/** The type and destination of an option that is stored in `TestSpec.options`. */
-const stored = <Field extends OptionField>(field: Field) =>
-  ({ type: specOptionTypes[field], goesTo: 'spec.options' }) as const;
-
 const transactionOption = {
   group: 'Workload',
   commands: everyTest,
@@ -59,7 +55,10 @@ const programOption = {
   misuse: ({ program }: TestSpec) => (program === undefined ? 'applies only to a program: add --bin' : undefined),
 } as const;
 
-export const testOptions = {
+/** The row of an option in `TestSpec.options`, whose type is in `specOptionTypes`. */
+type StoredRow = Omit<OptionDefinition, 'type' | 'goesTo'>;
+
+const rows = {
   bin: {
     flags: '--bin <file>',
     type: types.text,
@@ -89,7 +88,6 @@ export const testOptions = {
     goesTo: 'spec',
   },
   compose: {
-    ...stored('compose'),
     ...stackOption,
     flags: '--compose <files>',
     help: 'test this Docker Compose stack instead of a target: files separated by commas, or a folder',
@@ -98,21 +96,18 @@ export const testOptions = {
     variants: { init: { help: 'the Compose files of the stack, separated by commas (default: those in this folder)' } },
   },
   service: {
-    ...stored('service'),
     ...stackOption,
     flags: '--service <names>',
     help: 'the services of the stack that clients call, each as name or name:port',
     commands: ['test', 'explore', 'init'],
   },
-  profile: { ...stored('profile'), ...stackOption, flags: '--profile <names>', help: 'the Compose profiles to enable' },
+  profile: { ...stackOption, flags: '--profile <names>', help: 'the Compose profiles to enable' },
   variables: {
-    ...stored('variables'),
     ...stackOption,
     flags: '--variables <names>',
     help: 'the variables that the Compose files must get from the shell or .env (default: those that are set)',
   },
   allowNetwork: {
-    ...stored('allowNetwork'),
     ...stackOption,
     flags: '--allow-network',
     help: "let the stack's containers connect to outside addresses",
@@ -151,7 +146,6 @@ export const testOptions = {
     goesTo: 'spec',
   },
   values: {
-    ...stored('values'),
     flags: '--values <which>',
     group: 'Workload',
     help: 'the values that the register workload writes: distinct (each once) or small (five values)',
@@ -159,7 +153,6 @@ export const testOptions = {
     isExplored: true,
   },
   keyCount: {
-    ...stored('keyCount'),
     ...transactionOption,
     flags: '--key-count <n>',
     isExplored: true,
@@ -167,7 +160,6 @@ export const testOptions = {
     misuse: needsWorkload('transactions', transactional, ['register', 'kafka', 'causal']),
   },
   reads: {
-    ...stored('reads'),
     flags: '--reads <percent>',
     group: 'Workload',
     help: 'the percentage of register ops that are reads (default: 50)',
@@ -176,32 +168,27 @@ export const testOptions = {
     misuse: needsWorkload('registers', ['register']),
   },
   keyDist: {
-    ...stored('keyDist'),
     ...transactionOption,
     flags: '--key-dist <name>',
     help: 'the distribution of keys in transactions: exponential, uniform, or zipf',
   },
   keyDistBase: {
-    ...stored('keyDistBase'),
     ...transactionOption,
     flags: '--key-dist-base <n>',
     help: 'the base of the exponential key distribution (default: 2)',
   },
   minTxnLength: {
-    ...stored('minTxnLength'),
     ...transactionOption,
     flags: '--min-txn-length <n>',
     help: 'the minimum number of micro-ops in a transaction (default: 1)',
   },
   maxTxnLength: {
-    ...stored('maxTxnLength'),
     ...transactionOption,
     flags: '--max-txn-length <n>',
     isExplored: true,
     help: 'the maximum number of micro-ops in a transaction (default: 4)',
   },
   maxWritesPerKey: {
-    ...stored('maxWritesPerKey'),
     ...transactionOption,
     flags: '--max-writes-per-key <n>',
     isExplored: true,
@@ -270,28 +257,24 @@ export const testOptions = {
     goesTo: 'spec',
   },
   topology: {
-    ...stored('topology'),
     flags: '--topology <name>',
     group: 'Workload',
     help: 'the topology that the broadcast workload suggests: grid, line, total, tree2, tree3, or tree4 (default: grid)',
     ...programOption,
   },
   consistencyModels: {
-    ...stored('consistencyModels'),
     flags: '--consistency-models <names>',
     group: 'Workload',
     help: 'the consistency models that transactions must satisfy, separated by commas (default: strict-serializable)',
     ...programOption,
   },
   targetOption: {
-    ...stored('targetOption'),
     flags: '--target-option <pairs>',
     group: 'Target',
     help: `options and tuning parameters of the target, as name=value pairs separated by commas; see ${asTyped('ftest list targets TARGET')}`,
     commands: ['test', 'explore', 'scorecard'],
   },
   programDir: {
-    ...stored('programDir'),
     flags: '--program-dir <dir>',
     group: 'Target',
     help: "test the release that is installed in this folder: an installation's root, its bin folder, or a folder of jars",
@@ -299,7 +282,6 @@ export const testOptions = {
     variants: { worker: { help: 'the installation to use for tests that were started with --program-dir' } },
   },
   image: {
-    ...stored('image'),
     flags: '--image <name>',
     group: 'Target',
     help: 'the container image for the nodes; reference targets need node on its PATH',
@@ -307,7 +289,6 @@ export const testOptions = {
     misuse: needsDocker,
   },
   dockerfile: {
-    ...stored('dockerfile'),
     flags: '--dockerfile <file>',
     group: 'Target',
     help: 'build the image from this Dockerfile, with its folder as the build context',
@@ -315,7 +296,6 @@ export const testOptions = {
     misuse: needsDocker,
   },
   tls: {
-    ...stored('tls'),
     flags: '--tls',
     group: 'Target',
     help: 'connect to the servers over TLS, with certificates generated for the run',
@@ -331,7 +311,6 @@ export const testOptions = {
     misuse: (spec) => needsDocker(spec) && 'needs --runtime docker, because other runtimes have no containers to keep',
   },
   paranoid: {
-    ...stored('paranoid'),
     flags: '--paranoid',
     group: 'Target',
     help: 'deep-freeze every message and record, to detect nodes that mutate them (sim only)',
@@ -342,7 +321,6 @@ export const testOptions = {
         : 'needs --runtime sim, because nodes share no objects in other runtimes',
   },
   client: {
-    ...stored('client'),
     flags: '--client <command>',
     group: 'Clients',
     help: "run this shell command as each client instead of the target's own; it reads ops from stdin and writes outcomes to stdout",
@@ -383,7 +361,6 @@ export const testOptions = {
     isExplored: true,
   },
   balance: {
-    ...stored('balance'),
     flags: '--balance <policy>',
     group: 'Clients',
     help: `the load-balancing policy by which clients choose a node: ${balancePolicies.join(', ')} (default: own)`,
@@ -417,21 +394,18 @@ export const testOptions = {
     isExplored: true,
   },
   latencyMs: {
-    ...stored('latencyMs'),
     flags: '--latency <ms>',
     group: 'Network',
     help: 'mean latency between nodes, in milliseconds (default: 0)',
     ...programOption,
   },
   latencyDist: {
-    ...stored('latencyDist'),
     flags: '--latency-dist <name>',
     group: 'Network',
     help: 'the latency distribution: constant, uniform, or exponential (default: constant)',
     ...programOption,
   },
   pLoss: {
-    ...stored('pLoss'),
     flags: '-p, --p-loss <share>',
     group: 'Network',
     help: 'the probability that a message between nodes is lost, from 0 to 1',
@@ -463,14 +437,12 @@ export const testOptions = {
     isExplored: true,
   },
   nemesisBudget: {
-    ...stored('nemesisBudget'),
     flags: '--nemesis-budget <which>',
     group: 'Faults',
     help: 'the limit on disk damage: recoverable (detectable, on a minority of nodes) or none (no limit) (default: recoverable)',
     commands: ['test'],
   },
   diskModel: {
-    ...stored('diskModel'),
     flags: '--disk-model <name>',
     group: 'Faults',
     help: "what a server's files keep in a power failure: ext4, xfs, or posix (only what POSIX guarantees) (default: ext4)",
@@ -482,7 +454,6 @@ export const testOptions = {
       system?.kind === 'server' ? undefined : 'applies only to the files of servers that ftest starts',
   },
   partition: {
-    ...stored('partition'),
     ...aim,
     flags: '--partition <shapes>',
     help: `the partition shapes to choose from: ${partitionNames.join(', ')}; services or roles, such as app:db or db; or triggers (default: all shapes except swizzle)`,
@@ -490,7 +461,6 @@ export const testOptions = {
     misuse: needsNemesis('partitions', 'partition'),
   },
   direction: {
-    ...stored('direction'),
     ...aim,
     flags: '--direction <which>',
     help: 'which messages a partition blocks: both, or asymmetrically those to or from the isolated nodes, or random (default: both)',
@@ -498,7 +468,6 @@ export const testOptions = {
     misuse: needsNemesis('partitions', 'partition'),
   },
   between: {
-    ...stored('between'),
     ...aim,
     flags: '--between <services>',
     help: 'the calls that lost-response, reset, and latency affect, such as app:db, or db for all of its calls (default: any)',
@@ -506,7 +475,6 @@ export const testOptions = {
     misuse: needsNemesis('calls between services', 'lost-response', 'reset', 'latency'),
   },
   callerTimeoutMs: {
-    ...stored('callerTimeoutMs'),
     flags: '--caller-timeout <s>',
     group: 'Faults',
     help: 'how long your services wait for each other; latency and lost-response just exceed it (default: try 0.5, 1, 2, and 5)',
@@ -514,7 +482,6 @@ export const testOptions = {
     misuse: needsNemesis('late responses', 'latency', 'lost-response'),
   },
   kill: {
-    ...stored('kill'),
     ...aim,
     flags: '--kill <nodes>',
     help: `which nodes to kill: ${selectors.join(', ')}; a service or role, such as db or service=db; or a trigger, such as election, or for servers log:REGEX, status:ROLE, or fsync:N (default: any selector)`,
@@ -522,7 +489,6 @@ export const testOptions = {
     misuse: needsNemesis('kills', 'kill'),
   },
   loseUnfsynced: {
-    ...stored('loseUnfsynced'),
     ...aim,
     flags: '--lose-unfsynced <nodes>',
     help: 'which nodes lose power, with the same values as --kill',
@@ -530,7 +496,6 @@ export const testOptions = {
     misuse: needsNemesis('power failures', 'lose-unfsynced'),
   },
   restart: {
-    ...stored('restart'),
     ...aim,
     flags: '--restart <how>',
     help: `how killed nodes restart: ${restarts.join(', ')} (default: ${restarts[0]})`,
@@ -538,7 +503,6 @@ export const testOptions = {
     misuse: needsNemesis('kills', 'kill'),
   },
   pause: {
-    ...stored('pause'),
     ...aim,
     flags: '--pause <nodes>',
     help: 'which nodes to pause; takes the same values as --kill',
@@ -546,7 +510,6 @@ export const testOptions = {
     misuse: needsNemesis('pauses', 'pause'),
   },
   process: {
-    ...stored('process'),
     ...aim,
     flags: '--process <names>',
     help: 'which processes kill-process and pause-process affect (default: any)',
@@ -554,7 +517,6 @@ export const testOptions = {
     misuse: needsNemesis('processes of a node', 'kill-process', 'pause-process'),
   },
   operation: {
-    ...stored('operation'),
     ...aim,
     flags: '--operation <names>',
     help: "which of the target's own operations the nemesis operation runs, such as compact (default: each in turn)",
@@ -562,7 +524,6 @@ export const testOptions = {
     misuse: needsNemesis('operations', 'operation'),
   },
   clock: {
-    ...stored('clock'),
     ...aim,
     flags: '--clock <nodes>',
     help: "which nodes' clocks to change; takes the same values as --kill",
@@ -570,7 +531,6 @@ export const testOptions = {
     misuse: needsNemesis('clocks', 'clock', 'strobe'),
   },
   upgradeTo: {
-    ...stored('upgradeTo'),
     ...aim,
     flags: '--upgrade-to <pairs>',
     help: 'the version that the upgrade nemesis installs: bug=NAME, bug=none, image=NAME, program-dir=DIR, bin=FILE, or target options',
@@ -578,7 +538,6 @@ export const testOptions = {
     misuse: needsNemesis('upgrades', 'upgrade'),
   },
   rollback: {
-    ...stored('rollback'),
     ...aim,
     flags: '--rollback',
     help: 'also roll upgrades back',
@@ -591,38 +550,32 @@ export const testOptions = {
     group: 'Faults',
     help: 'run the test and the timed faults in this schedule file; command-line options override the file',
     commands: ['test', 'bin'],
-    goesTo: 'command',
   },
   maxOutageMs: {
-    ...stored('maxOutageMs'),
     flags: '--max-outage <s>',
     group: 'Verdict',
     help: 'fail the run if no op succeeds for longer than this',
     commands: ['test', 'explore', 'bin'],
   },
   minOk: {
-    ...stored('minOk'),
     flags: '--min-ok <percent>',
     group: 'Verdict',
     help: 'fail the run if less than this percentage of ops succeeds under load',
     commands: ['test'],
   },
   maxLatency: {
-    ...stored('maxLatency'),
     flags: '--max-latency <limits>',
     group: 'Verdict',
     help: 'fail the run if latency exceeds these limits, such as p99=200ms or p50=10ms,max=2s',
     commands: ['test'],
   },
   availability: {
-    ...stored('availability'),
     flags: '--availability <share>',
     group: 'Verdict',
     help: 'the fraction of ops that must succeed, from 0 to 1, or total',
     ...programOption,
   },
   settleMs: {
-    ...stored('settleMs'),
     flags: '--settle <s>',
     group: 'Verdict',
     help: "the pause between rounds of final reads, so that nodes can converge (default: half of the target's recoveryMs, usually 15)",
@@ -634,7 +587,6 @@ export const testOptions = {
         : `has no effect, because ftest can tell when ${system.name} has converged: remove it`,
   },
   settleTimeoutMs: {
-    ...stored('settleTimeoutMs'),
     flags: '--settle-timeout <s>',
     group: 'Verdict',
     help: "the time that nodes get to converge or to finish their backlog after recovery (default: the target's recoveryMs, usually 30, or twice --settle)",
@@ -642,7 +594,6 @@ export const testOptions = {
     misuse: ({ program }) => (program === undefined ? undefined : 'does not apply to a program: use --settle'),
   },
   strict: {
-    ...stored('strict'),
     flags: '--strict',
     group: 'Verdict',
     help: 'report unknown instead of valid if coverage is incomplete, or if clients threw errors without a fault',
@@ -654,24 +605,34 @@ export const testOptions = {
     },
   },
   logStderr: {
-    ...stored('logStderr'),
     flags: '--log-stderr',
     group: 'Output',
     help: "print the nodes' stderr",
     commands: ['bin'],
   },
   logNetSend: {
-    ...stored('logNetSend'),
     flags: '--log-net-send',
     group: 'Output',
     help: 'print each message when it is sent',
     commands: ['bin'],
   },
   logNetRecv: {
-    ...stored('logNetRecv'),
     flags: '--log-net-recv',
     group: 'Output',
     help: 'print each message when it is received',
     commands: ['bin'],
   },
-} as const satisfies OptionTable & Record<OptionField, OptionDefinition>;
+} as const satisfies Record<string, OptionDefinition | StoredRow> & Record<OptionField, StoredRow>;
+
+type Completed<Rows> = {
+  readonly [Field in keyof Rows]: Field extends OptionField
+    ? Rows[Field] & { readonly type: (typeof specOptionTypes)[Field]; readonly goesTo: 'spec.options' }
+    : Rows[Field];
+};
+
+export const testOptions = Object.fromEntries(
+  Object.entries(rows).map(([field, row]) => {
+    const type = specOptionTypes[field as OptionField];
+    return [field, type === undefined ? row : { ...row, type, goesTo: 'spec.options' }];
+  }),
+) as Completed<typeof rows> satisfies OptionTable;

@@ -16,8 +16,8 @@ import { readScheduled } from '../../harness/schedule/scheduled-faults.ts';
 import { readTimedStep } from '../../harness/schedule/step-syntax.ts';
 import { nodeIdsOf, type ProgramSpec, type TestSpec } from '../../harness/spec.ts';
 import { displayText } from '../../history/display.ts';
+import type { CommandName } from '../command-names.ts';
 import { exampleHint } from '../example-hint.ts';
-import type { CommandName } from '../options/definition.ts';
 import { optionsOf } from '../options/table.ts';
 
 /** The size limit, which is larger than any handwritten or shrunk schedule. */

@@ -95,6 +95,6 @@ test('phase records both lines immediately, without the runtime', () => {
   expect(timetable(history).at(-1)).toEqual([0, 0, 'write', 1]);
 });
 
-test('sleeps and logs are not recorded in the history', () => {
+test('sleeps are not recorded in the history', () => {
   expect(timetable(simulate(clients(sequence(sleep(30), once(write))), alone))).toEqual([[30, 0, 'write', 1]]);
 });
