@@ -4,11 +4,10 @@ import type { Op } from '../history/op.ts';
 import type { Journal } from './ports.ts';
 
 /** A journal that discards everything. */
-export const unrecorded: Journal = {
-  record() {},
-  log() {},
-  flush() {},
-};
+export const unrecorded: Journal = { record() {}, log() {}, flush() {} };
+
+/** Like `unrecorded`, but its dummy digest also saves hashing a run that is never stored. */
+export const undigested = { ...unrecorded, digest: () => ({ lines: 0, sha256: '' }) } satisfies Journal;
 
 /** A journal that buffers ops and logs, so that they can be copied to another journal later. */
 export class MemoryJournal implements Journal {

@@ -145,6 +145,16 @@ export class SpecError extends BadInput {
   override readonly name = 'SpecError';
 }
 
+/** Returns the result of `attempt`, or undefined if it throws a `SpecError`. */
+export function unlessRejected<Result>(attempt: () => Result): Result | undefined {
+  try {
+    return attempt();
+  } catch (error) {
+    if (error instanceof SpecError) return undefined;
+    throw error;
+  }
+}
+
 /** Returns the nodes that `nodes` counts: all of them, or those of the first role. */
 export const countedNodesOf = (spec: Pick<TestSpec, 'nodes' | 'nodeNames'>): readonly string[] =>
   nodeIdsOf(spec).slice(0, spec.nodes);

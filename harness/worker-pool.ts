@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
-import { Worker } from 'node:worker_threads';
+import { parentPort, Worker } from 'node:worker_threads';
 import { BadInput, type BadInputCode } from './diagnostics/bad-input.ts';
 import { failureClasses, WorkerEnded } from './diagnostics/failures.ts';
 import { maskSecrets } from './secrets.ts';
@@ -29,6 +29,18 @@ export function unpackError({ name, message, code }: PackedError): Error {
   }
   const Failure = Object.hasOwn(failureClasses, name) ? failureClasses[name] : undefined;
   return Failure === undefined ? Object.assign(new Error(message), { name }) : new Failure(message);
+}
+
+/** Converts the outcome of a job into the form in which it passes between threads. */
+export const replyFor = <Answer>(outcome: Promise<Answer>): Promise<WorkerReply<Answer>> =>
+  outcome.then(
+    (answer) => ({ answer }),
+    (error: unknown) => ({ error: packError(error) }),
+  );
+
+/** Makes this worker thread answer the jobs of `startPool`. */
+export function serveJobs<Job>(work: (job: Job) => Promise<unknown>): void {
+  parentPort?.on('message', async (job: Job) => parentPort?.postMessage(await replyFor(work(job))));
 }
 
 export interface Pool<Job, Answer> {

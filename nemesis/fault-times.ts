@@ -17,7 +17,7 @@
 import { type Fault, faultDescriptors } from '../harness/fault.ts';
 import { once } from '../harness/generators/combinators.ts';
 import type { ClusterView, Context, Emission, Generator, OpDraft } from '../harness/generators/generator.ts';
-import { injection } from '../harness/generators/undo-all.ts';
+import { askAgainAt, injection } from '../harness/generators/undo-all.ts';
 import { type Random, randomStream } from '../harness/random.ts';
 import type { TestSpec } from '../harness/spec.ts';
 import type { Op } from '../history/op.ts';
@@ -96,8 +96,6 @@ function drawTimeNs(random: Random, boundMs: number): number {
   const unitNs = boundMs > 3_600_000 ? nsPerMs : nsPerUs;
   return random.below(Math.ceil((boundMs * nsPerMs) / unitNs)) * unitNs;
 }
-
-const askAgainAt = (time: number): OpDraft => ({ type: 'sleep', f: 'sleep', value: 0, process: 'nemesis', time });
 
 /** A no-op that takes no time and is not recorded. */
 const pass: OpDraft = { type: 'sleep', f: 'sleep', value: 0, process: 'nemesis' };

@@ -1,32 +1,27 @@
 /** The result of `explore`, and the conditions under which finding nothing is inconclusive. */
+
 import type { Validity } from '../../checkers/checker.ts';
 import type { UnreachedCode } from '../../explore/search/code-coverage.ts';
 import type { Progress } from '../../explore/search/exploration.ts';
 import type { InconclusiveRun } from '../../explore/search/job.ts';
 import { runError } from '../../explore/search/real-job.ts';
 import type { Violation } from '../../explore/search/violation.ts';
-import type { HitRate } from '../../explore/shrink/shrink-by-repetition.ts';
 import type { ErrorWithoutFault } from '../../harness/errors-without-faults.ts';
-import { type Results, reproduceCommand } from '../../harness/results.ts';
+import { reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { PreparedTest } from '../spec/prepare-test.ts';
 import type { Search } from './search.ts';
+import type { ShrinkResults } from './shrink.ts';
 import type { SkippedWorkload } from './workload-trials.ts';
 
 /** A violation that `explore` found and shrank. */
-export interface ExploreFinding {
+export interface ExploreFinding extends ShrinkResults {
   /** The checker that failed, and its reason. */
   readonly violation: Violation;
   /** Seconds since the search began. */
   readonly foundAfterS: number;
   /** The command for the run in which the violation was found. */
   readonly reproduce: string;
-  /** The results of the minimized run, which is stored. Null if that run ends in an error. */
-  readonly shrunk: Results | null;
-  /** The path of the minimized run's schedule file. */
-  readonly schedule: string;
-  /** How often the schedule showed the violation when it was repeated. Present only for runs in real time. */
-  readonly hitRate?: HitRate;
 }
 
 /** The result of `explore`. */

@@ -1,7 +1,8 @@
 /** A process that performs one run in real time for `RealRuns`. It heals and cleans up if its parent disconnects. */
+
 import type { Job, JobReport } from '../../explore/search/job.ts';
 import { failedJob, runRealJob } from '../../explore/search/real-job.ts';
-import { packError, type WorkerReply } from '../../harness/worker-pool.ts';
+import { replyFor, type WorkerReply } from '../../harness/worker-pool.ts';
 import { registryOf } from '../config/config.ts';
 import { performUnwatched } from '../runs/perform.ts';
 
@@ -23,9 +24,4 @@ async function work(job: Job): Promise<JobReport> {
 }
 
 process.on('disconnect', () => stopped.abort());
-process.once('message', (job: Job) =>
-  work(job).then(
-    (answer) => finish({ answer }),
-    (error: unknown) => finish({ error: packError(error) }),
-  ),
-);
+process.once('message', (job: Job) => replyFor(work(job)).then(finish));

@@ -14,7 +14,7 @@ import { isNodeFailure } from '../../harness/diagnostics/failures.ts';
 import { unrecorded } from '../../harness/memory-journal.ts';
 import { type Registry, resolveTest } from '../../harness/resolved-test.ts';
 import { scheduleOf } from '../../harness/schedule/schedule-of.ts';
-import { SpecError, type TestSpec } from '../../harness/spec.ts';
+import { type TestSpec, unlessRejected } from '../../harness/spec.ts';
 import { type Pool, startLocalPool, startPool } from '../../harness/worker-pool.ts';
 import { displayText } from '../../history/display.ts';
 import { History } from '../../history/history.ts';
@@ -96,14 +96,8 @@ export async function shrinkFinding(
 }
 
 /** A smaller test may have a number of nodes, or lack an option, that the target does not support. */
-function isSupported(spec: TestSpec, registry: Registry): boolean {
-  try {
-    return spec.simulator === undefined || resolveTest(spec, registry) !== undefined;
-  } catch (error) {
-    if (error instanceof SpecError) return false;
-    throw error;
-  }
-}
+const isSupported = (spec: TestSpec, registry: Registry): boolean =>
+  spec.simulator === undefined || unlessRejected(() => resolveTest(spec, registry)) !== undefined;
 
 function workloadOfGivenOps(name: string, { program }: TestSpec, { workloads }: Registry): string | undefined {
   const own = workloads.get(name);

@@ -30,7 +30,7 @@ export interface ShrinkOptions<State, Config, B extends Body, D extends Descript
 export interface ShrinkResults {
   /** The results of the minimized run, which is stored. Null if that run ends in an error. */
   readonly shrunk: Results | null;
-  /** The path of its schedule file. */
+  /** The path of the minimized run's schedule file. */
   readonly schedule: string;
   /** How often the schedule showed the violation when it was repeated. Present only for runs in real time. */
   readonly hitRate?: HitRate;

@@ -92,24 +92,13 @@ async function replayFile(
     if (missing !== undefined) return { file, valid: 'unknown', error: missing };
     await emit({ type: 'start', spec: subject.spec });
     const pool = subject.isLocal ? startRunPool(1, subject.registry) : workers;
-    const {
-      runs,
-      hits,
-      unknown,
-      violation = null,
-      seed,
-    } = capabilitiesOf(subject.spec.runtime).deterministic
+    const reproduction = capabilitiesOf(subject.spec.runtime).deterministic
       ? await reproduceViolation(subject, pool, signal)
       : await repeatFaults(subject, original, { signal, emit }, realRuns);
+    const { runs, hits, unknown, violation = null, seed } = reproduction;
     const valid = violation !== null ? false : unknown === runs ? 'unknown' : true;
-    return {
-      file,
-      valid,
-      runs,
-      ...(hits !== undefined && { hits }),
-      violation,
-      reproduce: reproduceCommand({ ...subject.spec, seed }),
-    };
+    const reproduce = reproduceCommand({ ...subject.spec, seed });
+    return { file, valid, runs, ...(hits !== undefined && { hits }), violation, reproduce };
   } catch (error) {
     if (signal.aborted) return undefined;
     if (!(error instanceof BadInput)) throw error;

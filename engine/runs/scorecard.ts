@@ -41,14 +41,8 @@ export async function scorecard<State, Config, B extends Body, D extends Descrip
   input: ScorecardOptions<State, Config, B, D>,
 ): Promise<Scorecard> {
   const [session, fields] = splitControls(input);
-  const {
-    spec: calm,
-    registry,
-    isLocal,
-    test,
-    given,
-    options,
-  } = await prepareTest('scorecard', fields, { nemesis: [] });
+  const prepared = await prepareTest('scorecard', fields, { nemesis: [] });
+  const { spec: calm, registry, isLocal, test, given, options } = prepared;
   const { runtime, seed } = calm;
   if (options.html !== undefined) checkWritable('--html', options.html);
   const expand = (name: string): Promise<readonly string[]> => expandNemeses([name], test.system, runtime, registry);

@@ -1,15 +1,11 @@
 /** Performs a run in memory, without the data that only reports need. */
-import { unrecorded } from '../../harness/memory-journal.ts';
-import type { Journal } from '../../harness/ports.ts';
+import { undigested } from '../../harness/memory-journal.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import { packError, unpackError } from '../../harness/worker-pool.ts';
 import { cachedRegistryOf } from '../config/config.ts';
 import { perform } from './perform.ts';
-
-/** Runs that are not stored need no hash of their history. */
-const undigested: Journal = { ...unrecorded, digest: () => ({ lines: 0, sha256: '' }) };
 
 /** Returns results without `nodeChanges` or a history digest. An error keeps its name and is prefixed with the seed. */
 export async function runUnstored(spec: TestSpec, registry?: Registry): Promise<Results> {

@@ -234,32 +234,17 @@ function nameOf({ spec, violation: { checker, kind } }: Finding, { faults }: Job
 }
 
 function addReports(before: Progress, jobs: readonly Job[], reports: readonly (JobReport | undefined)[]): Progress {
-  const faults = { ...before.faults };
-  let { rounds, shortRuns, longRuns, unknown, limits, validWhole, simulatedMs } = before;
-  if (reports.every((report) => report !== undefined)) rounds++;
+  const versions = [...new Set([before, ...reports].flatMap((each) => each?.versions ?? []))];
+  const total = { ...before, ...(versions.length > 0 && { versions }), faults: { ...before.faults } };
+  if (reports.every((report) => report !== undefined)) total.rounds++;
   reports.forEach((report, i) => {
     if (report === undefined) return;
-    if (isShortRun((jobs[i] as Job).spec)) shortRuns += report.runs;
-    else longRuns += report.runs;
-    simulatedMs += report.simulatedMs;
-    unknown += report.unknown;
-    limits += report.limits;
-    validWhole += report.validWhole;
-    for (const [f, count] of Object.entries(report.faults)) faults[f] = (faults[f] ?? 0) + count;
+    total[isShortRun((jobs[i] as Job).spec) ? 'shortRuns' : 'longRuns'] += report.runs;
+    for (const counter of ['simulatedMs', 'unknown', 'limits', 'validWhole'] as const)
+      total[counter] += report[counter];
+    for (const [f, count] of Object.entries(report.faults)) total.faults[f] = (total.faults[f] ?? 0) + count;
   });
-  const versions = [...new Set([before, ...reports].flatMap((each) => each?.versions ?? []))];
-  return {
-    ...before,
-    ...(versions.length > 0 && { versions }),
-    rounds,
-    shortRuns,
-    longRuns,
-    unknown,
-    limits,
-    validWhole,
-    simulatedMs,
-    faults,
-  };
+  return total;
 }
 
 const isShortRun = ({ nemesis }: TestSpec): boolean => nemesis.includes('any-order');

@@ -4,6 +4,7 @@ import { worst } from '../../checkers/checker.ts';
 import type { StatsVerdict } from '../../checkers/properties/stats.ts';
 import { isNodeFailure, ProgramNotStarted } from '../../harness/diagnostics/failures.ts';
 import { type ErrorWithoutFault, kindOfError } from '../../harness/errors-without-faults.ts';
+import { undigested } from '../../harness/memory-journal.ts';
 import type { Journal, LineCoverage } from '../../harness/ports.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
 import type { Results } from '../../harness/results.ts';
@@ -255,12 +256,12 @@ async function attempt(spec: TestSpec, perform: Perform, isTwice: boolean, evenL
   try {
     if (!isTwice) {
       const overlaps = new Overlaps();
-      const results = await perform(spec, { ...discardingJournal, record: (op) => overlaps.record(op) });
+      const results = await perform(spec, { ...undigested, record: (op) => overlaps.record(op) });
       return { results, overlaps: overlaps.coverageFeatures, violation: violationOf(results, evenLimits) };
     }
     const [first, second]: [Op[], Op[]] = [[], []];
-    const results = await perform(spec, { ...discardingJournal, record: (op) => void first.push(op) });
-    await perform(spec, { ...discardingJournal, record: (op) => void second.push(op) });
+    const results = await perform(spec, { ...undigested, record: (op) => void first.push(op) });
+    await perform(spec, { ...undigested, record: (op) => void second.push(op) });
     return { results, violation: firstDifference(first, second, spec) ?? violationOf(results, evenLimits) };
   } catch (error) {
     if (!isNodeFailure(error) && !(error instanceof ProgramNotStarted)) throw error;
@@ -269,8 +270,3 @@ async function attempt(spec: TestSpec, perform: Perform, isTwice: boolean, evenL
     return { violation: { checker: 'nodes', kind: 'threw', reason, isVisible: false } };
   }
 }
-
-const digest = (): { readonly lines: number; readonly sha256: string } => ({ lines: 0, sha256: '' });
-
-/** Discards the history. The dummy digest saves hashing a run that is never stored. */
-const discardingJournal: Journal = { record() {}, log() {}, flush() {}, digest };

@@ -8,7 +8,7 @@ import { type OptionField, type OptionValues, specOptions } from '../../harness/
 import type { Runtime } from '../../harness/ports.ts';
 import type { Random } from '../../harness/random.ts';
 import { type Registry, resolveTest, type Test } from '../../harness/resolved-test.ts';
-import { defaultNemesisIntervalMs, SpecError, type TestSpec } from '../../harness/spec.ts';
+import { defaultNemesisIntervalMs, type TestSpec, unlessRejected } from '../../harness/spec.ts';
 import { holdsSyncs } from '../../harness/systems/server-triggers.ts';
 import { testCommands } from '../../harness/systems/stack.ts';
 import { type Guarantee, type TuningParameter, tuningParametersOf, valueSizeName } from '../../node-contract/system.ts';
@@ -209,15 +209,11 @@ function withTiming(
 
 /** Returns undefined if the settings conflict, or if the runtime cannot inject their faults. */
 function testOf(spec: TestSpec, { registry, runtime }: RealSpace): Test | undefined {
-  try {
-    const test = resolveTest(spec, registry);
-    const faults = [...(test.faults ?? []), ...(holdsSyncs(test.triggers) ? (['slow-disk'] as const) : [])];
-    const isPossible = faults.every((fault) => runtime.refuses(fault, test.system) === undefined);
-    return isPossible && test.nemeses?.length === spec.nemesis.length ? test : undefined;
-  } catch (error) {
-    if (error instanceof SpecError) return undefined;
-    throw error;
-  }
+  const test = unlessRejected(() => resolveTest(spec, registry));
+  if (test === undefined) return undefined;
+  const faults = [...(test.faults ?? []), ...(holdsSyncs(test.triggers) ? (['slow-disk'] as const) : [])];
+  const isPossible = faults.every((fault) => runtime.refuses(fault, test.system) === undefined);
+  return isPossible && test.nemeses?.length === spec.nemesis.length ? test : undefined;
 }
 
 /** A measure that grows if a target option adds to the guarantees, as a sync after every write does. */

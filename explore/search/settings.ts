@@ -2,6 +2,7 @@
  * Chooses random settings for each run of `explore`: cluster size, load, faults, and tuning parameters. This is swarm
  * testing (Groce et al., ISSTA 2012). Settings that the user gave are never changed.
  */
+
 import {
   fieldOf,
   type OptionField,
@@ -12,7 +13,7 @@ import {
 } from '../../harness/options/spec-options.ts';
 import type { Random } from '../../harness/random.ts';
 import type { Registry } from '../../harness/resolved-test.ts';
-import { nodeIdsOf, SpecError, type TestSpec } from '../../harness/spec.ts';
+import { nodeIdsOf, type TestSpec, unlessRejected } from '../../harness/spec.ts';
 import { operationsOf } from '../../harness/systems/container-system.ts';
 import type { TestedSystem } from '../../harness/systems/target-kind.ts';
 import { processesOf } from '../../harness/systems/validate-target.ts';
@@ -121,15 +122,8 @@ function withGuarantees(
 }
 
 /** Whether the nemesis applies to the target. Some faults need a kind of node that few targets have. */
-function appliesToTarget(nemesis: Nemesis, setting: Setting): boolean {
-  try {
-    nemesis.create(setting);
-    return true;
-  } catch (error) {
-    if (error instanceof SpecError) return false;
-    throw error;
-  }
-}
+const appliesToTarget = (nemesis: Nemesis, setting: Setting): boolean =>
+  unlessRejected(() => nemesis.create(setting)) !== undefined;
 
 /**
  * Chooses the settings of a timed run with up to a minute of load. Every run has several hundred ops and a similar

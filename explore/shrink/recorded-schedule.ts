@@ -1,5 +1,7 @@
 /** Records a run as a schedule: the injected faults and the invoked ops, each with its time. */
+
 import { isFaultOp } from '../../harness/fault.ts';
+import { undigested } from '../../harness/memory-journal.ts';
 import type { Journal } from '../../harness/ports.ts';
 import { isTriggerName, type TimedFault, writeInjectedFault } from '../../harness/schedule/fault-syntax.ts';
 import { timedOpOf, writeTimedOp } from '../../harness/schedule/op-syntax.ts';
@@ -80,9 +82,7 @@ export class ScheduleRecorder implements Journal {
 
   flush(): void {}
 
-  digest(): { readonly lines: number; readonly sha256: string } {
-    return { lines: 0, sha256: '' };
-  }
+  readonly digest = undigested.digest;
 
   schedule(): RecordedSchedule {
     const common = { file: 'schedule.yaml', options: [] };

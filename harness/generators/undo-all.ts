@@ -21,3 +21,12 @@ export const injection = (fault: Fault): OpDraft => ({
   f: fault.f,
   value: fault,
 });
+
+/** Returns a placeholder that makes the interpreter ask the nemesis again at `time`. It is never executed. */
+export const askAgainAt = (time: number): OpDraft => ({
+  type: 'sleep',
+  f: 'sleep',
+  value: 0,
+  process: 'nemesis',
+  time,
+});

@@ -11,6 +11,7 @@
 import { nsPerS } from '../../history/time-units.ts';
 import { orList, unknownName } from '../diagnostics/did-you-mean.ts';
 import { type Fault, type FaultName, type FieldSyntax, faultWording, type Link, type Unit } from '../fault.ts';
+import { SpecError } from '../spec.ts';
 import { bareName, explicitRole, namedNodesOf, type RoleNodes } from '../systems/roles.ts';
 import { isSelector, nodeSelectors } from './fault-selectors.ts';
 
@@ -33,6 +34,23 @@ export class ScheduleSyntaxError extends Error {
     super(message);
     this.offset = offset;
   }
+}
+
+/** Parses the entries of a spec's schedule, and sorts them by time. Throws a `SpecError` that quotes an invalid one. */
+export function readEntries<Entry extends { readonly at: number }>(
+  texts: readonly string[],
+  read: (text: string) => Entry,
+): readonly Entry[] {
+  const entries = texts.map((text) => {
+    try {
+      return read(text);
+    } catch (error) {
+      if (!(error instanceof ScheduleSyntaxError)) throw error;
+      throw SpecError.invalidSchedule(`invalid schedule entry "${text}": ${error.message}`);
+    }
+  });
+  // The sort is stable, so simultaneous entries keep their order.
+  return entries.sort((a, b) => a.at - b.at);
 }
 
 /** The latest time in a schedule, in seconds. It equals the largest time limit. */

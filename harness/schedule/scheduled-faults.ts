@@ -4,11 +4,11 @@ import type { RequestedNemesis } from '../../checkers/properties/faults.ts';
 import { nsPerMs } from '../../history/time-units.ts';
 import { beginsFault, durabilityFaults, type FaultName } from '../fault.ts';
 import { nothing } from '../generators/combinators.ts';
-import type { Context, Emission, Generator, OpDraft } from '../generators/generator.ts';
-import { injection, inversesOf, undoAll } from '../generators/undo-all.ts';
-import { nodeIdsOf, SpecError, type TestSpec } from '../spec.ts';
+import type { Context, Emission, Generator } from '../generators/generator.ts';
+import { askAgainAt, injection, inversesOf, undoAll } from '../generators/undo-all.ts';
+import { nodeIdsOf, type TestSpec } from '../spec.ts';
 import { resolveSelectors } from './fault-selectors.ts';
-import { readTimedFault, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
+import { readEntries, readTimedFault, ScheduleSyntaxError, type TimedFault } from './fault-syntax.ts';
 
 /** The retry interval for a fault whose selector matches no node. */
 const retryNs = 10_000_000;
@@ -47,17 +47,7 @@ export function readScheduled(text: string, spec: TestSpec, hasOps = spec.schedu
 /** Returns undefined if the spec has no schedule. Throws a `SpecError` that quotes the first invalid entry. */
 export function scheduledFaults(spec: TestSpec): ScheduledFaults | undefined {
   if (spec.schedule === undefined) return undefined;
-  const timed = spec.schedule.faults
-    .map((text) => {
-      try {
-        return readScheduled(text, spec);
-      } catch (error) {
-        if (!(error instanceof ScheduleSyntaxError)) throw error;
-        throw SpecError.invalidSchedule(`invalid schedule entry "${text}": ${error.message}`);
-      }
-    })
-    // The sort is stable, so simultaneous faults keep their order.
-    .sort((a, b) => a.at - b.at);
+  const timed = readEntries(spec.schedule.faults, (text) => readScheduled(text, spec));
   const begun = [...new Set(timed.map(({ fault }) => fault.f))].filter(beginsFault);
   const undone = inversesOf(begun);
   return {
@@ -79,8 +69,6 @@ function countDamaged(timed: readonly TimedFault[], nodeIds: readonly string[]):
   const named = nodeIds.filter((id) => hit.includes(id));
   return aims.every((aim) => aim === 'leader') ? named.length + aims.length : nodeIds.length;
 }
-
-const askAgainAt = (time: number): OpDraft => ({ type: 'sleep', f: 'sleep', value: 0, process: 'nemesis', time });
 
 /** Emits each fault at its time. If its selector matches no node, or its trigger has not fired, it waits until the next one is due. */
 class Timetable implements Generator {

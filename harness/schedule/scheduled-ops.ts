@@ -1,7 +1,8 @@
 /** Runs the ops of a schedule. Each client performs its ops in order, and none before its time. */
+
 import type { Context, Emission, Generator, OpDraft } from '../generators/generator.ts';
-import { SpecError, type TestSpec } from '../spec.ts';
-import { ScheduleSyntaxError } from './fault-syntax.ts';
+import type { TestSpec } from '../spec.ts';
+import { readEntries } from './fault-syntax.ts';
 import { readTimedOp, type TimedOp } from './op-syntax.ts';
 
 /** Returns the schedule's explicit ops, or undefined if it has none. Throws a `SpecError` for an invalid entry. */
@@ -12,17 +13,8 @@ export const scheduledOps = ({ schedule, concurrency }: TestSpec): Generator | u
 export const addedOps = ({ schedule, concurrency }: TestSpec): Generator | undefined =>
   schedule?.addedOps && opsIn(schedule.addedOps, concurrency);
 
-function opsIn(texts: readonly string[], concurrency: number): Generator {
-  const ops = texts.map((text) => {
-    try {
-      return readTimedOp(text, concurrency);
-    } catch (error) {
-      if (!(error instanceof ScheduleSyntaxError)) throw error;
-      throw SpecError.invalidSchedule(`invalid schedule entry "${text}": ${error.message}`);
-    }
-  });
-  return new OpsLeft(ops.toSorted((a, b) => a.at - b.at));
-}
+const opsIn = (texts: readonly string[], concurrency: number): Generator =>
+  new OpsLeft(readEntries(texts, (text) => readTimedOp(text, concurrency)));
 
 class OpsLeft implements Generator {
   readonly #ops: readonly TimedOp[];
