@@ -6,7 +6,7 @@ export type Variables = Readonly<Record<string, string | undefined>>;
 
 /**
  * Interpolates variables as Compose does: `$NAME`, `${NAME}`, `${NAME:-default}`, `${NAME-default}`, `${NAME:?error}`,
- * `${NAME?error}`, `${NAME:+instead}`, `${NAME+instead}`, and `$$` for a dollar operator. The forms with a colon treat an
+ * `${NAME?error}`, `${NAME:+instead}`, `${NAME+instead}`, and `$$` for a dollar sign. The forms with a colon treat an
  * empty variable as unset. The text after the operator may contain variables too. A plain reference to an unset
  * variable expands to the empty string and is reported to `missing`.
  *
@@ -32,7 +32,7 @@ export function interpolate(text: string, variables: Variables, missing: (name: 
     const length = begin === null ? -1 : lengthOfBraces(rest);
     if (begin === null || length < 0)
       throw SpecError.invalidValue(
-        `"${text}" contains a $ that does not start a variable: write $$ for a dollar operator`,
+        `"${text}" contains a $ that does not start a variable: write $$ for a dollar sign`,
       );
     const [opening, name, operator] = begin as unknown as readonly [string, string, string?];
     const word = rest.slice(opening.length, length - 1);
