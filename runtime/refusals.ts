@@ -28,6 +28,15 @@ export const operationRefusals = refusing(
   'only third-party servers can declare operations',
 );
 
+/** The faults that need the simulator. */
+export const realTimeRefusals: Refusals = {
+  'ignored-fsync': 'a real disk does not ignore syncs; use the simulator',
+  ...refusing(
+    ['any-order', 'in-order'],
+    'real nodes run in real time and cannot be stepped in any order; use the simulator',
+  ),
+};
+
 /** The faults that only servers can get. */
 export const stateMachineRefusals: Refusals = { ...singleProcessRefusals, ...operationRefusals, ...connectionRefusals };
 

@@ -4,13 +4,14 @@
 export async function withTimeout<Answer>(
   limitMs: number,
   call: (signal: AbortSignal) => Promise<Answer>,
+  timeoutError = (): Error => new Error(`no answer within ${limitMs / 1000} s`),
 ): Promise<Answer> {
   const controller = new AbortController();
   let timer: NodeJS.Timeout | undefined;
   const timedOut = new Promise<never>((_, reject) => {
     timer = setTimeout(() => {
       controller.abort();
-      reject(new Error(`no answer within ${limitMs / 1000} s`));
+      reject(timeoutError());
     }, limitMs);
   });
   try {

@@ -8,9 +8,10 @@
  * - `misdirect`: the next write goes to the middle of the file, and zeros are written in its place.
  * - `slow-disk`: each write takes `factor` extra milliseconds, since a synced write normally takes about one.
  */
+
 import { type FileHandle, open } from 'node:fs/promises';
 import { setTimeout as wait } from 'node:timers/promises';
-import type { Fault } from '../../harness/fault.ts';
+import type { Fault, FaultOf } from '../../harness/fault.ts';
 import type { SyncError } from '../../node-contract/node.ts';
 
 export type DiskFault = Extract<
@@ -34,42 +35,44 @@ export function syncErrorOf(error: unknown): SyncError | undefined {
   return code === 'EIO' || code === 'ENOSPC' ? code : undefined;
 }
 
-export class DiskFaults {
-  #failingPercent = 0;
-  /** Accumulates `failingPercent` on each write, which fails at 100. At 30%, every third or fourth write fails. */
+/** The faults that are active on one disk. */
+export class ActiveDiskFaults {
+  failingPercent = 0;
+  isFull = false;
+  ignoresSyncs = false;
+  delayMs = 0;
+  /** The fault for the next write or sync. */
+  next: 'failed-fsync' | 'torn-write' | 'misdirect' | undefined = undefined;
+  /** Accumulates `failingPercent` on each operation, which fails at 100. At 30%, every third or fourth one fails. */
   #failureCredit = 0;
-  #isFull = false;
-  #nextFault: 'failed-fsync' | 'torn-write' | 'misdirect' | undefined;
-  #delayMs = 0;
+
+  inject(fault: DiskFault | FaultOf<'ignored-fsync'>): void {
+    if (fault.f === 'eio') this.failingPercent = fault.percent;
+    else if (fault.f === 'enospc') this.isFull = true;
+    else if (fault.f === 'slow-disk') this.delayMs = fault.factor;
+    else if (fault.f === 'ignored-fsync') this.ignoresSyncs = true;
+    else if (fault.f === 'restore-disks') Object.assign(this, new ActiveDiskFaults());
+    else this.next = fault.f;
+  }
+
+  /** Counts a write or a sync, and returns whether it fails with EIO. */
+  failsNow(): boolean {
+    this.#failureCredit += this.failingPercent;
+    if (this.next === 'failed-fsync') this.next = undefined;
+    else if (this.#failureCredit >= 100) this.#failureCredit -= 100;
+    else return false;
+    return true;
+  }
+}
+
+export class DiskFaults extends ActiveDiskFaults {
   /** The total length of the failed writes since the last successful one. */
   #missingBytes = 0;
 
-  inject(fault: DiskFault): void {
-    switch (fault.f) {
-      case 'eio':
-        this.#failingPercent = fault.percent;
-        break;
-      case 'enospc':
-        this.#isFull = true;
-        break;
-      case 'slow-disk':
-        this.#delayMs = fault.factor;
-        break;
-      case 'restore-disks':
-        this.#failingPercent = 0;
-        this.#isFull = false;
-        this.#nextFault = undefined;
-        this.#delayMs = 0;
-        break;
-      default:
-        this.#nextFault = fault.f;
-    }
-  }
-
   /** Appends `bytes` to a file of length `end`, subject to the active faults. Returns the number of bytes added. */
   async append(path: string, file: FileHandle, end: number, bytes: Buffer): Promise<number> {
-    if (this.#delayMs > 0) await wait(this.#delayMs);
-    const error = this.#failure();
+    if (this.delayMs > 0) await wait(this.delayMs);
+    const error = this.isFull ? 'ENOSPC' : this.failsNow() ? 'EIO' : undefined;
     if (error !== undefined) {
       this.#missingBytes += bytes.length;
       throw new DiskFailure(error);
@@ -77,8 +80,8 @@ export class DiskFaults {
     const gap = this.#missingBytes;
     if (gap > 0) await writeAll(file, Buffer.alloc(gap));
     this.#missingBytes = 0;
-    const nextFault = this.#nextFault;
-    this.#nextFault = undefined;
+    const nextFault = this.next;
+    this.next = undefined;
     if (nextFault === 'torn-write') {
       await writeAll(file, bytes.subarray(0, bytes.length >>> 1));
       throw new Error('injected power failure during a write');
@@ -86,15 +89,6 @@ export class DiskFaults {
     if (nextFault === 'misdirect') await misdirect(path, end >>> 1, bytes);
     await writeAll(file, nextFault === 'misdirect' ? Buffer.alloc(bytes.length) : bytes);
     return gap + bytes.length;
-  }
-
-  #failure(): SyncError | undefined {
-    if (this.#isFull) return 'ENOSPC';
-    this.#failureCredit += this.#failingPercent;
-    const fails = this.#nextFault === 'failed-fsync' || this.#failureCredit >= 100;
-    if (this.#nextFault === 'failed-fsync') this.#nextFault = undefined;
-    else if (fails) this.#failureCredit -= 100;
-    return fails ? 'EIO' : undefined;
   }
 }
 

@@ -1,4 +1,5 @@
 /** An in-memory image of a node's disk. It applies writes and produces the Durable for the next incarnation. */
+import { getOrInsert } from '../../checkers/group-by.ts';
 import type { Json } from '../../node-contract/message.ts';
 import type { Durable, Effect } from '../../node-contract/node.ts';
 
@@ -9,6 +10,8 @@ interface Log {
   entries: Json[];
 }
 
+const emptyLog = (): Log => ({ first: 1, entries: [] });
+
 export class DurableImage {
   readonly #values = new Map<string, Json>();
   readonly #logs = new Map<string, Log>();
@@ -18,7 +21,7 @@ export class DurableImage {
       this.#values.set(write.key, write.value);
       return;
     }
-    const log = this.#log(write.log);
+    const log = getOrInsert(this.#logs, write.log, emptyLog);
     switch (write.type) {
       case 'append':
         for (const entry of write.entries) log.entries.push(entry);
@@ -50,14 +53,5 @@ export class DurableImage {
       if (log.entries.length > 0) writes.push({ type: 'append', log: name, entries: [...log.entries] });
     }
     return writes;
-  }
-
-  #log(name: string): Log {
-    let log = this.#logs.get(name);
-    if (log === undefined) {
-      log = { first: 1, entries: [] };
-      this.#logs.set(name, log);
-    }
-    return log;
   }
 }

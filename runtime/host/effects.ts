@@ -22,12 +22,19 @@ interface WaitingSend {
   readonly afterSync: number;
 }
 
+interface EffectQueueOptions {
+  /** Makes writes durable, in order. Calls never overlap. */
+  readonly commit: (writes: readonly Write[]) => Promise<void>;
+  readonly timers: Timers;
+  readonly sink: EffectSink;
+  /** Handles a failed commit. Returns the effects with which the node continues, or undefined if it cannot. */
+  readonly syncFailed?: (error: unknown) => readonly Effect[] | undefined;
+  /** Called if the node cannot continue. Sends that are waiting for a sync are never sent. */
+  readonly diskFailed: (error: unknown) => void;
+}
+
 export class EffectQueue {
-  readonly #commit: (writes: readonly Write[]) => Promise<void>;
-  readonly #timers: Timers;
-  readonly #sink: EffectSink;
-  readonly #syncFailed: (error: unknown) => readonly Effect[] | undefined;
-  readonly #diskFailed: (error: unknown) => void;
+  readonly #options: EffectQueueOptions;
   /** Writes for which no sync has been requested. */
   #unsynced: Write[] = [];
   /** Writes whose sync has been requested but has not started. */
@@ -39,21 +46,8 @@ export class EffectQueue {
   #isRetryDue = false;
   #waiting: WaitingSend[] = [];
 
-  constructor(options: {
-    /** Makes writes durable, in order. Calls never overlap. */
-    readonly commit: (writes: readonly Write[]) => Promise<void>;
-    readonly timers: Timers;
-    readonly sink: EffectSink;
-    /** Handles a failed commit. Returns the effects with which the node continues, or undefined if it cannot. */
-    readonly syncFailed?: (error: unknown) => readonly Effect[] | undefined;
-    /** Called if the node cannot continue. Sends that are waiting for a sync are never sent. */
-    readonly diskFailed: (error: unknown) => void;
-  }) {
-    this.#commit = options.commit;
-    this.#timers = options.timers;
-    this.#sink = options.sink;
-    this.#syncFailed = options.syncFailed ?? (() => undefined);
-    this.#diskFailed = options.diskFailed;
+  constructor(options: EffectQueueOptions) {
+    this.#options = options;
   }
 
   perform(effects: readonly Effect[]): void {
@@ -63,7 +57,7 @@ export class EffectQueue {
   #performOne(effect: Effect): void {
     switch (effect.type) {
       case 'send':
-        if (this.#syncsDone === this.#syncsRequested) this.#sink.send(effect.to, effect.body);
+        if (this.#syncsDone === this.#syncsRequested) this.#options.sink.send(effect.to, effect.body);
         else this.#waiting.push({ to: effect.to, body: effect.body, afterSync: this.#syncsRequested });
         break;
       case 'put':
@@ -76,16 +70,16 @@ export class EffectQueue {
         this.#requestSync();
         break;
       case 'set-timer':
-        this.#timers.set(effect.name, effect.minMs, effect.maxMs);
+        this.#options.timers.set(effect.name, effect.minMs, effect.maxMs);
         break;
       case 'clear-timer':
-        this.#timers.clear(effect.name);
+        this.#options.timers.clear(effect.name);
         break;
       case 'log':
-        this.#sink.log(effect.text);
+        this.#options.sink.log(effect.text);
         break;
       case 'mark':
-        this.#sink.mark(effect.name);
+        this.#options.sink.mark(effect.name);
         break;
     }
   }
@@ -97,7 +91,7 @@ export class EffectQueue {
     this.#toCommit.push(...this.#unsynced);
     this.#unsynced = [];
     this.#syncsRequested++;
-    if (!this.#syncing) this.#sync().catch(this.#diskFailed);
+    if (!this.#syncing) this.#sync().catch(this.#options.diskFailed);
   }
 
   async #sync(): Promise<void> {
@@ -107,9 +101,9 @@ export class EffectQueue {
       const writes = this.#toCommit;
       this.#toCommit = [];
       try {
-        await this.#commit(writes);
+        await this.#options.commit(writes);
       } catch (error) {
-        const effects = this.#syncFailed(error);
+        const effects = this.#options.syncFailed?.(error);
         if (effects === undefined) throw error;
         this.#isRetryDue = true;
         this.perform(effects);
@@ -126,6 +120,6 @@ export class EffectQueue {
     this.#syncsDone = satisfied;
     const firstHeld = this.#waiting.findIndex((send) => send.afterSync > satisfied);
     const released = this.#waiting.splice(0, firstHeld === -1 ? this.#waiting.length : firstHeld);
-    for (const send of released) this.#sink.send(send.to, send.body);
+    for (const send of released) this.#options.sink.send(send.to, send.body);
   }
 }

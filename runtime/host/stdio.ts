@@ -1,4 +1,5 @@
 /** Hosts a NodeSystem as a Maelstrom program on this process's stdin and stdout. */
+
 import type { Body, Message } from '../../node-contract/message.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { NodeClock } from './clock.ts';
@@ -10,9 +11,9 @@ import {
   type DiskBody,
   harnessId,
   type InitBody,
-  LineSplitter,
   type MarkBody,
   parseMessage,
+  readLines,
 } from './wire.ts';
 
 /**
@@ -35,12 +36,11 @@ export function hostNode(program: NodeProgram): void {
   const node = new HostedNode(program, (dest, line) => {
     if (dest !== harnessId || isUnderFtest) process.stdout.write(`${line}\n`);
   });
-  const lines = new LineSplitter((line) => {
+  readLines(process.stdin, (line) => {
     const message = parseMessage(line);
     if (message === undefined) node.fail(`expected one JSON message per line on stdin, got: ${line}`);
     else node.receive(message);
   });
-  process.stdin.on('data', (chunk: Buffer) => lines.push(chunk));
   process.stdin.on('end', () => process.exit(0));
   // A write error means that the harness has exited.
   process.stdout.on('error', () => process.exit(0));

@@ -146,3 +146,14 @@ export class LineSplitter {
     if (line !== '') this.#onLine(line);
   }
 }
+
+/** Passes each line of a stream to `onLine`. Call `end` on the result to flush an unterminated last line. */
+export function readLines(
+  stream: NodeJS.EventEmitter | null,
+  onLine: (line: string) => void,
+  lengthMax?: number,
+): LineSplitter {
+  const lines = new LineSplitter(onLine, lengthMax);
+  stream?.on('data', (chunk: Buffer) => lines.push(chunk));
+  return lines;
+}

@@ -97,16 +97,11 @@ export class RunningStack {
   async #noteInstrumented(): Promise<void> {
     for (const { id } of this.stack.containers) {
       const found = this.containerOf(id).infoArchive({ path: voidstarPath });
-      if (
-        !(await dockerRequest(
-          `inspect ${id}`,
-          found.then(
-            (response) => response.resume(),
-            () => false,
-          ),
-        ))
-      )
-        continue;
+      const isFound = found.then(
+        (response) => response.resume(),
+        () => false,
+      );
+      if (!(await dockerRequest(`inspect ${id}`, isFound))) continue;
       this.remarks.push(
         `The assertions of ${id} may be lost, because the SDKs send them to ${voidstarPath} instead of to ftest. Remove that file from the image.`,
       );

@@ -1,7 +1,8 @@
 /** Attaches to a container's standard streams before it starts, so that no output is missed. */
+
 import { PassThrough, Readable } from 'node:stream';
 import type Docker from 'dockerode';
-import { LineSplitter } from '../../host/wire.ts';
+import { readLines } from '../../host/wire.ts';
 import { keptLabel, type Labels } from '../os/labels.ts';
 import type { Attached } from '../os/shell.ts';
 import { dockerRequest } from './engine.ts';
@@ -48,11 +49,7 @@ export async function followOutput(
 /** Splits Docker's multiplexed stdout and stderr into lines. Resolves when the stream ends. */
 export function linesOf(docker: Docker, stream: NodeJS.ReadableStream, onLine: (line: string) => void): Promise<void> {
   const streams = [new PassThrough(), new PassThrough()] as const;
-  const splitters = streams.map((each) => {
-    const lines = new LineSplitter(onLine);
-    each.on('data', (chunk: Buffer) => lines.push(chunk));
-    return lines;
-  });
+  const splitters = streams.map((each) => readLines(each, onLine));
   docker.modem.demuxStream(stream, ...streams);
   return new Promise((resolve) => {
     const end = (): void => {

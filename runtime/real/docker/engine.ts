@@ -6,6 +6,7 @@ import { networkInterfaces } from 'node:os';
 import type Docker from 'dockerode';
 import { asTyped } from '../../../harness/diagnostics/as-typed.ts';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import { withTimeout } from '../../with-timeout.ts';
 import { type Address, dockerAddress } from './context.ts';
 
 /** Docker normally responds in milliseconds, but may take seconds under load. */
@@ -73,14 +74,11 @@ async function isThisMachine(hostname: string): Promise<boolean> {
   return address.startsWith('127.') || localAddresses.some((each) => each.address === address);
 }
 
-export async function isResponsive({ docker }: Engine): Promise<boolean> {
-  try {
-    await within(pingTimeoutMs, 'respond', docker.ping());
-    return true;
-  } catch {
-    return false;
-  }
-}
+export const isResponsive = ({ docker }: Engine): Promise<boolean> =>
+  within(pingTimeoutMs, 'respond', docker.ping()).then(
+    () => true,
+    () => false,
+  );
 
 /**
  * Awaits a request to Docker. Throws a DockerFailed if it fails or times out.
@@ -110,16 +108,9 @@ export async function dockerRequestUnlessGone(action: string, request: Promise<u
   );
 }
 
-async function within<Answer>(ms: number, action: string, request: Promise<Answer>): Promise<Answer> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new DockerTimeout(`Docker could not ${action} within ${ms / 1000} s`)), ms);
-  });
-  try {
-    return await Promise.race([request, late]);
-  } finally {
-    clearTimeout(timer);
-  }
+function within<Answer>(ms: number, action: string, request: Promise<Answer>): Promise<Answer> {
+  const timeoutError = (): Error => new DockerTimeout(`Docker could not ${action} within ${ms / 1000} s`);
+  return withTimeout(ms, () => request, timeoutError);
 }
 
 /** Extracts the daemon's error message, which dockerode puts in `json.message` or after an HTTP status code. */

@@ -3,6 +3,7 @@
  * and a `date` binary for verification are stored on a volume that the node mounts read-only. A helper container
  * updates the file in place.
  */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
@@ -10,6 +11,7 @@ import { buffer } from 'node:stream/consumers';
 import type Docker from 'dockerode';
 import { faketimeLibrary, faketimePackage, findLibfaketime, findProgram } from '../../installed.ts';
 import type { Labels } from '../os/labels.ts';
+import { ReplyQueue } from '../os/reply-queue.ts';
 import {
   type ClockedProgram,
   clockEnvironment,
@@ -47,15 +49,12 @@ export async function mountClock({ docker, image, name, labels }: FakeClockOptio
     HostConfig: { Mounts: [{ Type: 'volume', Source: name, Target: clockFolder }] },
   });
   await dockerRequest(`copy libfaketime to ${name}`, container.putArchive(await archive(), { path: clockFolder }));
-  const waiting: (() => void)[] = [];
-  const writer = await attach(docker, container, () => waiting.shift()?.());
+  const replies = new ReplyQueue(name);
+  const writer = await attach(docker, container, () => replies.deliver());
   await dockerRequest(`start the container ${name}`, container.start());
   const clock = new FakeClock((setting) => {
-    const written = new Promise<void>((resolve) => {
-      waiting.push(resolve);
-    });
     writer.write(settingText(setting));
-    return dockerRequest('set a clock', written);
+    return dockerRequest('set a clock', replies.expect());
   });
   return { clock, mount: { Type: 'volume', Source: name, Target: clockFolder, ReadOnly: true } };
 }

@@ -1,10 +1,11 @@
 /** Reads and writes tar archives, which Docker uses for images and for the files of containers. */
+
 import { sep } from 'node:path';
 import { dirname } from 'node:path/posix';
 import { buffer } from 'node:stream/consumers';
 import { pipeline } from 'node:stream/promises';
 import { extract, type Headers, pack } from 'tar-stream';
-import { dataEnd } from '../../file-damage.ts';
+import { dataEnd, type StoredFile } from '../../file-damage.ts';
 
 export interface TarFile {
   /** Relative to the archive's root, without a leading slash. */
@@ -48,16 +49,9 @@ function foldersAbove(path: string): string[] {
   return folder === '.' ? [] : [...foldersAbove(folder), folder];
 }
 
-export interface ArchivedFile {
-  readonly path: string;
-  readonly sizeBytes: number;
-  /** The length without trailing zeros. */
-  readonly dataBytes: number;
-}
-
 /** Lists an archive's regular files in one streaming pass. Rejects if the archive is truncated. */
-export async function filesOfArchive(archive: NodeJS.ReadableStream): Promise<readonly ArchivedFile[]> {
-  const files: ArchivedFile[] = [];
+export async function filesOfArchive(archive: NodeJS.ReadableStream): Promise<readonly StoredFile[]> {
+  const files: StoredFile[] = [];
   await eachFile(archive, ({ name }) => {
     let [sizeBytes, dataBytes] = [0, 0];
     return {

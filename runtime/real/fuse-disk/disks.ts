@@ -5,7 +5,6 @@
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { type FaultName, faultsWhere } from '../../../harness/fault.ts';
 import { type DiskModel, diskModelOf } from '../../../harness/options/spec-options.ts';
 import type { Test } from '../../../harness/resolved-test.ts';
@@ -14,12 +13,11 @@ import { holdsSyncs } from '../../../harness/systems/server-triggers.ts';
 import { withTimeout } from '../../with-timeout.ts';
 import { isOrphan, keptLabel, type Labels, runLabel } from '../os/labels.ts';
 import { type Program, startProgram } from '../os/program.ts';
+import { ReplyQueue } from '../os/reply-queue.ts';
 import type { DiskFault } from './faulty-disk.ts';
 import { removeDisks } from './leftovers.ts';
 import type { DiskCommand } from './serve-disks.ts';
 
-/** The disk server normally responds in milliseconds. */
-const answerTimeoutMs = 30_000;
 const endTimeoutMs = 5000;
 
 export interface NodeDisk {
@@ -68,19 +66,20 @@ export class Disks {
   readonly #labels: Labels;
   readonly #folder: string;
   readonly #program: Program;
-  readonly #output: string[];
-  /** The resolvers of pending commands, oldest first. */
-  readonly #waiting: (() => void)[];
+  readonly #replies = new ReplyQueue('the disk server');
   /** The callback of each node whose sync is to be held. */
   readonly #onHeld = new Map<string, () => void>();
-  #model: DiskModel = 'ext4';
+  readonly #model: DiskModel;
 
-  private constructor(labels: Labels, folder: string, program: Program, output: string[], waiting: (() => void)[]) {
+  private constructor(program: string, labels: Labels, model: DiskModel) {
     this.#labels = labels;
-    this.#folder = folder;
-    this.#program = program;
-    this.#output = output;
-    this.#waiting = waiting;
+    this.#folder = join(tmpdir(), `ftest-disks-${labels[runLabel]}`);
+    this.#model = model;
+    this.#program = startProgram([process.execPath, program, this.#folder, JSON.stringify(labels)], (line) => {
+      if (line === 'done') this.#replies.deliver();
+      else if (line.startsWith('holding ')) this.#onHeld.get(line.slice('holding '.length))?.();
+      else this.#replies.output.push(line);
+    });
   }
 
   /**
@@ -89,17 +88,8 @@ export class Disks {
    */
   static async open(program: string, labels: Labels, model: DiskModel = 'ext4'): Promise<Disks> {
     await removeDisks(isOrphan);
-    const folder = join(tmpdir(), `ftest-disks-${labels[runLabel]}`);
-    const output: string[] = [];
-    const waiting: (() => void)[] = [];
-    const started = startProgram([process.execPath, program, folder, JSON.stringify(labels)], (line) => {
-      if (line === 'done') waiting.shift()?.();
-      else if (line.startsWith('holding ')) disks.#onHeld.get(line.slice('holding '.length))?.();
-      else output.push(line);
-    });
-    const disks: Disks = new Disks(labels, folder, started, output, waiting);
-    disks.#model = model;
-    await disks.#answer();
+    const disks = new Disks(program, labels, model);
+    await disks.#replies.wait(disks.#program.ended);
     return disks;
   }
 
@@ -145,20 +135,6 @@ export class Disks {
 
   #command(command: DiskCommand): Promise<void> {
     this.#program.write(`${JSON.stringify(command)}\n`);
-    return this.#answer();
-  }
-
-  async #answer(): Promise<void> {
-    const answered = new Promise<void>((resolve) => {
-      this.#waiting.push(resolve);
-    });
-    const exited = this.#program.ended.then(() => {
-      throw new RuntimeFailed(`the disk server exited: ${this.#output.join(' ')}`);
-    });
-    await withTimeout(answerTimeoutMs, () => Promise.race([answered, exited])).catch((error: Error) => {
-      throw error instanceof RuntimeFailed
-        ? error
-        : new RuntimeFailed(`a request to the disk server failed: ${error.message}`);
-    });
+    return this.#replies.wait(this.#program.ended);
   }
 }

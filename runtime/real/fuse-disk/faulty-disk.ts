@@ -11,8 +11,10 @@
  *
  * The last two become visible only after a power failure.
  */
+
 import type { Fault } from '../../../harness/fault.ts';
 import type { DiskFault as HostDiskFault } from '../../host/disk-faults.ts';
+import { ActiveDiskFaults } from '../../host/disk-faults.ts';
 import { Disk, File, FileError, type Node } from './disk.ts';
 
 export type DiskFault = HostDiskFault | Extract<Fault, { readonly f: 'ignored-fsync' }>;
@@ -21,46 +23,22 @@ export type DiskFault = HostDiskFault | Extract<Fault, { readonly f: 'ignored-fs
 const holdMs = 300;
 
 export class FaultyDisk extends Disk {
-  #failingPercent = 0;
-  /** Accumulates `failingPercent` on each sync, which fails at 100. At 30%, every third or fourth sync fails. */
-  #failureCredit = 0;
-  #isFull = false;
-  #ignoresSyncs = false;
-  /** The fault for the next sync that has data to write. */
-  #nextFault: 'failed-fsync' | 'torn-write' | 'misdirect' | undefined;
+  readonly #faults = new ActiveDiskFaults();
   /** Whether a sync has failed since the node started. */
   #hasLostWrites = false;
-  /** The extra latency of each sync. */
-  delayMs = 0;
+
   #syncsUntilHold = 0;
   #onHeld = (): void => {};
   /** When the power failed, by `performance.now()`. Undefined while the disk has power. */
   powerFailedAtMs: number | undefined;
 
   inject(fault: DiskFault): void {
-    switch (fault.f) {
-      case 'eio':
-        this.#failingPercent = fault.percent;
-        break;
-      case 'enospc':
-        this.#isFull = true;
-        break;
-      case 'slow-disk':
-        this.delayMs = fault.factor;
-        break;
-      case 'ignored-fsync':
-        this.#ignoresSyncs = true;
-        break;
-      case 'restore-disks':
-        this.#failingPercent = 0;
-        this.#isFull = false;
-        this.#ignoresSyncs = false;
-        this.#nextFault = undefined;
-        this.delayMs = 0;
-        break;
-      default:
-        this.#nextFault = fault.f;
-    }
+    this.#faults.inject(fault);
+  }
+
+  /** The extra latency of each sync. */
+  get delayMs(): number {
+    return this.#faults.delayMs;
   }
 
   /** Delays the nth sync from now, and calls `onHeld` when it begins. A count of 0 cancels the request. */
@@ -80,25 +58,24 @@ export class FaultyDisk extends Disk {
   }
 
   get isFull(): boolean {
-    return this.#isFull;
+    return this.#faults.isFull;
   }
 
   /** Throws ENOSPC if the disk is full and `bytes` is positive. */
   requireSpace(bytes: number): void {
-    if (this.#isFull && bytes > 0) throw new FileError('ENOSPC');
+    if (this.#faults.isFull && bytes > 0) throw new FileError('ENOSPC');
   }
 
   override sync(node: Node): void {
-    if (this.#ignoresSyncs) return;
+    if (this.#faults.ignoresSyncs) return;
     if (!(node instanceof File) || node.content.isSynced) {
       super.sync(node);
       return;
     }
-    const nextFault = this.#nextFault;
-    this.#nextFault = undefined;
-    this.#failureCredit += this.#failingPercent;
-    if (nextFault === 'failed-fsync' || this.#failureCredit >= 100) {
-      if (nextFault !== 'failed-fsync') this.#failureCredit -= 100;
+    const nextFault = this.#faults.next;
+    const fails = this.#faults.failsNow();
+    this.#faults.next = undefined;
+    if (fails) {
       node.content.loseSync();
       this.#hasLostWrites = true;
       throw new FileError('EIO');
@@ -127,8 +104,8 @@ export class FaultyDisk extends Disk {
 
   /** Fails the power, unless it is off already. */
   cutPower(): void {
-    if (this.powerFailedAtMs === undefined) this.#powerOff(this.#nextFault === 'torn-write');
-    if (this.#nextFault === 'torn-write') this.#nextFault = undefined;
+    if (this.powerFailedAtMs === undefined) this.#powerOff(this.#faults.next === 'torn-write');
+    if (this.#faults.next === 'torn-write') this.#faults.next = undefined;
   }
 
   /** Fails the power, unless it is off already, and restores it. */

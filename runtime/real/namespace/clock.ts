@@ -4,6 +4,7 @@ import { mkdir, open, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import { faketimeLibrary, faketimePackage, findLibfaketime } from '../../installed.ts';
+import type { Volume } from '../os/damage.ts';
 import { runAsRoot } from '../os/root.ts';
 import {
   clockEnvironment,
@@ -14,7 +15,6 @@ import {
   settingText,
 } from '../third-party/fake-clock.ts';
 import type { SystemClock } from '../third-party/system-node.ts';
-import type { Volume } from './files.ts';
 import type { Namespaces } from './namespaces.ts';
 import type { ProcessSandbox } from './sandbox.ts';
 

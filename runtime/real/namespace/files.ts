@@ -3,16 +3,10 @@
  * files, and an /etc/hosts, which are all mounted from the run's folder. A missing mount point is never created on the
  * machine. Instead, its parent is recreated in a tmpfs and the existing entries are mounted into it.
  */
+
 import { join } from 'node:path';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
-
-/** A folder that is mounted into a node. */
-export interface Volume {
-  /** The path on this machine. */
-  readonly source: string;
-  /** The absolute path as the node sees it. */
-  readonly folder: string;
-}
+import type { Volume } from '../os/damage.ts';
 
 /** A file that is mounted into a node. */
 export interface MountedFile {

@@ -8,9 +8,10 @@
  */
 
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
-import { LineSplitter } from '../../host/wire.ts';
+import { readLines } from '../../host/wire.ts';
 import { withTimeout } from '../../with-timeout.ts';
 import { type Program, startProgram } from '../os/program.ts';
+import { ReplyQueue } from '../os/reply-queue.ts';
 import type { Command } from '../os/root.ts';
 
 /** The init script. `$1` is the working folder, followed by the program and its arguments. */
@@ -77,8 +78,7 @@ export class ProcessIncarnation {
   /** Whether the program has exited. */
   hasExited = false;
   readonly #program: Program;
-  /** The resolvers of pending commands, oldest first. */
-  readonly #waiting: ((answer: string) => void)[] = [];
+  readonly #replies = new ReplyQueue<string>('a node');
 
   /**
    * @param enter Wraps a command so that it runs in the node's namespaces.
@@ -99,8 +99,7 @@ export class ProcessIncarnation {
       folder,
     ];
     this.#program = startProgram(enter([...initCommand, ...command]), onLine);
-    const answers = new LineSplitter((answer) => this.#waiting.shift()?.(answer));
-    this.#program.control.on('data', (chunk: Buffer) => answers.push(chunk));
+    readLines(this.#program.control, (answer) => this.#replies.deliver(answer));
     this.code
       .then(() => {
         this.hasExited = true;
@@ -144,9 +143,7 @@ export class ProcessIncarnation {
   /** Executes a command and resolves with its reply, or with undefined if the program has exited. */
   async #sendCommand(command: ControlCommand): Promise<string | undefined> {
     if (this.hasExited) return undefined;
-    const answer = new Promise<string>((resolve) => {
-      this.#waiting.push(resolve);
-    });
+    const answer = this.#replies.expect();
     this.#program.control.write(`${command}\n`);
     const ended = this.code.then(() => undefined);
     return withTimeout(commandTimeoutMs, () => Promise.race([answer, ended])).catch((error: Error) => {

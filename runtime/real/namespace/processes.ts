@@ -5,6 +5,7 @@ import type { ContainerPlan } from '../../../harness/systems/container-system.ts
 import { findProgram, serverOf } from '../../installed.ts';
 import { settleAll } from '../../interruption.ts';
 import type { Disks } from '../fuse-disk/disks.ts';
+import type { Volume } from '../os/damage.ts';
 import { type Labels, runLabel } from '../os/labels.ts';
 import { startProgram } from '../os/program.ts';
 import { type Command, runAsRoot } from '../os/root.ts';
@@ -18,7 +19,6 @@ import { sandboxForPlan } from '../third-party/several-programs.ts';
 import type { SystemSandbox } from '../third-party/system-node.ts';
 import type { SystemMaker } from '../third-party/system-nodes.ts';
 import { ProcessClock } from './clock.ts';
-import type { Volume } from './files.ts';
 import { checkInstallation, fingerprintOf } from './installation.ts';
 import { folderOf, linkOf, ownerFile } from './leftovers.ts';
 import { Namespaces } from './namespaces.ts';

@@ -4,7 +4,8 @@ import { join, relative } from 'node:path';
 import type { DamagedFile, FileDamage } from '../../../harness/fault.ts';
 import { applyDamage, dataEnd, fileBytesMax, fileToDamage, type StoredFile } from '../../file-damage.ts';
 
-interface Folder {
+/** A folder of this machine that a node uses. */
+export interface Volume {
   /** The path on this machine. */
   readonly source: string;
   /** The path as the node sees it. */
@@ -18,7 +19,7 @@ interface FoundFile extends StoredFile {
 
 /** Damages one file in `folders`. Returns undefined if no file is eligible. */
 export async function damageFileIn(
-  folders: readonly Folder[],
+  folders: readonly Volume[],
   node: string,
   fault: FileDamage,
 ): Promise<DamagedFile | undefined> {
@@ -30,7 +31,7 @@ export async function damageFileIn(
   return done;
 }
 
-async function filesIn({ source, folder }: Folder): Promise<FoundFile[]> {
+async function filesIn({ source, folder }: Volume): Promise<FoundFile[]> {
   const found = await readdir(source, { withFileTypes: true, recursive: true }).catch((error) => {
     // A third-party program may never have created the folder.
     if (error.code === 'ENOENT') return [];

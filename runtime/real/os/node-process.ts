@@ -1,6 +1,7 @@
 /** One incarnation of a node as an OS process, with its own process group and piped standard streams. */
+
 import { execa } from 'execa';
-import { LineSplitter, LineWriter } from '../../host/wire.ts';
+import { LineWriter, readLines } from '../../host/wire.ts';
 
 /** A program and its arguments. */
 export type Command = readonly [program: string, ...args: string[]];
@@ -53,10 +54,9 @@ export class NodeProcess {
     });
     const { stdin, stdout, stderr } = this.#subprocess;
     this.#lines = new LineWriter(stdin);
-    const lines = new LineSplitter((line) => events.line(line), messageLengthMax);
-    const logLines = new LineSplitter((line) => events.log(line), logLineLengthMax);
-    stdout.on('data', (chunk: Buffer) => lines.push(chunk));
-    stderr.on('data', (chunk: Buffer) => logLines.push(chunk));
+    const lines = readLines(stdout, (line) => events.line(line), messageLengthMax);
+    const logLines = readLines(stderr, (line) => events.log(line), logLineLengthMax);
+
     // A message to a process that has just died is lost, as it would be on a network.
     stdin.on('error', () => {});
     this.ended = this.#subprocess.then((result) => {

@@ -1,8 +1,9 @@
 /** Starts a local program as root, with pipes, in a new session so that a terminal's Ctrl-C does not reach it. */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import type { Duplex } from 'node:stream';
-import { LineSplitter } from '../../host/wire.ts';
+import { readLines } from '../../host/wire.ts';
 import { asRoot, type Command } from './root.ts';
 import type { Attached } from './shell.ts';
 
@@ -52,11 +53,7 @@ export function startProgram(argv: Command, onLine: (line: string) => void): Pro
 
 /** Passes each line of stdout and stderr to `onLine`. Returns a function that flushes any unterminated last lines. */
 export function followOutput({ stdout, stderr }: ChildProcess, onLine: (line: string) => void): () => void {
-  const splitters = [stdout, stderr].map((stream) => {
-    const lines = new LineSplitter(onLine);
-    stream?.on('data', (chunk: Buffer) => lines.push(chunk));
-    return lines;
-  });
+  const splitters = [stdout, stderr].map((stream) => readLines(stream, onLine));
   return () => {
     for (const lines of splitters) lines.end();
   };

@@ -1,5 +1,7 @@
 /** A long-lived shell that runs scripts in sequence. The harness controls each pod through one. */
+
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
+import { withTimeout } from '../../with-timeout.ts';
 
 /** A connection to a program's standard streams. */
 export interface Attached {
@@ -47,7 +49,6 @@ export class Shell {
 
   /** Runs a script after all earlier ones and resolves with its output. Rejects with a RuntimeFailed if it fails. */
   async run(script: string): Promise<string> {
-    let timer: NodeJS.Timeout | undefined;
     const result = new Promise<string>((resolve, reject) => {
       const output: string[] = [];
       const end = (code: number): void => {
@@ -55,18 +56,15 @@ export class Shell {
         if (code === 0) resolve(text);
         else reject(new RuntimeFailed(`the command "${script.trim().split('\n')[0]}" failed in a pod: ${text}`));
       };
-      timer = setTimeout(() => reject(new RuntimeFailed('a pod did not respond within 20 s')), scriptTimeoutMs);
+
       this.#scripts.push({ output, end });
       this.#attached.write(`{ :\n${script}\n} 2>&1\necho "${doneMarker} $?"\n`);
     });
     const exited = this.ended.then((): never => {
       throw new RuntimeFailed("a pod, which owns a node's network, has exited");
     });
-    try {
-      return await Promise.race([result, exited]);
-    } finally {
-      clearTimeout(timer);
-    }
+    const timeoutError = (): Error => new RuntimeFailed('a pod did not respond within 20 s');
+    return withTimeout(scriptTimeoutMs, () => Promise.race([result, exited]), timeoutError);
   }
 
   /** Runs a command such as `nft -f -` with `input` on its stdin. */

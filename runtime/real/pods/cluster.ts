@@ -199,10 +199,8 @@ export class PodCluster extends RealCluster<PodNode> implements ClusterView, Clu
   async #inject(fault: Fault): Promise<Fault> {
     switch (fault.f) {
       case 'partition':
-        await this.#network.partition(fault.cut);
-        return fault;
       case 'heal':
-        await this.#network.partition([]);
+        await this.#network.partition(fault.f === 'heal' ? [] : fault.cut);
         return fault;
       case 'loss':
         await this.#network.lose(fault.links, fault.percent);

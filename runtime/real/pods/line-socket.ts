@@ -1,7 +1,8 @@
 /** The harness's line-based TCP connection to a node, through a port of the node's pod. */
+
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LineSplitter, LineWriter } from '../../host/wire.ts';
+import { LineWriter, readLines } from '../../host/wire.ts';
 
 const retryMs = 20;
 
@@ -13,8 +14,7 @@ export class LineSocket {
   constructor(socket: Socket, line: (line: string) => void) {
     this.#socket = socket;
     this.#writer = new LineWriter(socket);
-    const lines = new LineSplitter(line);
-    socket.on('data', (chunk: Buffer) => lines.push(chunk));
+    readLines(socket, line);
     socket.on('error', () => {});
     this.closed = new Promise((resolve) => socket.on('close', () => resolve()));
   }

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { RuntimeFailed } from '../../../harness/diagnostics/failures.ts';
 import type { Link } from '../../../harness/fault.ts';
 import type { Pod, PodNetwork } from './pod.ts';
+import { linkKey } from './pod.ts';
 import { countersScript, nftRuleset, probeScript, type Rules, rateScript, receivedProbes } from './rules.ts';
 
 /** A local datagram takes microseconds, but an address lookup can add milliseconds, so verification is retried. */
@@ -16,8 +17,6 @@ const probePauseMs = 25;
 /** The expected count of the rarer outcome, loss or delivery. The chance of seeing none is then about e^-20. */
 const rareOutcomeCount = 20;
 const probesMax = 20_000;
-
-const linkKey = (from: string, to: string): string => `${from} ${to}`;
 
 export class Network implements PodNetwork {
   /** The pods by node id, in node order. */
@@ -60,7 +59,7 @@ export class Network implements PodNetwork {
 
   /** Installs each pod's rules. Throws a RuntimeFailed if the probes do not confirm them. */
   async apply(): Promise<void> {
-    const peers = this.#addresses();
+    const peers = [...this.#pods.values()].map(({ address }) => address);
     await this.#forEachPod((pod, id) => pod.feed('nft -f -', nftRuleset(this.#rulesOf(id), peers)));
     if (this.#ratesSet || this.#rate.size > 0) {
       await this.#forEachPod((pod, id) => pod.run(rateScript(this.#rulesOf(id))));
@@ -71,7 +70,7 @@ export class Network implements PodNetwork {
 
   #rulesOf(id: string): Rules {
     const address = (from: string): string => this.#pod(from).address;
-    const others = [...this.#pods.keys()].filter((other) => other !== id);
+    const others = this.#others(id);
     const byAddress = (values: ReadonlyMap<string, number>, key: (other: string) => string): Map<string, number> =>
       new Map(
         others.filter((other) => values.has(key(other))).map((other) => [address(other), values.get(key(other))!]),
@@ -96,15 +95,9 @@ export class Network implements PodNetwork {
   }
 
   async #probe() {
-    await this.#forEachPod((pod, from) =>
-      pod.run(
-        probeScript(
-          new Map(
-            this.#others(from).map((to) => [this.#pod(to).address, probesFor(this.#loss.get(linkKey(from, to)))]),
-          ),
-        ),
-      ),
-    );
+    const countsFrom = (from: string): Map<string, number> =>
+      new Map(this.#others(from).map((to) => [this.#pod(to).address, probesFor(this.#loss.get(linkKey(from, to)))]));
+    await this.#forEachPod((pod, from) => pod.run(probeScript(countsFrom(from))));
     const received = new Map<string, ReadonlyMap<string, number>>();
     await this.#forEachPod(async (pod, to) => received.set(to, receivedProbes(await pod.run(countersScript))));
     return [...this.#pods.keys()].flatMap((from) =>
@@ -129,10 +122,6 @@ export class Network implements PodNetwork {
 
   #others(id: string): readonly string[] {
     return [...this.#pods.keys()].filter((other) => other !== id);
-  }
-
-  #addresses(): readonly string[] {
-    return [...this.#pods.values()].map(({ address }) => address);
   }
 
   #pod(id: string): Pod {

@@ -57,3 +57,5 @@ export interface PodMaker {
   /** A custom network, available after `makeNetwork`. By default each pod's kernel injects the faults. */
   readonly network?: PodNetwork | undefined;
 }
+
+export const linkKey = (from: string, to: string): string => `${from} ${to}`;

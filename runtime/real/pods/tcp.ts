@@ -2,10 +2,11 @@
  * Hosts a NodeSystem inside a pod. Peers and the harness connect to one TCP port. Messages to a peer use a separate
  * outgoing connection, and all others use the connection on which their recipient last sent.
  */
+
 import { createServer, type Socket } from 'node:net';
 import type { Message } from '../../../node-contract/message.ts';
 import { HostedNode, type NodeProgram } from '../../host/stdio.ts';
-import { harnessId, type InitBody, LineSplitter, LineWriter, parseMessage } from '../../host/wire.ts';
+import { harnessId, type InitBody, LineWriter, parseMessage, readLines } from '../../host/wire.ts';
 import { type Delay, PeerLink } from './peer-link.ts';
 
 /** An `init` message that includes the peers' addresses. */
@@ -44,12 +45,11 @@ class Network {
 
   listen(socket: Socket): void {
     const writer = new LineWriter(socket);
-    const lines = new LineSplitter((line) => {
+    readLines(socket, (line) => {
       const message = parseMessage(line);
       if (message === undefined) this.failed(`expected one JSON message per line, got: ${line}`);
       else this.#handleMessage(writer, message);
     });
-    socket.on('data', (chunk: Buffer) => lines.push(chunk));
     // The other side reconnects after an error.
     socket.on('error', () => {});
   }

@@ -2,6 +2,7 @@
  * The Maelstrom clients of a run. Process p is the client c<p+1> and has at most one request in flight. A client's link
  * is never partitioned and closes when its node dies.
  */
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Completion } from '../../../harness/ports.ts';
 import type { Op } from '../../../history/op.ts';
 import type { Value } from '../../../history/value.ts';
@@ -96,12 +97,7 @@ export class Clients {
   }
 
   #client(process: number): Client {
-    let client = this.#clients.get(process);
-    if (client === undefined) {
-      client = { nextMsgId: 1, outstanding: undefined };
-      this.#clients.set(process, client);
-    }
-    return client;
+    return getOrInsert(this.#clients, process, () => ({ nextMsgId: 1, outstanding: undefined }));
   }
 
   #complete(

@@ -1,21 +1,13 @@
 /** Drives the membership operator in real time by polling the cluster. */
+
 import type { Test } from '../../../harness/resolved-test.ts';
 import type { Message } from '../../../node-contract/message.ts';
 import { type MembershipFault, Operator } from '../../operator.ts';
+import type { ObservedNode } from './real-nodes.ts';
 
 const pollIntervalMs = 50;
 
-/** A node and its self-reported status. */
-interface DescribedNode {
-  readonly id: string;
-  readonly up: boolean;
-  readonly paused: boolean;
-  readonly description?:
-    | { readonly term: number; readonly primary: boolean; readonly members?: readonly string[] | undefined }
-    | undefined;
-}
-
-export class RealOperator<Node extends DescribedNode> {
+export class RealOperator<Node extends ObservedNode> {
   readonly #test: Test;
   readonly #nodes: () => Iterable<Node>;
   readonly #send: (node: Node, message: Message) => void;

@@ -2,6 +2,7 @@
  * Records an any-order run as a schedule's steps. A message that is withheld or duplicated stays in flight until its
  * last delivery, so steps can be classified only after the run has ended.
  */
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { MessageAt, Step, TimedStep } from '../../../harness/schedule/step-syntax.ts';
 import type { Message } from '../../../node-contract/message.ts';
 import type { ChosenStep } from './stepped-cluster.ts';
@@ -60,12 +61,7 @@ class InFlight {
   readonly #sentAt = new Map<Message, number>();
 
   #sameKind({ src, dest, body }: Message): Message[] {
-    const kind = `${src}>${dest} ${body.type}`;
-    const known = this.#kinds.get(kind);
-    if (known !== undefined) return known;
-    const fresh: Message[] = [];
-    this.#kinds.set(kind, fresh);
-    return fresh;
+    return getOrInsert(this.#kinds, `${src}>${dest} ${body.type}`, () => []);
   }
 
   add(message: Message, at: number): void {

@@ -2,6 +2,7 @@
  * Remembers messages so that they can be delivered again after terms have passed or nodes have restarted. A protocol
  * must recognize such a message as stale, even if its receiver has the same role again and expects one of that type.
  */
+import { getOrInsert } from '../../../checkers/group-by.ts';
 import type { Random } from '../../../harness/random.ts';
 import type { Body, Message } from '../../../node-contract/message.ts';
 
@@ -26,8 +27,8 @@ export class StaleMessages<B extends Body> {
   }
 
   add(message: Message<B>): void {
-    const types = entryOf(entryOf(this.#sent, message.dest, newMap), message.src, newMap);
-    const eras = entryOf(types, message.body.type, newList);
+    const types = getOrInsert(getOrInsert(this.#sent, message.dest, newMap), message.src, newMap);
+    const eras = getOrInsert(types, message.body.type, newList);
     const era = this.#eraOf(message);
     const last = eras.at(-1);
     if (last?.era === era) last.message = message;
@@ -59,12 +60,3 @@ export class StaleMessages<B extends Body> {
 
 const newMap = (): Map<string, never> => new Map<string, never>();
 const newList = (): never[] => [];
-
-function entryOf<Entry>(entries: Map<string, Entry>, key: string, create: () => NoInfer<Entry>): Entry {
-  let entry = entries.get(key);
-  if (entry === undefined) {
-    entry = create();
-    entries.set(key, entry);
-  }
-  return entry;
-}

@@ -97,17 +97,17 @@ describe('disk faults', () => {
 
   test('syncs fail always when the disk is full, at a given rate, or once', () => {
     const disk = written();
-    disk.fill();
+    disk.inject({ f: 'enospc', nodes: [] });
     expect(disk.failure(random())).toBe('ENOSPC');
     disk.restore();
     expect(disk.failure(random())).toBeUndefined();
-    disk.failSyncs(50);
+    disk.inject({ f: 'eio', percent: 50, nodes: [] });
     const draws = random();
     const failures = Array.from({ length: 200 }, () => disk.failure(draws)).filter((error) => error === 'EIO');
     expect(failures.length).toBeGreaterThan(60);
     expect(failures.length).toBeLessThan(140);
     disk.restore();
-    disk.failNextSync();
+    disk.inject({ f: 'failed-fsync', nodes: [] });
     expect([disk.failure(random()), disk.failure(random())]).toEqual(['EIO', undefined]);
   });
 
@@ -124,12 +124,12 @@ describe('disk faults', () => {
 
   test('a misdirected write is lost detectably, unless the disk was restored first', () => {
     const disk = written(1);
-    disk.misdirectNextWrite();
+    disk.inject({ f: 'misdirect', nodes: [] });
     disk.restore();
     disk.write(append(2));
     disk.sync(1);
     expect([disk.isDamaged, entries(disk)]).toEqual([false, [1, 2]]);
-    disk.misdirectNextWrite();
+    disk.inject({ f: 'misdirect', nodes: [] });
     disk.write(append(3));
     disk.sync(1);
     disk.crash(random());
@@ -139,7 +139,7 @@ describe('disk faults', () => {
   test('ignored syncs are lost undetectably in a crash, unless the disk was restored first', () => {
     for (const restores of [false, true]) {
       const disk = written(1);
-      disk.ignoreSyncs();
+      disk.inject({ f: 'ignored-fsync', nodes: [] });
       disk.write(append(2));
       disk.sync(1);
       if (restores) disk.restore();

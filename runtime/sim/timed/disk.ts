@@ -21,6 +21,7 @@
  * misdirected one, whose checksum does not match its position. A gap at the very end looks like the end of the journal.
  * No fault changes the data before a gap.
  */
+import type { FaultOf } from '../../../harness/fault.ts';
 import type { Random } from '../../../harness/random.ts';
 import type { Durable, SyncError } from '../../../node-contract/node.ts';
 import { DurableImage, type Write } from '../../host/durable.ts';
@@ -133,26 +134,13 @@ export class Disk {
     this.#gap = undefined;
   }
 
-  // Faults.
-
-  failSyncs(percent: number): void {
-    this.#failingPercent = percent;
-  }
-
-  fill(): void {
-    this.#isFull = true;
-  }
-
-  failNextSync(): void {
-    this.#failsNextSync = true;
-  }
-
-  misdirectNextWrite(): void {
-    this.#misdirectsNext = true;
-  }
-
-  ignoreSyncs(): void {
-    this.#ignoresSyncs = true;
+  inject(fault: FaultOf<'eio' | 'enospc' | 'failed-fsync' | 'slow-disk' | 'misdirect' | 'ignored-fsync'>): void {
+    if (fault.f === 'eio') this.#failingPercent = fault.percent;
+    else if (fault.f === 'enospc') this.#isFull = true;
+    else if (fault.f === 'failed-fsync') this.#failsNextSync = true;
+    else if (fault.f === 'slow-disk') this.slowness = fault.factor;
+    else if (fault.f === 'misdirect') this.#misdirectsNext = true;
+    else this.#ignoresSyncs = true;
   }
 
   /** Ends all active and pending faults. Cached writes are flushed, but lost writes stay lost. */

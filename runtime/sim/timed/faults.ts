@@ -94,22 +94,12 @@ export class FaultInjector {
       case 'torn-write':
         return this.#applyTo(fault, (node) => this.#tearWrite(node));
       case 'eio':
-        for (const id of fault.nodes) cluster.node(id).disk.failSyncs(fault.percent);
-        return fault;
       case 'enospc':
-        for (const id of fault.nodes) cluster.node(id).disk.fill();
-        return fault;
       case 'failed-fsync':
-        for (const id of fault.nodes) cluster.node(id).disk.failNextSync();
-        return fault;
       case 'slow-disk':
-        for (const id of fault.nodes) cluster.node(id).disk.slowness = fault.factor;
-        return fault;
       case 'misdirect':
-        for (const id of fault.nodes) cluster.node(id).disk.misdirectNextWrite();
-        return fault;
       case 'ignored-fsync':
-        for (const id of fault.nodes) cluster.node(id).disk.ignoreSyncs();
+        for (const id of fault.nodes) cluster.node(id).disk.inject(fault);
         return fault;
       case 'restore-disks':
         for (const node of cluster.nodes) node.restoreDisk();

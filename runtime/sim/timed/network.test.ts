@@ -34,7 +34,7 @@ describe('the simulated network', () => {
     const { network } = setUp();
     network.partition([link]);
     expect([network.admits(0, 1), network.admits(1, 0), network.admits(0, 2)]).toEqual([false, true, true]);
-    network.heal();
+    network.partition([]);
     expect(network.admits(0, 1)).toBe(true);
   });
 

@@ -11,7 +11,8 @@
  * The network never delivers an altered or invented message. It does not carry client traffic or a node's messages to
  * itself.
  */
-import type { Fault, Link } from '../../../harness/fault.ts';
+
+import type { Fault, FaultOf, Link } from '../../../harness/fault.ts';
 import type { Random } from '../../../harness/random.ts';
 import { nsPerMs, nsPerS } from '../../../history/time-units.ts';
 import { networkLatency } from './latency.ts';
@@ -37,7 +38,22 @@ export interface Transport<Packet> {
   deliver(delayNs: number, from: number, to: number, packet: Packet): void;
 }
 
-type PacketFault = Extract<Fault, { readonly links: readonly Link[] }>;
+type PacketFault = FaultOf<'delay' | 'loss' | 'duplicate' | 'reorder' | 'corrupt' | 'rate' | 'hold'>;
+
+/** The packet faults on one link. The first four fields are percentages. */
+class LinkFaults {
+  loss = 0;
+  duplicate = 0;
+  reorder = 0;
+  corrupt = 0;
+  delayNs = 0;
+  jitterNs = 0;
+  /** The transmission time of one bit, or 0 if the link has no rate limit. */
+  nsPerBit = 0;
+  /** The time when a rate-limited link finishes transmitting its queue. */
+  busyUntil = 0;
+  isHeld = false;
+}
 
 export class Network<Packet> {
   readonly #random: Random;
@@ -45,42 +61,22 @@ export class Network<Packet> {
   readonly #size: number;
   readonly #transport: Transport<Packet>;
   readonly #blocked: Uint8Array;
-  readonly #lossPercent: Float64Array;
-  readonly #duplicatePercent: Float64Array;
-  readonly #reorderPercent: Float64Array;
-  readonly #corruptPercent: Float64Array;
-  /** The transmission time of one bit, or 0 if the link has no rate limit. */
-  readonly #nsPerBit: Float64Array;
-  /** The time when a rate-limited link finishes transmitting its queue. */
-  readonly #busyUntil: Float64Array;
-  readonly #delayNs: Float64Array;
-  readonly #jitterNs: Float64Array;
-  readonly #held: Uint8Array;
+  /** By link index. Empty while no packet fault is active, which enables a fast path. */
+  readonly #faults = new Map<number, LinkFaults>();
   readonly #waiting: { readonly from: number; readonly to: number; readonly packet: Packet }[] = [];
-  /** False while no packet fault is active, which enables a fast path. */
-  #hasPacketFault = false;
 
   constructor(nodeIds: readonly string[], random: Random, transport: Transport<Packet>) {
     this.#random = random;
     this.#transport = transport;
     this.#indexOf = new Map(nodeIds.map((id, index) => [id, index]));
     this.#size = nodeIds.length;
-    const links = nodeIds.length * nodeIds.length;
-    this.#blocked = new Uint8Array(links);
-    this.#lossPercent = new Float64Array(links);
-    this.#duplicatePercent = new Float64Array(links);
-    this.#reorderPercent = new Float64Array(links);
-    this.#corruptPercent = new Float64Array(links);
-    this.#nsPerBit = new Float64Array(links);
-    this.#busyUntil = new Float64Array(links);
-    this.#delayNs = new Float64Array(links);
-    this.#jitterNs = new Float64Array(links);
-    this.#held = new Uint8Array(links);
+    this.#blocked = new Uint8Array(nodeIds.length * nodeIds.length);
   }
 
   send(from: number, to: number, packet: Packet): void {
     const latency = this.#transport.latencyNs();
-    if (this.#hasPacketFault) this.#sendWithFaults(from, to, packet, latency);
+    const link = this.#faults.size === 0 ? undefined : this.#faults.get(from * this.#size + to);
+    if (link !== undefined) this.#sendWithFaults(link, from, to, packet, latency);
     else this.#transport.deliver(latency, from, to, packet);
   }
 
@@ -89,36 +85,35 @@ export class Network<Packet> {
     return this.#blocked[from * this.#size + to] === 0;
   }
 
-  #sendWithFaults(from: number, to: number, packet: Packet, latency: number): void {
-    const link = from * this.#size + to;
+  #sendWithFaults(link: LinkFaults, from: number, to: number, packet: Packet, latency: number): void {
     const random = this.#random;
-    if (this.#held[link] === 1) {
+    if (link.isHeld) {
       this.#waiting.push({ from, to, packet });
       return;
     }
-    if (this.#happens(this.#lossPercent[link] as number)) return;
-    const jitter = this.#jitterNs[link] as number;
-    let delay = latency + (this.#delayNs[link] as number) + (jitter === 0 ? 0 : random.below(2 * jitter) - jitter);
-    if (this.#happens(this.#reorderPercent[link] as number)) delay += random.below(reorderDelayNsMax);
-    if (this.#happens(this.#corruptPercent[link] as number)) return;
+    if (this.#happens(link.loss)) return;
+    const jitter = link.jitterNs;
+    let delay = latency + link.delayNs + (jitter === 0 ? 0 : random.below(2 * jitter) - jitter);
+    if (this.#happens(link.reorder)) delay += random.below(reorderDelayNsMax);
+    if (this.#happens(link.corrupt)) return;
     const queueingNs = this.#enqueue(link, packet);
     if (queueingNs === undefined) return;
     const arrivalNs = Math.max(0, delay) + queueingNs;
     this.#transport.deliver(arrivalNs, from, to, packet);
-    if (this.#happens(this.#duplicatePercent[link] as number)) {
+    if (this.#happens(link.duplicate)) {
       this.#transport.deliver(arrivalNs + networkLatency.sample(random), from, to, packet);
     }
   }
 
   /** Queues a packet on a link. Returns the time until it is transmitted, or undefined if the queue is full. */
-  #enqueue(link: number, packet: Packet): number | undefined {
-    const nsPerBit = this.#nsPerBit[link] as number;
+  #enqueue(link: LinkFaults, packet: Packet): number | undefined {
+    const nsPerBit = link.nsPerBit;
     if (nsPerBit === 0) return 0;
     const now = this.#transport.now();
-    const startNs = Math.max(now, this.#busyUntil[link] as number);
+    const startNs = Math.max(now, link.busyUntil);
     if (startNs - now > queueNsMax) return undefined;
     const endNs = startNs + Math.ceil(8 * this.#transport.sizeOf(packet) * nsPerBit);
-    this.#busyUntil[link] = endNs;
+    link.busyUntil = endNs;
     return endNs - now;
   }
 
@@ -133,7 +128,7 @@ export class Network<Packet> {
         this.partition(fault.cut);
         return true;
       case 'heal':
-        this.heal();
+        this.partition([]);
         return true;
       case 'delay':
       case 'loss':
@@ -161,62 +156,31 @@ export class Network<Packet> {
     for (const link of blocked) this.#blocked[this.#linkIndex(link)] = 1;
   }
 
-  heal(): void {
-    this.#blocked.fill(0);
-  }
-
   applyPacketFault(fault: PacketFault): void {
     for (const link of fault.links) {
       const index = this.#linkIndex(link);
-      switch (fault.f) {
-        case 'delay':
-          this.#delayNs[index] = fault.timeMs * nsPerMs;
-          this.#jitterNs[index] = fault.jitterMs * nsPerMs;
-          break;
-        case 'loss':
-          this.#lossPercent[index] = fault.percent;
-          break;
-        case 'duplicate':
-          this.#duplicatePercent[index] = fault.percent;
-          break;
-        case 'reorder':
-          this.#reorderPercent[index] = fault.percent;
-          break;
-        case 'corrupt':
-          this.#corruptPercent[index] = fault.percent;
-          break;
-        case 'rate':
-          this.#nsPerBit[index] = nsPerS / fault.bitsPerSecond;
-          this.#busyUntil[index] = 0;
-          break;
-        case 'hold':
-          this.#held[index] = 1;
-          break;
-      }
+      const faults = this.#faults.get(index) ?? new LinkFaults();
+      this.#faults.set(index, faults);
+      if (fault.f === 'delay') {
+        faults.delayNs = fault.timeMs * nsPerMs;
+        faults.jitterNs = fault.jitterMs * nsPerMs;
+      } else if (fault.f === 'rate') {
+        faults.nsPerBit = nsPerS / fault.bitsPerSecond;
+        faults.busyUntil = 0;
+      } else if (fault.f === 'hold') faults.isHeld = true;
+      else faults[fault.f] = fault.percent;
     }
-    this.#hasPacketFault = true;
   }
 
   /** Sends the held messages in their original order. */
   release(): void {
-    this.#held.fill(0);
+    for (const link of this.#faults.values()) link.isHeld = false;
     for (const { from, to, packet } of this.#waiting.splice(0)) this.send(from, to, packet);
   }
 
   /** Ends every packet fault, including `hold`. */
   restore(): void {
-    for (const column of [
-      this.#lossPercent,
-      this.#duplicatePercent,
-      this.#reorderPercent,
-      this.#corruptPercent,
-      this.#nsPerBit,
-      this.#delayNs,
-      this.#jitterNs,
-    ]) {
-      column.fill(0);
-    }
-    this.#hasPacketFault = false;
+    this.#faults.clear();
     this.release();
   }
 

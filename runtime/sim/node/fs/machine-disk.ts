@@ -3,8 +3,10 @@
  * that real nodes get (fuse-disk/). A file of the real machine is copied in when it is first used, so that a program can
  * read its own assets. Volumes start empty, and no write reaches a real file.
  */
+
 import { constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { posix } from 'node:path';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import type { DamagedFile, FileDamage } from '../../../../harness/fault.ts';
 import { nsPerMs } from '../../../../history/time-units.ts';
 import { applyDamage, dataEnd, fileToDamage } from '../../../file-damage.ts';
@@ -232,8 +234,5 @@ function copyOf(path: string): Node | undefined {
 
 const disksOf = (_: World): Map<Machine, MachineDisk> => new Map();
 
-export function diskOf(machine: Machine): MachineDisk {
-  const disks = machine.world.stateOf(disksOf);
-  if (!disks.has(machine)) disks.set(machine, new MachineDisk(machine));
-  return disks.get(machine) as MachineDisk;
-}
+export const diskOf = (machine: Machine): MachineDisk =>
+  getOrInsert(machine.world.stateOf(disksOf), machine, () => new MachineDisk(machine));

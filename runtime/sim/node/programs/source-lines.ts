@@ -1,4 +1,5 @@
 /** Moves a compiler's output back to the lines of its source, so that stack traces and coverage need no source map. */
+import { firstWhere } from '../../../../checkers/binary-search.ts';
 import type { Untyped } from '../running.ts';
 
 /** A position in the output, and the line of the source that it came from. Lines start at 1. */
@@ -30,13 +31,7 @@ function decode(mappings: string): Mapping[] {
 
 /** Returns the number of leading items that satisfy a condition, by bisection. */
 function countWhile<Item>(items: readonly Item[], predicate: (item: Item) => boolean): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (predicate(items[middle] as Item)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return firstWhere(0, items.length, (i) => !predicate(items[i] as Item));
 }
 
 /** Returns a longest subsequence whose source lines never decrease. This leaves out the code that the compiler moved. */

@@ -2,6 +2,7 @@
  * Resolves and compiles the files of a program. A file is compiled once per thread, and evaluated again in each
  * incarnation. ES modules and TypeScript are translated to functions, with their line numbers preserved.
  */
+
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
@@ -9,6 +10,7 @@ import { dirname } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { compileFunction } from 'node:vm';
 import type { Jiti } from 'jiti';
+import { getOrInsert } from '../../../../checkers/group-by.ts';
 import { SpecError } from '../../../../harness/spec.ts';
 import { classFields } from './class-fields.ts';
 import { nearest, tsconfigOf } from './packages.ts';
@@ -35,11 +37,6 @@ export interface Source {
   readonly evaluateAsync?: Evaluate;
 }
 
-function cached<Value>(cache: Map<string, Value>, key: string, create: () => Value): Value {
-  if (!cache.has(key)) cache.set(key, create());
-  return cache.get(key) as Value;
-}
-
 const jitis = new Map<string, Jiti>();
 
 /**
@@ -48,14 +45,14 @@ const jitis = new Map<string, Jiti>();
  */
 function jitiFor(file: string, tsconfig = tsconfigOf(file)): Jiti {
   const options = { fsCache: false, interopDefault: false, tsconfigPaths: tsconfig ?? false };
-  return cached(jitis, tsconfig ?? '', () => createRequire(import.meta.url)('jiti').createJiti(file, options));
+  return getOrInsert(jitis, tsconfig ?? '', () => createRequire(import.meta.url)('jiti').createJiti(file, options));
 }
 
 const resolved = new Map<string, string>();
 
 /** Returns the file that `require(id)` or `import(id)` in the file `from` loads. Throws Node's error if there is none. */
 export function resolveFile(id: string, from: string, isImport: boolean, tsconfig?: string): string {
-  return cached(resolved, `${dirname(from)}\0${id}\0${isImport}\0${tsconfig}`, () => {
+  return getOrInsert(resolved, `${dirname(from)}\0${id}\0${isImport}\0${tsconfig}`, () => {
     const asImport = (): string | undefined => {
       const url = jitiFor(from, tsconfig).esmResolve(id, { parentURL: pathToFileURL(from), try: true });
       return url?.startsWith('file:') ? fileURLToPath(url) : url;
@@ -74,7 +71,7 @@ export function resolveFile(id: string, from: string, isImport: boolean, tsconfi
 const packageTypes = new Map<string, boolean>();
 
 export function isInModulePackage(folder: string): boolean {
-  return cached(packageTypes, folder, () => {
+  return getOrInsert(packageTypes, folder, () => {
     const manifest = nearest('package.json', folder);
     return manifest !== undefined && JSON.parse(readFileSync(manifest, 'utf8').trim()).type === 'module';
   });
