@@ -1,6 +1,7 @@
 /** The connection handling that the clients of several servers share. */
+
 import { SpecError } from '../../harness/spec.ts';
-import type { SystemClient } from '../../harness/systems/container-system.ts';
+import type { ClientSetting, Endpoint, SystemClient } from '../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../node-contract/service.ts';
 
 interface Connector<Connection> {
@@ -44,4 +45,44 @@ export function reconnectingClient<Connection>(
     },
     close: disconnect,
   };
+}
+
+/** Returns all endpoints, starting with that of the client's own node. */
+export const ownNodeFirst = ({
+  endpoint,
+  endpoints,
+}: Pick<ClientSetting, 'endpoint' | 'endpoints'>): readonly Endpoint[] => [
+  endpoint,
+  ...endpoints.filter(({ node }) => node !== endpoint.node),
+];
+
+/**
+ * Tries each endpoint in turn, and resolves with the first result that is not undefined. Otherwise rejects with the last
+ * error, or with `failure` if there was none. A `SpecError` ends the search.
+ */
+export async function tryEach<Result>(
+  endpoints: readonly Endpoint[],
+  failure: string,
+  attempt: (endpoint: Endpoint) => Promise<Result | undefined>,
+): Promise<Result> {
+  let reason: unknown = new Error(failure);
+  for (const endpoint of endpoints) {
+    try {
+      const result = await attempt(endpoint);
+      if (result !== undefined) return result;
+    } catch (error) {
+      if (error instanceof SpecError) throw error;
+      reason = error;
+    }
+  }
+  throw reason;
+}
+
+/** Runs `work` on a connection and closes it afterwards, even on failure. */
+export async function using<Connection extends { close(): void }, Result>(
+  connecting: Connection | Promise<Connection>,
+  work: (connection: Connection) => Promise<Result>,
+): Promise<Result> {
+  const connection = await connecting;
+  return work(connection).finally(() => connection.close());
 }

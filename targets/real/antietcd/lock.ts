@@ -2,10 +2,11 @@
  * Locks built without etcd's lock service. A lock is a key that exists while the lock is held, attached to a one-hour
  * lease that outlasts any run. The fencing token is the key's creation revision.
  */
-import { errorCodes } from '../../../node-contract/message.ts';
+
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { type Call, clientFactory, reading } from '../etcd/client.ts';
 import { encode, type TxnAnswer } from '../etcd/gateway.ts';
+import { lockClientOf, preconditionFailed } from '../ops.ts';
 
 const ttlSeconds = 3600;
 
@@ -13,8 +14,7 @@ const ttlSeconds = 3600;
 type Answer = TxnAnswer & { readonly header: { readonly revision: number } };
 
 const keyOf = ({ key }: ServiceOp): string => encode(`lock/${JSON.stringify(key)}`);
-const holderIn = ({ value }: ServiceOp): string => JSON.stringify((value as { readonly client: unknown }).client);
-const refused: Outcome = { type: 'fail', error: errorCodes.preconditionFailed.name };
+const holderIn = (op: ServiceOp): string => JSON.stringify(lockClientOf(op));
 
 async function acquire(op: ServiceOp, { gateway, signal }: Call): Promise<Outcome> {
   // A lease without a key has no effect, so a failure here is definite.
@@ -27,7 +27,9 @@ async function acquire(op: ServiceOp, { gateway, signal }: Call): Promise<Outcom
     success: [{ request_put: { key, value: encode(holderIn(op)), lease } }],
   };
   const { succeeded = false, header } = (await gateway.call('kv/txn', argument, signal)) as Answer;
-  return succeeded ? { type: 'ok', value: { client: JSON.parse(holderIn(op)), token: header.revision } } : refused;
+  return succeeded
+    ? { type: 'ok', value: { client: JSON.parse(holderIn(op)), token: header.revision } }
+    : preconditionFailed;
 }
 
 async function release(op: ServiceOp, { gateway, signal }: Call): Promise<Outcome> {
@@ -37,7 +39,7 @@ async function release(op: ServiceOp, { gateway, signal }: Call): Promise<Outcom
     success: [{ request_delete_range: { key } }],
   };
   const { succeeded = false } = (await gateway.call('kv/txn', argument, signal)) as Answer;
-  return succeeded ? { type: 'ok' } : refused;
+  return succeeded ? { type: 'ok' } : preconditionFailed;
 }
 
 export const openLock = clientFactory((op, call) => (op.f === 'acquire' ? acquire : release)(op, call));

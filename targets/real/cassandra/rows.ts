@@ -1,6 +1,8 @@
 /** Maps ops to CQL. A register is one row, and a set has one row per element. Keys and values are stored as JSON. */
+
 import { errorCodes, type Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { preconditionFailed } from '../ops.ts';
 import type { Connection, Level } from './connection.ts';
 
 export const schema = [
@@ -30,7 +32,7 @@ export const register: ExecuteOp = async ({ f, key, value }, { ask }, level) => 
   const [condition, compared, written] =
     f === 'write' ? ['!=', '', text(value)] : ['=', ...((value as readonly Json[]).map(text) as [string, string])];
   const answer = await ask('quorum', `${update} IF value ${condition} ?`, written, text(key), compared);
-  return answer.wasApplied() ? { type: 'ok' } : { type: 'fail', error: errorCodes.preconditionFailed.name };
+  return answer.wasApplied() ? { type: 'ok' } : preconditionFailed;
 };
 
 export const set: ExecuteOp = async ({ f, key, value }, { ask }, level) => {

@@ -1,6 +1,7 @@
 /** Cassandra: a ring with three replicas of each row. */
 
 import { type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
@@ -71,10 +72,7 @@ async function holdsOnAll(
   endpoints: readonly Endpoint[],
   matches: (node: Connection) => Promise<boolean>,
 ): Promise<boolean> {
-  const answers = endpoints.map(async (endpoint) => {
-    const node = await connect(endpoint);
-    return matches(node).finally(node.close);
-  });
+  const answers = endpoints.map((endpoint) => using(connect(endpoint), matches));
   return (await Promise.all(answers)).every(Boolean);
 }
 

@@ -1,7 +1,9 @@
 /** Consul clients. Each client uses the agent on its own node. */
+
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { preconditionFailed } from '../ops.ts';
 import { Agent, contentOf, type Entry, Refusal } from './agent.ts';
 
 /** The context in which an op executes. */
@@ -34,8 +36,6 @@ export const clientFactory =
 export const pathOf = (...words: readonly unknown[]): string =>
   `kv/${words.map((word) => encodeURIComponent(JSON.stringify(word ?? null))).join('/')}`;
 
-export const refused: Outcome = { type: 'fail', error: errorCodes.preconditionFailed.name };
-
 /** Returns the query parameter for the consistency mode of reads. */
 const modeOf = ({ options: { reads = 'consistent' } }: Call): string => (reads === 'default' ? '' : reads);
 
@@ -52,7 +52,7 @@ export const openRegister = clientFactory(async ({ f, key, value }, call) => {
   }
   const [from, to] = value as readonly [Json, Json];
   const [entry] = (await agent.get<readonly Entry[]>(`${path}?consistent`, signal)) ?? [];
-  if (entry === undefined || JSON.stringify(contentOf(entry)) !== JSON.stringify(from)) return refused;
+  if (entry === undefined || JSON.stringify(contentOf(entry)) !== JSON.stringify(from)) return preconditionFailed;
   const isDone = await agent.put<boolean>(`${path}?cas=${entry.ModifyIndex}`, to, signal);
   return isDone ? { type: 'ok' } : { type: 'fail', error: 'the key was modified concurrently' };
 });

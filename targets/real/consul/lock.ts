@@ -8,18 +8,18 @@
  *
  * @see https://developer.hashicorp.com/consul/docs/automate/session
  */
-import type { Json } from '../../../node-contract/message.ts';
+
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { lockClientOf, preconditionFailed } from '../ops.ts';
 import type { Entry } from './agent.ts';
-import { type Call, clientFactory, pathOf, refused } from './client.ts';
+import { type Call, clientFactory, pathOf } from './client.ts';
 
 interface Session {
   readonly ID: string;
   readonly Name: string;
 }
 
-const clientOf = ({ value }: ServiceOp): Json => (value as { readonly client: Json }).client;
-const nameOf = (op: ServiceOp): string => JSON.stringify([op.key ?? null, clientOf(op)]);
+const nameOf = (op: ServiceOp): string => JSON.stringify([op.key ?? null, lockClientOf(op)]);
 
 async function entryOf({ key }: ServiceOp, { agent, signal }: Call): Promise<Entry | undefined> {
   return (await agent.get<readonly Entry[]>(`${pathOf('lock', key)}?consistent`, signal))?.[0];
@@ -34,16 +34,20 @@ async function acquire(op: ServiceOp, call: Call): Promise<Outcome> {
   // No lock delay, so that a released lock can be acquired immediately.
   const made = { Name: nameOf(op), LockDelay: '0s', NodeChecks };
   const session = await agent.put<Session>('session/create', made, signal);
-  const isAcquired = await agent.put<boolean>(`${pathOf('lock', op.key)}?acquire=${session.ID}`, clientOf(op), signal);
+  const isAcquired = await agent.put<boolean>(
+    `${pathOf('lock', op.key)}?acquire=${session.ID}`,
+    lockClientOf(op),
+    signal,
+  );
   if (!isAcquired) {
     // Failure is harmless, because the session holds nothing.
     await destroy(session, call).catch(() => {});
-    return refused;
+    return preconditionFailed;
   }
   // The lock was acquired, so a failure to read the token must not turn the op into a `fail`.
   const entry = await entryOf(op, call).catch(() => undefined);
   if (entry?.Session !== session.ID) return { type: 'info', error: 'the lock was acquired, but its token is unknown' };
-  return { type: 'ok', value: { client: clientOf(op), token: entry.LockIndex } };
+  return { type: 'ok', value: { client: lockClientOf(op), token: entry.LockIndex } };
 }
 
 async function release(op: ServiceOp, call: Call): Promise<Outcome> {
@@ -53,7 +57,7 @@ async function release(op: ServiceOp, call: Call): Promise<Outcome> {
   // Destroy pending sessions first, so that none of them acquires the lock once it is free.
   for (const session of mine.filter(({ ID }) => ID !== holder)) await destroy(session, call);
   const held = mine.find(({ ID }) => ID === holder);
-  if (held === undefined) return refused;
+  if (held === undefined) return preconditionFailed;
   await destroy(held, call);
   return { type: 'ok' };
 }

@@ -10,6 +10,7 @@ import {
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, guaranteeing, never, type Options, type Terms, withoutFaults } from '../guarantees.ts';
 import { until } from '../until.ts';
@@ -93,14 +94,8 @@ interface Self {
 
 const raftOf = async (endpoint: Endpoint, signal?: AbortSignal) => (await selfOf(endpoint, signal)).Stats.raft;
 
-async function selfOf(endpoint: Endpoint, signal?: AbortSignal): Promise<Self> {
-  const agent = new Agent(endpoint);
-  try {
-    return (await agent.get<Self>('agent/self', signal)) as Self;
-  } finally {
-    agent.close();
-  }
-}
+const selfOf = (endpoint: Endpoint, signal?: AbortSignal): Promise<Self> =>
+  using(new Agent(endpoint), (agent) => agent.get<Self>('agent/self', signal)) as Promise<Self>;
 
 /** Whether there is exactly one leader, and all servers have the same term and applied index. */
 async function settled(endpoints: readonly Endpoint[], signal?: AbortSignal): Promise<boolean> {

@@ -4,8 +4,10 @@
  *
  * @see https://etcd.io/docs/v3.4/dev-guide/api_grpc_gateway/
  */
+
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { type HttpAnswer, HttpClient, NoAnswer } from '../../../harness/systems/http-client.ts';
+import { using } from '../connections.ts';
 
 export const clientPort = 2379;
 
@@ -112,17 +114,8 @@ interface StreamLine {
 }
 
 /** Uses a gateway to one member and then closes it. */
-export async function withGateway<Result>(
-  endpoint: Endpoint,
-  use: (gateway: Gateway) => Promise<Result>,
-): Promise<Result> {
-  const gateway = new Gateway(endpoint);
-  try {
-    return await use(gateway);
-  } finally {
-    gateway.close();
-  }
-}
+export const withGateway = <Result>(endpoint: Endpoint, use: (gateway: Gateway) => Promise<Result>): Promise<Result> =>
+  using(new Gateway(endpoint), use);
 
 /** Returns the body of a successful response, and throws an `EtcdFailure` otherwise. */
 function answerIn({ status, text, json }: HttpAnswer): unknown {

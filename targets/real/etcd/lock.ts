@@ -18,10 +18,12 @@
  * @see https://etcd.io/docs/v3.4/dev-guide/api_concurrency_reference_v3/
  * @see https://jepsen.io/analyses/etcd-3.4.3 for the limitations of these locks
  */
+
 import { createHash, randomInt } from 'node:crypto';
 import { withDeadline } from '../../../harness/deadline.ts';
 import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { dispatch, lockClientOf } from '../ops.ts';
 import { type Call, clientFactory, reading } from './client.ts';
 import { decode, EtcdFailure, encode, type KeyValue, prefixEnd, type RangeAnswer } from './gateway.ts';
 
@@ -35,16 +37,12 @@ const lockWaitMs = 500;
 const attemptBits = 31;
 
 const nameOf = ({ key }: ServiceOp): string => `lock/${JSON.stringify(key)}`;
-const clientOf = ({ value }: ServiceOp): unknown => (value as { readonly client: unknown }).client;
 
 /** Returns the client's 32-bit hash, which forms the high bits of its lease ids. */
-const digestOf = (op: ServiceOp): bigint =>
-  BigInt(
-    createHash('sha256')
-      .update(JSON.stringify(clientOf(op)))
-      .digest()
-      .readUInt32BE(),
-  );
+function digestOf(op: ServiceOp): bigint {
+  const client = JSON.stringify(lockClientOf(op));
+  return BigInt(createHash('sha256').update(client).digest().readUInt32BE());
+}
 
 const refused = (op: ServiceOp, error: string): Outcome => ({ type: 'fail', value: op.value, error });
 
@@ -65,7 +63,7 @@ async function acquire(op: ServiceOp, call: Call): Promise<Outcome> {
   const mine = (await keysOf(op, call)).find((kv) => leaseOf(kv) === lease);
   if (mine === undefined) return refused(op, 'the lease has ended');
   if (isShort(call)) keepAlive(lease, call);
-  return { type: 'ok', value: { client: clientOf(op), token: Number(mine.create_revision) } };
+  return { type: 'ok', value: { client: lockClientOf(op), token: Number(mine.create_revision) } };
 }
 
 async function release(op: ServiceOp, call: Call): Promise<Outcome> {
@@ -138,13 +136,4 @@ async function revoke(lease: string, { gateway, signal }: Call): Promise<void> {
   }
 }
 
-export const openLock = clientFactory((op, call) => {
-  switch (op.f) {
-    case 'acquire':
-      return acquire(op, call);
-    case 'release':
-      return release(op, call);
-    default:
-      throw new RangeError(`the lock service supports acquire and release, not ${op.f}`);
-  }
-});
+export const openLock = clientFactory(dispatch({ acquire, release }));

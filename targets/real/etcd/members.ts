@@ -3,11 +3,30 @@
  *
  * @see https://etcd.io/docs/v3.4/op-guide/runtime-configuration/
  */
-import type { Endpoint } from '../../../harness/systems/container-system.ts';
-import { Gateway } from './gateway.ts';
-import { urlOf } from './tls.ts';
+
+import type { Endpoint, Placement } from '../../../harness/systems/container-system.ts';
+import { tryEach } from '../connections.ts';
+import { clientPort, type Gateway, withGateway } from './gateway.ts';
+import { tlsFlags, urlOf } from './tls.ts';
 
 export const peerPort = 2380;
+
+/** Returns the flags with which a member finds its peers and serves clients. */
+export const memberFlags = (
+  { id, address, members, tls }: Placement,
+  dataFolder: string,
+): Readonly<Record<string, string>> => ({
+  name: id,
+  'data-dir': dataFolder,
+  'listen-client-urls': urlOf('0.0.0.0', clientPort, tls),
+  'advertise-client-urls': urlOf(address, clientPort, tls),
+  'listen-peer-urls': urlOf('0.0.0.0', peerPort, tls),
+  'initial-advertise-peer-urls': urlOf(address, peerPort, tls),
+  'initial-cluster': members.map((member) => `${member.id}=${urlOf(member.address, peerPort, tls)}`).join(','),
+  logger: 'zap',
+  'log-outputs': 'stderr',
+  ...tlsFlags(tls),
+});
 
 interface MemberList {
   readonly members: readonly { readonly ID: string; readonly peerURLs: readonly string[] }[];
@@ -20,19 +39,9 @@ const peerUrlOf = ({ host, inside = host, tls }: Endpoint): string => urlOf(insi
  * leader.
  */
 async function askAny(endpoints: readonly Endpoint[], ask: (gateway: Gateway) => Promise<unknown>): Promise<void> {
-  let reason: unknown = new Error('the cluster has no remaining members');
-  for (const endpoint of endpoints) {
-    const gateway = new Gateway(endpoint);
-    try {
-      await ask(gateway);
-      return;
-    } catch (error) {
-      reason = error;
-    } finally {
-      gateway.close();
-    }
-  }
-  throw reason;
+  await tryEach(endpoints, 'the cluster has no remaining members', (endpoint) =>
+    withGateway(endpoint, ask).then(() => true),
+  );
 }
 
 export function removeMember(node: Endpoint, members: readonly Endpoint[], signal: AbortSignal): Promise<void> {

@@ -2,8 +2,10 @@
  * Registers, each stored as JSON under one key. A write is a put, a read is a single-key range, and a cas is a
  * transaction that compares the stored value.
  */
+
 import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { dispatch } from '../ops.ts';
 import { padded } from '../padding.ts';
 import { type Call, clientFactory, isSerializable, reading } from './client.ts';
 import { decode, encode, type RangeAnswer, type TxnAnswer } from './gateway.ts';
@@ -38,17 +40,6 @@ async function cas(op: ServiceOp, { gateway, signal, options }: Call, compared: 
 
 /** Creates a factory of register clients. `compared` encodes the expected value of a cas. */
 export const registerFactory = (compared: typeof asJson) =>
-  clientFactory((op, call) => {
-    switch (op.f) {
-      case 'read':
-        return read(op, call);
-      case 'write':
-        return write(op, call);
-      case 'cas':
-        return cas(op, call, compared);
-      default:
-        throw new RangeError(`the register service supports read, write, and cas, not ${op.f}`);
-    }
-  });
+  clientFactory(dispatch({ read, write, cas: (op, call) => cas(op, call, compared) }));
 
 export const openRegister = registerFactory(asJson);

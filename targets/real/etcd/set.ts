@@ -2,7 +2,9 @@
  * Sets, stored as one key per element under the set's prefix. A read is one range request, so it sees a single
  * revision.
  */
+
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { dispatch } from '../ops.ts';
 import { type Call, clientFactory, isSerializable, reading } from './client.ts';
 import { decode, encode, prefixEnd, type RangeAnswer } from './gateway.ts';
 
@@ -28,14 +30,4 @@ async function read(op: ServiceOp, call: Call): Promise<Outcome> {
   return { type: 'ok', value: kvs.map(({ value = '' }) => JSON.parse(decode(value))) };
 }
 
-export const openSet = clientFactory((op, call) => {
-  switch (op.f) {
-    case 'add':
-    case 'write':
-      return add(op, call);
-    case 'read':
-      return read(op, call);
-    default:
-      throw new RangeError(`the set service supports add, write, and read, not ${op.f}`);
-  }
-});
+export const openSet = clientFactory(dispatch({ add, write: add, read }));

@@ -1,4 +1,5 @@
 /** A member's status, which it reports from its local state even without a quorum. */
+
 import type { Endpoint, MemberStatus } from '../../../harness/systems/container-system.ts';
 import { HttpClient } from '../../../harness/systems/http-client.ts';
 import { clientPort, withGateway } from './gateway.ts';

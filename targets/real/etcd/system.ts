@@ -12,15 +12,17 @@ import { defineServer } from '../define-server.ts';
 import { getJson } from '../get-json.ts';
 import { durable, never, type Options, withoutFaults } from '../guarantees.ts';
 import { valueSize } from '../padding.ts';
+import { flagsOf } from '../sql/flags.ts';
+import { until } from '../until.ts';
 import { digests } from './digest.ts';
 import { clientPort } from './gateway.ts';
 import { openLock } from './lock.ts';
-import { addMember, peerPort, removeMember } from './members.ts';
+import { addMember, memberFlags, peerPort, removeMember } from './members.ts';
 import { operations } from './operations.ts';
 import { openRegister } from './register.ts';
 import { openSet } from './set.ts';
 import { askRole, askStatus } from './status.ts';
-import { tlsFlags, urlOf } from './tls.ts';
+import { urlOf } from './tls.ts';
 import { tuningEnvironment, tuningParameters } from './tuning.ts';
 import { openTxn } from './txn.ts';
 import { openWatch } from './watch.ts';
@@ -32,7 +34,6 @@ const volume = '/var/lib/etcd';
 
 /** The time limit for every member of a new cluster to learn of a leader. */
 const firstElectionMs = 30_000;
-const pollMs = 100;
 
 /** Checkers that require fresh reads. */
 const freshReadCheckers = ['linearizable', 'list-append', 'rw-register', 'set', 'set-full'];
@@ -95,8 +96,13 @@ export const etcd = defineServer({
       () => false,
     ),
   async setUp(endpoints) {
-    const signal = AbortSignal.timeout(firstElectionMs);
-    await Promise.all(endpoints.map((endpoint) => waitForLeader(endpoint, signal)));
+    const waitForLeader = (endpoint: Endpoint): Promise<void> =>
+      until(
+        async (signal) => (await askStatus(endpoint, signal)).leader !== '0',
+        firstElectionMs,
+        `${endpoint.node} did not learn of a leader`,
+      );
+    await Promise.all(endpoints.map(waitForLeader));
   },
   status: askRole,
   raftTerms: true,
@@ -116,26 +122,17 @@ export const etcd = defineServer({
  * Plans a member. The heartbeat interval and election timeout are etcd's defaults, set explicitly because results
  * depend on them.
  */
-function plan({ id, address, members, joined, tls, options }: Placement): ContainerPlan {
-  const url = (host: string, port: number): string => urlOf(host, port, tls);
-  const flags: Readonly<Record<string, string>> = {
-    name: id,
+function plan(placement: Placement): ContainerPlan {
+  const { joined, tls, options } = placement;
+  const flags = {
     // A subfolder, because etcd wants to create it with private permissions. A rejoining member needs an empty one.
-    'data-dir': `${volume}/data${joined ?? ''}`,
-    'listen-client-urls': url('0.0.0.0', clientPort),
-    'advertise-client-urls': url(address, clientPort),
-    'listen-peer-urls': url('0.0.0.0', peerPort),
-    'initial-advertise-peer-urls': url(address, peerPort),
-    'listen-metrics-urls': url('0.0.0.0', healthPort),
-    'initial-cluster': members.map((member) => `${member.id}=${url(member.address, peerPort)}`).join(','),
+    ...memberFlags(placement, `${volume}/data${joined ?? ''}`),
+    'listen-metrics-urls': urlOf('0.0.0.0', healthPort, tls),
     'initial-cluster-state': joined === undefined ? 'new' : 'existing',
     'heartbeat-interval': '100',
     'election-timeout': '1000',
     // Long transactions exceed the default of 128.
     'max-txn-ops': '1024',
-    logger: 'zap',
-    'log-outputs': 'stderr',
-    ...tlsFlags(tls),
   };
   return {
     image: {
@@ -145,21 +142,8 @@ function plan({ id, address, members, joined, tls, options }: Placement): Contai
     },
     // No path, because it differs between images.
     entrypoint: ['etcd'],
-    command: Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`),
+    command: flagsOf(flags),
     environment: tuningEnvironment(options),
     volumes: [volume],
   };
-}
-
-async function waitForLeader(endpoint: Endpoint, signal: AbortSignal): Promise<void> {
-  while (true) {
-    const leader = await askStatus(endpoint, signal).then(
-      (status) => status.leader,
-      () => '0',
-    );
-    if (leader !== '0') return;
-    if (signal.aborted)
-      throw new Error(`${endpoint.node} did not learn of a leader within ${firstElectionMs / 1000} s`);
-    await new Promise((resolve) => setTimeout(resolve, pollMs));
-  }
 }

@@ -1,26 +1,19 @@
 /** A connection that carries length-prefixed records, with responses in request order. It never retries. */
 import type { Socket } from 'node:net';
-import type { Reachable } from '../../../harness/systems/reach.ts';
 import { Reader, sized } from './big-endian.ts';
-import { openSocket } from './socket.ts';
 
 interface PendingRequest {
   resolve(answer: Reader): void;
   reject(error: Error): void;
 }
 
-export class FramedConnection {
+export abstract class FramedConnection {
   readonly #socket: Socket;
   readonly #asked: PendingRequest[] = [];
   #received: Buffer = Buffer.alloc(0);
   #lost: Error | undefined;
 
-  /** Connects, or rejects without having sent anything. */
-  static async open(place: Reachable): Promise<FramedConnection> {
-    return new FramedConnection(await openSocket(place));
-  }
-
-  private constructor(socket: Socket) {
+  protected constructor(socket: Socket) {
     this.#socket = socket;
     socket.on('data', (chunk: Buffer) => this.#take(chunk));
     socket.on('error', (error) => this.#lose(error));
@@ -32,7 +25,7 @@ export class FramedConnection {
   }
 
   /** Sends a request. Rejects if the connection closes before the response arrives. */
-  ask(...record: readonly Buffer[]): Promise<Reader> {
+  protected send(...record: readonly Buffer[]): Promise<Reader> {
     return new Promise((resolve, reject) => {
       if (this.#lost !== undefined) return reject(this.#lost);
       this.#asked.push({ resolve, reject });

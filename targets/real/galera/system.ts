@@ -1,10 +1,11 @@
 /** MariaDB with Galera. Every node accepts reads and writes, and transactions are certified at commit. */
 
 import { type Endpoint, recoveryAfter } from '../../../harness/systems/container-system.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
-import { askOnce, askValue, using } from '../sql/connection.ts';
+import { makeDatabase } from '../mysql/database.ts';
+import { askOnce, askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
-import { makeTables } from '../sql/tables.ts';
 import { connect, database, isRolledBack, mariadbPort } from './connection.ts';
 import { guaranteesWith } from './guarantees.ts';
 import { peerPorts, plan } from './plan.ts';
@@ -67,12 +68,7 @@ export const galera = defineServer({
     return `${(await askStatus(endpoint)).get('wsrep_provider_version')} with ${mariadb}`;
   },
   ready: async (endpoint) => (await askStatus(endpoint)).get('wsrep_ready') === 'ON',
-  setUp: ([first]) =>
-    using(connect(first as Endpoint), async (connection) => {
-      await connection.query(`CREATE DATABASE ${database} COLLATE utf8mb4_nopad_bin`);
-      await connection.query(`USE ${database}`);
-      await makeTables(connection);
-    }),
+  setUp: ([first]) => using(connect(first as Endpoint), (connection) => makeDatabase(connection, 'utf8mb4_nopad_bin')),
   settled,
   clients: clientsOf({ connect: ({ endpoint }) => connect(endpoint, { database }), isRolledBack }),
 });

@@ -5,9 +5,11 @@
  *
  * @see https://kafka.apache.org/protocol.html
  */
+
 import type { Reachable } from '../../../harness/systems/reach.ts';
 import { int, long, type Reader, short, sized } from '../framed/big-endian.ts';
 import { FramedConnection } from '../framed/connection.ts';
+import { openSocket } from '../framed/socket.ts';
 import { batchOf, type KafkaRecord, recordsIn } from './records.ts';
 
 /** The API key and version of each request. */
@@ -67,26 +69,17 @@ const readString = (reader: Reader): string => reader.take(Math.max(0, reader.sh
 const list = (...items: readonly Buffer[]): Buffer => Buffer.concat([int(items.length), ...items]);
 const nothing = short(-1);
 
+/** Encodes the topics of a request, with these fields for the only partition of one topic. */
+const forPartitionOf = (topic: string, ...fields: readonly Buffer[]): Buffer =>
+  list(Buffer.concat([string(topic), list(Buffer.concat([int(onlyPartition), ...fields]))]));
+
 /** A connection to one broker. If it closes before a response, the request is rejected but may have taken effect. */
-export class Broker {
-  readonly #connection: FramedConnection;
+export class Broker extends FramedConnection {
   #requests = 0;
 
   /** Connects, or rejects without having sent anything. */
   static async open(place: Reachable): Promise<Broker> {
-    return new Broker(await FramedConnection.open(place));
-  }
-
-  private constructor(connection: FramedConnection) {
-    this.#connection = connection;
-  }
-
-  get isOpen(): boolean {
-    return this.#connection.isOpen;
-  }
-
-  close(): void {
-    this.#connection.close();
+    return new Broker(await openSocket(place));
   }
 
   /** Fetches the metadata of `topics`, creating any that are missing. Defaults to all topics. */
@@ -117,20 +110,18 @@ export class Broker {
 
   /** Appends a message. `acks` is 1 to wait for the leader only, or -1 to wait for all in-sync replicas. */
   async produce(topic: string, value: Buffer, acks: 1 | -1): Promise<Produced> {
-    const ofPartition = Buffer.concat([int(onlyPartition), sized(batchOf(value))]);
-    const ofTopic = Buffer.concat([string(topic), list(ofPartition)]);
-    const answer = await this.#ask('produce', nothing, short(acks), int(acknowledgedWithinMs), list(ofTopic));
+    const topics = forPartitionOf(topic, sized(batchOf(value)));
+    const answer = await this.#ask('produce', nothing, short(acks), int(acknowledgedWithinMs), topics);
     skipToPartition(answer);
     return { error: answer.short(), offset: Number(answer.long()) };
   }
 
   /** Fetches replicated messages from `offset`, up to the size limit. */
   async fetch(topic: string, offset: number, isolation = 'read_committed'): Promise<Fetched> {
-    const ofPartition = Buffer.concat([int(onlyPartition), long(BigInt(offset)), int(bytesMax)]);
-    const ofTopic = Buffer.concat([string(topic), list(ofPartition)]);
+    const topics = forPartitionOf(topic, long(BigInt(offset)), int(bytesMax));
     const level = Buffer.from([isolation === 'read_committed' ? 1 : 0]);
     // Replica id -1 (a consumer), no wait, and no minimum size.
-    const answer = await this.#ask('fetch', int(-1), int(0), int(0), int(bytesMax), level, list(ofTopic));
+    const answer = await this.#ask('fetch', int(-1), int(0), int(0), int(bytesMax), level, topics);
     answer.int();
     skipToPartition(answer);
     const error = answer.short();
@@ -147,17 +138,16 @@ export class Broker {
   async commitOffset(group: string, topic: string, offset: number): Promise<void> {
     // Brokers create the offsets topic on the first request for a coordinator.
     await this.#ask('findCoordinator', string(group), Buffer.from([0]));
-    const ofPartition = Buffer.concat([int(onlyPartition), long(BigInt(offset)), nothing]);
-    const ofTopic = Buffer.concat([string(topic), list(ofPartition)]);
-    const answer = await this.#ask('offsetCommit', string(group), int(-1), string(''), long(-1n), list(ofTopic));
+    const topics = forPartitionOf(topic, long(BigInt(offset)), nothing);
+    const answer = await this.#ask('offsetCommit', string(group), int(-1), string(''), long(-1n), topics);
     skipToPartition(answer);
     expectNoError(answer);
   }
 
   /** Returns the group's committed offset, or 0 if it has none. */
   async committedOffset(group: string, topic: string): Promise<number> {
-    const ofTopic = Buffer.concat([string(topic), list(int(onlyPartition))]);
-    const answer = await this.#ask('offsetFetch', string(group), list(ofTopic));
+    const topics = forPartitionOf(topic);
+    const answer = await this.#ask('offsetFetch', string(group), topics);
     skipToPartition(answer);
     const offset = Number(answer.long());
     readString(answer);
@@ -169,7 +159,7 @@ export class Broker {
     const [key, version] = requests[request];
     this.#requests += 1;
     const id = this.#requests;
-    const answer = await this.#connection.ask(short(key), short(version), int(id), string('ftest'), ...fields);
+    const answer = await this.send(short(key), short(version), int(id), string('ftest'), ...fields);
     const answered = answer.int();
     if (answered !== id) throw new Error(`expected a response to request ${id}, got one to ${answered}`);
     return answer;

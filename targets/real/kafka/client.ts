@@ -2,10 +2,12 @@
  * Log clients. Each log is a topic with one partition. Like Kafka's own clients, they ask any broker for the
  * partition's leader, starting with their own node, and use that leader until it returns an error or is unreachable.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import { errorCodes, type Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
+import { ownNodeFirst, tryEach } from '../connections.ts';
 import { Broker, errors, type Metadata } from './broker.ts';
 
 export const clientPort = 9092;
@@ -58,11 +60,7 @@ class LogClient implements SystemClient {
 
   close(): void {
     this.#isClosed = true;
-    for (const opened of this.#brokers.values())
-      opened.then(
-        (broker) => broker.close(),
-        () => {},
-      );
+    for (const opened of this.#brokers.values()) opened.then((broker) => broker.close()).catch(() => {});
   }
 
   async #send([, key, message]: readonly ['send', string, Json]): Promise<Outcome> {
@@ -128,20 +126,12 @@ class LogClient implements SystemClient {
   }
 
   /** Tries each node in turn, with a timeout so that a paused node cannot block the op. */
-  async #metadataOf(topic: string): Promise<Metadata> {
-    const { endpoint, endpoints } = this.#setting;
-    const others = endpoints.filter(({ node }) => node !== endpoint.node);
-    let reason: unknown;
-    for (const { node } of [endpoint, ...others]) {
-      try {
-        const broker = await this.#brokerAt(`${node}:${clientPort}`);
-        const timer = setTimeout(() => broker.close(), metadataTimeoutMs);
-        return await broker.metadata([topic]).finally(() => clearTimeout(timer));
-      } catch (error) {
-        reason = error;
-      }
-    }
-    throw reason;
+  #metadataOf(topic: string): Promise<Metadata> {
+    return tryEach(ownNodeFirst(this.#setting), 'the cluster has no brokers', async ({ node }) => {
+      const broker = await this.#brokerAt(`${node}:${clientPort}`);
+      const timer = setTimeout(() => broker.close(), metadataTimeoutMs);
+      return broker.metadata([topic]).finally(() => clearTimeout(timer));
+    });
   }
 
   async #brokerAt(address: string): Promise<Broker> {

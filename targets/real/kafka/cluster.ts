@@ -1,6 +1,8 @@
 /** Readiness checks that use only Kafka's protocol. */
+
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
-import { type Reachable, reachAmong, reachPort } from '../../../harness/systems/reach.ts';
+import { reachAmong, reachPort } from '../../../harness/systems/reach.ts';
+import { using } from '../connections.ts';
 import { until } from '../until.ts';
 import { Broker, type Metadata, type Partition } from './broker.ts';
 import { clientPort, topicOf } from './client.ts';
@@ -8,13 +10,10 @@ import { confirmationTopic } from './group.ts';
 
 const setUpTimeoutMs = 60_000;
 
-async function askOnce<Answer>(place: Reachable, ask: (broker: Broker) => Promise<Answer>): Promise<Answer> {
-  const broker = await Broker.open(place);
-  return ask(broker).finally(() => broker.close());
-}
-
 const metadataOf = (endpoints: readonly Endpoint[], topics?: readonly string[]): Promise<readonly Metadata[]> =>
-  Promise.all(endpoints.map((each) => askOnce(reachPort(each, clientPort), (broker) => broker.metadata(topics))));
+  Promise.all(
+    endpoints.map((each) => using(Broker.open(reachPort(each, clientPort)), (broker) => broker.metadata(topics))),
+  );
 
 /** Whether every broker knows all other brokers and the leaders of `topics`. */
 async function isClusterFormed(endpoints: readonly Endpoint[], topics: readonly string[]): Promise<boolean> {
@@ -51,7 +50,7 @@ export async function settled(endpoints: readonly Endpoint[]): Promise<boolean> 
   const logs = partitions.filter(({ topic }) => topic.startsWith(topicOf('')));
   const ofBrokers = [...brokers].map(([id, address]) => {
     const led = logs.filter(({ leader }) => leader === id);
-    return askOnce(reach(address), (broker) => Promise.all(led.map(({ topic }) => broker.fetch(topic, 0))));
+    return using(Broker.open(reach(address)), (broker) => Promise.all(led.map(({ topic }) => broker.fetch(topic, 0))));
   });
   return (await Promise.all(ofBrokers)).flat().every(({ error, hasOpenTransaction }) => !error && !hasOpenTransaction);
 }

@@ -2,11 +2,12 @@
  * Replica set clients. They find the primary and use it until it returns an error or the connection closes. An op is
  * either a single-document operation or a transaction.
  */
+
 import type { ClientSession, MongoClient, MongoError, ReadConcernLevel } from 'mongodb';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
-import type { MicroOp } from '../../../node-contract/services/txn.ts';
+import { isReadOnly } from '../ops.ts';
 import { closeInBackground, connect, connectPrimary, database } from './connection.ts';
 import type { ExecuteOp, Stored } from './documents.ts';
 
@@ -27,9 +28,6 @@ function concernsOf(options: Options, isTransaction: boolean) {
     writeConcern: { w: w === 'majority' ? w : Number(w), journal: j === 'true' },
   } as const;
 }
-
-const onlyReads = ({ f, value }: ServiceOp): boolean =>
-  f === 'read' || (f === 'txn' && (value as readonly MicroOp[]).every(([kind]) => kind === 'r'));
 
 /**
  * The codes with which a non-primary rejects a write before applying it. A `MongoWriteConcernError` can have the same
@@ -94,7 +92,7 @@ class ReplicaSetClient implements SystemClient {
       const { code, message } = error as MongoError;
       if (code !== writeConflict) this.#leave(asksOwn);
       const saysNothingHappened = isTransaction ? isRolledBack : isRefused;
-      const isCertain = !mayHaveHappened || onlyReads(op) || saysNothingHappened(error as MongoError);
+      const isCertain = !mayHaveHappened || isReadOnly(op) || saysNothingHappened(error as MongoError);
       return { type: isCertain ? 'fail' : 'info', error: message };
     } finally {
       // Aborts any uncommitted transaction.

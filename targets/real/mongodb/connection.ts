@@ -1,10 +1,10 @@
 /** Connections to one member of a replica set. The driver is configured to retry nothing except commits. */
 
 import type { Document, MongoClient } from 'mongodb';
-import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, Endpoint } from '../../../harness/systems/container-system.ts';
 import { optionalPackage } from '../../../harness/systems/peer-packages.ts';
 import { secureOptions } from '../../../harness/systems/secure-context.ts';
+import { ownNodeFirst, tryEach } from '../connections.ts';
 
 export const mongodPort = 27017;
 
@@ -51,23 +51,14 @@ export async function ask(endpoint: Endpoint, command: Document): Promise<Docume
  * Connects to the first member that reports itself as the primary, starting with the client's own node. Rejects if
  * there is none.
  */
-export async function connectPrimary({
-  endpoint,
-  endpoints,
-}: Pick<ClientSetting, 'endpoint' | 'endpoints'>): Promise<MongoClient> {
-  let reason: unknown = new Error('no member is the primary');
-  for (const each of [endpoint, ...endpoints.filter((other) => other !== endpoint)]) {
-    let mongo: MongoClient | undefined;
-    try {
-      mongo = await connect(each);
-      // Releases before 4.2.10 lack `hello`, and all later ones still have its predecessor.
-      const { ismaster } = await mongo.db('admin').command({ isMaster: 1 }, { timeoutMS: connectTimeoutMs });
-      if (ismaster) return mongo;
-    } catch (error) {
-      if (error instanceof SpecError) throw error;
-      reason = error;
-    }
-    closeInBackground(mongo);
-  }
-  throw reason;
-}
+export const connectPrimary = (setting: Pick<ClientSetting, 'endpoint' | 'endpoints'>): Promise<MongoClient> =>
+  tryEach(ownNodeFirst(setting), 'no member is the primary', async (endpoint) => {
+    const mongo = await connect(endpoint);
+    // Releases before 4.2.10 lack `hello`, and all later ones still have its predecessor.
+    const hello = mongo.db('admin').command({ isMaster: 1 }, { timeoutMS: connectTimeoutMs });
+    const { ismaster } = await hello.catch((error) => {
+      closeInBackground(mongo);
+      throw error;
+    });
+    return ismaster ? mongo : void closeInBackground(mongo);
+  });

@@ -1,9 +1,11 @@
 /** Maps ops to documents. Each register, list, set, counter, and account is one document. */
+
 import type { ClientSession, Collection } from 'mongodb';
-import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import type { Transfer } from '../../../node-contract/services/bank.ts';
 import type { MicroOp } from '../../../node-contract/services/txn.ts';
+import { preconditionFailed } from '../ops.ts';
 
 export interface Stored {
   readonly _id: string;
@@ -45,7 +47,7 @@ export const register: ExecuteOp = async ({ f, key, value }, documents) => {
   const { collection, session } = documents;
   const found = { _id: idOf(key), value: from };
   const { matchedCount } = await collection.updateOne(found, setting(to), { session });
-  return matchedCount === 1 ? { type: 'ok' } : { type: 'fail', error: errorCodes.preconditionFailed.name };
+  return matchedCount === 1 ? { type: 'ok' } : preconditionFailed;
 };
 
 export const set: ExecuteOp = async ({ f, key, value }, documents) => {
@@ -79,7 +81,7 @@ export const bank: ExecuteOp = async ({ f, value }, documents) => {
   }
   const { from, to, amount } = value as Transfer;
   const [has, had] = [(await read(documents, from)) as number, (await read(documents, to)) as number];
-  if (has < amount) return { type: 'fail', error: errorCodes.preconditionFailed.name };
+  if (has < amount) return preconditionFailed;
   await change(documents, from, { $set: { value: has - amount } });
   await change(documents, to, { $set: { value: had + amount } });
   return { type: 'ok' };

@@ -8,8 +8,8 @@ import {
   type Placement,
   recoveryAfter,
 } from '../../../harness/systems/container-system.ts';
-import { bankAccounts, bankTotal } from '../../../node-contract/services/bank.ts';
 import { defineServer } from '../define-server.ts';
+import { initialBalances } from '../ops.ts';
 import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
 import { ask, closeInBackground, connectPrimary, database, mongodPort } from './connection.ts';
@@ -116,10 +116,7 @@ async function makeCollections(endpoints: readonly Endpoint[]): Promise<void> {
     // Remove the remains of a failed attempt.
     await db.dropDatabase();
     for (const name of ['registers', 'sets', 'counters']) await db.createCollection(name);
-    const accounts = Array.from({ length: bankAccounts }, (_, account): Stored => {
-      const extra = account < bankTotal % bankAccounts ? 1 : 0;
-      return { _id: idOf(account), value: Math.floor(bankTotal / bankAccounts) + extra };
-    });
+    const accounts = initialBalances.map((value, account): Stored => ({ _id: idOf(account), value }));
     await db.collection<Stored>('accounts').insertMany(accounts);
   } finally {
     closeInBackground(mongo);

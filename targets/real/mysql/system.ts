@@ -2,10 +2,11 @@
 
 import { defaultDataFolder, type Endpoint } from '../../../harness/systems/container-system.ts';
 import { tlsFilesBeside } from '../../../harness/systems/tls.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { connect, database, isRolledBack, mariadbPort as port } from '../galera/connection.ts';
 import { isolationOption } from '../postgres/connection.ts';
-import { askOnce, askValue, using } from '../sql/connection.ts';
+import { askOnce, askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { until } from '../until.ts';
 import { makeDatabase } from './database.ts';

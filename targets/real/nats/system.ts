@@ -97,13 +97,8 @@ type Details = { readonly account_details?: readonly Account[] };
 
 /** @see https://docs.nats.io/running-a-nats-service/nats_admin/monitoring */
 async function streamOf(endpoint: Endpoint, signal: AbortSignal): Promise<Stream> {
-  const { account_details: accounts = [] } = await getJson<Details>(
-    endpoint,
-    monitoringPort,
-    '/jsz?streams=true',
-    signal,
-  );
-  const streams = accounts.flatMap(({ stream_detail: details = [] }) => details);
+  const details = await getJson<Details>(endpoint, monitoringPort, '/jsz?streams=true', signal);
+  const streams = (details.account_details ?? []).flatMap((account) => account.stream_detail ?? []);
   const stream = streams.find(({ name }) => name === streamName);
   if (stream === undefined) throw new Error(`${endpoint.node} has no stream`);
   return stream;

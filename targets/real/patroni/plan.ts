@@ -2,7 +2,7 @@
 
 import type { ContainerPlan, ImageSource, Placement } from '../../../harness/systems/container-system.ts';
 import { findIn, rootOf } from '../../../harness/systems/program-dir.ts';
-import { tlsFlags, urlOf } from '../etcd/tls.ts';
+import { memberFlags } from '../etcd/members.ts';
 import { postgresPort } from '../postgres/connection.ts';
 import {
   addToPath,
@@ -13,6 +13,7 @@ import {
   serverSettings,
   tlsSettings,
 } from '../postgres/installation.ts';
+import { flagsOf } from '../sql/flags.ts';
 import { apiPort } from './api.ts';
 
 export const etcdPeerPort = 2380;
@@ -21,20 +22,8 @@ const etcdPort = 2379;
 const volume = '/data';
 
 export function plan(placement: Placement): ContainerPlan {
-  const { id, address, members, tls, programDir } = placement;
-  const flags: Readonly<Record<string, string>> = {
-    name: id,
-    'data-dir': `${volume}/etcd`,
-    'listen-client-urls': urlOf('0.0.0.0', etcdPort, tls),
-    'advertise-client-urls': urlOf(address, etcdPort, tls),
-    'listen-peer-urls': urlOf('0.0.0.0', etcdPeerPort, tls),
-    'initial-advertise-peer-urls': urlOf(address, etcdPeerPort, tls),
-    'initial-cluster': members.map((member) => `${member.id}=${urlOf(member.address, etcdPeerPort, tls)}`).join(','),
-    logger: 'zap',
-    'log-outputs': 'stderr',
-    ...tlsFlags(tls),
-  };
-  const etcd = ['exec etcd', ...Object.entries(flags).map(([flag, value]) => `--${flag}=${value}`)].join(' ');
+  const { programDir } = placement;
+  const etcd = ['exec etcd', ...flagsOf(memberFlags(placement, `${volume}/etcd`))].join(' ');
   return {
     ...asPostgres,
     image: image(programDir),

@@ -5,30 +5,19 @@
  * @see https://www.postgresql.org/docs/15/libpq-connect.html
  */
 
-import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting } from '../../../harness/systems/container-system.ts';
+import { ownNodeFirst, tryEach } from '../connections.ts';
 import { connect, postgresPort } from '../postgres/connection.ts';
 import type { SqlConnection } from '../sql/connection.ts';
 
 /** Connects to the primary. Rejects if no server reports itself as the primary. */
-export async function connectPrimary({
-  endpoint,
-  endpoints,
-  options,
-}: Pick<ClientSetting, 'endpoint' | 'endpoints' | 'options'>): Promise<SqlConnection> {
-  let reason: unknown = new Error('no server is the primary');
-  for (const each of [endpoint, ...endpoints.filter((other) => other !== endpoint)]) {
-    try {
-      const connection = await connect(each, options);
-      if (await isPrimary(connection)) return connection;
-      connection.close();
-    } catch (error) {
-      if (error instanceof SpecError) throw error;
-      reason = error;
-    }
-  }
-  throw reason;
-}
+export const connectPrimary = (
+  setting: Pick<ClientSetting, 'endpoint' | 'endpoints' | 'options'>,
+): Promise<SqlConnection> =>
+  tryEach(ownNodeFirst(setting), 'no server is the primary', async (endpoint) => {
+    const connection = await connect(endpoint, setting.options);
+    return (await isPrimary(connection)) ? connection : void connection.close();
+  });
 
 /** Uses SHOW, which works at any isolation level. A replica rejects queries at serializable. */
 async function isPrimary(connection: SqlConnection): Promise<boolean> {

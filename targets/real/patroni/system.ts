@@ -3,6 +3,7 @@
  */
 
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { isolationOption, isRolledBack, postgresPort } from '../postgres/connection.ts';
 import { clientsOf } from '../sql/services.ts';
@@ -68,8 +69,7 @@ export const patroni = defineServer({
   ready: knowsPrimary,
   async setUp(endpoints) {
     await until((signal) => settled(endpoints, signal), copyMs, 'the replicas did not copy the primary');
-    const connection = await connectPrimary({ endpoint: endpoints[0] as Endpoint, endpoints, options: {} });
-    await makeTables(connection).finally(() => connection.close());
+    await using(connectPrimary({ endpoint: endpoints[0] as Endpoint, endpoints, options: {} }), makeTables);
   },
   async status(endpoint, signal) {
     const member = await askMember(endpoint, signal);

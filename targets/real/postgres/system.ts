@@ -2,10 +2,11 @@
 
 import type { ContainerPlan, Endpoint, Placement } from '../../../harness/systems/container-system.ts';
 import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, type Options, withoutCrashes } from '../guarantees.ts';
 import { valueSize } from '../padding.ts';
-import { askValue, using } from '../sql/connection.ts';
+import { askValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, isolationOption, isRolledBack, postgresPort } from './connection.ts';

@@ -4,6 +4,7 @@
  *
  * @see https://www.rabbitmq.com/docs/confirms
  */
+
 import type { ConfirmChannel } from 'amqplib';
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';

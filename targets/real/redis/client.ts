@@ -3,11 +3,10 @@
  * verifies its role, and uses it until it returns an error or the connection closes.
  */
 
-import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
-import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
-import { failed, reconnectingClient } from '../connections.ts';
+import { failed, ownNodeFirst, reconnectingClient, tryEach } from '../connections.ts';
+import { preconditionFailed } from '../ops.ts';
 import { ask, connect, type Redis } from './connection.ts';
 
 export const redisPort = 6379;
@@ -26,21 +25,11 @@ export const hasSentinel = ({ role }: InRole): boolean => role !== 'redis';
 const refusal = /^(READONLY|LOADING|MASTERDOWN|NOREPLICAS|MISCONF|OOM|NOAUTH)\b/;
 
 /** Returns the master's address on the nodes' network. Rejects if no Sentinel knows it. */
-async function masterOf({ endpoint, endpoints, reach }: ClientSetting): Promise<string> {
-  const others = endpoints.filter(({ node }) => node !== endpoint.node);
-  let reason: unknown = 'no Sentinel knows the master';
-  for (const { node } of [endpoint, ...others].filter(hasSentinel)) {
-    try {
-      const sentinel = reach(`${node}:${sentinelPort}`);
-      const found = await ask<readonly string[] | null>(sentinel, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', groupName);
-      if (found !== null) return found.join(':');
-    } catch (error) {
-      if (error instanceof SpecError) throw error;
-      reason = error;
-    }
-  }
-  throw reason;
-}
+const masterOf = (setting: ClientSetting): Promise<string> =>
+  tryEach(ownNodeFirst(setting).filter(hasSentinel), 'no Sentinel knows the master', async ({ node }) => {
+    const sentinel = setting.reach(`${node}:${sentinelPort}`);
+    return (await ask<readonly string[] | null>(sentinel, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', groupName))?.join(':');
+  });
 
 async function connectMaster(setting: ClientSetting): Promise<Redis> {
   const address = await masterOf(setting);
@@ -113,7 +102,7 @@ export const openRegister = clientFactory(async (redis, op) => {
   }
   const [from, to] = (op.value as readonly unknown[]).map((value) => JSON.stringify(value)) as [string, string];
   const isDone = (await redis.eval(compareAndSet, 1, key, from, to)) === 1;
-  return isDone ? { type: 'ok' } : { type: 'fail', error: errorCodes.preconditionFailed.name };
+  return isDone ? { type: 'ok' } : preconditionFailed;
 });
 
 export const openSet = clientFactory(async (redis, op) => {

@@ -89,11 +89,8 @@ export const redis = defineServer({
   recoveryMs: recoveryAfter({ tiltPeriod: 30_000, failoverRetry: 12_000 }),
   plan,
   async version(endpoint) {
-    const info = await ask<string>(
-      reachPort(endpoint, hasRedis(endpoint) ? redisPort : sentinelPort),
-      'INFO',
-      'server',
-    );
+    const port = hasRedis(endpoint) ? redisPort : sentinelPort;
+    const info = await ask<string>(reachPort(endpoint, port), 'INFO', 'server');
     const valkey = /^valkey_version:(\S+)/m.exec(info)?.[1];
     return valkey === undefined ? /^redis_version:(\S+)/m.exec(info)?.[1] : `Valkey ${valkey}`;
   },
@@ -101,23 +98,16 @@ export const redis = defineServer({
     until(() => isClusterFormed(endpoints), setUpTimeoutMs, 'the Sentinels did not find each other and all replicas'),
   async status(endpoint) {
     if (!hasRedis(endpoint)) return { role: 'sentinel', term: 0, primary: false };
-    const [role] = await ask<readonly string[]>(reachPort(endpoint, redisPort), 'ROLE');
+    const [role] = await askRole(endpoint);
     return { role: role === 'slave' ? 'replica' : String(role), term: 0, primary: role === 'master' };
   },
   async settled(endpoints) {
-    const masters = await Promise.all(
-      endpoints
-        .filter(hasSentinel)
-        .map((endpoint) =>
-          ask<readonly string[]>(reachPort(endpoint, sentinelPort), 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', groupName),
-        ),
-    );
+    const sentinels = endpoints.filter(hasSentinel);
+    const masters = await Promise.all(sentinels.map((endpoint) => askSentinel(endpoint, 'GET-MASTER-ADDR-BY-NAME')));
     const master = masters[0]?.[0];
     if (master === undefined || masters.some(([address]) => address !== master)) return false;
     const databases = endpoints.filter(hasRedis);
-    const roles = await Promise.all(
-      databases.map((endpoint) => ask<readonly string[]>(reachPort(endpoint, redisPort), 'ROLE')),
-    );
+    const roles = await Promise.all(databases.map(askRole));
     return roles.every(([role, of, , link], i) =>
       databases[i]?.inside === master ? role === 'master' : of === master && link === 'connected',
     );
@@ -125,13 +115,17 @@ export const redis = defineServer({
   clients: { register: openRegister, set: openSet },
 });
 
+const askSentinel = (endpoint: Endpoint, command: string): Promise<readonly string[]> =>
+  ask(reachPort(endpoint, sentinelPort), 'SENTINEL', command, groupName);
+const askRole = (endpoint: Endpoint): Promise<readonly string[]> => ask(reachPort(endpoint, redisPort), 'ROLE');
+
 /** Whether every Sentinel knows all other Sentinels and all replicas. */
 async function isClusterFormed(endpoints: readonly Endpoint[]): Promise<boolean> {
   const sentinels = endpoints.filter(hasSentinel);
   const replicas = endpoints.filter(hasRedis).length - 1;
   const known = await Promise.all(
     sentinels.map(async (endpoint) => {
-      const words = await ask<readonly string[]>(reachPort(endpoint, sentinelPort), 'SENTINEL', 'MASTER', groupName);
+      const words = await askSentinel(endpoint, 'MASTER');
       const count = (name: string): number => Number(words[words.indexOf(name) + 1]);
       return count('num-slaves') >= replicas && count('num-other-sentinels') >= sentinels.length - 1;
     }),

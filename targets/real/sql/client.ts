@@ -6,7 +6,7 @@
 import { SpecError } from '../../../harness/spec.ts';
 import type { ClientSetting, SystemClient } from '../../../harness/systems/container-system.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
-import type { MicroOp } from '../../../node-contract/services/txn.ts';
+import { isReadOnly } from '../ops.ts';
 import type { SqlAccess, SqlConnection } from './connection.ts';
 
 export type Query = SqlConnection['query'];
@@ -15,9 +15,6 @@ export type Query = SqlConnection['query'];
 export type ExecuteOp = (op: ServiceOp, query: Query, options: ClientSetting['options']) => Promise<Outcome>;
 
 const messageOf = (error: unknown): string => (error as Error | undefined)?.message || String(error);
-
-const onlyReads = ({ f, value }: ServiceOp): boolean =>
-  f === 'read' || (f === 'txn' && (value as readonly MicroOp[]).every(([kind]) => kind === 'r'));
 
 class TransactionClient implements SystemClient {
   readonly #access: SqlAccess;
@@ -34,7 +31,7 @@ class TransactionClient implements SystemClient {
   }
 
   async invoke(op: ServiceOp): Promise<Outcome> {
-    const readsOnly = onlyReads(op);
+    const readsOnly = isReadOnly(op);
     let hasAskedToCommit = false;
     try {
       const connection = this.#connections.get(readsOnly) ?? (await this.#connect(readsOnly));

@@ -1,5 +1,7 @@
 /** The interface between the SQL clients and a database driver. */
+
 import type { ClientSetting } from '../../../harness/systems/container-system.ts';
+import { using } from '../connections.ts';
 
 /** A statement's result. `count` is the number of matched rows, including those that an update left unchanged. */
 export interface SqlAnswer {
@@ -24,15 +26,6 @@ export interface SqlAccess {
   connect(setting: ClientSetting, readsOnly: boolean): Promise<SqlConnection>;
   /** Whether an error from COMMIT proves that the transaction was rolled back. */
   isRolledBack(error: unknown): boolean;
-}
-
-/** Runs `work` on a connection and closes it afterwards, even on failure. */
-export async function using<Result>(
-  connecting: Promise<SqlConnection>,
-  work: (connection: SqlConnection) => Promise<Result>,
-): Promise<Result> {
-  const connection = await connecting;
-  return work(connection).finally(() => connection.close());
 }
 
 /** Runs one statement, closes the connection, and returns the rows. */

@@ -3,10 +3,11 @@
  * preceded by a comma, so an append is a single statement that does not depend on earlier reads.
  */
 
-import { errorCodes, type Json } from '../../../node-contract/message.ts';
+import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import type { MicroOp } from '../../../node-contract/services/txn.ts';
 import type { Options } from '../guarantees.ts';
+import { preconditionFailed } from '../ops.ts';
 import { padded } from '../padding.ts';
 import type { Query } from './client.ts';
 
@@ -45,7 +46,7 @@ export async function register({ f, key, value }: ServiceOp, query: Query, optio
     string,
   ];
   const { count } = await query('UPDATE registers SET value = ? WHERE id = ? AND value = ?', to, idOf(key), from);
-  return count === 1 ? { type: 'ok' } : { type: 'fail', error: errorCodes.preconditionFailed.name };
+  return count === 1 ? { type: 'ok' } : preconditionFailed;
 }
 
 export async function txn({ value }: ServiceOp, query: Query, options: Options = {}): Promise<Outcome> {

@@ -1,7 +1,9 @@
 /** Maps the ops of the `rows` service to SQL. Each decision rests on a predicate, not on a row that exists. */
-import { errorCodes, type Json } from '../../../node-contract/message.ts';
+
+import type { Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { rowTables } from '../../../node-contract/services/rows.ts';
+import { preconditionFailed } from '../ops.ts';
 import type { Query } from './client.ts';
 
 type Keyed<Rest> = readonly [key: Json, rest: Rest];
@@ -11,7 +13,7 @@ async function insert([key, ids]: Keyed<readonly Json[]>, query: Query): Promise
   const id = JSON.stringify(key);
   for (const table of rowTables) {
     const { count } = await query(`SELECT element FROM rows_${table} WHERE id = ?`, id);
-    if (count > 0) return { type: 'fail', error: errorCodes.preconditionFailed.name };
+    if (count > 0) return preconditionFailed;
   }
   const place = ids[0] === null ? 1 : 0;
   await query(`INSERT INTO rows_${rowTables[place]} VALUES (?, ?)`, id, JSON.stringify(ids[place]));

@@ -2,9 +2,10 @@
  * Maps set, counter, and bank ops to SQL. Numbers may arrive as strings, because CockroachDB's INT has 64 bits and pg
  * does not convert those.
  */
+
 import type { ContainerSystem } from '../../../harness/systems/container-system.ts';
-import { errorCodes } from '../../../node-contract/message.ts';
 import type { Transfer } from '../../../node-contract/services/bank.ts';
+import { preconditionFailed } from '../ops.ts';
 import { clientFactory, type ExecuteOp, type Query } from './client.ts';
 import type { SqlAccess } from './connection.ts';
 import { register, txn } from './registers.ts';
@@ -40,7 +41,7 @@ const bank: ExecuteOp = async ({ f, value }, query) => {
   }
   const { from, to, amount } = value as Transfer;
   const [has, had] = [await balanceOf(from as number, query), await balanceOf(to as number, query)];
-  if (has < amount) return { type: 'fail', error: errorCodes.preconditionFailed.name };
+  if (has < amount) return preconditionFailed;
   await query('UPDATE accounts SET balance = ? WHERE id = ?', has - amount, from as number);
   await query('UPDATE accounts SET balance = ? WHERE id = ?', had + amount, to as number);
   return { type: 'ok' };

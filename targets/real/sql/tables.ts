@@ -1,5 +1,6 @@
 /** The schema, in SQL that every supported server accepts. */
-import { bankAccounts, bankTotal } from '../../../node-contract/services/bank.ts';
+
+import { initialBalances } from '../ops.ts';
 import type { SqlConnection } from './connection.ts';
 
 const elements = 'id VARCHAR(200), element VARCHAR(200), PRIMARY KEY (id, element)';
@@ -19,9 +20,5 @@ const tables = {
 /** Creates the tables and the bank's initial balances. Called once, before the first op. */
 export async function makeTables(connection: SqlConnection): Promise<void> {
   for (const [name, columns] of Object.entries(tables)) await connection.query(`CREATE TABLE ${name} (${columns})`);
-  const each = Math.floor(bankTotal / bankAccounts);
-  const extra = bankTotal % bankAccounts;
-  for (let account = 0; account < bankAccounts; account++) {
-    await connection.query('INSERT INTO accounts VALUES (?, ?)', account, account < extra ? each + 1 : each);
-  }
+  for (const row of initialBalances.entries()) await connection.query('INSERT INTO accounts VALUES (?, ?)', ...row);
 }

@@ -5,11 +5,12 @@
 
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, type Options } from '../guarantees.ts';
 import { makeDatabase } from '../mysql/database.ts';
 import { guaranteesAt } from '../postgres/guarantees.ts';
-import { askOnce, askValue, using } from '../sql/connection.ts';
+import { askOnce, askValue } from '../sql/connection.ts';
 import { withLostUpdates } from '../sql/guarantees.ts';
 import { clientsOf } from '../sql/services.ts';
 import { connect, connectClient, isRolledBack } from './connection.ts';

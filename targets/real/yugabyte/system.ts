@@ -4,11 +4,12 @@
 
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { clockFaults, type Options, withoutPowerFailure } from '../guarantees.ts';
 import { connect as connectPostgres, isolationOption } from '../postgres/connection.ts';
 import { guaranteesAt } from '../postgres/guarantees.ts';
-import { askValue, using } from '../sql/connection.ts';
+import { askValue } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/guarantees.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';

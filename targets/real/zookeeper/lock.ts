@@ -7,16 +7,15 @@
  *
  * @see https://zookeeper.apache.org/doc/r3.8.0/recipes.html#sc_recipes_Locks
  */
-import { errorCodes } from '../../../node-contract/message.ts';
+
 import type { Outcome } from '../../../node-contract/service.ts';
+import { preconditionFailed } from '../ops.ts';
 import { type Call, clientFactory, nameOf, pathOf } from './client.ts';
 import { isRefused } from './session.ts';
 
 /** Extracts the ten-digit sequence number from a name such as `"a"-0000000007`. */
 const numberOf = (name: string): number => Number(name.slice(-10));
 const ownerOf = (name: string): string => name.slice(0, -11);
-
-const refused: Outcome = { type: 'fail', error: errorCodes.preconditionFailed.name };
 
 /** Returns the holder's znode, followed by those of clients that are about to give up. */
 async function tries(lock: string, { session }: Call): Promise<readonly string[]> {
@@ -31,7 +30,7 @@ async function acquire(lock: string, client: unknown, call: Call): Promise<Outco
   const [holder] = await tries(lock, call);
   if (mine === `${lock}/${holder}`) return { type: 'ok', value: { client, token: numberOf(mine) } };
   await isRefused('noNode', session.delete(mine));
-  return refused;
+  return preconditionFailed;
 }
 
 async function release(lock: string, client: unknown, call: Call): Promise<Outcome> {
@@ -39,7 +38,7 @@ async function release(lock: string, client: unknown, call: Call): Promise<Outco
   const mine = names.filter((name) => ownerOf(name) === nameOf(client));
   // Delete the holder's znode last, so that none of the client's other attempts acquires the lock.
   for (const name of mine.toReversed()) await isRefused('noNode', call.session.delete(`${lock}/${name}`));
-  return mine.length > 0 && mine[0] === names[0] ? { type: 'ok' } : refused;
+  return mine.length > 0 && mine[0] === names[0] ? { type: 'ok' } : preconditionFailed;
 }
 
 export const openLock = clientFactory(async ({ f, key, value }, call) => {

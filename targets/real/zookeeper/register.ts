@@ -1,5 +1,6 @@
 /** Registers, each stored as JSON in one znode. A cas reads the znode and sets it if its version is unchanged. */
-import { errorCodes } from '../../../node-contract/message.ts';
+
+import { preconditionFailed } from '../ops.ts';
 import { beforeRead, type Call, clientFactory, pathOf } from './client.ts';
 import { type Found, isRefused, missing } from './session.ts';
 
@@ -31,7 +32,7 @@ export const openRegister = clientFactory(async ({ f, key, value }, call) => {
   if (f === 'cas') {
     const texts = (value as readonly unknown[]).map((each) => JSON.stringify(each));
     const isDone = await cas(path, texts, call);
-    return isDone ? { type: 'ok' } : { type: 'fail', error: errorCodes.preconditionFailed.name };
+    return isDone ? { type: 'ok' } : preconditionFailed;
   }
   const found = await find(path, call);
   return { type: 'ok', value: found === undefined ? null : JSON.parse(found.data) };

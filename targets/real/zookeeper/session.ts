@@ -5,9 +5,11 @@
  *
  * @see https://github.com/apache/zookeeper/blob/master/zookeeper-jute/src/main/resources/zookeeper.jute
  */
+
 import type { Reachable } from '../../../harness/systems/reach.ts';
 import { int, long, type Reader, sized } from '../framed/big-endian.ts';
 import { FramedConnection } from '../framed/connection.ts';
+import { openSocket } from '../framed/socket.ts';
 
 const beginTimeoutMs = 2000;
 /** The idle time after which the server expires the session. */
@@ -45,36 +47,23 @@ const anyVersion = -1;
 /** An ACL that grants every permission to everyone. */
 const openToAll = Buffer.concat([int(1), int(31), string('world'), string('anyone')]);
 
-export class Session {
-  readonly #connection: FramedConnection;
+export class Session extends FramedConnection {
   #requests = 0;
 
   /** Opens a session, or rejects without having sent an op. */
   static async open(place: Reachable): Promise<Session> {
-    const connection = await FramedConnection.open(place);
+    const connection = new Session(await openSocket(place));
     const timer = setTimeout(() => connection.close(), beginTimeoutMs);
     try {
       // Session id 0 requests a new session.
-      await connection.ask(int(0), long(0n), int(sessionTimeoutMs), long(0n), sized(Buffer.alloc(16)), no);
-      return new Session(connection);
+      await connection.send(int(0), long(0n), int(sessionTimeoutMs), long(0n), sized(Buffer.alloc(16)), no);
+      return connection;
     } catch (error) {
       connection.close();
       throw error;
     } finally {
       clearTimeout(timer);
     }
-  }
-
-  private constructor(connection: FramedConnection) {
-    this.#connection = connection;
-  }
-
-  get isOpen(): boolean {
-    return this.#connection.isOpen;
-  }
-
-  close(): void {
-    this.#connection.close();
   }
 
   /**
@@ -114,7 +103,7 @@ export class Session {
 
   async #ask(op: keyof typeof opCodes, ...fields: readonly Buffer[]): Promise<Reader> {
     this.#requests += 1;
-    const reply = await this.#connection.ask(int(this.#requests), int(opCodes[op]), ...fields);
+    const reply = await this.send(int(this.#requests), int(opCodes[op]), ...fields);
     const request = reply.int();
     if (request !== this.#requests)
       throw new Error(`expected a response to request ${this.#requests}, got one to ${request}`);

@@ -13,6 +13,7 @@ import {
 import type { TlsFiles } from '../../../harness/systems/tls.ts';
 import type { ServiceName } from '../../../node-contract/service.ts';
 import type { Guarantee, TuningParameter } from '../../../node-contract/system.ts';
+import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { openSocket } from '../framed/socket.ts';
 import { durable, guaranteeing, never, type Options, type Terms, withoutMessageDelay } from '../guarantees.ts';
@@ -117,10 +118,8 @@ export const zookeeper = defineServer({
 });
 
 /** Resolves when a server has caught up with its leader. Opening the session also proves that there is a quorum. */
-async function catchUp(endpoint: Endpoint): Promise<void> {
-  const session = await Session.open(placeOf(endpoint));
-  await session.sync('/').finally(() => session.close());
-}
+const catchUp = (endpoint: Endpoint): Promise<void> =>
+  using(Session.open(placeOf(endpoint)), (session) => session.sync('/'));
 
 /** Queries a server with the four-letter command `srvr`. */
 async function statusOf(endpoint: Endpoint, signal: AbortSignal) {
