@@ -4,7 +4,7 @@
  */
 
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
-import { type Call, clientFactory, reading } from '../etcd/client.ts';
+import { asRead, type Call, clientFactory } from '../etcd/client.ts';
 import { encode, type TxnAnswer } from '../etcd/gateway.ts';
 import { lockClientOf, preconditionFailed } from '../ops.ts';
 
@@ -18,9 +18,7 @@ const holderIn = (op: ServiceOp): string => JSON.stringify(lockClientOf(op));
 
 async function acquire(op: ServiceOp, { gateway, signal }: Call): Promise<Outcome> {
   // A lease without a key has no effect, so a failure here is definite.
-  const { ID: lease } = await reading<{ readonly ID: string }>(
-    gateway.call('lease/grant', { TTL: ttlSeconds }, signal),
-  );
+  const { ID: lease } = await asRead<{ readonly ID: string }>(gateway.call('lease/grant', { TTL: ttlSeconds }, signal));
   const key = keyOf(op);
   const argument = {
     compare: [{ key, target: 'CREATE', create_revision: 0 }],

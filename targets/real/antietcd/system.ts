@@ -48,11 +48,11 @@ export const antietcd = defineServer({
   peerPorts: [clientPort],
   plan,
   version: async (endpoint, signal) =>
-    (await ask<Status>(endpoint, 'maintenance/status', signal)).version.replace('antietcd ', ''),
+    (await callGateway<Status>(endpoint, 'maintenance/status', signal)).version.replace('antietcd ', ''),
   setUp: (endpoints) =>
-    until((signal) => serve(endpoints, signal), firstElectionMs, 'the nodes did not elect a leader'),
+    until((signal) => readFromAll(endpoints, signal), firstElectionMs, 'the nodes did not elect a leader'),
   async status(endpoint, signal) {
-    const { raftState: role, raftTerm: term } = await ask<Status>(endpoint, 'maintenance/status', signal);
+    const { raftState: role, raftTerm: term } = await callGateway<Status>(endpoint, 'maintenance/status', signal);
     return { role, term, primary: role === 'leader' };
   },
   // antietcd expects comparison values as plain text, not base64.
@@ -68,15 +68,15 @@ interface Status {
 /** Polls reuse their connection, which closes when the node stops. An idle one does not keep the process alive. */
 const gateways = new WeakMap<Endpoint, Gateway>();
 
-function ask<Answer>(endpoint: Endpoint, method: string, signal: AbortSignal, argument = {}): Promise<Answer> {
+function callGateway<Answer>(endpoint: Endpoint, method: string, signal: AbortSignal, argument = {}): Promise<Answer> {
   const gateway = gateways.get(endpoint) ?? new Gateway(endpoint);
   gateways.set(endpoint, gateway);
   return gateway.call(method, argument, signal) as Promise<Answer>;
 }
 
 /** Reads from every node. A read succeeds only once there is a quorum. */
-async function serve(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<boolean> {
-  await Promise.all(endpoints.map((endpoint) => ask(endpoint, 'kv/range', signal, { key: encode('ready') })));
+async function readFromAll(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<boolean> {
+  await Promise.all(endpoints.map((endpoint) => callGateway(endpoint, 'kv/range', signal, { key: encode('ready') })));
   return true;
 }
 
@@ -93,7 +93,7 @@ function plan({ id, members, options, tls, programDir }: Placement): ContainerPl
     logs: 'cluster',
     ...(tls && { cert: tls.certFile, key: tls.keyFile, ca: tls.caFile, peer_ca: tls.caFile, client_cert_auth: 1 }),
   };
-  const folders = installed(programDir);
+  const folders = packageFolders(programDir);
   return {
     image: image(folders),
     entrypoint: ['node', join(folders[0] ?? '', 'antietcd-app.js')],
@@ -105,12 +105,12 @@ function plan({ id, members, options, tls, programDir }: Placement): ContainerPl
 }
 
 /** Returns the folders of the antietcd package and its dependencies, or an empty list if it is not installed. */
-function installed(programDir: string | undefined): readonly string[] {
+function packageFolders(programDir: string | undefined): readonly string[] {
   const selected = programDir && packageIn(programDir);
   const folderOf = (name: string, from: string): string => dirname(createRequire(from).resolve(`${name}/package.json`));
   try {
-    const own = selected ?? folderOf('antietcd', import.meta.url);
-    return [own, ...['tinyraft', 'ws'].map((name) => folderOf(name, join(own, 'package.json')))];
+    const antietcdFolder = selected ?? folderOf('antietcd', import.meta.url);
+    return [antietcdFolder, ...['tinyraft', 'ws'].map((name) => folderOf(name, join(antietcdFolder, 'package.json')))];
   } catch {
     return selected ? [selected] : [];
   }

@@ -43,12 +43,12 @@ class CoordinatorClient implements SystemClient {
   async invoke(op: ServiceOp, signal: AbortSignal): Promise<Outcome> {
     const { endpoint, options } = this.#setting;
     const level = (options.consistency ?? 'SERIAL').toLowerCase() as Level;
-    let mayHaveHappened = false;
+    let mayHaveApplied = false;
     try {
       this.#connection ??= connect(endpoint, options.timestamps);
       const connection = await this.#connection;
       signal.throwIfAborted();
-      mayHaveHappened = op.f !== 'read';
+      mayHaveApplied = op.f !== 'read';
       return await this.#perform(op, connection, level);
     } catch (thrown) {
       if (thrown instanceof SpecError) throw thrown;
@@ -56,8 +56,8 @@ class CoordinatorClient implements SystemClient {
       // Use a new connection next time, because the driver's own reconnection backs off.
       if (error.name !== 'ResponseError') this.close();
       // The driver includes stack traces in its messages.
-      const [words = ''] = error.message.split('\n');
-      return { type: mayHaveHappened && !isRefused(error, level) ? 'info' : 'fail', error: words };
+      const [firstLine = ''] = error.message.split('\n');
+      return { type: mayHaveApplied && !isRefused(error, level) ? 'info' : 'fail', error: firstLine };
     }
   }
 

@@ -12,7 +12,7 @@ export interface Connection {
    * Executes a statement, as a prepared statement if it has values. Conditions are always evaluated at SERIAL, and
    * `level` then applies to the commit.
    */
-  ask(level: Level, statement: string, ...values: readonly string[]): Promise<types.ResultSet>;
+  execute(level: Level, statement: string, ...values: readonly string[]): Promise<types.ResultSet>;
   /** Closes the connection and abandons requests in flight. */
   close(): void;
 }
@@ -54,7 +54,7 @@ export async function connect({ host, ports, tls }: Endpoint, timestamps = 'clie
     throw error;
   });
   return {
-    ask: (level, statement, ...values) =>
+    execute: (level, statement, ...values) =>
       client.execute(statement, [...values], {
         prepare: values.length > 0,
         consistency: consistencies[level],

@@ -15,13 +15,13 @@ const unorderedRows = never('without lightweight transactions a read merges repl
 
 export function guaranteesWith(options: Options, service = 'register'): readonly Guarantee[] {
   const { consistency = 'SERIAL', commitlog_sync: sync } = options;
-  const kept = sync === 'periodic' ? untilCrash : durable;
-  const found = consistency === 'ONE' ? singleReplica : kept;
+  const durability = sync === 'periodic' ? untilCrash : durable;
+  const visibility = consistency === 'ONE' ? singleReplica : durability;
   const unordered = service === 'set' ? unorderedRows : lastWriteWins;
-  const ordered = ['QUORUM', 'ALL'].includes(consistency) ? unordered : found;
+  const ordered = ['QUORUM', 'ALL'].includes(consistency) ? unordered : visibility;
   return [
     ...guaranteeing(ordered, 'linearizable', 'causal', 'causal-reverse'),
-    ...guaranteeing(found, 'set', 'set-full', 'final-reads'),
+    ...guaranteeing(visibility, 'set', 'set-full', 'final-reads'),
     { property: 'recovery', ...durable },
   ];
 }

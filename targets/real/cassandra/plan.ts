@@ -17,7 +17,7 @@ const configuration = '/conf/cassandra.yaml';
 const logging = '/conf/logback.xml';
 
 /** The JDK packages that Cassandra accesses by reflection, by module. */
-const opened = {
+const openedPackages = {
   'java.base': [
     ...['io', 'nio', 'math', 'net', 'util', 'util.concurrent', 'util.concurrent.atomic'].map((name) => `java.${name}`),
     ...['', '.module', '.ref', '.reflect'].map((name) => `java.lang${name}`),
@@ -30,7 +30,7 @@ const opened = {
 const flagsFor = (jars: string) => [
   // Cassandra 3 needs Java 8, which has no modules.
   '-XX:+IgnoreUnrecognizedVMOptions',
-  ...Object.entries(opened).flatMap(([module, names]) =>
+  ...Object.entries(openedPackages).flatMap(([module, names]) =>
     names.map((name) => `--add-opens=${module}/${name}=ALL-UNNAMED`),
   ),
   `-javaagent:$(echo "${jars}"/jamm-*.jar)`,
@@ -59,7 +59,7 @@ const logback = `<configuration>
 const tokenOf = ({ id, members }: Placement): bigint =>
   (2n ** 64n / BigInt(members.length)) * BigInt(members.findIndex((member) => member.id === id)) - 2n ** 63n + 1n;
 
-function encryptionBy({ keyAndCertFile, caFile }: TlsFiles) {
+function encryptionSettings({ keyAndCertFile, caFile }: TlsFiles) {
   const mutual = {
     ssl_context_factory: { class_name: 'org.apache.cassandra.security.PEMBasedSslContextFactory' },
     keystore: keyAndCertFile,
@@ -110,7 +110,7 @@ export function plan(placement: Placement): ContainerPlan {
     native_transport_port: nativePort,
     commitlog_sync: options.commitlog_sync,
     ...settingsOfRelease(placement, jars),
-    ...(tls && encryptionBy(tls)),
+    ...(tls && encryptionSettings(tls)),
   };
   const main = `${flagsFor(jars).join(' ')} "$@" org.apache.cassandra.service.CassandraDaemon`;
   return {

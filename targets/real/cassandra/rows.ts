@@ -16,32 +16,32 @@ export type ExecuteOp = (op: ServiceOp, connection: Connection, level: Level) =>
 
 const text = (value: unknown): string => JSON.stringify(value ?? null);
 
-export const register: ExecuteOp = async ({ f, key, value }, { ask }, level) => {
+export const register: ExecuteOp = async ({ f, key, value }, { execute }, level) => {
   if (f === 'read') {
-    const { rows } = await ask(level, 'SELECT value FROM ftest.registers WHERE key = ?', text(key));
+    const { rows } = await execute(level, 'SELECT value FROM ftest.registers WHERE key = ?', text(key));
     return { type: 'ok', value: JSON.parse(rows[0]?.value ?? 'null') };
   }
   const update = 'UPDATE ftest.registers SET value = ? WHERE key = ?';
   if (level !== 'serial') {
     // Plain writes bypass Paxos, so a conditional update would not be atomic with respect to them.
     if (f === 'cas') return { type: 'fail', error: errorCodes.notSupported.name };
-    await ask(level, update, text(value), text(key));
+    await execute(level, update, text(value), text(key));
     return { type: 'ok' };
   }
   // JSON text is never empty, so a write's condition always holds.
   const [condition, compared, written] =
     f === 'write' ? ['!=', '', text(value)] : ['=', ...((value as readonly Json[]).map(text) as [string, string])];
-  const answer = await ask('quorum', `${update} IF value ${condition} ?`, written, text(key), compared);
+  const answer = await execute('quorum', `${update} IF value ${condition} ?`, written, text(key), compared);
   return answer.wasApplied() ? { type: 'ok' } : preconditionFailed;
 };
 
-export const set: ExecuteOp = async ({ f, key, value }, { ask }, level) => {
+export const set: ExecuteOp = async ({ f, key, value }, { execute }, level) => {
   if (f === 'read') {
-    const { rows } = await ask(level, 'SELECT element FROM ftest.sets WHERE key = ?', text(key));
+    const { rows } = await execute(level, 'SELECT element FROM ftest.sets WHERE key = ?', text(key));
     return { type: 'ok', value: rows.map(({ element }) => JSON.parse(element)) };
   }
   const insert = 'INSERT INTO ftest.sets (key, element) VALUES (?, ?)';
-  if (level === 'serial') await ask('quorum', `${insert} IF NOT EXISTS`, text(key), text(value));
-  else await ask(level, insert, text(key), text(value));
+  if (level === 'serial') await execute('quorum', `${insert} IF NOT EXISTS`, text(key), text(value));
+  else await execute(level, insert, text(key), text(value));
   return { type: 'ok' };
 };

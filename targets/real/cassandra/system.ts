@@ -51,13 +51,13 @@ export const cassandra = defineServer({
   recoveryMs: recoveryAfter({ internode_tcp_user_timeout: 30_000 }),
   plan,
   async version(endpoint) {
-    const { ask, close } = await connect(endpoint);
-    const { rows } = await ask('one', 'SELECT release_version FROM system.local').finally(close);
+    const { execute, close } = await connect(endpoint);
+    const { rows } = await execute('one', 'SELECT release_version FROM system.local').finally(close);
     return rows[0]?.release_version;
   },
   async setUp(endpoints) {
-    const waitFor = (what: string, matches: () => Promise<boolean>): Promise<void> =>
-      until(matches, setUpTimeoutMs, `the nodes did not learn about ${what}`);
+    const waitFor = (subject: string, matches: () => Promise<boolean>): Promise<void> =>
+      until(matches, setUpTimeoutMs, `the nodes did not learn about ${subject}`);
     await waitFor('each other', () => holdsOnAll(endpoints, (node) => knowsPeers(node, endpoints.length - 1)));
     await waitFor('the schema', () => holdsOnAll(endpoints.slice(0, 1), makeTables));
     await waitFor('the tables', () => holdsOnAll(endpoints, readsAllOf('ftest.sets')));
@@ -76,18 +76,18 @@ async function holdsOnAll(
   return (await Promise.all(answers)).every(Boolean);
 }
 
-async function knowsPeers({ ask }: Connection, peers: number): Promise<boolean> {
-  const { rows } = await ask('one', 'SELECT tokens FROM system.peers');
+async function knowsPeers({ execute }: Connection, peers: number): Promise<boolean> {
+  const { rows } = await execute('one', 'SELECT tokens FROM system.peers');
   return rows.filter(({ tokens }) => tokens !== null).length === peers;
 }
 
-async function makeTables({ ask }: Connection): Promise<boolean> {
-  for (const statement of schema) await ask('one', statement);
+async function makeTables({ execute }: Connection): Promise<boolean> {
+  for (const statement of schema) await execute('one', statement);
   return true;
 }
 
 /** Reads a table at ALL, which rejects unless every replica has the table and responds. */
 const readsAllOf =
   (table: string) =>
-  ({ ask }: Connection): Promise<boolean> =>
-    ask('all', `SELECT * FROM ${table}`).then(() => true);
+  ({ execute }: Connection): Promise<boolean> =>
+    execute('all', `SELECT * FROM ${table}`).then(() => true);

@@ -35,11 +35,11 @@ export function plan({ id, address, members, tls, programDir }: Placement): Cont
     `cp ${tls.caFile} /tmp`,
   ];
   // Nodes wait until `cockroach init` has run against one of them.
-  const found = [
+  const bootstrap = [
     ...(asRoot ?? []),
     `if [ ! -e ${volume}/store ]; then until cockroach init ${init.join(' ')}; do sleep 1; done & fi`,
   ];
-  const script = [...(id === members[0]?.id ? found : []), `exec cockroach start ${start.join(' ')} "$@"`];
+  const script = [...(id === members[0]?.id ? bootstrap : []), `exec cockroach start ${start.join(' ')} "$@"`];
   return {
     image: imageOrServer('cockroachdb/cockroach:v24.3.5', 'cockroach', programDir),
     entrypoint: ['sh', '-c', script.join('\n')],

@@ -7,7 +7,7 @@ import { defineServer } from '../define-server.ts';
 import type { Options } from '../guarantees.ts';
 import { connect as connectPostgres, isolationOption, isRolledBack } from '../postgres/connection.ts';
 import { guaranteesAt } from '../postgres/guarantees.ts';
-import { askOnce, askValue } from '../sql/connection.ts';
+import { queryOnce, queryValue } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/guarantees.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
@@ -22,7 +22,7 @@ const connect = (endpoint: Endpoint, options?: Options) =>
   connectPostgres(endpoint, options, { port: endpoint.ports[sqlPort], user: 'root', database: 'defaultdb' });
 
 /** Finds under-replicated ranges. A new cluster keeps all data on its first node and cannot yet tolerate losing it. */
-const lackingReplicas = 'SELECT range_id FROM crdb_internal.ranges_no_leases WHERE array_length(replicas, 1) < 3';
+const underReplicatedQuery = 'SELECT range_id FROM crdb_internal.ranges_no_leases WHERE array_length(replicas, 1) < 3';
 
 export const cockroachdb = defineServer({
   name: 'cockroachdb',
@@ -40,8 +40,8 @@ export const cockroachdb = defineServer({
   recoveryMs: 120_000,
   plan,
   untested: true,
-  version: (endpoint) => askValue(connect(endpoint), 'SELECT version()'),
-  ready: async (endpoint) => (await askOnce(connect(endpoint), lackingReplicas)).length === 0,
+  version: (endpoint) => queryValue(connect(endpoint), 'SELECT version()'),
+  ready: async (endpoint) => (await queryOnce(connect(endpoint), underReplicatedQuery)).length === 0,
   setUp: ([first]) => using(connect(first as Endpoint), makeTables),
   // CockroachDB uses PostgreSQL's codes: 40001 is retryable, and 40003 is "result is ambiguous".
   clients: clientsOf({ connect: ({ endpoint, options }) => connect(endpoint, options), isRolledBack }),

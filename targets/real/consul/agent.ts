@@ -22,7 +22,7 @@ export class Refusal extends Error {
   override readonly name = 'Refusal';
 
   /** Whether the request definitely did not and will not take effect. */
-  get certain(): boolean {
+  get isDefinite(): boolean {
     return definiteErrors.test(this.message);
   }
 }

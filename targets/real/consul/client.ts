@@ -25,7 +25,7 @@ export const clientFactory =
         try {
           return await perform(op, { agent, options, signal });
         } catch (error) {
-          if (error instanceof Refusal && error.certain) return { type: 'fail', error: error.message };
+          if (error instanceof Refusal && error.isDefinite) return { type: 'fail', error: error.message };
           throw error;
         }
       },
@@ -33,8 +33,8 @@ export const clientFactory =
     };
   };
 
-export const pathOf = (...words: readonly unknown[]): string =>
-  `kv/${words.map((word) => encodeURIComponent(JSON.stringify(word ?? null))).join('/')}`;
+export const pathOf = (...segments: readonly unknown[]): string =>
+  `kv/${segments.map((word) => encodeURIComponent(JSON.stringify(word ?? null))).join('/')}`;
 
 /** Returns the query parameter for the consistency mode of reads. */
 const modeOf = ({ options: { reads = 'consistent' } }: Call): string => (reads === 'default' ? '' : reads);

@@ -80,13 +80,13 @@ describe.skipIf(!isInstalled)('consul clients', () => {
   test('definitely fail to acquire a lock with a session that does not exist', async () => {
     const agent = new Agent(endpoint);
     const late = agent.put('kv/late?acquire=00000000-0000-0000-0000-000000000000', 1);
-    await expect(late).rejects.toMatchObject({ certain: true });
+    await expect(late).rejects.toMatchObject({ isDefinite: true });
     agent.close();
   });
 });
 
 test('only errors raised before a request reaches the log are definite', () => {
-  const isCertain = (text: string): boolean => new Refusal(text).certain;
+  const isCertain = (text: string): boolean => new Refusal(text).isDefinite;
   expect(isCertain('No cluster leader')).toBe(true);
   expect(isCertain('rpc error making call: node is not the leader')).toBe(true);
   expect(isCertain('rpc error making call: leadership lost while committing log')).toBe(false);

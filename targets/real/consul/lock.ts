@@ -32,8 +32,8 @@ async function acquire(op: ServiceOp, call: Call): Promise<Outcome> {
   const { agent, options, signal } = call;
   const NodeChecks = options.NodeChecks === 'serfHealth' ? ['serfHealth'] : [];
   // No lock delay, so that a released lock can be acquired immediately.
-  const made = { Name: nameOf(op), LockDelay: '0s', NodeChecks };
-  const session = await agent.put<Session>('session/create', made, signal);
+  const request = { Name: nameOf(op), LockDelay: '0s', NodeChecks };
+  const session = await agent.put<Session>('session/create', request, signal);
   const isAcquired = await agent.put<boolean>(
     `${pathOf('lock', op.key)}?acquire=${session.ID}`,
     lockClientOf(op),
@@ -53,10 +53,10 @@ async function acquire(op: ServiceOp, call: Call): Promise<Outcome> {
 async function release(op: ServiceOp, call: Call): Promise<Outcome> {
   const sessions = (await call.agent.get<readonly Session[]>('session/list?consistent', call.signal)) ?? [];
   const holder = (await entryOf(op, call))?.Session;
-  const mine = sessions.filter(({ Name }) => Name === nameOf(op));
+  const clientSessions = sessions.filter(({ Name }) => Name === nameOf(op));
   // Destroy pending sessions first, so that none of them acquires the lock once it is free.
-  for (const session of mine.filter(({ ID }) => ID !== holder)) await destroy(session, call);
-  const held = mine.find(({ ID }) => ID === holder);
+  for (const session of clientSessions.filter(({ ID }) => ID !== holder)) await destroy(session, call);
+  const held = clientSessions.find(({ ID }) => ID === holder);
   if (held === undefined) return preconditionFailed;
   await destroy(held, call);
   return { type: 'ok' };

@@ -27,7 +27,7 @@ export const clientFactory =
           return await perform(op, { gateway, options, signal, closed: closing.signal });
         } catch (error) {
           if (!(error instanceof EtcdFailure)) throw error;
-          return { type: error.certain ? 'fail' : 'info', value: op.value, error: error.message };
+          return { type: error.isDefinite ? 'fail' : 'info', value: op.value, error: error.message };
         }
       },
       close() {
@@ -38,7 +38,7 @@ export const clientFactory =
   };
 
 /** Awaits a call that has no side effects, and marks any failure as definite. */
-export async function reading<Answer>(answer: Promise<unknown>): Promise<Answer> {
+export async function asRead<Answer>(answer: Promise<unknown>): Promise<Answer> {
   try {
     return (await answer) as Answer;
   } catch (error) {

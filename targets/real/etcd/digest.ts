@@ -25,10 +25,10 @@ export async function digests(endpoints: readonly Endpoint[], signal: AbortSigna
   const all = await Promise.all(endpoints.map((endpoint) => hashKv(endpoint, 0, signal)));
   const lowest = Math.min(...all.map(({ latest }) => latest));
   const found = endpoints.map(async (endpoint, i) => {
-    const own = all[i]!;
-    const isAhead = own.latest > lowest;
-    if (isAhead && lowest <= own.compacted) return [];
-    const { hash, compacted } = isAhead ? await hashKv(endpoint, lowest, signal) : own;
+    const current = all[i]!;
+    const isAhead = current.latest > lowest;
+    if (isAhead && lowest <= current.compacted) return [];
+    const { hash, compacted } = isAhead ? await hashKv(endpoint, lowest, signal) : current;
     if (compacted > 0 && !(await hasKeys(endpoint, lowest, signal))) return [];
     const position = `revision ${lowest}${compacted > 0 ? `, compacted at ${compacted}` : ''}`;
     return [{ node: endpoint.node, position, digest: String(hash) }];

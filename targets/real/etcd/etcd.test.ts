@@ -165,10 +165,10 @@ describe.skipIf(etcdBinary === undefined)('a single etcd member', () => {
   });
 
   test('an unknown op is rejected with the names of the supported ops', async () => {
-    await expect(ask(open(cluster, 'register'), { f: 'add', value: 1 })).rejects.toThrow('read, write, and cas');
+    await expect(ask(open(cluster, 'register'), { f: 'add', value: 1 })).rejects.toThrow('read, write, cas');
     await expect(ask(open(cluster, 'txn'), { f: 'add', value: 1 })).rejects.toThrow('only txn');
-    await expect(ask(open(cluster, 'lock'), { f: 'add', value: 1 })).rejects.toThrow('acquire and release');
-    await expect(ask(open(cluster, 'set'), { f: 'remove', value: 1 })).rejects.toThrow('add, write, and read');
+    await expect(ask(open(cluster, 'lock'), { f: 'add', value: 1 })).rejects.toThrow('acquire, release');
+    await expect(ask(open(cluster, 'set'), { f: 'remove', value: 1 })).rejects.toThrow('add, write, read');
   });
 
   test.each([agreed, local])('a set returns its elements in insertion order: %j', async (options) => {

@@ -20,7 +20,7 @@ afterAll(() => {
   server.close();
 });
 
-test.each<[string, object | null, message: string, certain: boolean]>([
+test.each<[string, object | null, message: string, isDefinite: boolean]>([
   ['3.4', { error: 'etcdserver: too many requests', code: 8 }, 'etcdserver: too many requests', true],
   ['3.4', { error: 'etcdserver: request timed out', code: 14 }, 'etcdserver: request timed out', false],
   ['3.5', { error: 'raft proposal dropped', message: 'raft proposal dropped', code: 2 }, 'raft proposal dropped', true],
@@ -29,14 +29,14 @@ test.each<[string, object | null, message: string, certain: boolean]>([
   ['3.6', { code: 3, message: 'etcdserver: key is not provided' }, 'etcdserver: key is not provided', true],
   ['something else', {}, 'HTTP 500', false],
   ['something else', null, 'HTTP 500', false],
-])('classifies an error from %s: %j', async (_, refusal, message, certain) => {
+])('classifies an error from %s: %j', async (_, refusal, message, isDefinite) => {
   [status, answer] = [500, JSON.stringify(refusal)];
   const failure: unknown = await gateway.call('kv/put', {}).catch((error: unknown) => error);
   expect(failure).toBeInstanceOf(EtcdFailure);
-  expect(failure).toMatchObject({ message, certain });
+  expect(failure).toMatchObject({ message, isDefinite });
 });
 
 test('an error with status 200 is an indeterminate failure, not an empty result', async () => {
   [status, answer] = [200, '{"error":"timeout"}'];
-  await expect(gateway.call('kv/range', {})).rejects.toMatchObject({ message: 'timeout', certain: false });
+  await expect(gateway.call('kv/range', {})).rejects.toMatchObject({ message: 'timeout', isDefinite: false });
 });

@@ -15,16 +15,16 @@ export const clientPort = 2379;
 export class EtcdFailure extends Error {
   override readonly name = 'EtcdFailure';
   /** Whether the request definitely did not and will not take effect. */
-  readonly certain: boolean;
+  readonly isDefinite: boolean;
 
-  constructor(message: string, certain: boolean) {
+  constructor(message: string, isDefinite: boolean) {
     super(message);
-    this.certain = certain;
+    this.isDefinite = isDefinite;
   }
 }
 
 /** An error response. The text is in `error` up to etcd 3.5 and in `message` from 3.6. `code` is a gRPC status code. */
-interface Refusal {
+interface ErrorResponse {
   readonly error?: string;
   readonly message?: string;
   readonly code?: number;
@@ -122,8 +122,8 @@ function answerIn({ status, text, json }: HttpAnswer): unknown {
   if (json === undefined)
     throw new EtcdFailure(`HTTP ${status}: ${text.slice(0, 200).trim()}`, definiteErrors.has(text.trim()));
   // antietcd 1.1 reports the timeout of a forwarded request with status 200.
-  if (status === 200 && (json as Refusal | null)?.error === undefined) return json;
-  const { message, error = message ?? `HTTP ${status}`, code } = (json ?? {}) as Refusal;
+  if (status === 200 && (json as ErrorResponse | null)?.error === undefined) return json;
+  const { message, error = message ?? `HTTP ${status}`, code } = (json ?? {}) as ErrorResponse;
   throw new EtcdFailure(error, (code !== undefined && definiteCodes.has(code)) || definiteErrors.has(error));
 }
 

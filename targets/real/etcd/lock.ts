@@ -24,7 +24,7 @@ import { withDeadline } from '../../../harness/deadline.ts';
 import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { dispatch, lockClientOf } from '../ops.ts';
-import { type Call, clientFactory, reading } from './client.ts';
+import { asRead, type Call, clientFactory } from './client.ts';
 import { decode, EtcdFailure, encode, type KeyValue, prefixEnd, type RangeAnswer } from './gateway.ts';
 
 const isShort = ({ options }: Call): boolean => options.lease === '2s';
@@ -50,30 +50,30 @@ async function acquire(op: ServiceOp, call: Call): Promise<Outcome> {
   const lease = String((digestOf(op) << BigInt(attemptBits)) | BigInt(randomInt(1, 2 ** attemptBits)));
   const ttl = String(isShort(call) ? shortTtlSeconds : longTtlSeconds);
   // A lease without a key has no effect, so a failure here is definite.
-  await reading(call.gateway.call('lease/grant', { ID: lease, TTL: ttl }, call.signal));
-  const patience = AbortSignal.timeout(lockWaitMs);
-  const signal = AbortSignal.any([call.signal, patience]);
+  await asRead(call.gateway.call('lease/grant', { ID: lease, TTL: ttl }, call.signal));
+  const waitTimeout = AbortSignal.timeout(lockWaitMs);
+  const signal = AbortSignal.any([call.signal, waitTimeout]);
   try {
     await call.gateway.call('lock/lock', { name: encode(nameOf(op)), lease }, signal);
   } catch (error) {
     if (!(error instanceof EtcdFailure)) throw error;
     await revoke(lease, call);
-    return refused(op, patience.aborted ? errorCodes.preconditionFailed.name : error.message);
+    return refused(op, waitTimeout.aborted ? errorCodes.preconditionFailed.name : error.message);
   }
-  const mine = (await keysOf(op, call)).find((kv) => leaseOf(kv) === lease);
-  if (mine === undefined) return refused(op, 'the lease has ended');
+  const clientKey = (await keysOf(op, call)).find((kv) => leaseOf(kv) === lease);
+  if (clientKey === undefined) return refused(op, 'the lease has ended');
   if (isShort(call)) keepAlive(lease, call);
-  return { type: 'ok', value: { client: lockClientOf(op), token: Number(mine.create_revision) } };
+  return { type: 'ok', value: { client: lockClientOf(op), token: Number(clientKey.create_revision) } };
 }
 
 async function release(op: ServiceOp, call: Call): Promise<Outcome> {
   const keys = await keysOf(op, call);
   const digest = digestOf(op);
-  const isMine = (kv: KeyValue): boolean => BigInt(leaseOf(kv)) >> BigInt(attemptBits) === digest;
+  const isOfClient = (kv: KeyValue): boolean => BigInt(leaseOf(kv)) >> BigInt(attemptBits) === digest;
   const holder = keys[0];
   // Revoke waiting attempts first, so that none of them acquires the lock once it is free.
-  for (const kv of keys.toReversed().filter(isMine)) await revoke(leaseOf(kv), call);
-  if (holder !== undefined && isMine(holder)) return { type: 'ok', value: op.value };
+  for (const kv of keys.toReversed().filter(isOfClient)) await revoke(leaseOf(kv), call);
+  if (holder !== undefined && isOfClient(holder)) return { type: 'ok', value: op.value };
   return refused(op, errorCodes.preconditionFailed.name);
 }
 

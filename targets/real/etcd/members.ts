@@ -38,21 +38,21 @@ const peerUrlOf = ({ host, inside = host, tls }: Endpoint): string => urlOf(insi
  * Tries each endpoint in turn until one succeeds, and throws the last error otherwise. All of them fail if there is no
  * leader.
  */
-async function askAny(endpoints: readonly Endpoint[], ask: (gateway: Gateway) => Promise<unknown>): Promise<void> {
+async function callAny(endpoints: readonly Endpoint[], call: (gateway: Gateway) => Promise<unknown>): Promise<void> {
   await tryEach(endpoints, 'the cluster has no remaining members', (endpoint) =>
-    withGateway(endpoint, ask).then(() => true),
+    withGateway(endpoint, call).then(() => true),
   );
 }
 
 export function removeMember(node: Endpoint, members: readonly Endpoint[], signal: AbortSignal): Promise<void> {
-  return askAny(members, async (gateway) => {
+  return callAny(members, async (gateway) => {
     const id = await findMember(gateway, node, signal);
     if (id !== undefined) await gateway.call('cluster/member/remove', { ID: id }, signal);
   });
 }
 
 export function addMember(node: Endpoint, members: readonly Endpoint[], signal: AbortSignal): Promise<void> {
-  return askAny(members, async (gateway) => {
+  return callAny(members, async (gateway) => {
     if ((await findMember(gateway, node, signal)) !== undefined) return;
     await gateway.call('cluster/member/add', { peerURLs: [peerUrlOf(node)] }, signal);
   });

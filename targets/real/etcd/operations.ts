@@ -6,7 +6,7 @@
 import { withDeadline } from '../../../harness/deadline.ts';
 import type { Endpoint, SystemOperation } from '../../../harness/systems/container-system.ts';
 import { EtcdFailure, withGateway } from './gateway.ts';
-import { askStatus } from './status.ts';
+import { fetchStatus } from './status.ts';
 
 /** Raft abandons a transfer after one election timeout, but etcd keeps the caller waiting much longer. */
 const transferMs = 2000;
@@ -37,7 +37,7 @@ export const operations: readonly SystemOperation[] = [
 ];
 
 async function compact(endpoint: Endpoint, signal: AbortSignal): Promise<void> {
-  const { revision } = await askStatus(endpoint, signal);
+  const { revision } = await fetchStatus(endpoint, signal);
   try {
     await withGateway(endpoint, (gateway) => gateway.call('kv/compaction', { revision, physical: true }, signal));
   } catch (error) {
@@ -47,12 +47,12 @@ async function compact(endpoint: Endpoint, signal: AbortSignal): Promise<void> {
 }
 
 async function transferLeader(endpoint: Endpoint, signal: AbortSignal, endpoints: readonly Endpoint[]): Promise<void> {
-  const { id, leader } = await askStatus(endpoint, signal);
+  const { id, leader } = await fetchStatus(endpoint, signal);
   const others = endpoints.filter(({ node }) => node !== endpoint.node);
   // Members that are down or paused must not hold up the search for the other party.
   const other = await Promise.any(
     others.map(async (each) => {
-      const status = await askStatus(each, signal);
+      const status = await fetchStatus(each, signal);
       if (id !== leader && status.id !== leader) throw new Error(`${each.node} is not the leader`);
       return { endpoint: each, id: status.id };
     }),
@@ -60,6 +60,6 @@ async function transferLeader(endpoint: Endpoint, signal: AbortSignal, endpoints
     throw new Error(id === leader ? 'no other member responds' : 'no leader responds');
   });
   const [from, targetID] = id === leader ? [endpoint, other.id] : [other.endpoint, id];
-  const patience = withDeadline(signal, transferMs);
-  await withGateway(from, (gateway) => gateway.call('maintenance/transfer-leadership', { targetID }, patience));
+  const deadline = withDeadline(signal, transferMs);
+  await withGateway(from, (gateway) => gateway.call('maintenance/transfer-leadership', { targetID }, deadline));
 }

@@ -7,7 +7,7 @@ import { errorCodes } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { dispatch } from '../ops.ts';
 import { padded } from '../padding.ts';
-import { type Call, clientFactory, isSerializable, reading } from './client.ts';
+import { asRead, type Call, clientFactory, isSerializable } from './client.ts';
 import { decode, encode, type RangeAnswer, type TxnAnswer } from './gateway.ts';
 
 const keyOf = ({ key }: ServiceOp): string => encode(`register/${JSON.stringify(key)}`);
@@ -15,7 +15,7 @@ const asJson = (value: unknown, options: Call['options']): string => encode(padd
 
 async function read(op: ServiceOp, call: Call): Promise<Outcome> {
   const argument = { key: keyOf(op), serializable: isSerializable(call) };
-  const { kvs = [] } = await reading<RangeAnswer>(call.gateway.call('kv/range', argument, call.signal));
+  const { kvs = [] } = await asRead<RangeAnswer>(call.gateway.call('kv/range', argument, call.signal));
   const stored = kvs[0]?.value;
   return { type: 'ok', value: stored === undefined ? null : JSON.parse(decode(stored)) };
 }
@@ -26,11 +26,11 @@ async function write(op: ServiceOp, { gateway, signal, options }: Call): Promise
 }
 
 /** Compares and sets. An unwritten key matches no value, not even null. */
-async function cas(op: ServiceOp, { gateway, signal, options }: Call, compared: typeof asJson): Promise<Outcome> {
+async function cas(op: ServiceOp, { gateway, signal, options }: Call, encodeExpected: typeof asJson): Promise<Outcome> {
   const [from, to] = op.value as readonly [unknown, unknown];
   const key = keyOf(op);
   const argument = {
-    compare: [{ key, target: 'VALUE', value: compared(from, options) }],
+    compare: [{ key, target: 'VALUE', value: encodeExpected(from, options) }],
     success: [{ request_put: { key, value: asJson(to, options) } }],
   };
   const { succeeded = false } = (await gateway.call('kv/txn', argument, signal)) as TxnAnswer;
@@ -38,8 +38,8 @@ async function cas(op: ServiceOp, { gateway, signal, options }: Call, compared: 
   return { type: 'fail', value: op.value, error: errorCodes.preconditionFailed.name };
 }
 
-/** Creates a factory of register clients. `compared` encodes the expected value of a cas. */
-export const registerFactory = (compared: typeof asJson) =>
-  clientFactory(dispatch({ read, write, cas: (op, call) => cas(op, call, compared) }));
+/** Creates a factory of register clients. `encodeExpected` encodes the expected value of a cas. */
+export const registerFactory = (encodeExpected: typeof asJson) =>
+  clientFactory(dispatch({ read, write, cas: (op, call) => cas(op, call, encodeExpected) }));
 
 export const openRegister = registerFactory(asJson);

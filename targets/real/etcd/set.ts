@@ -5,7 +5,7 @@
 
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { dispatch } from '../ops.ts';
-import { type Call, clientFactory, isSerializable, reading } from './client.ts';
+import { asRead, type Call, clientFactory, isSerializable } from './client.ts';
 import { decode, encode, prefixEnd, type RangeAnswer } from './gateway.ts';
 
 const prefixOf = ({ key = null }: ServiceOp): string => `set/${JSON.stringify(key)}/`;
@@ -26,7 +26,7 @@ async function read(op: ServiceOp, call: Call): Promise<Outcome> {
     sort_order: 'ASCEND',
     sort_target: 'CREATE',
   };
-  const { kvs = [] } = await reading<RangeAnswer>(call.gateway.call('kv/range', argument, call.signal));
+  const { kvs = [] } = await asRead<RangeAnswer>(call.gateway.call('kv/range', argument, call.signal));
   return { type: 'ok', value: kvs.map(({ value = '' }) => JSON.parse(decode(value))) };
 }
 

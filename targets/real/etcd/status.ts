@@ -13,7 +13,7 @@ interface StatusAnswer {
   readonly raftAppliedIndex?: string;
 }
 
-export async function askStatus(endpoint: Endpoint, signal: AbortSignal) {
+export async function fetchStatus(endpoint: Endpoint, signal: AbortSignal) {
   const answer = await withGateway(endpoint, (gateway) => gateway.call('maintenance/status', {}, signal));
   const { header, leader = '0', raftTerm, raftAppliedIndex: applied, version } = answer as StatusAnswer;
   return { id: header.member_id, revision: header.revision, leader, term: Number(raftTerm), applied, version };
@@ -27,7 +27,7 @@ interface DebugVariables {
  * Returns the role and the current term from Raft itself. The Status call has the term of the last applied entry, which
  * a stalled leader and its successor can both report.
  */
-export async function askRole(endpoint: Endpoint, signal: AbortSignal): Promise<MemberStatus> {
+export async function fetchRole(endpoint: Endpoint, signal: AbortSignal): Promise<MemberStatus> {
   const http = new HttpClient(endpoint, clientPort);
   const { json } = await http.send('GET', '/debug/vars', undefined, signal).finally(() => http.close());
   const { raftState, lead, term } = (json as DebugVariables)['raft.status'];

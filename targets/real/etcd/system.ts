@@ -21,7 +21,7 @@ import { addMember, memberFlags, peerPort, removeMember } from './members.ts';
 import { operations } from './operations.ts';
 import { openRegister } from './register.ts';
 import { openSet } from './set.ts';
-import { askRole, askStatus } from './status.ts';
+import { fetchRole, fetchStatus } from './status.ts';
 import { urlOf } from './tls.ts';
 import { tuningEnvironment, tuningParameters } from './tuning.ts';
 import { openTxn } from './txn.ts';
@@ -88,7 +88,7 @@ export const etcd = defineServer({
   membership: { remove: removeMember, add: addMember },
   operations,
   plan,
-  version: async (endpoint, signal) => (await askStatus(endpoint, signal)).version,
+  version: async (endpoint, signal) => (await fetchStatus(endpoint, signal)).version,
   // Any response counts. Without a quorum a member reports itself as unhealthy, but it has finished starting.
   ready: (endpoint, signal) =>
     getJson(endpoint, healthPort, '/health', signal).then(
@@ -98,17 +98,17 @@ export const etcd = defineServer({
   async setUp(endpoints) {
     const waitForLeader = (endpoint: Endpoint): Promise<void> =>
       until(
-        async (signal) => (await askStatus(endpoint, signal)).leader !== '0',
+        async (signal) => (await fetchStatus(endpoint, signal)).leader !== '0',
         firstElectionMs,
         `${endpoint.node} did not learn of a leader`,
       );
     await Promise.all(endpoints.map(waitForLeader));
   },
-  status: askRole,
+  status: fetchRole,
   raftTerms: true,
   digests,
   async settled(endpoints, signal) {
-    const all = await Promise.all(endpoints.map((endpoint) => askStatus(endpoint, signal)));
+    const all = await Promise.all(endpoints.map((endpoint) => fetchStatus(endpoint, signal)));
     const [first] = all;
     return all.every(
       ({ leader, term, applied }) =>

@@ -6,11 +6,11 @@ export const urlOf = (host: string, port: number, tls: object | undefined): stri
 
 export function tlsFlags(tls: TlsFiles | undefined): Readonly<Record<string, string>> {
   if (tls === undefined) return {};
-  const toward = (prefix: string) => ({
+  const flagsWith = (prefix: string) => ({
     [`${prefix}cert-file`]: tls.certFile,
     [`${prefix}key-file`]: tls.keyFile,
     [`${prefix}trusted-ca-file`]: tls.caFile,
     [`${prefix}client-cert-auth`]: 'true',
   });
-  return { ...toward(''), ...toward('peer-') };
+  return { ...flagsWith(''), ...flagsWith('peer-') };
 }

@@ -9,7 +9,7 @@ import { errorCodes, type Json } from '../../../node-contract/message.ts';
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import type { MicroOp } from '../../../node-contract/services/txn.ts';
 import { padded } from '../padding.ts';
-import { type Call, clientFactory, isSerializable, reading } from './client.ts';
+import { asRead, type Call, clientFactory, isSerializable } from './client.ts';
 import { decode, encode, type TxnAnswer } from './gateway.ts';
 
 /** A key's value and revision at the time of the snapshot. */
@@ -26,8 +26,8 @@ async function transact(op: ServiceOp, call: Call): Promise<Outcome> {
   if (op.f !== 'txn') throw new RangeError(`the txn service supports only txn, not ${op.f}`);
   const microOps = op.value as readonly MicroOp[];
   const versions = await readKeys([...new Set(microOps.map(([, key]) => nameOf(key)))], call);
-  const { done, written } = evaluate(microOps, versions);
-  if (written.size === 0) return { type: 'ok', value: done };
+  const { completed, written } = evaluate(microOps, versions);
+  if (written.size === 0) return { type: 'ok', value: completed };
   const argument = {
     compare: [...versions].map(([key, { revision }]) => ({ key, target: 'MOD', mod_revision: revision })),
     success: [...written].map(([key, value]) => ({
@@ -35,7 +35,7 @@ async function transact(op: ServiceOp, call: Call): Promise<Outcome> {
     })),
   };
   const { succeeded = false } = (await call.gateway.call('kv/txn', argument, call.signal)) as TxnAnswer;
-  if (succeeded) return { type: 'ok', value: done };
+  if (succeeded) return { type: 'ok', value: completed };
   return { type: 'fail', value: op.value, error: errorCodes.txnConflict.name };
 }
 
@@ -43,10 +43,10 @@ async function transact(op: ServiceOp, call: Call): Promise<Outcome> {
 async function readKeys(keys: readonly string[], call: Call): Promise<ReadonlyMap<string, Version>> {
   const serializable = isSerializable(call);
   const argument = { success: keys.map((key) => ({ request_range: { key, serializable } })) };
-  const { responses = [] } = await reading<TxnAnswer>(call.gateway.call('kv/txn', argument, call.signal));
+  const { responses = [] } = await asRead<TxnAnswer>(call.gateway.call('kv/txn', argument, call.signal));
   return new Map(
-    keys.map((key, place) => {
-      const stored = responses[place]?.response_range?.kvs?.[0];
+    keys.map((key, index) => {
+      const stored = responses[index]?.response_range?.kvs?.[0];
       if (stored === undefined) return [key, { value: null, revision: '0' }];
       return [key, { value: JSON.parse(decode(stored.value ?? '')) as Json, revision: stored.mod_revision }];
     }),
@@ -60,9 +60,9 @@ async function readKeys(keys: readonly string[], call: Call): Promise<ReadonlyMa
 function evaluate(
   microOps: readonly MicroOp[],
   versions: ReadonlyMap<string, Version>,
-): { readonly done: readonly MicroOp[]; readonly written: ReadonlyMap<string, Json> } {
+): { readonly completed: readonly MicroOp[]; readonly written: ReadonlyMap<string, Json> } {
   const written = new Map<string, Json>();
-  const done = microOps.map((microOp): MicroOp => {
+  const completed = microOps.map((microOp): MicroOp => {
     const [f, key, value] = microOp;
     const name = nameOf(key);
     const current = written.get(name) ?? versions.get(name)?.value ?? null;
@@ -72,7 +72,7 @@ function evaluate(
     else throw new RangeError(`the txn service supports the micro-ops r, append, and w, not ${f}`);
     return microOp;
   });
-  return { done, written };
+  return { completed, written };
 }
 
 export const openTxn = clientFactory(transact);

@@ -25,10 +25,10 @@ async function write({ changes }: ChangeRequest, { gateway, signal }: Call): Pro
       : { request_put: { key: nameOf(key), value: encode(String(value)) } },
   );
   const { header, responses = [] } = (await gateway.call('kv/txn', { success }, signal)) as WriteAnswer;
-  const done = changes.filter(
+  const applied = changes.filter(
     ([, value], i) => value !== null || Number(responses[i]?.response_delete_range?.deleted) > 0,
   );
-  return { type: 'ok', value: { revision: Number(header.revision), changes: done } };
+  return { type: 'ok', value: { revision: Number(header.revision), changes: applied } };
 }
 
 interface WatchAnswer {
@@ -88,10 +88,10 @@ class Stream {
   }
 
   /** Waits for a condition or for the end of the stream. Aborting `signal` ends the stream. */
-  async #until(holds: () => boolean, signal: AbortSignal): Promise<void> {
+  async #until(condition: () => boolean, signal: AbortSignal): Promise<void> {
     const giveUp = (): void => this.close('timeout');
     signal.addEventListener('abort', giveUp);
-    while (!holds() && this.#ended === undefined) {
+    while (!condition() && this.#ended === undefined) {
       await new Promise<void>((resolve) => {
         this.#onChange = resolve;
       });
@@ -108,12 +108,12 @@ class Stream {
     } else if (created) this.#created = revision;
     else if (events.length === 0) this.#responses.push({ progress: revision });
     else {
-      const read = events.map(({ type, kv }) => {
+      const decoded = events.map(({ type, kv }) => {
         const value = type === 'DELETE' ? null : Number(decode(kv.value ?? ''));
         return [Number(kv.mod_revision), Number(decode(kv.key).slice(prefix.length)), value] as const;
       });
-      this.#responses.push({ events: read });
-      for (const [reached] of read) this.#reached = Math.max(this.#reached, reached);
+      this.#responses.push({ events: decoded });
+      for (const [reached] of decoded) this.#reached = Math.max(this.#reached, reached);
     }
     this.#onChange();
   }

@@ -31,7 +31,7 @@ export class Reader {
   }
 
   /** The number of unread bytes. */
-  get left(): number {
+  get remaining(): number {
     return this.#record.length - this.#offset;
   }
 
@@ -57,7 +57,7 @@ export class Reader {
   }
 
   take(length: number): Buffer {
-    if (length > this.left) throw new RangeError(`a record ends ${length - this.left} bytes too early`);
+    if (length > this.remaining) throw new RangeError(`a record ends ${length - this.remaining} bytes too early`);
     this.#offset += length;
     return this.#record.subarray(this.#offset - length, this.#offset);
   }

@@ -34,10 +34,10 @@ const uuidOf = (index: number): string => `6e5c1f4${index}-0000-11ee-8000-000000
  *
  * @see https://mariadb.com/docs/reference/mdb/wsrep_provider_options/pc.recovery/
  */
-function viewOf(me: number, count: number): string {
+function viewOf(ownIndex: number, count: number): string {
   const members = Array.from({ length: count }, (_, i) => `member: ${uuidOf(i + 1)} 0`);
   return [
-    `my_uuid: ${uuidOf(me + 1)}`,
+    `my_uuid: ${uuidOf(ownIndex + 1)}`,
     '#vwbeg',
     `view_id: 3 ${uuidOf(1)} 1`,
     'bootstrap: 0',
@@ -105,7 +105,7 @@ export function plan({ id, address, members, options, tls, programDir }: Placeme
   const server = `mariadbd ${defaults} ${Object.entries(flags)
     .map(([name, value]) => `--${name}='${value}'`)
     .join(' ')} "$@"`;
-  const me = members.findIndex((member) => member.id === id);
+  const ownIndex = members.findIndex((member) => member.id === id);
   // The server must not listen while it recovers its position, or the node would appear ready.
   const script = `cd ${volume}
 if [ ! -e begun ]; then
@@ -116,7 +116,7 @@ if [ ! -e begun ]; then
     cat install.log
     exit 1
   }
-  echo '${viewOf(me, members.length)}' > ${folder}/gvwstate.dat
+  echo '${viewOf(ownIndex, members.length)}' > ${folder}/gvwstate.dat
   printf 'version: 2.1\\nuuid: ${uuidOf(0)}\\nseqno: 0\\nsafe_to_bootstrap: 0\\n' > ${folder}/grastate.dat
   touch begun
   exec ${server} --wsrep-start-position=${uuidOf(0)}:0

@@ -4,21 +4,21 @@ import { type Endpoint, recoveryAfter } from '../../../harness/systems/container
 import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { makeDatabase } from '../mysql/database.ts';
-import { askOnce, askValue } from '../sql/connection.ts';
+import { queryOnce, queryValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { connect, database, isRolledBack, mariadbPort } from './connection.ts';
 import { guaranteesWith } from './guarantees.ts';
 import { peerPorts, plan } from './plan.ts';
 
 /** Returns the node's status variables, such as `wsrep_ready`. */
-async function askStatus(endpoint: Endpoint): Promise<ReadonlyMap<string, string>> {
-  const rows = await askOnce(connect(endpoint), "SHOW GLOBAL STATUS LIKE 'wsrep_%'");
+async function fetchStatus(endpoint: Endpoint): Promise<ReadonlyMap<string, string>> {
+  const rows = await queryOnce(connect(endpoint), "SHOW GLOBAL STATUS LIKE 'wsrep_%'");
   return new Map(rows.map(({ Variable_name: name, Value: value }) => [name as string, value as string]));
 }
 
 /** Whether all nodes are in one group and have applied the same transactions. */
 async function settled(endpoints: readonly Endpoint[]): Promise<boolean> {
-  const all = await Promise.all(endpoints.map(askStatus));
+  const all = await Promise.all(endpoints.map(fetchStatus));
   return all.every(
     (status) =>
       status.get('wsrep_local_state_comment') === 'Synced' &&
@@ -64,10 +64,10 @@ export const galera = defineServer({
   recoveryMs: recoveryAfter({ 'evs.inactive_timeout': 15_000 }),
   plan,
   async version(endpoint) {
-    const mariadb = await askValue(connect(endpoint), 'SELECT VERSION()');
-    return `${(await askStatus(endpoint)).get('wsrep_provider_version')} with ${mariadb}`;
+    const mariadb = await queryValue(connect(endpoint), 'SELECT VERSION()');
+    return `${(await fetchStatus(endpoint)).get('wsrep_provider_version')} with ${mariadb}`;
   },
-  ready: async (endpoint) => (await askStatus(endpoint)).get('wsrep_ready') === 'ON',
+  ready: async (endpoint) => (await fetchStatus(endpoint)).get('wsrep_ready') === 'ON',
   setUp: ([first]) => using(connect(first as Endpoint), (connection) => makeDatabase(connection, 'utf8mb4_nopad_bin')),
   settled,
   clients: clientsOf({ connect: ({ endpoint }) => connect(endpoint, { database }), isRolledBack }),

@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { askGateway, gatewayPort, openGateway } from './gateway.ts';
+import { callGateway, gatewayPort, openGateway } from './gateway.ts';
 
 const never = new AbortController().signal;
 const host = '127.0.0.1';
@@ -24,5 +24,5 @@ test('only status 409 from a gateway is a definite failure', async () => {
   expect(await answeredWith(200)).toEqual({ type: 'ok', value: { key: 'k', value: 7 } });
   expect(await answeredWith(409)).toMatchObject({ type: 'fail' });
   await expect(answeredWith(500)).rejects.toThrow();
-  await expect(askGateway(endpoint, '409', never)).rejects.toThrow();
+  await expect(callGateway(endpoint, '409', never)).rejects.toThrow();
 });

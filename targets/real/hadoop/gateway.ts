@@ -9,7 +9,7 @@ import type { ServiceOp } from '../../../node-contract/service.ts';
 export const gatewayPort = 8000;
 
 /** The HTTP status of a definite failure. */
-const refused = 409;
+const definiteFailureStatus = 409;
 
 export function openGateway({ endpoint }: Pick<ClientSetting, 'endpoint'>): SystemClient {
   const http = new HttpClient(endpoint, gatewayPort);
@@ -17,7 +17,7 @@ export function openGateway({ endpoint }: Pick<ClientSetting, 'endpoint'>): Syst
     async invoke({ f, key = null, value }, signal) {
       const { status, json, text } = await http.send('POST', `/${f}`, { key, value }, signal);
       if (status === 200) return { type: 'ok', value: json };
-      if (status === refused) return { type: 'fail', error: json };
+      if (status === definiteFailureStatus) return { type: 'fail', error: json };
       throw new Error(String(json ?? text));
     },
     close: () => http.close(),
@@ -25,14 +25,14 @@ export function openGateway({ endpoint }: Pick<ClientSetting, 'endpoint'>): Syst
 }
 
 /** Executes an op without recording it in the history. Rejects unless it succeeds. */
-export async function askGateway<Answer>(
+export async function callGateway<Answer>(
   endpoint: Endpoint,
   f: string,
   signal: AbortSignal,
-  about: Omit<ServiceOp, 'f'> = { value: null },
+  fields: Omit<ServiceOp, 'f'> = { value: null },
 ): Promise<Answer> {
   const client = openGateway({ endpoint });
-  const { type, value, error } = await client.invoke({ f, ...about }, signal).finally(() => client.close());
+  const { type, value, error } = await client.invoke({ f, ...fields }, signal).finally(() => client.close());
   if (type !== 'ok') throw new Error(String(error));
   return value as Answer;
 }

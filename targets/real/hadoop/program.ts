@@ -72,27 +72,27 @@ const plainDf = `printf '#!/bin/sh\\n/bin/df "\${@}" | tr -d %%' > ${buildFolder
 export function commandOf(program: Program): string {
   const { system, heapMb, main, systemProperties, tls } = program;
   const classes = `${buildFolder}/${system}`;
-  const defined = Object.entries({
+  const propertyFlags = Object.entries({
     'ftest.port': gatewayPort,
     'ftest.volume': volume,
     ...(tls && { 'javax.net.ssl.keyStore': keyStore.path, 'javax.net.ssl.keyStorePassword': keyStore.password }),
     ...systemProperties,
   }).map(([name, value]) => shellWord(`-D${name}=${value}`));
   const classpath = `${configuration}:${classes}:${jarsFor(program)}/*`;
-  const java = (...words: readonly string[]): string =>
-    javaCommand([jvmFlags, ...defined, ...words].join(' '), { classpath, heapMb, volume });
+  const java = (...args: readonly string[]): string =>
+    javaCommand([jvmFlags, ...propertyFlags, ...args].join(' '), { classpath, heapMb, volume });
   const sources = sourcesOf(program).map(pathOf);
   const preparations = [
     ...(sources.length > 0 ? [java(`com.sun.tools.javac.Main -proc:none -nowarn -d ${classes}`, ...sources)] : []),
     ...(tls ? [java('Keys', tls.caFile, tls.certFile, tls.keyFile)] : []),
   ];
-  const once = preparations.map(
+  const guarded = preparations.map(
     (command, i) => `[ -e ${classes}.${i} ] || { (${command}) && : > ${classes}.${i}; } || exit`,
   );
   return [
     versionOf[system].command(jarsFor(program)),
     ...(system === 'hdfs' ? [plainDf] : []),
-    ...once,
+    ...guarded,
     java(main),
   ].join('\n');
 }

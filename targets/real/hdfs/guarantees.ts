@@ -10,15 +10,15 @@ const unsynced: Terms = {
 const deposed = 'a deposed name node serves reads until it tries to write';
 
 export function guaranteesWith({ flush, reads }: Options): readonly Guarantee[] {
-  const kept = flush === 'hflush' ? unsynced : durable;
+  const durability = flush === 'hflush' ? unsynced : durable;
   // Kills are tolerated, because a dead name node cannot serve stale reads.
-  const ofPlainReads: Terms =
-    kept === durable
+  const plainReads: Terms =
+    durability === durable
       ? { under: [...withoutMessageDelay, 'kill', 'lose-unfsynced'], except: deposed }
-      : { under: [...withoutMessageDelay, 'kill'], except: `${deposed}; ${kept.except}` };
+      : { under: [...withoutMessageDelay, 'kill'], except: `${deposed}; ${durability.except}` };
   return [
-    { property: 'prefix', ...(reads === 'plain' ? ofPlainReads : kept) },
+    { property: 'prefix', ...(reads === 'plain' ? plainReads : durability) },
     // An unreadable file counts as a failure to recover.
-    { property: 'recovery', ...kept },
+    { property: 'recovery', ...durability },
   ];
 }

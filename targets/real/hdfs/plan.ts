@@ -78,8 +78,8 @@ const storesOf = (side: string): string =>
     [`ssl.${side}.truststore.password`]: keyStore.password,
   });
 
-const filesOf = (placement: Placement, besides: Settings = {}): Readonly<Record<string, string>> => ({
-  ...siteFiles({ ...settingsOf(placement), ...besides }),
+const filesOf = (placement: Placement, extra: Settings = {}): Readonly<Record<string, string>> => ({
+  ...siteFiles({ ...settingsOf(placement), ...extra }),
   ...(placement.tls && { 'ssl-server.xml': storesOf('server'), 'ssl-client.xml': storesOf('client') }),
 });
 
@@ -134,8 +134,8 @@ function dataHost(placement: Placement): ContainerPlan {
   const sources = ['hadoop/Records', 'hdfs/Appender', 'hdfs/FileService', 'hdfs/DataHost'];
   const program = programOf(placement, `DataHost ${configuration}/zoo.cfg`, ...sources);
   // Data nodes only: a failover controller waits for an entire failover in one RPC.
-  const calls = { 'ipc.client.rpc-timeout.ms': timeoutMs };
-  const files = { ...filesOf(placement, calls), 'zoo.cfg': properties(zookeeper) };
+  const rpcTimeout = { 'ipc.client.rpc-timeout.ms': timeoutMs };
+  const files = { ...filesOf(placement, rpcTimeout), 'zoo.cfg': properties(zookeeper) };
   const node = nodePlan({ systems: ['hdfs'], programs: [program], members, files });
   return {
     ...node,

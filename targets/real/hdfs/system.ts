@@ -2,7 +2,7 @@
 
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { defineServer } from '../define-server.ts';
-import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
+import { callGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';
 import { guaranteesWith } from './guarantees.ts';
@@ -55,7 +55,7 @@ export const hdfs = defineServer({
     return { role, term: 0, primary: role === 'active' };
   },
   settled: async (endpoints, signal) =>
-    (await isHealthy(endpoints, signal)) && askGateway<boolean>(endpoints[0] as Endpoint, 'settle', signal),
+    (await isHealthy(endpoints, signal)) && callGateway<boolean>(endpoints[0] as Endpoint, 'settle', signal),
   // A name node waits 20 s for its journals, then exits, restarts, and has to be elected.
   recoveryMs: 90_000,
   clients: { file: openGateway },
@@ -64,14 +64,14 @@ export const hdfs = defineServer({
 const dataNodesOf = (endpoints: readonly Endpoint[]) => endpoints.filter(({ role }) => role === 'data');
 
 const roleOf = async (endpoint: Endpoint, signal: AbortSignal): Promise<string> =>
-  endpoint.role === 'name' ? askGateway(endpoint, 'state', signal) : 'data';
+  endpoint.role === 'name' ? callGateway(endpoint, 'state', signal) : 'data';
 
 /** Whether exactly one name node is active, and every client can reach it and sees all data nodes as live. */
 async function isHealthy(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<boolean> {
   const roles = await Promise.all(endpoints.map((endpoint) => roleOf(endpoint, signal)));
   if (roles.filter((role) => role === 'active').length !== 1) return false;
   const data = dataNodesOf(endpoints);
-  const counts = await Promise.all(data.map((endpoint) => askGateway<number>(endpoint, 'data-nodes', signal)));
+  const counts = await Promise.all(data.map((endpoint) => callGateway<number>(endpoint, 'data-nodes', signal)));
   return counts.every((count) => count === data.length);
 }
 
@@ -80,7 +80,7 @@ async function isHealthy(endpoints: readonly Endpoint[], signal: AbortSignal): P
  * the run.
  */
 async function warmUpClients(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<boolean> {
-  const write = (endpoint: Endpoint) => askGateway(endpoint, 'append', signal, { key: endpoint.node, value: 0 });
+  const write = (endpoint: Endpoint) => callGateway(endpoint, 'append', signal, { key: endpoint.node, value: 0 });
   await Promise.all(dataNodesOf(endpoints).map(write));
   return true;
 }

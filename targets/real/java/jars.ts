@@ -19,7 +19,7 @@ interface Jars {
   /** The minimum Java version. Defaults to 17. */
   readonly javaFrom?: number;
   /** Additional host files to include if they exist. */
-  readonly besides?: readonly string[];
+  readonly extraFiles?: readonly string[];
 }
 
 /** Returns the folder of `--program-dir` that has a jar of these artifacts. Throws a `SpecError` if none has it. */
@@ -43,13 +43,13 @@ function installCommand(system: string): string {
  * Describes an image of the host's shell, Java, and jars. If Java or the jars are missing, it names the official image
  * and the command that installs the jars.
  */
-export function imageOfJars({ system, jars, official, programDir, javaFrom = 17, besides = [] }: Jars): ImageSource {
+export function imageOfJars({ system, jars, official, programDir, javaFrom = 17, extraFiles = [] }: Jars): ImageSource {
   const java = javaFiles(programDir);
   if (java === undefined && programDir !== undefined)
     return { programs: [{ name: 'java', debianPackage: 'default-jre-headless' }], installation: { server: jars } };
   if (java === undefined || !existsSync(jars))
     return { programs: [{ name: `jars of ${system}`, toHaveIt: installCommand(system) }], official };
-  const files = [...java, jars, ...besides.filter((path) => existsSync(path))];
+  const files = [...java, jars, ...extraFiles.filter((path) => existsSync(path))];
   return {
     programs: [{ name: 'sh', debianPackage: 'dash' }],
     files,

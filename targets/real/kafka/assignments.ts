@@ -12,7 +12,7 @@ export class Assignments {
   readonly #logs = new Map<string, { readonly process: number; readonly sinceMs: number } | undefined>();
 
   /** Registers a log. Subscriptions do not name logs, so they are discovered from sends. */
-  offer(key: string): void {
+  register(key: string): void {
     if (!this.#logs.has(key)) this.#logs.set(key, undefined);
   }
 
@@ -20,16 +20,16 @@ export class Assignments {
    * Assigns a log that is free or whose tenure has expired, and returns its key. Prefers the least recently assigned
    * one.
    */
-  take(process: number, nowMs: number): string | undefined {
-    const [key] = [...this.#logs].find(([, held]) => held === undefined || nowMs - held.sinceMs >= tenureMs) ?? [];
+  claim(process: number, nowMs: number): string | undefined {
+    const [key] = [...this.#logs].find(([, owner]) => owner === undefined || nowMs - owner.sinceMs >= tenureMs) ?? [];
     if (key === undefined) return undefined;
     this.#logs.delete(key);
     this.#logs.set(key, { process, sinceMs: nowMs });
     return key;
   }
 
-  leave(process: number): void {
-    for (const [key, held] of this.#logs) if (held?.process === process) this.#logs.set(key, undefined);
+  release(process: number): void {
+    for (const [key, owner] of this.#logs) if (owner?.process === process) this.#logs.set(key, undefined);
   }
 }
 

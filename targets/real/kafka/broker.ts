@@ -31,7 +31,7 @@ export const errors = {
 } as const;
 
 /** How long a leader waits for its followers. This is longer than clients wait. */
-const acknowledgedWithinMs = 30_000;
+const ackTimeoutMs = 30_000;
 const bytesMax = 1_000_000;
 const onlyPartition = 0;
 
@@ -67,7 +67,7 @@ export interface Fetched {
 const string = (text: string): Buffer => Buffer.concat([short(Buffer.byteLength(text)), Buffer.from(text)]);
 const readString = (reader: Reader): string => reader.take(Math.max(0, reader.short())).toString();
 const list = (...items: readonly Buffer[]): Buffer => Buffer.concat([int(items.length), ...items]);
-const nothing = short(-1);
+const nullString = short(-1);
 
 /** Encodes the topics of a request, with these fields for the only partition of one topic. */
 const forPartitionOf = (topic: string, ...fields: readonly Buffer[]): Buffer =>
@@ -78,14 +78,14 @@ export class Broker extends FramedConnection {
   #requests = 0;
 
   /** Connects, or rejects without having sent anything. */
-  static async open(place: Reachable): Promise<Broker> {
-    return new Broker(await openSocket(place));
+  static async open(address: Reachable): Promise<Broker> {
+    return new Broker(await openSocket(address));
   }
 
   /** Fetches the metadata of `topics`, creating any that are missing. Defaults to all topics. */
   async metadata(topics?: readonly string[]): Promise<Metadata> {
-    const asked = topics === undefined ? int(-1) : list(...topics.map(string));
-    const answer = await this.#ask('metadata', asked, Buffer.from([1]));
+    const topicList = topics === undefined ? int(-1) : list(...topics.map(string));
+    const answer = await this.#request('metadata', topicList, Buffer.from([1]));
     answer.int();
     const brokers = answer.list(() => {
       const id = answer.int();
@@ -111,7 +111,7 @@ export class Broker extends FramedConnection {
   /** Appends a message. `acks` is 1 to wait for the leader only, or -1 to wait for all in-sync replicas. */
   async produce(topic: string, value: Buffer, acks: 1 | -1): Promise<Produced> {
     const topics = forPartitionOf(topic, sized(batchOf(value)));
-    const answer = await this.#ask('produce', nothing, short(acks), int(acknowledgedWithinMs), topics);
+    const answer = await this.#request('produce', nullString, short(acks), int(ackTimeoutMs), topics);
     skipToPartition(answer);
     return { error: answer.short(), offset: Number(answer.long()) };
   }
@@ -121,7 +121,7 @@ export class Broker extends FramedConnection {
     const topics = forPartitionOf(topic, long(BigInt(offset)), int(bytesMax));
     const level = Buffer.from([isolation === 'read_committed' ? 1 : 0]);
     // Replica id -1 (a consumer), no wait, and no minimum size.
-    const answer = await this.#ask('fetch', int(-1), int(0), int(0), int(bytesMax), level, topics);
+    const answer = await this.#request('fetch', int(-1), int(0), int(0), int(bytesMax), level, topics);
     answer.int();
     skipToPartition(answer);
     const error = answer.short();
@@ -137,9 +137,9 @@ export class Broker extends FramedConnection {
    */
   async commitOffset(group: string, topic: string, offset: number): Promise<void> {
     // Brokers create the offsets topic on the first request for a coordinator.
-    await this.#ask('findCoordinator', string(group), Buffer.from([0]));
-    const topics = forPartitionOf(topic, long(BigInt(offset)), nothing);
-    const answer = await this.#ask('offsetCommit', string(group), int(-1), string(''), long(-1n), topics);
+    await this.#request('findCoordinator', string(group), Buffer.from([0]));
+    const topics = forPartitionOf(topic, long(BigInt(offset)), nullString);
+    const answer = await this.#request('offsetCommit', string(group), int(-1), string(''), long(-1n), topics);
     skipToPartition(answer);
     expectNoError(answer);
   }
@@ -147,7 +147,7 @@ export class Broker extends FramedConnection {
   /** Returns the group's committed offset, or 0 if it has none. */
   async committedOffset(group: string, topic: string): Promise<number> {
     const topics = forPartitionOf(topic);
-    const answer = await this.#ask('offsetFetch', string(group), topics);
+    const answer = await this.#request('offsetFetch', string(group), topics);
     skipToPartition(answer);
     const offset = Number(answer.long());
     readString(answer);
@@ -155,13 +155,13 @@ export class Broker extends FramedConnection {
     return Math.max(0, offset);
   }
 
-  async #ask(request: keyof typeof requests, ...fields: readonly Buffer[]): Promise<Reader> {
+  async #request(request: keyof typeof requests, ...fields: readonly Buffer[]): Promise<Reader> {
     const [key, version] = requests[request];
     this.#requests += 1;
     const id = this.#requests;
     const answer = await this.send(short(key), short(version), int(id), string('ftest'), ...fields);
-    const answered = answer.int();
-    if (answered !== id) throw new Error(`expected a response to request ${id}, got one to ${answered}`);
+    const responseId = answer.int();
+    if (responseId !== id) throw new Error(`expected a response to request ${id}, got one to ${responseId}`);
     return answer;
   }
 }

@@ -85,9 +85,9 @@ class LogClient implements SystemClient {
    */
   async #poll(positions: readonly (readonly [key: string, offset: number])[]): Promise<Outcome> {
     const polls = positions.map(async ([key, offset]) => [key, await this.#fetch(topicOf(key), offset)] as const);
-    const ended = await Promise.allSettled(polls);
-    const found = ended.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
-    const failed = ended.find((each) => each.status === 'rejected');
+    const results = await Promise.allSettled(polls);
+    const found = results.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+    const failed = results.find((each) => each.status === 'rejected');
     if (failed !== undefined && found.every(([, messages]) => messages.length === 0)) throw failed.reason;
     return { type: 'ok', value: [['poll', Object.fromEntries(found)]] };
   }
@@ -135,11 +135,11 @@ class LogClient implements SystemClient {
   }
 
   async #brokerAt(address: string): Promise<Broker> {
-    const there = this.#brokers.get(address);
-    const broker = await there?.catch(() => undefined);
+    const existing = this.#brokers.get(address);
+    const broker = await existing?.catch(() => undefined);
     if (broker?.isOpen) return broker;
     // An op uses several topics concurrently, so another one may have reconnected in the meantime.
-    if (this.#brokers.get(address) !== there) return this.#brokerAt(address);
+    if (this.#brokers.get(address) !== existing) return this.#brokerAt(address);
     if (this.#isClosed) throw new Error('the client is closed');
     const opened = Broker.open(this.#setting.reach(address));
     this.#brokers.set(address, opened);

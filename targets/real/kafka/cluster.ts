@@ -48,9 +48,9 @@ export async function settled(endpoints: readonly Endpoint[]): Promise<boolean> 
   const [{ brokers, partitions }] = all as [Metadata];
   const reach = reachAmong(endpoints);
   const logs = partitions.filter(({ topic }) => topic.startsWith(topicOf('')));
-  const ofBrokers = [...brokers].map(([id, address]) => {
+  const fetches = [...brokers].map(([id, address]) => {
     const led = logs.filter(({ leader }) => leader === id);
     return using(Broker.open(reach(address)), (broker) => Promise.all(led.map(({ topic }) => broker.fetch(topic, 0))));
   });
-  return (await Promise.all(ofBrokers)).flat().every(({ error, hasOpenTransaction }) => !error && !hasOpenTransaction);
+  return (await Promise.all(fetches)).flat().every(({ error, hasOpenTransaction }) => !error && !hasOpenTransaction);
 }

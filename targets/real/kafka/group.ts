@@ -8,7 +8,7 @@ export const group = 'ftest';
 /** An empty topic. Committing an offset for it proves that the coordinator can still write. */
 export const confirmationTopic = 'confirmations';
 
-const answeredWithinMs = 2000;
+const responseTimeoutMs = 2000;
 
 /**
  * Returns the group's committed offset in a topic. A deposed coordinator would return a stale offset, so only a
@@ -17,7 +17,7 @@ const answeredWithinMs = 2000;
 export async function committedOffset(setting: ClientSetting, topic: string): Promise<number> {
   const answers = setting.endpoints.map(async ({ node }) => {
     const broker = await Broker.open(setting.reach(`${node}:${clientPort}`));
-    const timer = setTimeout(() => broker.close(), answeredWithinMs);
+    const timer = setTimeout(() => broker.close(), responseTimeoutMs);
     try {
       await broker.commitOffset(group, confirmationTopic, 0);
       return await broker.committedOffset(group, topic);

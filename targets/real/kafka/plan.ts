@@ -23,7 +23,7 @@ const clusterId = 'ftestftestftestftestfg';
 
 const numberOf = (id: string): string => id.slice(1);
 
-const encryptionBy = ({ keyAndCertFile, caFile }: TlsFiles) => ({
+const encryptionSettings = ({ keyAndCertFile, caFile }: TlsFiles) => ({
   'ssl.keystore.type': 'PEM',
   'ssl.keystore.location': keyAndCertFile,
   'ssl.truststore.type': 'PEM',
@@ -53,7 +53,7 @@ export function plan({ id, address, members, options, tls, programDir }: Placeme
     listeners: `CLIENTS://:${clientPort},BROKERS://:${brokerPort},CONTROLLERS://:${controllerPort}`,
     'advertised.listeners': `CLIENTS://${address}:${clientPort},BROKERS://${address}:${brokerPort}`,
     'listener.security.protocol.map': `CLIENTS:${protocol},BROKERS:${protocol},CONTROLLERS:${protocol}`,
-    ...(tls && encryptionBy(tls)),
+    ...(tls && encryptionSettings(tls)),
     'inter.broker.listener.name': 'BROKERS',
     'controller.listener.names': 'CONTROLLERS',
     // Three times the defaults. Otherwise brokers that start together on a busy host fail to elect a leader.
@@ -79,7 +79,7 @@ export function plan({ id, address, members, options, tls, programDir }: Placeme
   const jars = programDir === undefined ? defaultJars : jarsIn(programDir, 'kafka');
   const archive = programDir === undefined ? defaultArchive : undefined;
   return {
-    image: imageOfJars({ system: 'kafka', jars, official, programDir, besides: archive ? [archive] : [] }),
+    image: imageOfJars({ system: 'kafka', jars, official, programDir, extraFiles: archive ? [archive] : [] }),
     entrypoint: ['sh', '-c', script(jars, archive)],
     files: { [configuration]: lines.join('') },
     volumes: [volume],

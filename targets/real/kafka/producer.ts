@@ -71,7 +71,7 @@ export class TransactionalProducer {
     return new library.Kafka({
       clientId: 'ftest',
       brokers: this.#setting.endpoints.map(({ node }) => `${node}:${clientPort}`),
-      socketFactory: (wanted) => this.#socketTo(wanted),
+      socketFactory: (args) => this.#socketTo(args),
       retry,
       logLevel: library.logLevel.NOTHING,
     });
@@ -79,8 +79,8 @@ export class TransactionalProducer {
 
   #socketTo({ host, port, onConnect }: ISocketFactoryArgs): Socket {
     if (this.#isClosed) throw new Error('the client is closed');
-    const { tls, ...place } = this.#setting.reach(`${host}:${port}`);
-    const socket = tls === undefined ? connect(place, onConnect) : connectTls({ ...place, ...tls }, onConnect);
+    const { tls, ...address } = this.#setting.reach(`${host}:${port}`);
+    const socket = tls === undefined ? connect(address, onConnect) : connectTls({ ...address, ...tls }, onConnect);
     this.#sockets.add(socket);
     return socket.setNoDelay().once('close', () => this.#sockets.delete(socket));
   }

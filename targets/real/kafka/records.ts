@@ -32,7 +32,7 @@ export interface Aborted {
 }
 
 /** The attribute bit of a control batch, which ends a transaction. */
-const marker = 0x20;
+const controlBit = 0x20;
 
 /**
  * Decodes the messages in a fetch response. The first batch may start before the requested offset, and the last may be
@@ -41,16 +41,16 @@ const marker = 0x20;
 export function recordsIn(batches: Buffer, aborted: readonly Aborted[] = []): readonly KafkaRecord[] {
   const reader = new Reader(batches);
   const records: KafkaRecord[] = [];
-  let unended = aborted;
-  while (reader.left >= 12) {
+  let openAborted = aborted;
+  while (reader.remaining >= 12) {
     const first = Number(reader.long());
     const length = reader.int();
-    if (length > reader.left) break;
+    if (length > reader.remaining) break;
     const batch = new Reader(reader.take(length));
     const { attributes, producer } = headerOf(batch);
     const hasBatch = (transaction: Aborted): boolean => transaction.producer === producer && transaction.first <= first;
-    if (attributes & marker) unended = unended.filter((transaction) => !hasBatch(transaction));
-    else if (!unended.some(hasBatch)) records.push(...recordsOf(first, batch));
+    if (attributes & controlBit) openAborted = openAborted.filter((transaction) => !hasBatch(transaction));
+    else if (!openAborted.some(hasBatch)) records.push(...recordsOf(first, batch));
   }
   return records;
 }
@@ -81,12 +81,12 @@ function recordsOf(first: number, batch: Reader): readonly KafkaRecord[] {
 /** Encodes a zigzag varint: seven bits per byte, least significant first. */
 function varint(value: number): Buffer {
   const bytes: number[] = [];
-  let left = value < 0 ? -2 * value - 1 : 2 * value;
-  while (left > 127) {
-    bytes.push((left % 128) + 128);
-    left = Math.floor(left / 128);
+  let remaining = value < 0 ? -2 * value - 1 : 2 * value;
+  while (remaining > 127) {
+    bytes.push((remaining % 128) + 128);
+    remaining = Math.floor(remaining / 128);
   }
-  return Buffer.from([...bytes, left]);
+  return Buffer.from([...bytes, remaining]);
 }
 
 function readVarint(reader: Reader): number {

@@ -20,7 +20,7 @@ type Send = readonly ['send', string, Json];
 type Polled = Readonly<Record<string, readonly (readonly [offset: number, message: Json])[]>>;
 
 /** The state that lasts as long as one producer. */
-interface Turn {
+interface Tenure {
   readonly producer: TransactionalProducer;
   /** The key of the log being processed, if any. */
   readonly key: string | undefined;
@@ -32,7 +32,7 @@ class StreamClient implements SystemClient {
   readonly #setting: ClientSetting;
   readonly #log: SystemClient;
   readonly #isAborted: typeof isFenced;
-  #turn: Turn | undefined;
+  #tenure: Tenure | undefined;
   readonly #assignments: Assignments;
 
   constructor(setting: ClientSetting, log: SystemClient, isAborted: typeof isFenced) {
@@ -45,36 +45,36 @@ class StreamClient implements SystemClient {
   async invoke(op: ServiceOp, signal: AbortSignal): Promise<Outcome> {
     if (op.f === 'subscribe') return { type: 'ok' };
     const sends = (op.value as readonly Send[]).filter(([f]) => f === 'send');
-    for (const [, key] of sends) this.#assignments.offer(key);
+    for (const [, key] of sends) this.#assignments.register(key);
     return op.f === 'txn' ? this.#transact(sends, signal) : this.#log.invoke(op, signal);
   }
 
   close(): void {
     this.#log.close();
-    this.#endTurn();
+    this.#endTenure();
   }
 
   async #transact(sends: readonly Send[], signal: AbortSignal): Promise<Outcome> {
-    const turn = this.#takeTurn();
+    const tenure = this.#beginTenure();
     let isCommitting = false;
     try {
-      const { transaction, value } = await inTime(this.#prepare(turn, sends, signal));
+      const { transaction, value } = await withPrepareTimeout(this.#prepare(tenure, sends, signal));
       isCommitting = true;
       await transaction.commit();
       return { type: 'ok', value };
     } catch (error) {
       if (error instanceof SpecError) throw error;
       // An open transaction is aborted when another client claims the id, or when it times out.
-      this.#endTurn();
+      this.#endTenure();
       const type = isCommitting && !this.#isAborted(error) ? 'info' : 'fail';
       return { type, error: isFenced(error) ? 'fenced' : (error as Error).message };
     }
   }
 
   /** Runs a transaction up to, but not including, its commit. */
-  async #prepare(turn: Turn, sends: readonly Send[], signal: AbortSignal) {
-    const transaction = await turn.producer.begin();
-    const value: Json[] = [['poll', await this.#consume(turn, transaction, signal)]];
+  async #prepare(tenure: Tenure, sends: readonly Send[], signal: AbortSignal) {
+    const transaction = await tenure.producer.begin();
+    const value: Json[] = [['poll', await this.#consume(tenure, transaction, signal)]];
     for (const [, key, message] of sends) {
       const [sent] = await transaction.send({ topic: topicOf(key), messages: [{ value: JSON.stringify(message) }] });
       if (sent === undefined) throw new Error(`${topicOf(key)} has no leader`);
@@ -83,38 +83,38 @@ class StreamClient implements SystemClient {
     return { transaction, value };
   }
 
-  async #consume(turn: Turn, transaction: Transaction, signal: AbortSignal): Promise<Polled> {
-    const { key } = turn;
+  async #consume(tenure: Tenure, transaction: Transaction, signal: AbortSignal): Promise<Polled> {
+    const { key } = tenure;
     if (key === undefined) return {};
     // Read the offset only once, after fencing. Later commits become visible some time after they are acknowledged.
-    turn.offset ??= await committedOffset(this.#setting, topicOf(key));
-    const { value } = await this.#log.invoke({ f: 'poll', value: [['poll', null, { [key]: turn.offset }]] }, signal);
+    tenure.offset ??= await committedOffset(this.#setting, topicOf(key));
+    const { value } = await this.#log.invoke({ f: 'poll', value: [['poll', null, { [key]: tenure.offset }]] }, signal);
     const [[, polled]] = value as readonly [readonly ['poll', Polled]];
     const last = polled[key]?.at(-1);
     if (last === undefined) return {};
-    turn.offset = last[0] + 1;
-    await sendOffset(transaction, topicOf(key), turn.offset);
+    tenure.offset = last[0] + 1;
+    await sendOffset(transaction, topicOf(key), tenure.offset);
     return polled;
   }
 
-  #takeTurn(): Turn {
-    if (this.#turn?.key !== undefined) return this.#turn;
-    const key = this.#assignments.take(this.#setting.process, performance.now());
-    if (key === undefined && this.#turn !== undefined) return this.#turn;
-    this.#turn?.producer.close();
+  #beginTenure(): Tenure {
+    if (this.#tenure?.key !== undefined) return this.#tenure;
+    const key = this.#assignments.claim(this.#setting.process, performance.now());
+    if (key === undefined && this.#tenure !== undefined) return this.#tenure;
+    this.#tenure?.producer.close();
     const id = key === undefined ? `process-${this.#setting.process}` : topicOf(key);
-    this.#turn = { key, producer: new TransactionalProducer(this.#setting, id) };
-    return this.#turn;
+    this.#tenure = { key, producer: new TransactionalProducer(this.#setting, id) };
+    return this.#tenure;
   }
 
-  #endTurn(): void {
-    this.#assignments.leave(this.#setting.process);
-    this.#turn?.producer.close();
-    this.#turn = undefined;
+  #endTenure(): void {
+    this.#assignments.release(this.#setting.process);
+    this.#tenure?.producer.close();
+    this.#tenure = undefined;
   }
 }
 
-const inTime = <Result>(work: Promise<Result>): Promise<Result> =>
+const withPrepareTimeout = <Result>(work: Promise<Result>): Promise<Result> =>
   new Promise((resolve, reject) => {
     const timer = setTimeout(() => reject(new Error('the transaction timed out before its commit')), preparedWithinMs);
     work.then(resolve, reject).finally(() => clearTimeout(timer));

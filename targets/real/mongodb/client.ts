@@ -13,10 +13,10 @@ import type { ExecuteOp, Stored } from './documents.ts';
 
 type Options = ClientSetting['options'];
 
-interface Work {
+interface ServiceMapping {
   readonly collection: string;
   readonly isTransaction: boolean;
-  readonly carryOut: ExecuteOp;
+  readonly execute: ExecuteOp;
 }
 
 function concernsOf(options: Options, isTransaction: boolean) {
@@ -57,43 +57,43 @@ const isRolledBack = (error: MongoError): boolean =>
 const writeConflict = 112;
 
 class ReplicaSetClient implements SystemClient {
-  readonly #work: Work;
+  readonly #mapping: ServiceMapping;
   readonly #setting: ClientSetting;
   /** The connections to the client's own node (true) and to the primary (false). */
   readonly #connections = new Map<boolean, MongoClient>();
   #closed = false;
 
-  constructor(work: Work, setting: ClientSetting) {
-    this.#work = work;
+  constructor(mapping: ServiceMapping, setting: ClientSetting) {
+    this.#mapping = mapping;
     this.#setting = setting;
   }
 
   async invoke(op: ServiceOp): Promise<Outcome> {
-    const { collection, isTransaction, carryOut } = this.#work;
+    const { collection, isTransaction, execute } = this.#mapping;
     const { options } = this.#setting;
-    const asksOwn = options.readPreference === 'nearest' && !isTransaction && op.f === 'read';
+    const isLocal = options.readPreference === 'nearest' && !isTransaction && op.f === 'read';
     const concerns = concernsOf(options, isTransaction);
-    let mayHaveHappened = false;
+    let mayHaveApplied = false;
     let session: ClientSession | undefined;
     try {
-      const mongo = this.#connections.get(asksOwn) ?? (await this.#connect(asksOwn));
+      const mongo = this.#connections.get(isLocal) ?? (await this.#connect(isLocal));
       session = mongo.startSession({ causalConsistency: false });
       if (isTransaction) session.startTransaction({ ...concerns, readPreference: 'primary' });
-      mayHaveHappened = !isTransaction;
+      mayHaveApplied = !isTransaction;
       const documents = mongo.db(database).collection<Stored>(collection, isTransaction ? {} : concerns);
-      const outcome = await carryOut(op, { collection: documents, session });
+      const outcome = await execute(op, { collection: documents, session });
       if (isTransaction && outcome.type === 'ok') {
-        mayHaveHappened = true;
+        mayHaveApplied = true;
         await session.commitTransaction();
       }
       return outcome;
     } catch (error) {
       if (error instanceof SpecError) throw error;
       const { code, message } = error as MongoError;
-      if (code !== writeConflict) this.#leave(asksOwn);
-      const saysNothingHappened = isTransaction ? isRolledBack : isRefused;
-      const isCertain = !mayHaveHappened || isReadOnly(op) || saysNothingHappened(error as MongoError);
-      return { type: isCertain ? 'fail' : 'info', error: message };
+      if (code !== writeConflict) this.#disconnect(isLocal);
+      const provesNoEffect = isTransaction ? isRolledBack : isRefused;
+      const isDefinite = !mayHaveApplied || isReadOnly(op) || provesNoEffect(error as MongoError);
+      return { type: isDefinite ? 'fail' : 'info', error: message };
     } finally {
       // Aborts any uncommitted transaction.
       await session?.endSession();
@@ -102,26 +102,26 @@ class ReplicaSetClient implements SystemClient {
 
   close(): void {
     this.#closed = true;
-    for (const asksOwn of this.#connections.keys()) this.#leave(asksOwn);
+    for (const isLocal of this.#connections.keys()) this.#disconnect(isLocal);
   }
 
-  async #connect(toOwn: boolean): Promise<MongoClient> {
-    const mongo = await (toOwn ? connect(this.#setting.endpoint) : connectPrimary(this.#setting));
+  async #connect(isLocal: boolean): Promise<MongoClient> {
+    const mongo = await (isLocal ? connect(this.#setting.endpoint) : connectPrimary(this.#setting));
     if (this.#closed) {
       closeInBackground(mongo);
       throw new Error('the client is closed');
     }
-    this.#connections.set(toOwn, mongo);
+    this.#connections.set(isLocal, mongo);
     return mongo;
   }
 
-  #leave(own: boolean): void {
-    closeInBackground(this.#connections.get(own));
-    this.#connections.delete(own);
+  #disconnect(isLocal: boolean): void {
+    closeInBackground(this.#connections.get(isLocal));
+    this.#connections.delete(isLocal);
   }
 }
 
 export const clientFactory =
-  (work: Work) =>
+  (mapping: ServiceMapping) =>
   (setting: ClientSetting): SystemClient =>
-    new ReplicaSetClient(work, setting);
+    new ReplicaSetClient(mapping, setting);

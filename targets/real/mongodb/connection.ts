@@ -38,7 +38,7 @@ export function closeInBackground(mongo: MongoClient | undefined): void {
 }
 
 /** Runs an admin command on a new connection. */
-export async function ask(endpoint: Endpoint, command: Document): Promise<Document> {
+export async function runCommand(endpoint: Endpoint, command: Document): Promise<Document> {
   const mongo = await connect(endpoint);
   try {
     return await mongo.db('admin').command(command);

@@ -27,26 +27,26 @@ async function read({ collection, session }: Documents, key: unknown): Promise<J
   return (await collection.findOne({ _id: idOf(key) }, { session }))?.value;
 }
 
-async function change({ collection, session }: Documents, key: unknown, how: object): Promise<void> {
-  await collection.updateOne({ _id: idOf(key) }, how, { session, upsert: true });
+async function change({ collection, session }: Documents, key: unknown, update: object): Promise<void> {
+  await collection.updateOne({ _id: idOf(key) }, update, { session, upsert: true });
 }
 
 /**
  * Builds an update that always modifies the document. No-op updates are not replicated, so a deposed primary would
  * acknowledge them.
  */
-const setting = (value: unknown): object => ({ $set: { value }, $inc: { version: 1 } });
+const updateTo = (value: unknown): object => ({ $set: { value }, $inc: { version: 1 } });
 
 export const register: ExecuteOp = async ({ f, key, value }, documents) => {
   if (f === 'read') return { type: 'ok', value: (await read(documents, key)) ?? null };
   if (f === 'write') {
-    await change(documents, key, setting(value));
+    await change(documents, key, updateTo(value));
     return { type: 'ok' };
   }
   const [from, to] = value as readonly [Json, Json];
   const { collection, session } = documents;
-  const found = { _id: idOf(key), value: from };
-  const { matchedCount } = await collection.updateOne(found, setting(to), { session });
+  const filter = { _id: idOf(key), value: from };
+  const { matchedCount } = await collection.updateOne(filter, updateTo(to), { session });
   return matchedCount === 1 ? { type: 'ok' } : preconditionFailed;
 };
 
@@ -63,14 +63,14 @@ export const counter: ExecuteOp = async ({ f, key, value }, documents) => {
 };
 
 export const txn: ExecuteOp = async ({ value }, documents) => {
-  const done: MicroOp[] = [];
+  const completed: MicroOp[] = [];
   for (const microOp of value as readonly MicroOp[]) {
     const [f, key, argument] = microOp;
     if (f === 'append') await change(documents, key, { $push: { value: argument } });
     else if (f === 'w') await change(documents, key, { $set: { value: argument } });
-    done.push(f === 'r' ? [f, key, (await read(documents, key)) ?? null] : microOp);
+    completed.push(f === 'r' ? [f, key, (await read(documents, key)) ?? null] : microOp);
   }
-  return { type: 'ok', value: done };
+  return { type: 'ok', value: completed };
 };
 
 /** Transfers by read-modify-write, as an application that computes balances outside the database would. */
@@ -80,9 +80,9 @@ export const bank: ExecuteOp = async ({ f, value }, documents) => {
     return { type: 'ok', value: Object.fromEntries(accounts.map(({ _id: id, value: balance }) => [id, balance])) };
   }
   const { from, to, amount } = value as Transfer;
-  const [has, had] = [(await read(documents, from)) as number, (await read(documents, to)) as number];
-  if (has < amount) return preconditionFailed;
-  await change(documents, from, { $set: { value: has - amount } });
-  await change(documents, to, { $set: { value: had + amount } });
+  const [fromBalance, toBalance] = [(await read(documents, from)) as number, (await read(documents, to)) as number];
+  if (fromBalance < amount) return preconditionFailed;
+  await change(documents, from, { $set: { value: fromBalance - amount } });
+  await change(documents, to, { $set: { value: toBalance + amount } });
   return { type: 'ok' };
 };

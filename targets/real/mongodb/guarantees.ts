@@ -18,7 +18,7 @@ function writesWith({ w, j = 'true' }: Options): Terms {
   return { under: withoutCrashes, except: 'writes are acknowledged up to 100 ms before they are in the journal' };
 }
 
-const skewed = never('transactions have snapshot isolation, and may miss each other’s writes (G2-item)');
+const writeSkew = never('transactions have snapshot isolation, and may miss each other’s writes (G2-item)');
 
 export function guaranteesWith(options: Options): readonly Guarantee[] {
   const { readConcern = 'linearizable', readPreference } = options;
@@ -31,7 +31,7 @@ export function guaranteesWith(options: Options): readonly Guarantee[] {
   const stale = never('only linearizable reads from the primary are always fresh');
   const uncommitted = never('local reads may see writes that are later rolled back');
   return [
-    ...guaranteeing({ ...skewed, still: { model, under: writes.under } }, 'list-append', 'rw-register'),
+    ...guaranteeing({ ...writeSkew, still: { model, under: writes.under } }, 'list-append', 'rw-register'),
     ...guaranteeing(isSnapshot ? writes : noSnapshot, 'long-fork', 'bank'),
     ...guaranteeing(isFresh ? writes : stale, 'linearizable', 'causal', 'set-full', 'counter'),
     ...guaranteeing(readConcern === 'local' ? uncommitted : writes, 'causal-reverse'),

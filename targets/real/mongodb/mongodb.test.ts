@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { invoke, testServices } from '../sql/testing/services.ts';
-import { ask, mongodPort } from './connection.ts';
+import { mongodPort, runCommand } from './connection.ts';
 import { mongodb } from './system.ts';
 
 const isInstalled = spawnSync('mongod', ['--version']).status === 0;
@@ -33,7 +33,7 @@ describe.skipIf(!isInstalled)('mongodb clients', () => {
     const own = ['--dbpath', folder, '--bind_ip', host, '--setParameter', 'enableTestCommands=1'];
     const flags = command.filter((flag) => !['--dbpath', '/data', '--bind_ip_all'].includes(flag));
     server = spawn('mongod', [...flags, ...own], { stdio: 'ignore' });
-    while (!(await ask(endpoint, { ping: 1 }).catch(() => false))) await sleep(50);
+    while (!(await runCommand(endpoint, { ping: 1 }).catch(() => false))) await sleep(50);
     await mongodb.setUp!([endpoint], {});
   });
   afterAll(async () => {
@@ -48,9 +48,9 @@ describe.skipIf(!isInstalled)('mongodb clients', () => {
   /** Returns the outcome of an op while a fail point makes `command` fail as `answer` describes. */
   async function answered(command: string, answer: object, ...op: [service: string, f: string, value?: unknown]) {
     const data = { failCommands: [command], ...answer };
-    await ask(endpoint, { configureFailPoint: 'failCommand', mode: 'alwaysOn', data });
+    await runCommand(endpoint, { configureFailPoint: 'failCommand', mode: 'alwaysOn', data });
     const outcome = await invoke(mongodb, endpoint, ...op);
-    await ask(endpoint, { configureFailPoint: 'failCommand', mode: 'off' });
+    await runCommand(endpoint, { configureFailPoint: 'failCommand', mode: 'off' });
     return outcome.type;
   }
 

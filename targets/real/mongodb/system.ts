@@ -12,7 +12,7 @@ import { defineServer } from '../define-server.ts';
 import { initialBalances } from '../ops.ts';
 import { until } from '../until.ts';
 import { clientFactory } from './client.ts';
-import { ask, closeInBackground, connectPrimary, database, mongodPort } from './connection.ts';
+import { closeInBackground, connectPrimary, database, mongodPort, runCommand } from './connection.ts';
 import { bank, counter, idOf, register, type Stored, set, txn } from './documents.ts';
 import { guaranteesWith } from './guarantees.ts';
 
@@ -60,27 +60,27 @@ export const mongodb = defineServer({
   // A secondary may wait this long for a sync source that became unreachable.
   recoveryMs: recoveryAfter({ oplogInitialFindMaxSeconds: 60_000 }),
   plan,
-  version: async (endpoint) => (await ask(endpoint, { buildInfo: 1 })).version,
+  version: async (endpoint) => (await runCommand(endpoint, { buildInfo: 1 })).version,
   async setUp(endpoints) {
     const [first] = endpoints as [Endpoint];
-    await ask(first, { replSetInitiate: configurationOf(endpoints) });
+    await runCommand(first, { replSetInitiate: configurationOf(endpoints) });
     const reason = 'the members did not elect a primary';
     await until(() => settled(endpoints), firstElectionMs, reason);
     // A new primary briefly rejects writes.
     await until(() => makeCollections(endpoints).then(() => true), firstElectionMs, reason);
   },
   async status(endpoint) {
-    const { myState, term } = await ask(endpoint, { replSetGetStatus: 1 });
+    const { myState, term } = await runCommand(endpoint, { replSetGetStatus: 1 });
     const primary = myState === states.primary;
     return { role: primary ? 'primary' : myState === states.secondary ? 'secondary' : 'recovering', term, primary };
   },
   settled,
   clients: {
-    register: clientFactory({ collection: 'registers', isTransaction: false, carryOut: register }),
-    txn: clientFactory({ collection: 'registers', isTransaction: true, carryOut: txn }),
-    bank: clientFactory({ collection: 'accounts', isTransaction: true, carryOut: bank }),
-    set: clientFactory({ collection: 'sets', isTransaction: false, carryOut: set }),
-    counter: clientFactory({ collection: 'counters', isTransaction: false, carryOut: counter }),
+    register: clientFactory({ collection: 'registers', isTransaction: false, execute: register }),
+    txn: clientFactory({ collection: 'registers', isTransaction: true, execute: txn }),
+    bank: clientFactory({ collection: 'accounts', isTransaction: true, execute: bank }),
+    set: clientFactory({ collection: 'sets', isTransaction: false, execute: set }),
+    counter: clientFactory({ collection: 'counters', isTransaction: false, execute: counter }),
   },
 });
 
@@ -99,7 +99,7 @@ const configurationOf = (endpoints: readonly Endpoint[]): Document => ({
 
 /** Whether there is exactly one primary and all members have applied the same operations. */
 async function settled(endpoints: readonly Endpoint[]): Promise<boolean> {
-  const all = await Promise.all(endpoints.map((endpoint) => ask(endpoint, { replSetGetStatus: 1 })));
+  const all = await Promise.all(endpoints.map((endpoint) => runCommand(endpoint, { replSetGetStatus: 1 })));
   const applied = all.map(({ optimes }) => String(optimes.appliedOpTime.ts));
   return (
     all.filter(({ myState }) => myState === states.primary).length === 1 &&

@@ -16,11 +16,11 @@ function durabilityWith({ innodb_flush_log_at_trx_commit: flush = '1', sync_binl
 }
 
 export function guaranteesWith(options: Options): readonly Guarantee[] {
-  const kept = durabilityWith(options);
+  const durability = durabilityWith(options);
   // A replica never converges if it has transactions that its source has lost.
-  const all = [...guaranteesAt(options, kept), { property: 'recovery', ...kept }];
-  const ofSource = options.isolation === 'repeatable-read' ? withLostUpdates(all) : all;
+  const all = [...guaranteesAt(options, durability), { property: 'recovery', ...durability }];
+  const onSource = options.isolation === 'repeatable-read' ? withLostUpdates(all) : all;
   return options.reads === 'replica'
-    ? without(ofSource, freshReadCheckers, 'a replica serves reads from its local state')
-    : ofSource;
+    ? without(onSource, freshReadCheckers, 'a replica serves reads from its local state')
+    : onSource;
 }

@@ -31,13 +31,13 @@ export function imageOf(server: string | undefined): ImageSource {
     // No file has this name, so the server is reported as missing even if MariaDB is installed.
     return { programs: [{ name: 'mysqld of MySQL', toHaveIt }], official };
   }
-  const beside = [
+  const supportFiles = [
     'share/mysql/english',
     ...['lib', 'lib/mysql'].map((lib) => `${lib}/plugin/component_reference_cache.so`),
   ];
   return {
     programs: [{ name: 'sh', debianPackage: 'dash' }],
-    files: [server, ...beside.map((path) => join(server, '../..', path)).filter((path) => existsSync(path))],
+    files: [server, ...supportFiles.map((path) => join(server, '../..', path)).filter((path) => existsSync(path))],
     official,
     // innodb_redo_log_capacity exists since 8.0.30.
     installation: installed(server, '8.0.30'),

@@ -10,7 +10,7 @@ const folder = `${volume}/mysql`;
 const accounts = '/conf/accounts.sql';
 
 /** Settings that also apply during initialization. */
-const always = {
+const baseSettings = {
   user: 'root',
   datadir: folder,
   tmpdir: volume,
@@ -27,7 +27,7 @@ const always = {
 export function plan({ id, members, options, tls, programDir }: Placement): ContainerPlan {
   const index = members.findIndex((member) => member.id === id);
   const settings = {
-    ...always,
+    ...baseSettings,
     socket: `${volume}/socket`,
     mysqlx: 'OFF',
     'skip-name-resolve': 'ON',
@@ -54,7 +54,7 @@ export function plan({ id, members, options, tls, programDir }: Placement): Cont
   };
   const server = serverIn(programDir);
   const initialize = `PATH=${shellWord(dirname(server ?? '/usr/sbin/mysqld'))}:$PATH
-[ -e ${folder} ] || mysqld --no-defaults ${flagsOf(always).join(' ')} --initialize-insecure --init-file=${accounts} || exit`;
+[ -e ${folder} ] || mysqld --no-defaults ${flagsOf(baseSettings).join(' ')} --initialize-insecure --init-file=${accounts} || exit`;
   const script = `${initialize}
 exec mysqld --no-defaults ${flagsOf(settings).join(' ')} "$@"`;
   return {

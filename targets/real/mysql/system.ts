@@ -6,7 +6,7 @@ import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { connect, database, isRolledBack, mariadbPort as port } from '../galera/connection.ts';
 import { isolationOption } from '../postgres/connection.ts';
-import { askOnce, askValue } from '../sql/connection.ts';
+import { queryOnce, queryValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { until } from '../until.ts';
 import { makeDatabase } from './database.ts';
@@ -45,7 +45,7 @@ export const mysql = defineServer({
   peerPorts: [port],
   clientRouting: 'cluster',
   plan,
-  version: (endpoint) => askValue(connect(endpoint), 'SELECT VERSION()'),
+  version: (endpoint) => queryValue(connect(endpoint), 'SELECT VERSION()'),
   ready: async (endpoint) => (await variableOf(endpoint, 'gtid_mode')) === 'ON',
   async setUp(endpoints) {
     const [source, ...replicas] = endpoints as [Endpoint, ...Endpoint[]];
@@ -65,7 +65,7 @@ export const mysql = defineServer({
 });
 
 const variableOf = async (endpoint: Endpoint, name: string): Promise<unknown> =>
-  (await askOnce(connect(endpoint), `SELECT @@GLOBAL.${name} AS value`))[0]?.value;
+  (await queryOnce(connect(endpoint), `SELECT @@GLOBAL.${name} AS value`))[0]?.value;
 
 /** Whether all servers have applied the same transactions. */
 async function settled(endpoints: readonly Endpoint[]): Promise<boolean> {

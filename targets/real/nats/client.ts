@@ -30,12 +30,12 @@ const load = () =>
 export async function connect({ host, ports, tls }: Endpoint): Promise<NatsConnection> {
   const [{ connect: open }] = await load();
   // Without `host`, the certificate would be verified against `localhost`.
-  const verified = tls && { ...tls, host };
+  const tlsOptions = tls && { ...tls, host };
   return open({
     servers: `${host}:${ports[clientPort]}`,
     reconnect: false,
     timeout: connectTimeoutMs,
-    ...(verified && { tls: verified }),
+    ...(tlsOptions && { tls: tlsOptions }),
   });
 }
 

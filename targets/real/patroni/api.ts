@@ -22,7 +22,7 @@ export interface Member {
   readonly xlog?: { readonly location?: number; readonly replayed_location?: number };
 }
 
-export const askMember = (endpoint: Endpoint, signal: AbortSignal): Promise<Member> =>
+export const fetchMember = (endpoint: Endpoint, signal: AbortSignal): Promise<Member> =>
   getJson(endpoint, apiPort, '/patroni', signal);
 
 /** Whether this Patroni knows of a running primary. */

@@ -9,8 +9,10 @@ const transactionCheckers = ['list-append', 'rw-register'];
 /** Checkers that a stale read violates. */
 const freshReadCheckers = [...transactionCheckers, 'linearizable', 'causal', 'long-fork', 'set-full', 'counter'];
 
-const losing = withoutFaults('a failover loses acknowledged transactions that the new primary has not received');
-const behind = never('replicas serve reads from their local state, which may be stale');
+const lossOnFailover = withoutFaults(
+  'a failover loses acknowledged transactions that the new primary has not received',
+);
+const staleReads = never('replicas serve reads from their local state, which may be stale');
 /**
  * The limitation that Patroni documents even for strict mode, and the stale reads of a replaced primary. Neither loses an
  * acknowledged write.
@@ -23,9 +25,9 @@ const unreplicated = withoutFaults(
 
 function guaranteeOf(property: string, { synchronous_mode, synchronous_commit, reads }: Options): Guarantee {
   const isFresh = freshReadCheckers.includes(property);
-  if (isFresh && reads === 'replica') return { property, ...behind };
+  if (isFresh && reads === 'replica') return { property, ...staleReads };
   const waitsForNobody = synchronous_commit === 'local' || synchronous_commit === 'off';
-  if (synchronous_mode === 'off' || waitsForNobody) return { property, ...losing };
+  if (synchronous_mode === 'off' || waitsForNobody) return { property, ...lossOnFailover };
   return { property, ...(isFresh ? unreplicated : durable) };
 }
 
@@ -33,13 +35,13 @@ export const guaranteesWith = (options: Options): readonly LossyGuarantee[] => [
   ...guaranteesAt(options, durable).map((guarantee): LossyGuarantee => {
     const replicated = guaranteeOf(guarantee.property, options);
     const { under, still } = guarantee;
-    const stated = under === 'never' ? guarantee : replicated;
+    const declared = under === 'never' ? guarantee : replicated;
     if (replicated.except !== unreplicated.except || !transactionCheckers.includes(guarantee.property)) {
-      return still === undefined ? stated : { ...stated, still: { ...still, under: replicated.under } };
+      return still === undefined ? declared : { ...declared, still: { ...still, under: replicated.under } };
     }
     // The isolation level still holds, without real-time order, unless a list shows that a visible append was lost.
     const model = still?.model.replace('strong-', '') ?? 'serializable';
-    return { ...stated, still: { model, under: durable.under }, signsOfLoss: ['incompatible-order'] };
+    return { ...declared, still: { model, under: durable.under }, signsOfLoss: ['incompatible-order'] };
   }),
   { property: 'recovery', ...durable },
 ];

@@ -7,8 +7,8 @@ import { postgresPort } from '../postgres/connection.ts';
 import {
   addToPath,
   asPostgres,
+  entriesMatching,
   hbaLine,
-  listed,
   machineImage,
   serverSettings,
   tlsSettings,
@@ -107,8 +107,8 @@ function image(programDir: string | undefined): ImageSource {
     ],
     [
       '/usr/bin/python3',
-      ...listed('/usr/lib', /^python3\.\d+$/),
-      ...listed('/usr/lib/python3/dist-packages', packages),
+      ...entriesMatching('/usr/lib', /^python3\.\d+$/),
+      ...entriesMatching('/usr/lib/python3/dist-packages', packages),
     ],
   );
   if (programDir === undefined || findIn(programDir, 'patroni') === undefined) return source;

@@ -35,7 +35,7 @@ export const replicasPort = 5433;
  * Connects to the client's own node in any role, or to a replica that HAProxy chooses. Replicas do not support
  * serializable, so it is lowered to repeatable read.
  */
-export function connectOwn({ endpoint, options }: ClientSetting): Promise<SqlConnection> {
+export function connectLocal({ endpoint, options }: ClientSetting): Promise<SqlConnection> {
   const ports = { [postgresPort]: (endpoint.ports[replicasPort] ?? endpoint.ports[postgresPort]) as number };
   return connect(
     { ...endpoint, ports },

@@ -9,16 +9,16 @@ import { isolationOption, isRolledBack, postgresPort } from '../postgres/connect
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { until } from '../until.ts';
-import { apiPort, areCaughtUp, askMember, isPrimary, knowsPrimary } from './api.ts';
+import { apiPort, areCaughtUp, fetchMember, isPrimary, knowsPrimary } from './api.ts';
 import { guaranteesWith } from './guarantees.ts';
 import { etcdPeerPort, plan } from './plan.ts';
-import { connectOwn, connectPrimary, replicasPort } from './primary.ts';
+import { connectLocal, connectPrimary, replicasPort } from './primary.ts';
 
 /** The time limit for the replicas to clone the first primary. */
 const copyMs = 55_000;
 
 async function settled(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<boolean> {
-  return areCaughtUp(await Promise.all(endpoints.map((endpoint) => askMember(endpoint, signal))));
+  return areCaughtUp(await Promise.all(endpoints.map((endpoint) => fetchMember(endpoint, signal))));
 }
 
 export const patroni = defineServer({
@@ -61,7 +61,7 @@ export const patroni = defineServer({
   clientRouting: 'cluster',
   plan,
   async version(endpoint, signal) {
-    const { patroni, server_version: number } = await askMember(endpoint, signal);
+    const { patroni, server_version: number } = await fetchMember(endpoint, signal);
     if (number === undefined) throw new Error(`PostgreSQL on ${endpoint.node} is not running yet`);
     return `${patroni?.version} with PostgreSQL ${Math.floor(number / 10_000)}.${number % 10_000}`;
   },
@@ -72,14 +72,14 @@ export const patroni = defineServer({
     await using(connectPrimary({ endpoint: endpoints[0] as Endpoint, endpoints, options: {} }), makeTables);
   },
   async status(endpoint, signal) {
-    const member = await askMember(endpoint, signal);
+    const member = await fetchMember(endpoint, signal);
     const primary = isPrimary(member);
     return { role: primary ? 'primary' : member.role, term: member.timeline ?? 0, primary };
   },
   settled,
   clients: clientsOf({
     connect: (setting, readsOnly) =>
-      readsOnly && setting.options.reads === 'replica' ? connectOwn(setting) : connectPrimary(setting),
+      readsOnly && setting.options.reads === 'replica' ? connectLocal(setting) : connectPrimary(setting),
     isRolledBack,
   }),
 });

@@ -15,11 +15,11 @@ export const isolationOption = {
   summary: 'The isolation level of all transactions.',
 } as const satisfies TargetOption;
 
-/** Connects at the given isolation level. `otherwise` overrides the connection settings. */
+/** Connects at the given isolation level. `overrides` overrides the connection settings. */
 export async function connect(
   { host, ports, tls }: Endpoint,
   { isolation = 'serializable' }: Readonly<Record<string, string>> = {},
-  otherwise: ClientConfig = {},
+  overrides: ClientConfig = {},
 ): Promise<SqlConnection> {
   const { Client } = (await optionalPackage('pg', 'the clients of PostgreSQL', () => import('pg'))).default;
   const client = new Client({
@@ -31,7 +31,7 @@ export async function connect(
     ssl: tls === undefined ? false : { ...tls, host },
     options: `-c default_transaction_isolation=${isolation.replace('-', '\\ ')}`,
     connectionTimeoutMillis: connectTimeoutMs,
-    ...otherwise,
+    ...overrides,
   });
   // Pending queries are rejected with the same error.
   client.on('error', () => {});
@@ -44,9 +44,9 @@ export async function connect(
   }
   return {
     async query(statement, ...values) {
-      let place = 0;
+      let index = 0;
       const { rows, rowCount } = await client.query(
-        statement.replaceAll('?', () => `$${++place}`),
+        statement.replaceAll('?', () => `$${++index}`),
         [...values],
       );
       return { rows, count: rowCount ?? 0 };

@@ -34,16 +34,16 @@ const weakerLevels: Readonly<Record<string, { readonly lacks: readonly string[];
 /**
  * Returns the guarantees at an isolation level.
  *
- * @param otherwise the conditions for properties that the isolation level provides.
+ * @param baseTerms the conditions for properties that the isolation level provides.
  */
-export function guaranteesAt({ isolation = 'serializable' }: Options, otherwise: Terms): readonly Guarantee[] {
+export function guaranteesAt({ isolation = 'serializable' }: Options, baseTerms: Terms): readonly Guarantee[] {
   const level = weakerLevels[isolation];
   // Use the strong variant, because a lost write looks like an old snapshot, which only real-time order rules out.
   const model = isolation === 'repeatable-read' ? 'strong-snapshot-isolation' : isolation;
-  const still = { model, under: otherwise.under };
+  const still = { model, under: baseTerms.under };
   return [...transactionCheckers, ...predicateCheckers, ...snapshotCheckers, ...statementCheckers].map((property) =>
     level?.lacks.includes(property)
       ? { property, ...level.terms, ...(transactionCheckers.includes(property) && { still }) }
-      : { property, ...otherwise },
+      : { property, ...baseTerms },
   );
 }

@@ -87,24 +87,24 @@ export function machineImage(
   // Naming the missing program produces an error with installation instructions.
   if (server === undefined) return { programs: [{ name: 'postgres', debianPackage: 'postgresql' }] };
   const home = dirname(dirname(server));
-  const holding = (file: string, ...folders: readonly string[]): string =>
+  const locate = (file: string, ...folders: readonly string[]): string =>
     join(folders.find((folder) => existsSync(join(folder, file))) ?? (folders[0] as string), file);
-  const below = (name: string): string[] => ['', 'postgresql', 'pgsql'].map((sub) => join(home, name, sub));
-  const catalog = holding(
+  const foldersUnder = (name: string): string[] => ['', 'postgresql', 'pgsql'].map((sub) => join(home, name, sub));
+  const catalog = locate(
     'postgres.bki',
-    ...below('share'),
+    ...foldersUnder('share'),
     join(home, '../../../share/postgresql', basename(home)),
     `/usr/share/postgresql/${basename(home)}`,
   );
-  const language = holding('plpgsql.so', ...below('lib'), ...below('lib64'));
-  const own = [
+  const language = locate('plpgsql.so', ...foldersUnder('lib'), ...foldersUnder('lib64'));
+  const serverFiles = [
     ...programs.map((name) => join(dirname(server), name)),
-    ...listed(dirname(language), modules),
-    ...listed(dirname(catalog), /^(?!doc$|man$|info$|locale$|terminfo$)/),
+    ...entriesMatching(dirname(language), modules),
+    ...entriesMatching(dirname(catalog), /^(?!doc$|man$|info$|locale$|terminfo$)/),
   ];
   return {
     programs: [{ name: 'sh', debianPackage: 'dash' }, ...others],
-    files: [...own.filter((path) => existsSync(path)), ...files],
+    files: [...serverFiles.filter((path) => existsSync(path)), ...files],
     installation: {
       ...installed(server, from),
       layout: [join(dirname(server), 'initdb'), catalog, language],
@@ -115,7 +115,7 @@ export function machineImage(
 }
 
 /** Returns the absolute paths of a folder's entries whose names match. A missing folder has none. */
-export const listed = (folder: string, names: RegExp): readonly string[] =>
+export const entriesMatching = (folder: string, names: RegExp): readonly string[] =>
   existsSync(folder)
     ? readdirSync(folder)
         .filter((name) => names.test(name))

@@ -6,7 +6,7 @@ import { using } from '../connections.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, type Options, withoutCrashes } from '../guarantees.ts';
 import { valueSize } from '../padding.ts';
-import { askValue } from '../sql/connection.ts';
+import { queryValue } from '../sql/connection.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
 import { connect, isolationOption, isRolledBack, postgresPort } from './connection.ts';
@@ -30,7 +30,7 @@ const naptime: TuningParameter = {
   max: 3600,
 };
 
-const serves = (endpoint: Endpoint): Promise<boolean> => using(connect(endpoint), async () => true);
+const acceptsConnections = (endpoint: Endpoint): Promise<boolean> => using(connect(endpoint), async () => true);
 
 export const postgres = defineServer({
   name: 'postgres',
@@ -55,10 +55,10 @@ export const postgres = defineServer({
   clientPorts: [postgresPort],
   peerPorts: [],
   plan,
-  version: (endpoint) => askValue(connect(endpoint), 'SHOW server_version'),
-  ready: serves,
+  version: (endpoint) => queryValue(connect(endpoint), 'SHOW server_version'),
+  ready: acceptsConnections,
   // A single server is settled as soon as it accepts connections.
-  settled: ([endpoint]) => serves(endpoint as Endpoint),
+  settled: ([endpoint]) => acceptsConnections(endpoint as Endpoint),
   setUp: ([first]) => using(connect(first as Endpoint), makeTables),
   clients: clientsOf({ connect: ({ endpoint, options }) => connect(endpoint, options), isRolledBack }),
 });

@@ -49,18 +49,18 @@ class QueueClient implements SystemClient {
   async #open(): Promise<ConfirmChannel> {
     const { connect } = await optionalPackage('amqplib', 'the clients of rabbitmq', () => import('amqplib'));
     const { host, ports, tls } = this.#setting.endpoint;
-    const incarnation = new AbortController();
-    this.#connection = incarnation;
-    const socket = { timeout: connectTimeoutMs, noDelay: true, signal: incarnation.signal, ...tls };
+    const closing = new AbortController();
+    this.#connection = closing;
+    const socket = { timeout: connectTimeoutMs, noDelay: true, signal: closing.signal, ...tls };
     const protocol = tls === undefined ? 'amqp' : 'amqps';
     const connection = await connect({ protocol, hostname: host, port: ports[amqpPort] as number }, socket);
     // Pending requests are rejected separately.
-    const leave = (): void => {
-      if (this.#connection === incarnation) this.close();
+    const onClosed = (): void => {
+      if (this.#connection === closing) this.close();
     };
-    connection.on('error', leave).on('close', leave);
+    connection.on('error', onClosed).on('close', onClosed);
     const channel = await connection.createConfirmChannel();
-    return channel.on('error', leave).on('close', leave);
+    return channel.on('error', onClosed).on('close', onClosed);
   }
 }
 

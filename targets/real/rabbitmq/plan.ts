@@ -26,13 +26,13 @@ function listeners(tls: TlsFiles | undefined): readonly string[] {
     `listeners.ssl.default = ${amqpPort}`,
     `management.ssl.port = ${managementPort}`,
     ...['ssl_options', 'management.ssl'].flatMap((section) =>
-      verifiedBy(tls, '').map(([name, value]) => `${section}.${name} = ${value}`),
+      sslOptions(tls, '').map(([name, value]) => `${section}.${name} = ${value}`),
     ),
   ];
 }
 
 /** Returns options for Erlang's `ssl` module, with each path wrapped in `quote`. */
-const verifiedBy = ({ caFile, certFile, keyFile }: TlsFiles, quote: string) => [
+const sslOptions = ({ caFile, certFile, keyFile }: TlsFiles, quote: string) => [
   ['cacertfile', `${quote}${caFile}${quote}`],
   ['certfile', `${quote}${certFile}${quote}`],
   ['keyfile', `${quote}${keyFile}${quote}`],
@@ -40,8 +40,8 @@ const verifiedBy = ({ caFile, certFile, keyFile }: TlsFiles, quote: string) => [
 ];
 
 /** Returns the TLS configuration for both ends of inter-node connections. */
-function distributionBy(tls: TlsFiles): string {
-  const terms = verifiedBy(tls, '"')
+function distributionConfig(tls: TlsFiles): string {
+  const terms = sslOptions(tls, '"')
     .map((option) => `{${option.join(', ')}}`)
     .join(', ');
   return `[{server, [${terms}]}, {client, [${terms}]}].\n`;
@@ -90,7 +90,7 @@ export function plan({ id, members: nodes, options, tls, programDir }: Placement
       [plugins]: '[rabbitmq_management].\n',
       // In 3.10, the first node retries discovery ten times while it holds the lock that the others wait for.
       [legacyConfiguration]: 'cluster_formation.discovery_retry_interval = 20\n',
-      ...(tls && { [distribution]: distributionBy(tls) }),
+      ...(tls && { [distribution]: distributionConfig(tls) }),
     },
     volumes: [volume],
     // The official image's user cannot write to the volume.

@@ -7,7 +7,7 @@ import type { ClientSetting, SystemClient } from '../../../harness/systems/conta
 import type { Outcome, ServiceOp } from '../../../node-contract/service.ts';
 import { failed, ownNodeFirst, reconnectingClient, tryEach } from '../connections.ts';
 import { preconditionFailed } from '../ops.ts';
-import { ask, connect, type Redis } from './connection.ts';
+import { connect, type Redis, runCommand } from './connection.ts';
 
 export const redisPort = 6379;
 export const sentinelPort = 26379;
@@ -22,13 +22,15 @@ export const hasRedis = ({ role }: InRole): boolean => role !== 'sentinel';
 export const hasSentinel = ({ role }: InRole): boolean => role !== 'redis';
 
 /** Errors that Redis returns before it executes a command. */
-const refusal = /^(READONLY|LOADING|MASTERDOWN|NOREPLICAS|MISCONF|OOM|NOAUTH)\b/;
+const definiteErrors = /^(READONLY|LOADING|MASTERDOWN|NOREPLICAS|MISCONF|OOM|NOAUTH)\b/;
 
 /** Returns the master's address on the nodes' network. Rejects if no Sentinel knows it. */
 const masterOf = (setting: ClientSetting): Promise<string> =>
   tryEach(ownNodeFirst(setting).filter(hasSentinel), 'no Sentinel knows the master', async ({ node }) => {
     const sentinel = setting.reach(`${node}:${sentinelPort}`);
-    return (await ask<readonly string[] | null>(sentinel, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', groupName))?.join(':');
+    return (
+      await runCommand<readonly string[] | null>(sentinel, 'SENTINEL', 'GET-MASTER-ADDR-BY-NAME', groupName)
+    )?.join(':');
   });
 
 async function connectMaster(setting: ClientSetting): Promise<Redis> {
@@ -48,12 +50,12 @@ const waitMs = 1000;
  *
  * @see https://redis.io/docs/latest/commands/WAIT/
  */
-async function replicated(redis: Redis, wanted: number): Promise<Outcome> {
+async function replicated(redis: Redis, required: number): Promise<Outcome> {
   try {
-    const replicas = await redis.wait(wanted, waitMs);
-    return replicas >= wanted
+    const replicas = await redis.wait(required, waitMs);
+    return replicas >= required
       ? { type: 'ok' }
-      : { type: 'info', error: `${replicas} of ${wanted} replicas acknowledged the write` };
+      : { type: 'info', error: `${replicas} of ${required} replicas acknowledged the write` };
   } catch (error) {
     return { type: 'info', error: (error as Error).message };
   }
@@ -77,7 +79,7 @@ const clientFactory =
         return hasWritten && replicas > 0 ? await replicated(redis, replicas) : outcome;
       } catch (error) {
         disconnect();
-        if (refusal.test((error as Error).message)) return failed(error);
+        if (definiteErrors.test((error as Error).message)) return failed(error);
         throw error;
       }
     });

@@ -37,10 +37,14 @@ export async function connect({ host, port, tls }: Reachable): Promise<Redis> {
 }
 
 /** Runs one command on a new connection. */
-export async function ask<Answer>(place: Reachable, command: string, ...words: readonly string[]): Promise<Answer> {
-  const redis = await connect(place);
+export async function runCommand<Answer>(
+  address: Reachable,
+  command: string,
+  ...args: readonly string[]
+): Promise<Answer> {
+  const redis = await connect(address);
   try {
-    return (await redis.call(command, ...words)) as Answer;
+    return (await redis.call(command, ...args)) as Answer;
   } finally {
     redis.disconnect();
   }

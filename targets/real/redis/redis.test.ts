@@ -11,7 +11,7 @@ import { isKnownLimitation } from '../../../harness/systems/guarantees.ts';
 import { reachAmong } from '../../../harness/systems/reach.ts';
 import { freePorts } from '../../../runtime/real/loopback/free-ports.ts';
 import { groupName, redisPort, sentinelPort } from './client.ts';
-import { ask } from './connection.ts';
+import { runCommand } from './connection.ts';
 import { redis } from './system.ts';
 
 const isInstalled = spawnSync('redis-server', ['--version']).status === 0;
@@ -84,10 +84,10 @@ describe.skipIf(!isInstalled)('redis clients', () => {
     expect((await invoke('read')).value).toEqual(expect.arrayContaining([1, 2]));
     const { host, ports } = endpoints[0]!;
     const place = { host, port: ports[redisPort]! };
-    await ask(place, 'REPLICAOF', hosts[1], String(place.port));
+    await runCommand(place, 'REPLICAOF', hosts[1], String(place.port));
     expect(await invoke('add', 3)).toMatchObject({ type: 'fail' });
     expect(await redis.settled!(endpoints, never, {})).toBe(false);
-    await ask(place, 'REPLICAOF', 'NO', 'ONE');
+    await runCommand(place, 'REPLICAOF', 'NO', 'ONE');
   });
 });
 

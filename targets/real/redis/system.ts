@@ -15,7 +15,7 @@ import { defineServer } from '../define-server.ts';
 import { durable, guaranteeing, type Terms, withoutCrashes, withoutFaults } from '../guarantees.ts';
 import { until } from '../until.ts';
 import { groupName, hasRedis, hasSentinel, openRegister, openSet, redisPort, sentinelPort } from './client.ts';
-import { ask } from './connection.ts';
+import { runCommand } from './connection.ts';
 
 const volume = '/data';
 
@@ -90,7 +90,7 @@ export const redis = defineServer({
   plan,
   async version(endpoint) {
     const port = hasRedis(endpoint) ? redisPort : sentinelPort;
-    const info = await ask<string>(reachPort(endpoint, port), 'INFO', 'server');
+    const info = await runCommand<string>(reachPort(endpoint, port), 'INFO', 'server');
     const valkey = /^valkey_version:(\S+)/m.exec(info)?.[1];
     return valkey === undefined ? /^redis_version:(\S+)/m.exec(info)?.[1] : `Valkey ${valkey}`;
   },
@@ -108,16 +108,16 @@ export const redis = defineServer({
     if (master === undefined || masters.some(([address]) => address !== master)) return false;
     const databases = endpoints.filter(hasRedis);
     const roles = await Promise.all(databases.map(askRole));
-    return roles.every(([role, of, , link], i) =>
-      databases[i]?.inside === master ? role === 'master' : of === master && link === 'connected',
+    return roles.every(([role, masterAddress, , link], i) =>
+      databases[i]?.inside === master ? role === 'master' : masterAddress === master && link === 'connected',
     );
   },
   clients: { register: openRegister, set: openSet },
 });
 
 const askSentinel = (endpoint: Endpoint, command: string): Promise<readonly string[]> =>
-  ask(reachPort(endpoint, sentinelPort), 'SENTINEL', command, groupName);
-const askRole = (endpoint: Endpoint): Promise<readonly string[]> => ask(reachPort(endpoint, redisPort), 'ROLE');
+  runCommand(reachPort(endpoint, sentinelPort), 'SENTINEL', command, groupName);
+const askRole = (endpoint: Endpoint): Promise<readonly string[]> => runCommand(reachPort(endpoint, redisPort), 'ROLE');
 
 /** Whether every Sentinel knows all other Sentinels and all replicas. */
 async function isClusterFormed(endpoints: readonly Endpoint[]): Promise<boolean> {
@@ -125,8 +125,8 @@ async function isClusterFormed(endpoints: readonly Endpoint[]): Promise<boolean>
   const replicas = endpoints.filter(hasRedis).length - 1;
   const known = await Promise.all(
     sentinels.map(async (endpoint) => {
-      const words = await askSentinel(endpoint, 'MASTER');
-      const count = (name: string): number => Number(words[words.indexOf(name) + 1]);
+      const fields = await askSentinel(endpoint, 'MASTER');
+      const count = (name: string): number => Number(fields[fields.indexOf(name) + 1]);
       return count('num-slaves') >= replicas && count('num-other-sentinels') >= sentinels.length - 1;
     }),
   );
@@ -144,9 +144,9 @@ function listening(port: number, tls: TlsFiles | undefined): readonly string[] {
 function plan({ role, address, members, options, tls }: Placement): ContainerPlan {
   const master = members[0]?.address as string;
   const quorum = Math.floor(members.filter(hasSentinel).length / 2) + 1;
-  const everywhere = ['bind * -::*', 'protected-mode no', `dir ${volume}`];
-  const ofRedis = [
-    ...everywhere,
+  const commonLines = ['bind * -::*', 'protected-mode no', `dir ${volume}`];
+  const redisLines = [
+    ...commonLines,
     ...listening(redisPort, tls),
     'appendonly yes',
     `appendfsync ${options.appendfsync}`,
@@ -157,8 +157,8 @@ function plan({ role, address, members, options, tls }: Placement): ContainerPla
     'repl-timeout 10',
     ...(address === master ? [] : [`replicaof ${master} ${redisPort}`]),
   ];
-  const ofSentinel = [
-    ...everywhere,
+  const sentinelLines = [
+    ...commonLines,
     ...listening(sentinelPort, tls),
     `sentinel monitor ${groupName} ${master} ${redisPort} ${quorum}`,
     `sentinel down-after-milliseconds ${groupName} 2000`,
@@ -177,7 +177,7 @@ function plan({ role, address, members, options, tls }: Placement): ContainerPla
     },
     entrypoint: ['redis-server'],
     ...(role === undefined ? { processes } : processes[role as keyof typeof processes]),
-    files: { [`${volume}/redis.conf`]: once(ofRedis), [`${volume}/sentinel.conf`]: once(ofSentinel) },
+    files: { [`${volume}/redis.conf`]: once(redisLines), [`${volume}/sentinel.conf`]: once(sentinelLines) },
     volumes: [volume],
   };
 }

@@ -15,14 +15,14 @@ const volume = '/data';
 const configuration = '/conf/redpanda.yaml';
 const listener = 'clients';
 
-function encryptionBy({ keyFile, certFile, caFile }: TlsFiles) {
+function encryptionSettings({ keyFile, certFile, caFile }: TlsFiles) {
   const files = { key_file: keyFile, cert_file: certFile, truststore_file: caFile };
   const mutual = { enabled: true, require_client_auth: true, ...files };
   return { kafka_api_tls: [{ name: listener, ...mutual }], rpc_server_tls: mutual };
 }
 
 export function plan({ address, members, options, tls, programDir }: Placement): ContainerPlan {
-  const ofNode = {
+  const nodeSettings = {
     data_directory: volume,
     // Skips the startup checks of memory and the file system.
     developer_mode: true,
@@ -32,9 +32,9 @@ export function plan({ address, members, options, tls, programDir }: Placement):
     advertised_rpc_api: { address, port: rpcPort },
     kafka_api: [{ name: listener, address: '0.0.0.0', port: clientPort }],
     advertised_kafka_api: [{ name: listener, address, port: clientPort }],
-    ...(tls && encryptionBy(tls)),
+    ...(tls && encryptionSettings(tls)),
   };
-  const ofCluster = {
+  const clusterSettings = {
     auto_create_topics_enabled: true,
     default_topic_replications: 3,
     internal_topic_replication_factor: 3,
@@ -48,8 +48,8 @@ export function plan({ address, members, options, tls, programDir }: Placement):
     command: ['--redpanda-cfg', configuration, '--smp=1', '--memory=1G', '--reserve-memory=0M', '--overprovisioned'],
     // JSON is valid YAML.
     files: {
-      [configuration]: JSON.stringify({ redpanda: ofNode }, null, 2),
-      '/conf/.bootstrap.yaml': JSON.stringify(ofCluster, null, 2),
+      [configuration]: JSON.stringify({ redpanda: nodeSettings }, null, 2),
+      '/conf/.bootstrap.yaml': JSON.stringify(clusterSettings, null, 2),
     },
     volumes: [volume],
     user: '0:0',

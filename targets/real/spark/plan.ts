@@ -76,7 +76,7 @@ const applicationSettings = (options: Placement['options']): Settings => ({
 });
 
 /** The JDK packages that Spark accesses by reflection, and that its launch scripts normally open. */
-const opened = [
+const openedPackages = [
   'java.lang',
   'java.lang.invoke',
   'java.io',
@@ -105,7 +105,7 @@ const sparkProgram = (
   system: 'spark',
   programDir,
   heapMb: 768,
-  main: [...opened.map((name) => `--add-opens=java.base/${name}=ALL-UNNAMED`), main].join(' '),
+  main: [...openedPackages.map((name) => `--add-opens=java.base/${name}=ALL-UNNAMED`), main].join(' '),
   systemProperties: { ...clusterSettings, ...(tls && encrypted), ...settings },
   sources,
   tls,

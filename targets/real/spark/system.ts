@@ -4,7 +4,7 @@ import type { Endpoint } from '../../../harness/systems/container-system.ts';
 import type { Guarantee } from '../../../node-contract/system.ts';
 import { defineServer } from '../define-server.ts';
 import { durable, type Options, type Terms, withoutFaults } from '../guarantees.ts';
-import { askGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
+import { callGateway, gatewayPort, openGateway } from '../hadoop/gateway.ts';
 import { versionOf } from '../hadoop/program.ts';
 import { until } from '../until.ts';
 import { committer, peerPorts, plan, workerWebPort } from './plan.ts';
@@ -68,7 +68,7 @@ export const spark = defineServer({
 async function settled(endpoints: readonly Endpoint[], signal: AbortSignal): Promise<boolean> {
   const driver = endpoints.find(({ role }) => role === 'driver') as Endpoint;
   return (
-    (await askGateway<boolean>(driver, 'settle', signal)) &&
-    (await askGateway<number>(driver, 'executors', signal)) >= endpoints.length - 1
+    (await callGateway<boolean>(driver, 'settle', signal)) &&
+    (await callGateway<number>(driver, 'executors', signal)) >= endpoints.length - 1
   );
 }

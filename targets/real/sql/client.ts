@@ -32,28 +32,28 @@ class TransactionClient implements SystemClient {
 
   async invoke(op: ServiceOp): Promise<Outcome> {
     const readsOnly = isReadOnly(op);
-    let hasAskedToCommit = false;
+    let hasSentCommit = false;
     try {
       const connection = this.#connections.get(readsOnly) ?? (await this.#connect(readsOnly));
       await connection.query('BEGIN');
       const outcome = await this.#perform(op, (...statement) => connection.query(...statement), this.#setting.options);
-      hasAskedToCommit = outcome.type === 'ok';
-      await connection.query(hasAskedToCommit ? 'COMMIT' : 'ROLLBACK');
+      hasSentCommit = outcome.type === 'ok';
+      await connection.query(hasSentCommit ? 'COMMIT' : 'ROLLBACK');
       return outcome;
     } catch (error) {
       if (error instanceof SpecError) throw error;
-      const isCertain = !hasAskedToCommit || readsOnly || this.#access.isRolledBack(error);
+      const isDefinite = !hasSentCommit || readsOnly || this.#access.isRolledBack(error);
       await this.#connections
         .get(readsOnly)
         ?.query('ROLLBACK')
-        .catch(() => this.#leave(readsOnly));
-      return { type: isCertain ? 'fail' : 'info', error: messageOf(error) };
+        .catch(() => this.#disconnect(readsOnly));
+      return { type: isDefinite ? 'fail' : 'info', error: messageOf(error) };
     }
   }
 
   close(): void {
     this.#closed = true;
-    for (const readsOnly of this.#connections.keys()) this.#leave(readsOnly);
+    for (const readsOnly of this.#connections.keys()) this.#disconnect(readsOnly);
   }
 
   async #connect(readsOnly: boolean): Promise<SqlConnection> {
@@ -66,7 +66,7 @@ class TransactionClient implements SystemClient {
     return connection;
   }
 
-  #leave(readsOnly: boolean): void {
+  #disconnect(readsOnly: boolean): void {
     this.#connections.get(readsOnly)?.close();
     this.#connections.delete(readsOnly);
   }

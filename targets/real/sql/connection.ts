@@ -29,9 +29,9 @@ export interface SqlAccess {
 }
 
 /** Runs one statement, closes the connection, and returns the rows. */
-export const askOnce = (connecting: Promise<SqlConnection>, statement: string): Promise<SqlAnswer['rows']> =>
+export const queryOnce = (connecting: Promise<SqlConnection>, statement: string): Promise<SqlAnswer['rows']> =>
   using(connecting, async (connection) => (await connection.query(statement)).rows);
 
 /** Runs a statement that selects one value, on a connection of its own, and returns the value as text. */
-export const askValue = async (connecting: Promise<SqlConnection>, statement: string): Promise<string> =>
-  String(Object.values((await askOnce(connecting, statement))[0] ?? {})[0]);
+export const queryValue = async (connecting: Promise<SqlConnection>, statement: string): Promise<string> =>
+  String(Object.values((await queryOnce(connecting, statement))[0] ?? {})[0]);

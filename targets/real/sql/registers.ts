@@ -50,12 +50,12 @@ export async function register({ f, key, value }: ServiceOp, query: Query, optio
 }
 
 export async function txn({ value }: ServiceOp, query: Query, options: Options = {}): Promise<Outcome> {
-  const done: MicroOp[] = [];
+  const completed: MicroOp[] = [];
   for (const microOp of value as readonly MicroOp[]) {
     const [f, key, argument] = microOp;
     if (f === 'append') await append(query, key, argument, options);
     else if (f === 'w') await set(query, key, argument, options);
-    done.push(f === 'r' ? [f, key, await read(query, key)] : microOp);
+    completed.push(f === 'r' ? [f, key, await read(query, key)] : microOp);
   }
-  return { type: 'ok', value: done };
+  return { type: 'ok', value: completed };
 }

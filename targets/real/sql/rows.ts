@@ -15,8 +15,8 @@ async function insert([key, ids]: Keyed<readonly Json[]>, query: Query): Promise
     const { count } = await query(`SELECT element FROM rows_${table} WHERE id = ?`, id);
     if (count > 0) return preconditionFailed;
   }
-  const place = ids[0] === null ? 1 : 0;
-  await query(`INSERT INTO rows_${rowTables[place]} VALUES (?, ?)`, id, JSON.stringify(ids[place]));
+  const tableIndex = ids[0] === null ? 1 : 0;
+  await query(`INSERT INTO rows_${rowTables[tableIndex]} VALUES (?, ?)`, id, JSON.stringify(ids[tableIndex]));
   return { type: 'ok' };
 }
 
@@ -38,9 +38,9 @@ async function readNumbered(query: Query): Promise<Outcome> {
 }
 
 /** Looks up each row with a separate statement, in the requested order. */
-async function find([key, wanted]: Keyed<readonly Json[]>, query: Query): Promise<Outcome> {
+async function find([key, requested]: Keyed<readonly Json[]>, query: Query): Promise<Outcome> {
   const found: Json[] = [];
-  for (const row of wanted) {
+  for (const row of requested) {
     const statement = 'SELECT element FROM sequenced WHERE id = ? AND element = ?';
     found.push((await query(statement, JSON.stringify(key), JSON.stringify(row))).count > 0 ? row : null);
   }

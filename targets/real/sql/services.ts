@@ -40,10 +40,10 @@ const bank: ExecuteOp = async ({ f, value }, query) => {
     return { type: 'ok', value: Object.fromEntries(rows.map(({ id, balance }) => [id, Number(balance)])) };
   }
   const { from, to, amount } = value as Transfer;
-  const [has, had] = [await balanceOf(from as number, query), await balanceOf(to as number, query)];
-  if (has < amount) return preconditionFailed;
-  await query('UPDATE accounts SET balance = ? WHERE id = ?', has - amount, from as number);
-  await query('UPDATE accounts SET balance = ? WHERE id = ?', had + amount, to as number);
+  const [fromBalance, toBalance] = [await balanceOf(from as number, query), await balanceOf(to as number, query)];
+  if (fromBalance < amount) return preconditionFailed;
+  await query('UPDATE accounts SET balance = ? WHERE id = ?', fromBalance - amount, from as number);
+  await query('UPDATE accounts SET balance = ? WHERE id = ?', toBalance + amount, to as number);
   return { type: 'ok' };
 };
 

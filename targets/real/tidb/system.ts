@@ -10,24 +10,24 @@ import { defineServer } from '../define-server.ts';
 import { durable, type Options } from '../guarantees.ts';
 import { makeDatabase } from '../mysql/database.ts';
 import { guaranteesAt } from '../postgres/guarantees.ts';
-import { askOnce, askValue } from '../sql/connection.ts';
+import { queryOnce, queryValue } from '../sql/connection.ts';
 import { withLostUpdates } from '../sql/guarantees.ts';
 import { clientsOf } from '../sql/services.ts';
 import { connect, connectClient, isRolledBack } from './connection.ts';
 import { pdPeerPort, plan, ports, type Role } from './plan.ts';
 
 function guaranteesWith({ tidb_txn_mode: mode }: Options): readonly Guarantee[] {
-  const ofSnapshots = [
+  const snapshotGuarantees = [
     ...guaranteesAt({ isolation: 'repeatable-read' }, durable),
     { property: 'recovery', ...durable },
   ];
-  return mode === 'pessimistic' ? withLostUpdates(ofSnapshots) : ofSnapshots;
+  return mode === 'pessimistic' ? withLostUpdates(snapshotGuarantees) : snapshotGuarantees;
 }
 
 const servesSql = ({ role }: Endpoint): boolean => role === 'tidb';
 
 /** Finds under-replicated regions. A new cluster keeps all data in one store and cannot yet tolerate losing it. */
-const lackingReplicas =
+const underReplicatedQuery =
   'SELECT region_id FROM information_schema.tikv_region_peers WHERE is_learner = 0 GROUP BY region_id HAVING COUNT(*) < 3';
 
 export const tidb = defineServer({
@@ -55,9 +55,10 @@ export const tidb = defineServer({
   recoveryMs: 120_000,
   plan,
   untested: true,
-  version: async (endpoint) => (servesSql(endpoint) ? askValue(connect(endpoint), 'SELECT VERSION()') : undefined),
+  version: async (endpoint) => (servesSql(endpoint) ? queryValue(connect(endpoint), 'SELECT VERSION()') : undefined),
   // Only SQL servers are probed, because they cannot start without the other nodes.
-  ready: async (endpoint) => !servesSql(endpoint) || (await askOnce(connect(endpoint), lackingReplicas)).length === 0,
+  ready: async (endpoint) =>
+    !servesSql(endpoint) || (await queryOnce(connect(endpoint), underReplicatedQuery)).length === 0,
   setUp: (endpoints) => using(connect(endpoints.find(servesSql) as Endpoint), makeDatabase),
   clients: clientsOf({ connect: connectClient, isRolledBack }),
 });

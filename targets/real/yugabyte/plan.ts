@@ -12,7 +12,7 @@ const volume = '/data';
 
 export function plan({ address, members, options, tls, programDir }: Placement): ContainerPlan {
   const masters = members.map((member) => `${member.address}:${peerPorts.master}`).join(',');
-  const ofBoth = {
+  const commonFlags = {
     fs_data_dirs: volume,
     enable_ysql: true,
     callhome_enabled: false,
@@ -28,8 +28,8 @@ export function plan({ address, members, options, tls, programDir }: Placement):
   const links = (tls === undefined ? [] : [tls.certFile, tls.keyFile]).map(
     (file) => `ln -sf ${file} ${file.replace(/\.\w+$/, `.${address}$&`)}`,
   );
-  const server = (name: keyof typeof peerPorts, own: Parameters<typeof flagsOf>[0]) => {
-    const flags = flagsOf({ ...ofBoth, rpc_bind_addresses: `${address}:${peerPorts[name]}`, ...own });
+  const server = (name: keyof typeof peerPorts, serverFlags: Parameters<typeof flagsOf>[0]) => {
+    const flags = flagsOf({ ...commonFlags, rpc_bind_addresses: `${address}:${peerPorts[name]}`, ...serverFlags });
     return {
       command: [[...links, `exec ${programDir ? '' : '/home/yugabyte/bin/'}yb-${name} ${flags.join(' ')}`].join('\n')],
     };

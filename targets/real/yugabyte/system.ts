@@ -9,7 +9,7 @@ import { defineServer } from '../define-server.ts';
 import { clockFaults, type Options, withoutPowerFailure } from '../guarantees.ts';
 import { connect as connectPostgres, isolationOption } from '../postgres/connection.ts';
 import { guaranteesAt } from '../postgres/guarantees.ts';
-import { askValue } from '../sql/connection.ts';
+import { queryValue } from '../sql/connection.ts';
 import { whileClocksAgree } from '../sql/guarantees.ts';
 import { clientsOf } from '../sql/services.ts';
 import { makeTables } from '../sql/tables.ts';
@@ -21,8 +21,8 @@ const unsynced = {
 };
 
 function guaranteesWith(options: Options): readonly Guarantee[] {
-  const kept = options.durable_wal_write === 'false' ? unsynced : whileClocksAgree;
-  return [...guaranteesAt(options, kept), { property: 'recovery', ...kept }];
+  const durability = options.durable_wal_write === 'false' ? unsynced : whileClocksAgree;
+  return [...guaranteesAt(options, durability), { property: 'recovery', ...durability }];
 }
 
 const connect = (endpoint: Endpoint, options?: Options) =>
@@ -57,7 +57,7 @@ export const yugabyte = defineServer({
   recoveryMs: 120_000,
   plan,
   untested: true,
-  version: (endpoint) => askValue(connect(endpoint), 'SHOW server_version'),
+  version: (endpoint) => queryValue(connect(endpoint), 'SHOW server_version'),
   ready: (endpoint) => using(connect(endpoint), async () => true),
   setUp: ([first]) => using(connect(first as Endpoint), makeTables),
   clients: clientsOf({ connect: ({ endpoint, options }) => connect(endpoint, options), isRolledBack }),

@@ -19,14 +19,14 @@ export interface Call {
 /** Executes an op. A `Refused` becomes `fail`. Any other rejection becomes `info`, or `fail` for a read. */
 export type ExecuteOp = (op: ServiceOp, call: Call) => Promise<Outcome>;
 
-export const placeOf = (endpoint: Endpoint) => reachPort(endpoint, clientPort);
+export const addressOf = (endpoint: Endpoint) => reachPort(endpoint, clientPort);
 
 export const clientFactory =
   (perform: ExecuteOp) =>
   ({ endpoint, options }: ClientSetting): SystemClient =>
     reconnectingClient(
       {
-        open: () => Session.open(placeOf(endpoint)),
+        open: () => Session.open(addressOf(endpoint)),
         isOpen: ({ isOpen }) => isOpen,
         close: (session) => session.close(),
       },

@@ -18,27 +18,27 @@ const numberOf = (name: string): number => Number(name.slice(-10));
 const ownerOf = (name: string): string => name.slice(0, -11);
 
 /** Returns the holder's znode, followed by those of clients that are about to give up. */
-async function tries(lock: string, { session }: Call): Promise<readonly string[]> {
+async function contendersOf(lock: string, { session }: Call): Promise<readonly string[]> {
   const names = await session.children(lock);
   return names.toSorted((a, b) => numberOf(a) - numberOf(b));
 }
 
 async function acquire(lock: string, client: unknown, call: Call): Promise<Outcome> {
   const { session } = call;
-  const mine = await session.create(`${lock}/${nameOf(client)}-`, { isSequential: true });
+  const clientZnode = await session.create(`${lock}/${nameOf(client)}-`, { isSequential: true });
   // The server has applied everything up to this znode, so it can only have missed deletions.
-  const [holder] = await tries(lock, call);
-  if (mine === `${lock}/${holder}`) return { type: 'ok', value: { client, token: numberOf(mine) } };
-  await isRefused('noNode', session.delete(mine));
+  const [holder] = await contendersOf(lock, call);
+  if (clientZnode === `${lock}/${holder}`) return { type: 'ok', value: { client, token: numberOf(clientZnode) } };
+  await isRefused('noNode', session.delete(clientZnode));
   return preconditionFailed;
 }
 
 async function release(lock: string, client: unknown, call: Call): Promise<Outcome> {
-  const names = await tries(lock, call);
-  const mine = names.filter((name) => ownerOf(name) === nameOf(client));
+  const names = await contendersOf(lock, call);
+  const clientZnode = names.filter((name) => ownerOf(name) === nameOf(client));
   // Delete the holder's znode last, so that none of the client's other attempts acquires the lock.
-  for (const name of mine.toReversed()) await isRefused('noNode', call.session.delete(`${lock}/${name}`));
-  return mine.length > 0 && mine[0] === names[0] ? { type: 'ok' } : preconditionFailed;
+  for (const name of clientZnode.toReversed()) await isRefused('noNode', call.session.delete(`${lock}/${name}`));
+  return clientZnode.length > 0 && clientZnode[0] === names[0] ? { type: 'ok' } : preconditionFailed;
 }
 
 export const openLock = clientFactory(async ({ f, key, value }, call) => {

@@ -2,11 +2,11 @@
 
 import { preconditionFailed } from '../ops.ts';
 import { beforeRead, type Call, clientFactory, pathOf } from './client.ts';
-import { type Found, isRefused, missing } from './session.ts';
+import { ignoreMissing, isRefused, type Znode } from './session.ts';
 
-async function find(path: string, call: Call): Promise<Found | undefined> {
+async function find(path: string, call: Call): Promise<Znode | undefined> {
   await beforeRead(path, call);
-  return call.session.get(path).catch(missing);
+  return call.session.get(path).catch(ignoreMissing);
 }
 
 async function write(path: string, data: string, { session }: Call): Promise<void> {

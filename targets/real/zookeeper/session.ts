@@ -35,14 +35,14 @@ export class Refused extends Error {
   }
 }
 
-export interface Found {
+export interface Znode {
   readonly data: string;
   /** The number of times that the data has been set since the znode was created. */
   readonly version: number;
 }
 
 const string = (value: string): Buffer => sized(Buffer.from(value));
-const no = Buffer.from([0]);
+const falseByte = Buffer.from([0]);
 const anyVersion = -1;
 /** An ACL that grants every permission to everyone. */
 const openToAll = Buffer.concat([int(1), int(31), string('world'), string('anyone')]);
@@ -51,12 +51,12 @@ export class Session extends FramedConnection {
   #requests = 0;
 
   /** Opens a session, or rejects without having sent an op. */
-  static async open(place: Reachable): Promise<Session> {
-    const connection = new Session(await openSocket(place));
+  static async open(address: Reachable): Promise<Session> {
+    const connection = new Session(await openSocket(address));
     const timer = setTimeout(() => connection.close(), beginTimeoutMs);
     try {
       // Session id 0 requests a new session.
-      await connection.send(int(0), long(0n), int(sessionTimeoutMs), long(0n), sized(Buffer.alloc(16)), no);
+      await connection.send(int(0), long(0n), int(sessionTimeoutMs), long(0n), sized(Buffer.alloc(16)), falseByte);
       return connection;
     } catch (error) {
       connection.close();
@@ -72,15 +72,15 @@ export class Session extends FramedConnection {
    */
   async create(path: string, { isSequential = false, data = '' } = {}): Promise<string> {
     const flags = int(isSequential ? 2 : 0);
-    return (await this.#ask('create', string(path), string(data), openToAll, flags)).sized().toString();
+    return (await this.#request('create', string(path), string(data), openToAll, flags)).sized().toString();
   }
 
   async delete(path: string): Promise<void> {
-    await this.#ask('delete', string(path), int(anyVersion));
+    await this.#request('delete', string(path), int(anyVersion));
   }
 
-  async get(path: string): Promise<Found> {
-    const reply = await this.#ask('getData', string(path), no);
+  async get(path: string): Promise<Znode> {
+    const reply = await this.#request('getData', string(path), falseByte);
     const data = reply.sized().toString();
     // Skip the zxids and times of creation and modification.
     reply.take(32);
@@ -88,20 +88,20 @@ export class Session extends FramedConnection {
   }
 
   async set(path: string, data: string, version = anyVersion): Promise<void> {
-    await this.#ask('setData', string(path), string(data), int(version));
+    await this.#request('setData', string(path), string(data), int(version));
   }
 
   async children(path: string): Promise<readonly string[]> {
-    const reply = await this.#ask('getChildren', string(path), no);
+    const reply = await this.#request('getChildren', string(path), falseByte);
     return reply.list(() => reply.sized().toString());
   }
 
   /** Makes the server catch up with its leader. No quorum confirms that the leader is still current. */
   async sync(path: string): Promise<void> {
-    await this.#ask('sync', string(path));
+    await this.#request('sync', string(path));
   }
 
-  async #ask(op: keyof typeof opCodes, ...fields: readonly Buffer[]): Promise<Reader> {
+  async #request(op: keyof typeof opCodes, ...fields: readonly Buffer[]): Promise<Reader> {
     this.#requests += 1;
     const reply = await this.send(int(this.#requests), int(opCodes[op]), ...fields);
     const request = reply.int();
@@ -116,14 +116,14 @@ export class Session extends FramedConnection {
 }
 
 /** A rejection handler that maps a missing znode to undefined and rethrows other errors. */
-export function missing(error: unknown): undefined {
+export function ignoreMissing(error: unknown): undefined {
   if (!(error instanceof Refused && error.reason === 'noNode')) throw error;
 }
 
-/** Whether `done` was refused for `reason`. Rethrows other errors. */
-export async function isRefused(reason: Refusal, done: Promise<unknown>): Promise<boolean> {
+/** Whether `request` was refused for `reason`. Rethrows other errors. */
+export async function isRefused(reason: Refusal, request: Promise<unknown>): Promise<boolean> {
   try {
-    await done;
+    await request;
     return false;
   } catch (error) {
     if (error instanceof Refused && error.reason === reason) return true;

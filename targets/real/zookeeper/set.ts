@@ -1,13 +1,13 @@
 /** Sets, each stored as a znode with one child per element. */
 import { beforeRead, clientFactory, nameOf, pathOf } from './client.ts';
-import { isRefused, missing } from './session.ts';
+import { ignoreMissing, isRefused } from './session.ts';
 
 export const openSet = clientFactory(async ({ f, key, value }, call) => {
   const { session } = call;
   const path = pathOf('set', key);
   if (f === 'read') {
     await beforeRead(path, call);
-    const names = (await session.children(path).catch(missing)) ?? [];
+    const names = (await session.children(path).catch(ignoreMissing)) ?? [];
     return { type: 'ok', value: names.map((name) => JSON.parse(decodeURIComponent(name))) };
   }
   const add = () => isRefused('nodeExists', session.create(`${path}/${nameOf(value)}`));

@@ -19,7 +19,7 @@ import { openSocket } from '../framed/socket.ts';
 import { durable, guaranteeing, never, type Options, type Terms, withoutMessageDelay } from '../guarantees.ts';
 import { imageOfJars, jarsIn } from '../java/jars.ts';
 import { javaCommand, javaFiles, javaInstallation } from '../java/java.ts';
-import { clientPort, placeOf } from './client.ts';
+import { addressOf, clientPort } from './client.ts';
 import { openLock } from './lock.ts';
 import { openRegister } from './register.ts';
 import { Session } from './session.ts';
@@ -119,11 +119,11 @@ export const zookeeper = defineServer({
 
 /** Resolves when a server has caught up with its leader. Opening the session also proves that there is a quorum. */
 const catchUp = (endpoint: Endpoint): Promise<void> =>
-  using(Session.open(placeOf(endpoint)), (session) => session.sync('/'));
+  using(Session.open(addressOf(endpoint)), (session) => session.sync('/'));
 
 /** Queries a server with the four-letter command `srvr`. */
 async function statusOf(endpoint: Endpoint, signal: AbortSignal) {
-  const socket = addAbortSignal(signal, await openSocket(placeOf(endpoint)));
+  const socket = addAbortSignal(signal, await openSocket(addressOf(endpoint)));
   socket.write('srvr');
   const answer = await text(socket);
   return {
