@@ -14,7 +14,7 @@ export interface CachedScript<Exports> {
   save(): void;
 }
 
-interface CachePlace {
+interface CacheLocation {
   readonly folder: string;
   /** Runs with the same name share a cache. */
   readonly name: string;
@@ -61,7 +61,7 @@ export function cacheModules(file: string, folder: string): void {
  */
 export function loadScript<Exports>(
   file: string,
-  { folder, name }: CachePlace,
+  { folder, name }: CacheLocation,
   imports: Imports = {},
 ): CachedScript<Exports> {
   const fs = process.getBuiltinModule('node:fs');
@@ -90,15 +90,15 @@ export function loadScript<Exports>(
     const code = script.createCachedData();
     const header = Buffer.alloc(headerLength, hash, 'latin1');
     header.writeDoubleLE(cpuS, hashLength);
-    const partial = `${cacheFile}.${process.pid}`;
-    const opened = fs.openSync(partial, 'wx', 0o644);
+    const temporaryFile = `${cacheFile}.${process.pid}`;
+    const descriptor = fs.openSync(temporaryFile, 'wx', 0o644);
     try {
-      fs.writeFileSync(opened, Buffer.concat([header, code, code]));
-      fs.fsyncSync(opened);
-      fs.renameSync(partial, cacheFile);
+      fs.writeFileSync(descriptor, Buffer.concat([header, code, code]));
+      fs.fsyncSync(descriptor);
+      fs.renameSync(temporaryFile, cacheFile);
     } finally {
-      fs.closeSync(opened);
-      fs.rmSync(partial, { force: true });
+      fs.closeSync(descriptor);
+      fs.rmSync(temporaryFile, { force: true });
     }
   };
 

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { applied, codeBlocks } from '../dev/docs/code-blocks.ts';
+import { applyBlock, codeBlocks } from '../dev/docs/code-blocks.ts';
 import { pages, readPage, root } from '../dev/docs/pages.ts';
 import { sampled } from '../dev/testing/cases.ts';
 import { commandNames } from '../engine/command-names.ts';
@@ -62,8 +62,8 @@ async function follow(page) {
     if (block.file !== undefined) {
       const path = join(cwd, block.file);
       mkdirSync(dirname(path), { recursive: true });
-      writeFileSync(path, applied(block, existsSync(path) ? readFileSync(path, 'utf8') : ''));
-    } else if (block.language === 'text' && block.isAttached && output !== undefined) {
+      writeFileSync(path, applyBlock(block, existsSync(path) ? readFileSync(path, 'utf8') : ''));
+    } else if (block.language === 'text' && block.followsBlock && output !== undefined) {
       for (const part of block.text.split('…')) expect(normalized(output), where).toContain(normalized(part));
     }
     output = undefined;

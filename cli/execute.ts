@@ -10,8 +10,8 @@ import { failureClasses } from '../harness/diagnostics/failures.ts';
 import { maskSecrets } from '../harness/secrets.ts';
 import { displayText } from '../history/display.ts';
 import { type ExitCode, exitCodes } from './exit.ts';
-import { createProgram, type Dispatch, expandShortForm, testsProgram } from './parsing/program.ts';
-import { refusalOf } from './parsing/refusal.ts';
+import { createProgram, type Dispatch, expandShortForm, hasBinFlag } from './parsing/program.ts';
+import { badInputOf } from './parsing/refusal.ts';
 import { annotate, isOnGithub } from './terminal/annotations.ts';
 
 type Commands = {
@@ -61,27 +61,27 @@ const explainedErrors = new Set(['StoreFailed', 'DiskFull', ...Object.keys(failu
 /**
  * Matches lines that GitHub would execute as workflow commands. An error can quote a node's log, which must stay text.
  */
-const commandsOfGithub = /^\s*(?=::|##\[)/gm;
+const githubCommandPrefix = /^\s*(?=::|##\[)/gm;
 
-function printError(given: string): void {
+function printError(rawText: string): void {
   // Escape control characters in the user's text, but keep its line breaks.
-  const text = maskSecrets(given).replace(/[^\t\r\n]+/g, displayText);
-  process.stderr.write(`ftest: ${isOnGithub() ? text.replaceAll(commandsOfGithub, '| ') : text}\n`);
+  const text = maskSecrets(rawText).replace(/[^\t\r\n]+/g, displayText);
+  process.stderr.write(`ftest: ${isOnGithub() ? text.replaceAll(githubCommandPrefix, '| ') : text}\n`);
   annotate([{ message: `ftest: ${text}` }]);
 }
 
 /** Whether the error or one of its causes reports that file descriptors ran out. */
-const isShortOfFiles = (error: unknown): boolean =>
-  error instanceof Error && (/\bE[MN]FILE\b/.test(error.message) || isShortOfFiles(error.cause));
+const isOutOfFileDescriptors = (error: unknown): boolean =>
+  error instanceof Error && (/\bE[MN]FILE\b/.test(error.message) || isOutOfFileDescriptors(error.cause));
 
 /** Prints an error and returns its exit code. */
-export function codeOfFailure(error: unknown): ExitCode {
+export function reportFailure(error: unknown): ExitCode {
   const { name, message } = error instanceof Error ? error : new Error(String(error));
   if (badInputErrors.has(name)) {
     printError(message);
     return exitCodes.badInput;
   }
-  if (isShortOfFiles(error)) {
+  if (isOutOfFileDescriptors(error)) {
     printError('too many open files: raise the limit, for example with ulimit -n 1024');
     return exitCodes.harnessFailed;
   }
@@ -97,21 +97,21 @@ export function codeOfFailure(error: unknown): ExitCode {
 export async function execute(args: readonly string[], onError?: (error: unknown) => void): Promise<ExitCode> {
   const fail = (error: unknown): ExitCode => {
     onError?.(error);
-    return codeOfFailure(error);
+    return reportFailure(error);
   };
   let code: ExitCode = exitCodes.valid;
   const words = expandShortForm(args);
   const dispatch: Dispatch = async (command, commandArguments, options) => {
     code = await commands[command](commandArguments, options);
   };
-  const create = (name?: string) => createProgram(version, dispatch, name, testsProgram(words));
+  const create = (name?: string) => createProgram(version, dispatch, name, hasBinFlag(words));
   if (words.length === 0) {
     process.stderr.write(create().helpInformation());
     return exitCodes.badInput;
   }
-  const [name = '', about = 'help'] = words;
-  if (name === 'help' && !commandNames.includes(about)) {
-    return fail(BadInput.unknownName(unknownName('command', about, commandNames)));
+  const [name = '', helpTopic = 'help'] = words;
+  if (name === 'help' && !commandNames.includes(helpTopic)) {
+    return fail(BadInput.unknownName(unknownName('command', helpTopic, commandNames)));
   }
   const program = create(name);
   for (const command of [program, ...program.commands]) {
@@ -123,6 +123,6 @@ export async function execute(args: readonly string[], onError?: (error: unknown
   } catch (error) {
     if (error instanceof Error && 'delegatedCode' in error) return error.delegatedCode as ExitCode;
     if (!(error instanceof CommanderError)) return fail(error);
-    return error.exitCode === 0 ? exitCodes.valid : fail(refusalOf(error, name, create()));
+    return error.exitCode === 0 ? exitCodes.valid : fail(badInputOf(error, name, create()));
   }
 }

@@ -6,7 +6,7 @@ import type { ExitCode } from './exit.ts';
 import { flushOutput, tolerateClosedPipes } from './terminal/output.ts';
 
 /** `exitCodes.harnessFailed`. This file imports as little as possible, because an import that fails exits with 1. */
-const failed = 255;
+const harnessFailedCode = 255;
 let hasResult = false;
 
 /** Exits after stdout and stderr have been flushed. */
@@ -17,9 +17,9 @@ function exit(code: ExitCode): void {
 }
 
 /** Exit codes up to 2 are verdicts, so a Node crash or a `process.exit()` in the user's config must not produce one. */
-function refuseVerdict(code: number): void {
+function failOnEarlyExit(code: number): void {
   if (hasResult || Number(process.exitCode ?? code) > 2) return;
-  process.exitCode = failed;
+  process.exitCode = harnessFailedCode;
   process.stderr.write(`ftest: the process ended before there was a verdict (Node ${process.versions.node})\n`);
 }
 
@@ -35,8 +35,8 @@ async function load([command, ...args]: readonly string[]): Promise<Program> {
   if (name !== undefined && process.env.FTEST_DEBUG !== '1') {
     // Each format has its own reader, and a cache holds only the code that has run.
     const format = /\.(jsonl?|edn|csv|txt|log)(?: |$)/.exec(args.join(' '))?.[1] ?? 'other';
-    const place = { folder, name: name === 'check' ? `check-${format}` : name };
-    const script = loadScript<Program>(fileURLToPath(new URL(`${name}.cjs`, import.meta.url)), place, {
+    const cacheLocation = { folder, name: name === 'check' ? `check-${format}` : name };
+    const script = loadScript<Program>(fileURLToPath(new URL(`${name}.cjs`, import.meta.url)), cacheLocation, {
       './commands/check/check.js': () => import('./commands/check/check.ts'),
       './commands/run.js': () => import('./commands/run.ts'),
       '../reports/terminal/live.js': () => import('../reports/terminal/live.tsx'),
@@ -49,20 +49,20 @@ async function load([command, ...args]: readonly string[]): Promise<Program> {
   return import('./execute.ts');
 }
 
-async function run({ codeOfFailure, execute }: Program): Promise<void> {
-  process.on('uncaughtException', (error) => process.exit(codeOfFailure(error)));
-  process.on('unhandledRejection', (error) => process.exit(codeOfFailure(error)));
+async function run({ reportFailure, execute }: Program): Promise<void> {
+  process.on('uncaughtException', (error) => process.exit(reportFailure(error)));
+  process.on('unhandledRejection', (error) => process.exit(reportFailure(error)));
   exit(await execute(process.argv.slice(2)));
 }
 
-async function refuseToStart(error: Error): Promise<void> {
+async function reportLoadFailure(error: Error): Promise<void> {
   const { readFileSync, writeSync } = await import('node:fs');
   const { engines } = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8'));
   const supported = `It needs Node ${engines.node}, and this is ${process.versions.node}`;
   writeSync(2, `ftest: could not be loaded: ${error.message}. ${supported}.\n`);
-  process.exit(failed);
+  process.exit(harnessFailedCode);
 }
 
-process.on('exit', refuseVerdict);
+process.on('exit', failOnEarlyExit);
 tolerateClosedPipes();
-void load(process.argv.slice(2)).then(run, refuseToStart);
+void load(process.argv.slice(2)).then(run, reportLoadFailure);

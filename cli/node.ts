@@ -22,7 +22,8 @@ async function start(args: readonly string[]): Promise<void> {
   );
   const config = args.find((arg) => arg.startsWith(configFlag))?.slice(configFlag.length);
   const system =
-    registered(targets.values()).get(target) ?? (config === undefined ? undefined : await ownSystem(target, config));
+    registered(targets.values()).get(target) ??
+    (config === undefined ? undefined : await loadCustomTarget(target, config));
   if (system?.kind !== 'state-machine')
     throw new Error(`unknown target ${target}: expected one of ${[...targets.keys()].join(', ')}`);
   const choices = { service: service as ServiceName, bug, options: readTargetOptions(system, options) };
@@ -32,7 +33,7 @@ async function start(args: readonly string[]): Promise<void> {
 }
 
 /** Loads a custom target. The import is lazy because built-in targets need neither the registry nor a compiler. */
-async function ownSystem(target: string, path: string): Promise<RegisteredSystem | undefined> {
+async function loadCustomTarget(target: string, path: string): Promise<RegisteredSystem | undefined> {
   const { findConfig } = await import('../engine/config/config.ts');
   return registered((await findConfig(path))?.targets ?? []).get(target);
 }

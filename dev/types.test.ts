@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 import { contentOf, fileNames } from '../cli/commands/init/init-files.ts';
-import { applied, codeBlocks } from './docs/code-blocks.ts';
+import { applyBlock, codeBlocks } from './docs/code-blocks.ts';
 import { pages } from './docs/pages.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -63,7 +63,7 @@ function blocksOf(page: string): [string, string][] {
   const files = new Map<string, string>();
   for (const block of codeBlocks(page).filter(({ language }) => ['js', 'ts', 'diff'].includes(language))) {
     const path = `${page}/${block.file ?? `${block.line}/block.ts`}`;
-    files.set(path, applied(block, files.get(path)));
+    files.set(path, applyBlock(block, files.get(path)));
   }
   return [...files];
 }

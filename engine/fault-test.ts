@@ -48,7 +48,7 @@ export async function describeFailure<State, Config, B extends Body, D extends D
     failure = await run({ ...test, seed: unknown.seed, store });
   const expected = `expected a valid run, but it is ${all.valid === false ? 'invalid' : 'unknown'}:`;
   if (failure === undefined) {
-    return `${expected}\n\n${renderSeeds({ ...all, asked: runs, keepGoing: false, isStrict: test.strict === true }, plain)}`;
+    return `${expected}\n\n${renderSeeds({ ...all, requestedRuns: runs, keepGoing: false, isStrict: test.strict === true }, plain)}`;
   }
 
   const { results } = failure;

@@ -12,11 +12,11 @@ export interface NodeView {
   readonly id: string;
   readonly condition: 'running' | 'paused' | 'down';
   /** The node's self-description after its latest step, or undefined before its first. */
-  readonly now: NodeStatus | undefined;
+  readonly status: NodeStatus | undefined;
   /** The names of the pending timers. */
   readonly timers: readonly string[];
   /** The node's storage, including unsynced writes. */
-  readonly written: Durable;
+  readonly storage: Durable;
 }
 
 export interface InFlightMessage extends MessageAt {
@@ -33,7 +33,7 @@ export interface ClusterView {
 interface Node {
   readonly id: string;
   condition: NodeView['condition'];
-  now: NodeStatus | undefined;
+  status: NodeStatus | undefined;
   timers: Set<string>;
   image: DurableImage;
 }
@@ -41,9 +41,9 @@ interface Node {
 /** Replays a tape incrementally. Seeking forward applies only the new events; seeking backward starts over. */
 export class ClusterReader {
   readonly #tape: Tape;
-  #read = 0;
+  #eventsApplied = 0;
   #nodes: readonly Node[] = [];
-  #cut: readonly Link[] = [];
+  #blockedLinks: readonly Link[] = [];
   #view: ClusterView | undefined;
 
   constructor(tape: Tape) {
@@ -52,24 +52,25 @@ export class ClusterReader {
 
   /** Returns the cluster's state after the event at index `cursor`. */
   at(cursor: number): ClusterView {
-    if (this.#view !== undefined && cursor === this.#read - 1) return this.#view;
-    if (this.#read === 0 || cursor < this.#read - 1) this.#rewind();
-    for (; this.#read <= cursor; this.#read++) this.#apply(this.#tape.events[this.#read] as TapeEvent);
+    if (this.#view !== undefined && cursor === this.#eventsApplied - 1) return this.#view;
+    if (this.#eventsApplied === 0 || cursor < this.#eventsApplied - 1) this.#rewind();
+    for (; this.#eventsApplied <= cursor; this.#eventsApplied++)
+      this.#apply(this.#tape.events[this.#eventsApplied] as TapeEvent);
     this.#view = {
-      nodes: this.#nodes.map(({ image, timers, ...node }) => ({ ...node, timers: [...timers], written: image.read() })),
-      cut: this.#cut,
+      nodes: this.#nodes.map(({ image, timers, ...node }) => ({ ...node, timers: [...timers], storage: image.read() })),
+      cut: this.#blockedLinks,
       inFlight: inFlightAt(this.#tape.flights, cursor),
     };
     return this.#view;
   }
 
   #rewind(): void {
-    this.#read = 0;
-    this.#cut = [];
+    this.#eventsApplied = 0;
+    this.#blockedLinks = [];
     this.#nodes = this.#tape.test.nodeIds.map((id) => ({
       id,
       condition: 'down',
-      now: undefined,
+      status: undefined,
       timers: new Set(),
       image: new DurableImage(),
     }));
@@ -86,8 +87,8 @@ export class ClusterReader {
       this.#node(node).condition = role === 'down' || role === 'paused' ? role : 'running';
     } else if (event.is === 'line' && isFaultOp(event.op)) {
       const fault = event.op.value;
-      if (fault.f === 'partition') this.#cut = fault.cut;
-      if (fault.f === 'heal') this.#cut = [];
+      if (fault.f === 'partition') this.#blockedLinks = fault.cut;
+      if (fault.f === 'heal') this.#blockedLinks = [];
       // The node may run for a few more milliseconds, but is shown as down immediately.
       if (fault.f === 'kill') for (const id of fault.nodes) this.#node(id).condition = 'down';
     }
@@ -95,7 +96,7 @@ export class ClusterReader {
 
   #applyStep({ node: id, event, effects, role, term, primary, progress }: NodeStep): void {
     const node = this.#node(id);
-    node.now = { role, term, primary, progress };
+    node.status = { role, term, primary, progress };
     if (event.type === 'start') {
       node.condition = 'running';
       node.timers = new Set();
@@ -120,13 +121,13 @@ function imageOf({ values, logs }: Durable): DurableImage {
 }
 
 function inFlightAt(flights: readonly Flight[], cursor: number): readonly InFlightMessage[] {
-  const places = new Map<string, number>();
+  const countsByKind = new Map<string, number>();
   return flights.flatMap((flight) => {
     if (flight.from > cursor || flight.to <= cursor) return [];
     const { src: from, dest: to, body } = flight.message;
     const kind = `${from}>${to} ${body.type}`;
-    const place = (places.get(kind) ?? 0) + 1;
-    places.set(kind, place);
+    const place = (countsByKind.get(kind) ?? 0) + 1;
+    countsByKind.set(kind, place);
     return from === to ? [] : [{ flight, from, to, type: body.type, place }];
   });
 }

@@ -22,8 +22,8 @@ export function loadCustomParts(): CustomParts {
   if (code === undefined) return {};
   const loaded = new Map<string, { exports: object }>([['ftest', { exports: browserExports }]]);
   const load = (name: string): object => {
-    const known = loaded.get(name);
-    if (known !== undefined) return known.exports;
+    const cachedModule = loaded.get(name);
+    if (cachedModule !== undefined) return cachedModule.exports;
     const module = { exports: {} };
     loaded.set(name, module);
     code.files[name]?.(module.exports, load, module);

@@ -5,9 +5,9 @@ import { displayText } from '../history/display.ts';
 import { element } from '../reports/client/elements.ts';
 import { inflate } from '../reports/client/run.ts';
 import { describeTapeEvent } from './event-text.ts';
-import { type Act, Play, type Stop } from './play.ts';
+import { type Act, Play, type StepUnit } from './play.ts';
 import { changeList, commandOf, describeDigest, save } from './view/changes.ts';
-import { show } from './view/controls.ts';
+import { replaceContent } from './view/controls.ts';
 import { exactTime, keyEventList, keyEventsOf, nearbyEvents, stepDetails } from './view/events.ts';
 import { messageList } from './view/messages.ts';
 import { faultForm, nodeCards } from './view/nodes.ts';
@@ -18,7 +18,7 @@ import { headline } from './view/verdict.ts';
 const playEveryMs = 350;
 
 /** The initial data embedded in the page. */
-export interface Opened {
+export interface InitialData {
   readonly spec: TestSpec;
   /** The digest of the stored history, if the page was generated from a stored run. */
   readonly sha256?: string;
@@ -27,14 +27,14 @@ export interface Opened {
 class Page {
   #play: Play;
   #keyEvents: readonly number[] = [];
-  readonly #stored: string | undefined;
+  readonly #storedDigest: string | undefined;
   #isBusy = false;
-  #playing: ReturnType<typeof setInterval> | undefined;
+  #playTimer: ReturnType<typeof setInterval> | undefined;
 
-  /** @param stored The digest of the stored history. */
-  constructor(play: Play, stored: string | undefined) {
+  /** @param storedDigest The digest of the stored history. */
+  constructor(play: Play, storedDigest: string | undefined) {
     this.#play = play;
-    this.#stored = stored;
+    this.#storedDigest = storedDigest;
     this.#mountControls();
     this.#load(play);
   }
@@ -43,18 +43,18 @@ class Page {
     this.#play = play;
     this.#keyEvents = keyEventsOf(play);
     this.#draw();
-    show('changes', changeList(play, this.#act));
+    replaceContent('changes', changeList(play, this.#edit));
     setText('command', commandOf(play));
-    void describeDigest(play, this.#stored).then((words) => setText('digest', words));
+    void describeDigest(play, this.#storedDigest).then((digestText) => setText('digest', digestText));
   }
 
-  readonly #go = (cursor: number): void => {
+  readonly #seek = (cursor: number): void => {
     this.#play.cursor = cursor;
     this.#draw();
   };
 
   /** Applies a change and reruns the simulation. */
-  readonly #act: Act = (change) => {
+  readonly #edit: Act = (change) => {
     if (this.#isBusy) return;
     this.#isBusy = true;
     this.#pause();
@@ -73,31 +73,31 @@ class Page {
     );
   };
 
-  #step(stop: Stop, direction: 1 | -1): void {
+  #step(stop: StepUnit, direction: 1 | -1): void {
     const next = this.#play.next(stop, direction);
-    if (next !== undefined) this.#go(next);
+    if (next !== undefined) this.#seek(next);
     else this.#pause();
   }
 
   #pause(): void {
-    clearInterval(this.#playing);
-    this.#playing = undefined;
+    clearInterval(this.#playTimer);
+    this.#playTimer = undefined;
     setText('play', 'Play');
   }
 
   #mountControls(): void {
     for (const button of document.querySelectorAll<HTMLButtonElement>('[data-stop]')) {
       const { stop, back } = button.dataset;
-      button.addEventListener('click', () => this.#step(stop as Stop, back === undefined ? 1 : -1));
+      button.addEventListener('click', () => this.#step(stop as StepUnit, back === undefined ? 1 : -1));
     }
-    document.getElementById('breach')?.addEventListener('click', () => this.#go(this.#play.violation?.at ?? 0));
+    document.getElementById('breach')?.addEventListener('click', () => this.#seek(this.#play.violation?.at ?? 0));
     document.getElementById('play')?.addEventListener('click', () => {
-      if (this.#playing !== undefined) return this.#pause();
-      this.#playing = setInterval(() => this.#step('step', 1), playEveryMs);
+      if (this.#playTimer !== undefined) return this.#pause();
+      this.#playTimer = setInterval(() => this.#step('step', 1), playEveryMs);
       setText('play', 'Pause');
     });
     const slider = document.getElementById('time') as HTMLInputElement;
-    slider.addEventListener('input', () => this.#go(this.#play.indexAt(Number(slider.value) * 1e6)));
+    slider.addEventListener('input', () => this.#seek(this.#play.indexAt(Number(slider.value) * 1e6)));
     document.getElementById('save')?.addEventListener('click', () => setStatus(`Saved as ${save(this.#play)}`));
     addEventListener('keydown', (event) => {
       const direction = event.key === 'ArrowRight' ? 1 : event.key === 'ArrowLeft' ? -1 : undefined;
@@ -114,15 +114,15 @@ class Page {
     showVerdict(play);
     showTime(play);
     if (event !== undefined) setStatus(describeTapeEvent(event, play.tape));
-    show('picture', picture(play));
-    show('around', nearbyEvents(play, this.#go), stepDetails(play));
-    show('moments', keyEventList(play, this.#keyEvents, this.#go));
+    replaceContent('picture', picture(play));
+    replaceContent('around', nearbyEvents(play, this.#seek), stepDetails(play));
+    replaceContent('moments', keyEventList(play, this.#keyEvents, this.#seek));
     keepInView(document.querySelector('#moments [aria-current]') ?? lastBefore(play.cursor, this.#keyEvents));
-    show('refusal', play.readOnlyReason);
-    show('nodes', ...nodeCards(play, this.#act));
-    show('faults', faultForm(play, this.#act));
-    show('messages', ...messageList(play, this.#act));
-    show('ops', opTable(play), requestForm(play, this.#act));
+    replaceContent('refusal', play.readOnlyReason);
+    replaceContent('nodes', ...nodeCards(play, this.#edit));
+    replaceContent('faults', faultForm(play, this.#edit));
+    replaceContent('messages', ...messageList(play, this.#edit));
+    replaceContent('ops', opTable(play), requestForm(play, this.#edit));
   }
 }
 
@@ -133,25 +133,25 @@ const setText = (id: string, text: string): void => {
 
 const setStatus = (text: string): void => setText('said', text);
 
-function lastBefore(cursor: number, places: readonly number[]): Element | null {
-  const place = places.findLast((each) => each <= cursor);
-  return place === undefined ? null : document.getElementById(`moment-${place}`);
+function lastBefore(cursor: number, indexes: readonly number[]): Element | null {
+  const at = indexes.findLast((each) => each <= cursor);
+  return at === undefined ? null : document.getElementById(`moment-${at}`);
 }
 
 /** Scrolls the list to `line` without scrolling the page. */
 function keepInView(line: Element | null): void {
-  const box = line?.closest<HTMLElement>('.moments');
-  if (!(line instanceof HTMLElement) || !box) return;
-  box.scrollTop = line.offsetTop - box.clientHeight / 2;
+  const list = line?.closest<HTMLElement>('.moments');
+  if (!(line instanceof HTMLElement) || !list) return;
+  list.scrollTop = line.offsetTop - list.clientHeight / 2;
 }
 
 function showVerdict(play: Play): void {
-  const { look, title, why } = headline(play);
+  const { style, title, detail } = headline(play);
   const header = document.getElementById('verdict');
-  if (header !== null) header.className = look;
-  const sign = { valid: '✓', invalid: '✗', unknown: '?' }[look];
-  show('verdict-line', element('span', { class: 'sign', 'aria-hidden': 'true' }, sign), title);
-  show('verdict-why', why);
+  if (header !== null) header.className = style;
+  const sign = { valid: '✓', invalid: '✗', unknown: '?' }[style];
+  replaceContent('verdict-line', element('span', { class: 'sign', 'aria-hidden': 'true' }, sign), title);
+  replaceContent('verdict-why', detail);
 }
 
 function showTime(play: Play): void {
@@ -167,7 +167,7 @@ function showTime(play: Play): void {
 
 async function start(): Promise<void> {
   const packed = document.getElementById('spec')?.textContent ?? '';
-  const { spec, sha256 } = JSON.parse(new TextDecoder().decode(await inflate(packed))) as Opened;
+  const { spec, sha256 } = JSON.parse(new TextDecoder().decode(await inflate(packed))) as InitialData;
   new Page(await Play.open(spec), sha256);
   document.documentElement.dataset.ready = 'true';
 }

@@ -16,9 +16,10 @@ export const simulator = withAnyOrder(simRuntime());
 const custom = loadCustomParts();
 
 const withCustom = <Part extends { readonly name: string }, Name extends string>(
-  known: ReadonlyMap<Name, Part>,
-  added: readonly Part[] = [],
-): ReadonlyMap<Name, Part> => new Map([...known, ...added.map((part) => [part.name as Name, part] as const)]);
+  builtInParts: ReadonlyMap<Name, Part>,
+  customParts: readonly Part[] = [],
+): ReadonlyMap<Name, Part> =>
+  new Map([...builtInParts, ...customParts.map((part) => [part.name as Name, part] as const)]);
 
 export const registry: Registry = {
   targets: registered([...targets.values(), ...(custom.targets ?? [])]),

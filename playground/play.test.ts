@@ -23,9 +23,9 @@ describe('a run with a violation', () => {
     const places = [0, 1, 400, 399, play.violation.at, 7, play.events.length - 1];
     for (const place of places) expect(reader.at(place)).toEqual(new ClusterReader(play.tape).at(place));
     const { nodes, cut } = reader.at(play.violation.at);
-    expect(nodes.filter(({ now }) => now.primary)).toHaveLength(2);
+    expect(nodes.filter(({ status: now }) => now.primary)).toHaveLength(2);
     expect(cut).toHaveLength(4);
-    expect(nodes.every(({ written }) => written.logs.get('log').entries.length > 10)).toBe(true);
+    expect(nodes.every(({ storage: written }) => written.logs.get('log').entries.length > 10)).toBe(true);
   });
 });
 
@@ -36,11 +36,11 @@ describe('a change', () => {
       (id) => !play.cluster.cut.every(({ from, to }) => [from, to].includes(id)),
     );
     const link = { from: other[0], to: other[1] };
-    const changed = await play.cut([link], true);
+    const changed = await play.setBlocked([link], true);
     expect(changed.cluster.cut).toHaveLength(5);
     const lines = ({ tape }, ns) => [...tape.history.ops()].filter(({ time }) => time <= ns);
     expect(lines(changed, play.atNs)).toEqual(lines(play, play.atNs));
-    expect((await changed.cut([link], false)).cluster.cut).toHaveLength(4);
+    expect((await changed.setBlocked([link], false)).cluster.cut).toHaveLength(4);
     const { tape } = await changed.without(changed.changes[0]);
     expect([...tape.history.ops()]).toEqual([...play.tape.history.ops()]);
   });

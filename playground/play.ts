@@ -10,35 +10,35 @@ import { firstViolation, type ViolationPoint } from './first-violation.ts';
 import { record, type Tape, type TapeEvent } from './tape.ts';
 
 /** The kind of event to step to. `step` matches every event. */
-export type Stop = 'step' | 'op' | 'fault';
+export type StepUnit = 'step' | 'op' | 'fault';
 
 /** Applies a change to the run and updates the page. */
 export type Act = (change: (play: Play) => Promise<Play>) => void;
 
 /** A change takes effect 1 ns after the current event. A fault adds two history entries, so it is done after 3 ns. */
-const changeNs = 1;
-const changedNs = 3;
+const changeDelayNs = 1;
+const changeDoneNs = 3;
 
 export class Play {
   /** The original run as an editable spec. */
-  readonly #opened: TestSpec;
+  readonly #originalSpec: TestSpec;
   readonly #cluster: ClusterReader;
   /** The indexes of the events that start a phase, or that start or end any-order mode. */
-  readonly #parts: readonly number[];
+  readonly #phaseStarts: readonly number[];
   readonly tape: Tape;
   readonly violation: ViolationPoint | undefined;
   readonly changes: readonly Change[];
   /** The index of the current event. */
   cursor = 0;
 
-  private constructor(opened: TestSpec, changes: readonly Change[], tape: Tape) {
-    this.#opened = opened;
+  private constructor(originalSpec: TestSpec, changes: readonly Change[], tape: Tape) {
+    this.#originalSpec = originalSpec;
     this.changes = changes;
     this.tape = tape;
     this.violation = firstViolation(tape);
     this.#cluster = new ClusterReader(tape);
-    this.#parts = tape.events.flatMap((each, place) =>
-      each.is === 'line' && /^(?:phase|any-order|in-order)$/.test(each.op.f) ? [place] : [],
+    this.#phaseStarts = tape.events.flatMap((each, i) =>
+      each.is === 'line' && /^(?:phase|any-order|in-order)$/.test(each.op.f) ? [i] : [],
     );
   }
 
@@ -71,9 +71,9 @@ export class Play {
   }
 
   /** Returns the index of the next or previous event of the given kind, or undefined if there is none. */
-  next(stop: Stop, direction: 1 | -1): number | undefined {
+  next(unit: StepUnit, direction: 1 | -1): number | undefined {
     for (let i = this.cursor + direction; i >= 0 && i < this.events.length; i += direction) {
-      if (isStop(this.events[i] as TapeEvent, stop)) return i;
+      if (matchesUnit(this.events[i] as TapeEvent, unit)) return i;
     }
     return undefined;
   }
@@ -86,7 +86,7 @@ export class Play {
 
   /** A sentence that explains why the run cannot be changed at the cursor, or undefined if it can. */
   get readOnlyReason(): string | undefined {
-    const part = this.events[this.#parts.findLast((place) => place <= this.cursor) ?? 0];
+    const part = this.events[this.#phaseStarts.findLast((i) => i <= this.cursor) ?? 0];
     const { f, value } = part?.is === 'line' ? part.op : { f: '', value: '' };
     if (f === 'phase' ? value !== 'faults' : f === 'in-order') {
       return 'The run is healing and cannot be changed here. Step back to make a change.';
@@ -97,38 +97,38 @@ export class Play {
 
   inject = (fault: Fault): Promise<Play> => this.injectText(writeFault(fault, this.tape.test.nodeIds));
 
-  /** @param words A fault in schedule syntax, such as `bump n1 +300 ms`. */
-  injectText = (words: string): Promise<Play> => this.#change('faults', words);
+  /** @param syntax A fault in schedule syntax, such as `bump n1 +300 ms`. */
+  injectText = (syntax: string): Promise<Play> => this.#change('faults', syntax);
 
-  do = (step: Step): Promise<Play> => this.#change('steps', writeStep(step));
+  takeStep = (step: Step): Promise<Play> => this.#change('steps', writeStep(step));
 
-  /** @param words An op in schedule syntax, such as `client 3 read of "x"`. */
-  submitOp = (words: string): Promise<Play> =>
-    this.#change(this.#opened.schedule?.ops === undefined ? 'addedOps' : 'ops', words);
+  /** @param syntax An op in schedule syntax, such as `client 3 read of "x"`. */
+  submitOp = (syntax: string): Promise<Play> =>
+    this.#change(this.#originalSpec.schedule?.ops === undefined ? 'addedOps' : 'ops', syntax);
 
   /** Blocks or unblocks `links`, leaving the other blocked links as they are. */
-  cut(links: readonly Link[], isCut: boolean): Promise<Play> {
+  setBlocked(links: readonly Link[], isBlocked: boolean): Promise<Play> {
     const others = this.cluster.cut.filter((link) => !hasLink(links, link));
-    const cut = isCut ? [...others, ...links] : others;
+    const cut = isBlocked ? [...others, ...links] : others;
     return this.inject(cut.length === 0 ? { f: 'heal' } : { f: 'partition', shape: 'links', direction: 'both', cut });
   }
 
-  async #change(part: Change['part'], words: string): Promise<Play> {
-    const text = `at ${secondsOf(this.atNs + changeNs)} s ${words}`;
-    const play = await this.#with([...this.changes, { part, text }]);
-    play.cursor = play.indexAt(this.atNs + changedNs);
+  async #change(part: Change['part'], syntax: string): Promise<Play> {
+    const text = `at ${secondsOf(this.atNs + changeDelayNs)} s ${syntax}`;
+    const play = await this.#rerunWith([...this.changes, { part, text }]);
+    play.cursor = play.indexAt(this.atNs + changeDoneNs);
     return play;
   }
 
   /** Reruns the test without `change`. */
   async without(change: Change): Promise<Play> {
-    const play = await this.#with(this.changes.filter((each) => each !== change));
+    const play = await this.#rerunWith(this.changes.filter((each) => each !== change));
     play.cursor = play.indexAt(this.atNs);
     return play;
   }
 
-  async #with(changes: readonly Change[]): Promise<Play> {
-    return new Play(this.#opened, changes, await record(withChanges(this.#opened, changes)));
+  async #rerunWith(changes: readonly Change[]): Promise<Play> {
+    return new Play(this.#originalSpec, changes, await record(withChanges(this.#originalSpec, changes)));
   }
 
   /** The contents of a schedule file that reproduces this run. */
@@ -137,9 +137,9 @@ export class Play {
   }
 }
 
-function isStop(event: TapeEvent, stop: Stop): boolean {
-  if (stop === 'step') return true;
+function matchesUnit(event: TapeEvent, unit: StepUnit): boolean {
+  if (unit === 'step') return true;
   if (event.is !== 'line') return false;
   const { process, f } = event.op;
-  return stop === 'op' ? process !== 'nemesis' : process === 'nemesis' && f !== 'phase' && f !== 'settle';
+  return unit === 'op' ? process !== 'nemesis' : process === 'nemesis' && f !== 'phase' && f !== 'settle';
 }

@@ -45,7 +45,7 @@ export async function record(spec: TestSpec): Promise<Tape> {
   const test = resolveTest(spec, registry);
   const schedule = new ScheduleRecorder(spec);
   const log = new TapeLog();
-  const journal = log.watching({
+  const journal = log.wrapJournal({
     record: (op) => {
       schedule.record(op);
       log.addLine(op);
@@ -64,11 +64,11 @@ class TapeLog extends StepLog {
   readonly events: TapeEvent[] = [];
   readonly flights: Flight[] = [];
   readonly #inFlight = new Map<Message, Flight[]>();
-  #isFaultOpen = false;
+  #isFaultPending = false;
 
   addLine(op: Op): void {
-    if (op.process === 'nemesis') this.#isFaultOpen = !this.#isFaultOpen;
-    if (this.isFull || (op.process === 'nemesis' && this.#isFaultOpen)) return;
+    if (op.process === 'nemesis') this.#isFaultPending = !this.#isFaultPending;
+    if (this.isFull || (op.process === 'nemesis' && this.#isFaultPending)) return;
     this.events.push({ is: 'line', atNs: op.time, op, lines: this.lines });
   }
 

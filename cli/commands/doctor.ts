@@ -41,14 +41,14 @@ export function describeMachine(machine: Machine, width: number): string {
 
 function overviewOf({ general, bySystem, runtimes, nodeSupport }: Machine): readonly Section[] {
   const systems = [...bySystem].filter(([, programs]) => programs.length > 0);
-  const [installed, absent] = [false, true].map((lacksOne) =>
-    systems.filter(([, programs]) => programs.some(isMissing) === lacksOne).map(([name]) => name),
+  const [installed, absent] = [false, true].map((lacksProgram) =>
+    systems.filter(([, programs]) => programs.some(isMissing) === lacksProgram).map(([name]) => name),
   ) as [string[], string[]];
   const found = new Map(general.map(({ name, found }) => [name, found]));
   const tools = ['docker', 'compose'].flatMap((name) => (found.get(name) ? [`${name} ${found.get(name)}`] : []));
   const faults = Object.entries({ 'kernel: nftables': 'network', libfaketime: 'clock', disks: 'disk' });
   const isSupported = nodeSupport.status === 'supported';
-  const works: Row[] = [
+  const workingRows: Row[] = [
     ['runtimes', runtimes.join(', ')],
     ['node', `${found.get('node')}${isSupported ? ', which the simulator supports' : ''}`],
     ['tools', tools.join(', ')],
@@ -62,7 +62,7 @@ function overviewOf({ general, bySystem, runtimes, nodeSupport }: Machine): read
     ['servers', absent.join(', ')],
   ];
   return [
-    ['Works', works],
+    ['Works', workingRows],
     ['Missing', missing],
   ];
 }
@@ -71,39 +71,43 @@ function detailsOf({ name, runtimes, image, programs, faults }: TargetSupport, m
   const usable = Object.keys(faults[0]!.refusals);
   const refusing = (refusals: Readonly<Record<string, string | null>>, reason: string | null): string[] =>
     usable.filter((runtime) => refusals[runtime] === reason);
-  const inRuntimes = (some: readonly string[]): string => (some.length < usable.length ? `in ${some.join(', ')}` : '');
+  const inRuntimes = (runtimeNames: readonly string[]): string =>
+    runtimeNames.length < usable.length ? `in ${runtimeNames.join(', ')}` : '';
   // The JSON value "any, at a moment" is stable, so only its display text is reworded.
   const rows = faults.map(({ nemesis, refusals }) => ({
     nemesis: nemesis.replace('any, at a moment', 'triggers'),
     refusals,
   }));
   const supported = rows.flatMap(({ nemesis, refusals }): Row[] => {
-    const some = refusing(refusals, null);
-    return some.length === 0 ? [] : [[nemesis, `faults ${inRuntimes(some)}`.trimEnd()]];
+    const runtimeNames = refusing(refusals, null);
+    return runtimeNames.length === 0 ? [] : [[nemesis, `faults ${inRuntimes(runtimeNames)}`.trimEnd()]];
   });
   const refused = rows.flatMap(({ nemesis, refusals }) =>
     [...new Set(Object.values(refusals))].flatMap((reason): Row[] =>
       reason === null ? [] : [[nemesis, [inRuntimes(refusing(refusals, reason)), reason].filter(Boolean).join(': ')]],
     ),
   );
-  const works: Row[] = [
+  const workingRows: Row[] = [
     ['runtimes', usable.join(', ')],
     ['images', image === undefined ? '' : `Docker must have or pull the target's images, such as ${image}`],
     ['programs', programs.flatMap(({ found }) => found ?? []).join(', ')],
     ...grouped(supported).map(([nemeses, label]): Row => [label, nemeses]),
   ];
   const unusable = runtimes.filter((runtime) => !usable.includes(runtime));
-  const causes = { docker: ['docker', 'pod image', 'kernel: nftables'], namespace: ['namespaces'] };
-  const needed = Object.entries(causes).flatMap(([runtime, names]) =>
+  const requirements = { docker: ['docker', 'pod image', 'kernel: nftables'], namespace: ['namespaces'] };
+  const missingRequirements = Object.entries(requirements).flatMap(([runtime, names]) =>
     unusable.some((each) => each === runtime) ? names : [],
   );
   return [
     [`Missing for ${name}, unless you use an image`, remediesOf(programs)],
     [
       `Missing for --runtime ${unusable.join(', ')}`,
-      remediesOf(machine.general.filter((each) => needed.includes(each.name))),
+      remediesOf(machine.general.filter((each) => missingRequirements.includes(each.name))),
     ],
-    [programs.some(isMissing) ? 'Works once it is installed' : `Works for ${name}`, usable.length > 0 ? works : []],
+    [
+      programs.some(isMissing) ? 'Works once it is installed' : `Works for ${name}`,
+      usable.length > 0 ? workingRows : [],
+    ],
     ['Unsupported faults', grouped(refused)],
   ];
 }

@@ -31,9 +31,11 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
   const onEvent = async (event: ProgressEvent): Promise<void> => {
     if (event.type === 'start' && !options.quiet) {
       const { queue, workers = availableParallelism() } = options;
-      const who = queue === undefined ? plural(workers, 'worker') : 'queue workers';
-      const where = capabilitiesOf(event.spec.runtime).deterministic ? who : `${event.spec.runtime} runtime`;
-      printProgress(`exploring ${event.spec.target}, seed ${event.spec.seed}, ${where}`);
+      const workerText = queue === undefined ? plural(workers, 'worker') : 'queue workers';
+      const runnerText = capabilitiesOf(event.spec.runtime).deterministic
+        ? workerText
+        : `${event.spec.runtime} runtime`;
+      printProgress(`exploring ${event.spec.target}, seed ${event.spec.seed}, ${runnerText}`);
       await display.start(() => startSearchDisplay(process.stderr, isInteractive()));
     } else if (event.type === 'search') display.update(event.snapshot);
     else if (event.type === 'searched') {
@@ -59,9 +61,9 @@ export async function exploreCommand(args: readonly string[], options: GivenOpti
     transcript.write(
       valid === true ? 'no violation found\n' : `no violation found, but the search is inconclusive: ${reason}\n`,
     );
-    transcript.write(describeDoubts(results));
+    transcript.write(describeInconclusiveRuns(results));
     if (unreached.length > 0) transcript.write(describeCoveragePoints(unreached, coveragePoints));
-    transcript.write(describeCode(results.unreachedCode));
+    transcript.write(describeCodeCoverage(results.unreachedCode));
   }
   transcript.write(describeErrors(results));
   if (options.json) printJson(results);
@@ -100,16 +102,16 @@ const filesListedMax = 20;
 const rangesListedMax = 12;
 
 /** Lists the files with the most unreached lines. `--json` has all of them. */
-function describeCode(files: ExploreResults['unreachedCode']): string {
+function describeCodeCoverage(files: ExploreResults['unreachedCode']): string {
   if (files === undefined) return '';
   const sum = (field: 'lines' | 'unreachedLines'): number => files.reduce((total, each) => total + each[field], 0);
   const gaps = files.filter(({ ranges }) => ranges.length > 0).sort((a, b) => b.unreachedLines - a.unreachedLines);
   const more = (count: number): string[] => (count > 0 ? [`and ${count} more`] : []);
   const rows = gaps.slice(0, filesListedMax).map(({ file, ranges }) => {
-    const spans = ranges
+    const rangeTexts = ranges
       .slice(0, rangesListedMax)
       .map(([first, last]) => (first === last ? first : `${first}-${last}`));
-    return `${relative('', file)}: ${[...spans, ...more(ranges.length - rangesListedMax)].join(', ')}`;
+    return `${relative('', file)}: ${[...rangeTexts, ...more(ranges.length - rangesListedMax)].join(', ')}`;
   });
   const total = `The runs reached ${sum('lines') - sum('unreachedLines')} of ${plural(sum('lines'), 'line')} of code.`;
   return [
@@ -120,14 +122,14 @@ function describeCode(files: ExploreResults['unreachedCode']): string {
 }
 
 /** One example of each kind of inconclusive run. An error or a failed recovery is preferred, because it may hide lost data. */
-function describeDoubts({ progress: { unknown, limits }, doubts }: ExploreResults): string {
-  const describe = (kind: InconclusiveRun['kind'], count: number, what: string): string => {
-    const those = doubts.filter((each) => each.kind === kind);
+function describeInconclusiveRuns({ progress: { unknown, limits }, doubts }: ExploreResults): string {
+  const describe = (kind: InconclusiveRun['kind'], count: number, outcomeText: string): string => {
+    const runsOfKind = doubts.filter((each) => each.kind === kind);
     const example =
-      ['error', 'recovery'].flatMap((name) => those.filter(({ checker }) => checker === name))[0] ?? those[0];
-    const such =
+      ['error', 'recovery'].flatMap((name) => runsOfKind.filter(({ checker }) => checker === name))[0] ?? runsOfKind[0];
+    const exampleText =
       example && `, for example ${example.checker}: ${displayText(example.reason)}\n  ${asTyped(example.reproduce)}`;
-    return count === 0 ? '' : `${plural(count, 'run')} ${what}${such ?? ''}\n`;
+    return count === 0 ? '' : `${plural(count, 'run')} ${outcomeText}${exampleText ?? ''}\n`;
   };
   return describe('unknown', unknown, 'ended as unknown') + describe('limit', limits, 'hit a known limitation');
 }

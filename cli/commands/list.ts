@@ -8,7 +8,7 @@ import { currentName, withBothNames } from '../../harness/former-names.ts';
 import { oneOf } from '../../harness/options/value-types.ts';
 import { wrap } from '../../reports/terminal/summary-writer.ts';
 import { type ExitCode, exitCodes } from '../exit.ts';
-import { indented, lineWidth, shortened, table } from '../terminal/layout.ts';
+import { indented, lineWidth, table, truncateAtWord } from '../terminal/layout.ts';
 import { printJson } from '../terminal/output.ts';
 
 /** The manual's terms for the kinds and fields that have other names in `--json`. */
@@ -69,7 +69,7 @@ function summaries(kind: ListKind, rows: readonly Row[], width: number): string 
     const nameWidth = Math.max(...members.map((row) => cell(row, 'name').length)) + 2;
     const lines = members.map((row) => {
       const summary = kind === 'guarantees' ? guarantors(row) : cell(row, 'summary').split(/(?<=\.) (?=[A-Z])/)[0];
-      return shortened(cell(row, 'name').padEnd(nameWidth) + summary, title === '' ? width : width - 2);
+      return truncateAtWord(cell(row, 'name').padEnd(nameWidth) + summary, title === '' ? width : width - 2);
     });
     return title === '' ? lines.join('\n') : `${title}\n${indented(lines.join('\n'))}`;
   });

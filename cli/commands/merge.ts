@@ -9,7 +9,7 @@ export async function mergeCommand(stores: readonly string[], options: GivenOpti
   const results = await merge({
     stores,
     ...libraryOptions('merge', options),
-    onProgress: (event) => report.note(event),
+    onProgress: (event) => report.onEvent(event),
   });
   return report.print(results, options);
 }

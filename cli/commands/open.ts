@@ -9,13 +9,13 @@ import { type ExitCode, exitCodes } from '../exit.ts';
 import { showPage } from '../terminal/show-page.ts';
 
 export async function openCommand(run: string | undefined, { store }: Options<'open'>): Promise<ExitCode> {
-  const given = run ?? latestIn(store);
-  if (given === undefined) {
+  const runFolder = run ?? latestIn(store);
+  if (runFolder === undefined) {
     throw BadInput.notARun(`${store} contains no runs: pass a run's folder, or select another store with --store`);
   }
-  const report = join(readRun(given).path, 'index.html');
+  const report = join(readRun(runFolder).path, 'index.html');
   if (!existsSync(report)) {
-    throw BadInput.fileAccess(`${given} has no index.html: create it with ${asTyped(`ftest report ${given}`)}`);
+    throw BadInput.fileAccess(`${runFolder} has no index.html: create it with ${asTyped(`ftest report ${runFolder}`)}`);
   }
   await showPage(report);
   return exitCodes.valid;

@@ -25,7 +25,7 @@ export async function replayCommand(run: string, { json, ...options }: GivenOpti
     return results.identical ? exitCodes.valid : exitCodes.invalid;
   }
   const { valid, findings } = results;
-  transcript.write(`${describeAll(results)}\n`);
+  transcript.write(`${describeTotals(results)}\n`);
   const code = valid !== false && findings.some((each) => 'error' in each) ? exitCodes.badInput : exitCodeOf(valid);
   const problems = [false, 'unknown'].flatMap((each) => findings.filter((finding) => finding.valid === each));
   await reportToGithub(code, () => ({
@@ -40,32 +40,32 @@ function describe({ lines, sha256, difference, cutShort, versions, builds, code 
   const [recorded, replaying] = (['recorded', 'replaying'] as const).map((side) =>
     displayText(`ftest ${versions[side]} (build ${builds[side] ?? 'unknown'})`),
   );
-  const other = recorded === replaying ? [] : [`recorded by ${recorded}, replayed by ${replaying}`];
+  const notes = recorded === replaying ? [] : [`recorded by ${recorded}, replayed by ${replaying}`];
   if (difference !== null && recorded !== replaying) {
-    other.push('a seed determines the history only within one build: replay with the build that recorded the run');
+    notes.push('a seed determines the history only within one build: replay with the build that recorded the run');
   }
   if (code?.recorded.node !== code?.replaying.node) {
-    other.push(`recorded on Node ${code?.recorded.node}, replayed on Node ${code?.replaying.node}`);
+    notes.push(`recorded on Node ${code?.recorded.node}, replayed on Node ${code?.replaying.node}`);
   }
   if (code?.recorded.sha256 !== code?.replaying.sha256) {
-    other.push(
+    notes.push(
       `the loaded files differ: the recorded run had ${describeFiles(code?.recorded)}, and the replay ${describeFiles(code?.replaying)}`,
     );
   }
   if (difference !== null && code?.recorded.sha256 !== code?.replaying.sha256) {
-    other.push(
+    notes.push(
       "to get a verdict on the changed code, run the stored run's reproduce command, or replay its schedule file",
     );
   }
   if (difference === null) {
     const extent = cutShort ? ', up to the end of the stored history, which is truncated' : '';
-    return [`identical (${lines} lines, sha256 ${sha256})${extent}`, ...other].join('\n');
+    return [`identical (${lines} lines, sha256 ${sha256})${extent}`, ...notes].join('\n');
   }
   return [
     `differs at line ${difference.index + 1} (index ${difference.index})`,
     `  stored    ${difference.stored ?? '(the stored history has ended)'}`,
     `  replayed  ${difference.replayed ?? '(the replay has ended)'}`,
-    ...other,
+    ...notes,
   ].join('\n');
 }
 
@@ -80,12 +80,12 @@ function describeSchedule(finding: ReplayedSchedule): string {
     const rate = hits === undefined ? '' : ` in ${hits} of ${plural(runs, 'run')}`;
     return `${displayText(`${file}: reproduced${rate}${hits === 0 ? ', but found another violation' : ''}: ${violation.checker}: ${violation.reason}`)}\n  ${asTyped(reproduce)}`;
   }
-  const what = valid === true ? 'not reproduced' : 'unknown, because nothing was tested';
-  return displayText(`${file}: ${what}, in ${plural(runs, 'run')}`);
+  const outcome = valid === true ? 'not reproduced' : 'unknown, because nothing was tested';
+  return displayText(`${file}: ${outcome}, in ${plural(runs, 'run')}`);
 }
 
-function describeAll({ findings, notTried: left = 0 }: ReplayedSchedules): string {
+function describeTotals({ findings, notTried: untriedCount = 0 }: ReplayedSchedules): string {
   const count = (valid: Validity): number => findings.filter((finding) => finding.valid === valid).length;
   const parts = [`${count(false)} reproduced`, `${count(true)} not reproduced`, `${count('unknown')} unknown`];
-  return `${plural(findings.length + left, 'finding')}: ${[...parts, ...(left > 0 ? [`${left} not tried`] : [])].join(', ')}`;
+  return `${plural(findings.length + untriedCount, 'finding')}: ${[...parts, ...(untriedCount > 0 ? [`${untriedCount} not tried`] : [])].join(', ')}`;
 }

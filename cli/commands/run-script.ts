@@ -18,18 +18,18 @@ const plainOptions: ReadonlySet<string> = new Set<keyof GivenOptions<'test'>>([
 ]);
 
 /** Twice the default test. A longer simulation gains from the full optimizer. */
-const shortOps = 12_000;
-const shortFlags = { 'interrupt-budget': 600_000, 'max-inlined-bytecode-size-cumulative': 100 };
+const shortRunOpsMax = 12_000;
+const shortRunFlags = { 'interrupt-budget': 600_000, 'max-inlined-bytecode-size-cumulative': 100 };
 
 export const runCommand: typeof runHere = async (args, options) => {
   const { runs, forMs, timeLimitMs = 60_000, rate = 100 } = options;
   const isPlain = Object.entries(options).every(([name, value]) => value === undefined || plainOptions.has(name));
-  const isOwn = targets.has(fullTargetName(args[0] ?? ''));
-  if (!isPlain || !isOwn || defaultConfigNames.some((name) => existsSync(name))) {
+  const isReferenceTarget = targets.has(fullTargetName(args[0] ?? ''));
+  if (!isPlain || !isReferenceTarget || defaultConfigNames.some((name) => existsSync(name))) {
     return (await import('./run.ts')).runCommand(args, options);
   }
-  const isShort = (runs ?? forMs) === undefined && (timeLimitMs / 1000) * rate <= shortOps;
-  return withOptimizer(isShort ? shortFlags : {}, () => runHere(args, options));
+  const isShort = (runs ?? forMs) === undefined && (timeLimitMs / 1000) * rate <= shortRunOpsMax;
+  return withOptimizer(isShort ? shortRunFlags : {}, () => runHere(args, options));
 };
 
 export const runProgramCommand: typeof import('./run.ts').runProgramCommand = async (args, options) =>

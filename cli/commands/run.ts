@@ -26,16 +26,16 @@ type RunOptions = Omit<GivenOptions<'test'>, 'nodes'>;
 
 export async function runCommand(args: readonly string[], options: GivenOptions<'test'>): Promise<ExitCode> {
   await refuseExtraWords(args, options);
-  return test({ ...libraryOptions('test', options), target: args[0], loadsDefaultConfig: true }, options);
+  return runOneOrMany({ ...libraryOptions('test', options), target: args[0], loadsDefaultConfig: true }, options);
 }
 
-export function runProgramCommand(args: readonly string[], given: GivenOptions<'bin'>): Promise<ExitCode> {
+export function runProgramCommand(args: readonly string[], flags: GivenOptions<'bin'>): Promise<ExitCode> {
   // Maelstrom's `--test-count 1` is a single run.
-  const options = (given.testCount ?? 1) > 1 ? { runs: given.testCount, ...given } : given;
-  return test({ ...libraryOptions('bin', options), args }, options);
+  const options = (flags.testCount ?? 1) > 1 ? { runs: flags.testCount, ...flags } : flags;
+  return runOneOrMany({ ...libraryOptions('bin', options), args }, options);
 }
 
-async function test(fields: object, options: RunOptions): Promise<ExitCode> {
+async function runOneOrMany(fields: object, options: RunOptions): Promise<ExitCode> {
   const isMany = [options.runs, options.forMs, options.shard, options.queue].some((value) => value !== undefined);
   if (options.keepGoing && !isMany) {
     throw BadInput.conflict('--keep-going has no effect on a single run: add --runs N or --for 5m');
@@ -43,10 +43,13 @@ async function test(fields: object, options: RunOptions): Promise<ExitCode> {
   if (options.shard !== undefined && options.expect !== undefined) {
     throw BadInput.conflict('--expect applies to all shards together: pass it to ftest merge instead');
   }
-  return (isMany ? many : one)({ ...fields, store: withDefaults('test', options).store } as ProgramRunSpec, options);
+  return (isMany ? runSeeds : runOnce)(
+    { ...fields, store: withDefaults('test', options).store } as ProgramRunSpec,
+    options,
+  );
 }
 
-const stopping = 'stopping: healing faults and checking the history so far; press Ctrl-C again to quit immediately';
+const stopMessage = 'stopping: healing faults and checking the history so far; press Ctrl-C again to quit immediately';
 
 /** Runs `work` in the terminal, with the privileges that its runtime needs. */
 function inSession<Result>(
@@ -54,7 +57,7 @@ function inSession<Result>(
   { store }: RunOptions,
   onEvent: (event: ProgressEvent) => unknown,
 ): Promise<Result> {
-  return inTerminal(work, stopping, onEvent, async (start) => {
+  return inTerminal(work, stopMessage, onEvent, async (start) => {
     await obtainPrivileges(start);
     // The library checks the store only after this event, but a refusal must be the only output.
     checkStore(withDefaults('test', { store }).store);
@@ -65,8 +68,8 @@ function inSession<Result>(
 function announce({ spec, runs }: StartEvent, { quiet, forMs, shard }: RunOptions): void {
   if (quiet) return;
   const { target, workload, nemesis, runtime, seed } = spec;
-  const isOpen = runs === undefined && forMs !== undefined;
-  const seeds = isOpen
+  const isOpenEnded = runs === undefined && forMs !== undefined;
+  const seeds = isOpenEnded
     ? `seeds from ${seed}`
     : (runs ?? 1) === 1
       ? `seed ${seed}`
@@ -82,7 +85,7 @@ function announce({ spec, runs }: StartEvent, { quiet, forMs, shard }: RunOption
 /** A simulated run often ends before the live view would have loaded, so the view waits this long. */
 const liveAfterMs = 500;
 
-async function one(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode> {
+async function runOnce(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode> {
   const display = new LiveDisplay<ProgressSnapshot>();
   const interactive = isInteractive();
   let started: { readonly spec: TestSpec; readonly atMs: number };
@@ -113,20 +116,20 @@ async function one(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode
   return code;
 }
 
-const countEveryMs = 2000;
+const progressEveryMs = 2000;
 
-async function many(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode> {
+async function runSeeds(input: ProgramRunSpec, options: RunOptions): Promise<ExitCode> {
   const report = new RunsReport();
-  let done = 0;
-  let countedMs = performance.now();
+  let completedRuns = 0;
+  let lastProgressMs = performance.now();
   const onEvent = (event: ProgressEvent): unknown => {
-    report.note(event);
+    report.onEvent(event);
     if (event.type === 'start') return announce(event, options);
     if (event.type !== 'run' || options.quiet) return undefined;
-    done++;
-    if (performance.now() - countedMs >= countEveryMs) {
-      countedMs = performance.now();
-      printProgress(`${plural(done, 'run')} done`);
+    completedRuns++;
+    if (performance.now() - lastProgressMs >= progressEveryMs) {
+      lastProgressMs = performance.now();
+      printProgress(`${plural(completedRuns, 'run')} done`);
     }
     const { seed, valid } = event.results;
     return valid === true || printProgress(`seed ${seed}: ${valid === false ? 'invalid' : 'unknown'}`);

@@ -14,7 +14,7 @@ import { refuseOptionsAsValues } from './refusal.ts';
 export type Dispatch = (name: CommandName, args: readonly string[], options: GivenOptions<never>) => Promise<void>;
 
 /** Whether a command line has `--bin` before any `--`. */
-export function testsProgram(words: readonly string[]): boolean {
+export function hasBinFlag(words: readonly string[]): boolean {
   const end = words.indexOf('--');
   return words.slice(0, end < 0 ? words.length : end).some((word) => word === '--bin' || word.startsWith('--bin='));
 }
@@ -40,13 +40,13 @@ function overview(program: CommandUnknownOpts): string {
   const options = optionsOf('test').flatMap(({ flags, commonHelp }) => (commonHelp ? [[flags, commonHelp]] : []));
   const usages = ['<target> [options]', '--bin <program> [options] [-- <arguments>]', '<command> [options]'];
   const examples = ['raft --nemesis partition', 'explore raft --bug stale-read', 'check history.edn'];
-  const typed = (lines: readonly string[]): string[] => lines.map((line) => `${asTyped('ftest')} ${line}`);
+  const withCommandPrefix = (lines: readonly string[]): string[] => lines.map((line) => `${asTyped('ftest')} ${line}`);
   return [
-    `Usage: ${typed(usages).join('\n       ')}`,
+    `Usage: ${withCommandPrefix(usages).join('\n       ')}`,
     wrap(program.description(), width).join('\n'),
     section('Commands', commands),
     section('Common options of a test', options),
-    `Examples:\n${indented(typed(examples).join('\n'))}`,
+    `Examples:\n${indented(withCommandPrefix(examples).join('\n'))}`,
     `${wrap(`Run ${asTyped('ftest test --help')} for all options of a test, <command> --help for other commands, and --version for the version.`, width).join('\n')}\n`,
   ].join('\n\n');
 }
@@ -58,9 +58,10 @@ const argumentText = (argument: Argument): string => {
 
 /** Formats examples with each command on its own line, so that it can be pasted. */
 const examplesText = (examples: readonly (readonly [command: string, what: string])[]): string =>
-  ['Examples:', ...examples.map(([command, what]) => `  # ${what}\n  ${command.replace(/\bftest\b.*/, asTyped)}`)].join(
-    '\n',
-  );
+  [
+    'Examples:',
+    ...examples.map(([command, purpose]) => `  # ${purpose}\n  ${command.replace(/\bftest\b.*/, asTyped)}`),
+  ].join('\n');
 
 const exitCodesText = `Exit codes:
   0 valid   1 invalid   2 unknown   254 bad arguments or input   255 ftest itself failed`;
@@ -93,29 +94,31 @@ function createCommand(name: CommandName, dispatch: Dispatch): CommandUnknownOpt
   });
   refuseOptionsAsValues(command);
   return command.action(() => {
-    const given = fields.filter(([, attribute]) => command.getOptionValueSource(attribute) === 'cli');
-    const options = Object.fromEntries(given.map(([field, attribute]) => [field, command.getOptionValue(attribute)]));
+    const givenFields = fields.filter(([, attribute]) => command.getOptionValueSource(attribute) === 'cli');
+    const options = Object.fromEntries(
+      givenFields.map(([field, attribute]) => [field, command.getOptionValue(attribute)]),
+    );
     return dispatch(name, command.args, options);
   });
 }
 
 /**
- * @param called the command that was called, if it is known. Only that one is built, which saves time.
- * @param ofProgram whether `test` takes `--bin` and its options.
+ * @param calledCommand the command that was called, if it is known. Only that one is built, which saves time.
+ * @param isBinTest whether `test` takes `--bin` and its options.
  */
 export function createProgram(
   version: string,
   dispatch: Dispatch,
-  called?: string,
-  ofProgram = false,
+  calledCommand?: string,
+  isBinTest = false,
 ): CommandUnknownOpts {
   const program = new Command(asTyped('ftest'))
     .description('Fault injection and deterministic simulation testing for distributed systems.')
     .version(version, '-V, --version')
     .configureHelp({ formatHelp: overview });
   const all = (Object.keys(commandTable) as CommandName[]).filter((name) => name !== 'bin');
-  for (const name of all.some((each) => each === called) ? [called as CommandName] : all) {
-    program.addCommand(createCommand(name === 'test' && ofProgram ? 'bin' : name, dispatch));
+  for (const name of all.some((each) => each === calledCommand) ? [calledCommand as CommandName] : all) {
+    program.addCommand(createCommand(name === 'test' && isBinTest ? 'bin' : name, dispatch));
   }
   return program;
 }

@@ -11,7 +11,7 @@ import { withArticle } from '../../history/display.ts';
  * Converts a parse error of the command `name`. `program` must have all commands, because a misplaced option may belong
  * to another one.
  */
-export function refusalOf(error: CommanderError, name: string, program: Command): BadInput {
+export function badInputOf(error: CommanderError, name: string, program: Command): BadInput {
   const kind = /unknown/.test(error.code) ? 'unknown-name' : /missing/i.test(error.code) ? 'missing-value' : undefined;
   return new BadInput(messageOf(error, name, program), { code: kind ?? 'invalid-value' });
 }
@@ -26,12 +26,12 @@ function messageOf({ code, message }: CommanderError, name: string, program: Com
       return missingValue(command.options.find(({ flags }) => quoted === `'${flags}'`) as Option);
     case 'commander.missingArgument': {
       const [argument] = command.registeredArguments;
-      return `${called(command)} needs ${withArticle(argument?.name() ?? '')}: ${argument?.description}`;
+      return `${commandLabel(command)} needs ${withArticle(argument?.name() ?? '')}: ${argument?.description}`;
     }
     case 'commander.excessArguments': {
       const [expected] = command.registeredArguments;
-      const most = expected === undefined ? 'no argument' : `one ${expected.name()}`;
-      return `${called(command)} takes ${most}, got ${/got (\d+)/.exec(message)?.[1]}`;
+      const allowed = expected === undefined ? 'no argument' : `one ${expected.name()}`;
+      return `${commandLabel(command)} takes ${allowed}, got ${/got (\d+)/.exec(message)?.[1]}`;
     }
     default:
       return message.trim().replace(/^error: /, '');
@@ -39,26 +39,29 @@ function messageOf({ code, message }: CommanderError, name: string, program: Com
 }
 
 /** Names a command in a message. Users rarely type `test`, so it is called "a run". */
-const called = (command: Command): string => (command.name() === 'test' ? 'a run' : command.name());
+const commandLabel = (command: Command): string => (command.name() === 'test' ? 'a run' : command.name());
 
 function unknownOption(flag: string, command: Command, program: Command): string {
-  const has = ({ options }: Command): boolean => options.some(({ long, short }) => flag === long || flag === short);
-  if (has(program)) return `${flag} must be used alone: ${asTyped(`ftest ${flag}`)}`;
+  const hasFlag = ({ options }: Command): boolean => options.some(({ long, short }) => flag === long || flag === short);
+  if (hasFlag(program)) return `${flag} must be used alone: ${asTyped(`ftest ${flag}`)}`;
   const known = [...command.options, ...program.options].flatMap(({ long }) => long ?? []);
-  const owners = program.commands.filter(has);
-  if (owners.length > 0) {
+  const commandsWithFlag = program.commands.filter(hasFlag);
+  if (commandsWithFlag.length > 0) {
     const synonyms = synonymsOf(flag, known);
     const hint = synonyms.length === 0 ? '' : `: did you mean ${orList(synonyms)}?`;
-    return `${flag} is an option of ${orList(owners.map(called))}, not of ${called(command)}${hint}`;
+    return `${flag} is an option of ${orList(commandsWithFlag.map(commandLabel))}, not of ${commandLabel(command)}${hint}`;
   }
-  const beginning =
+  const prefixed =
     flag.length === 2 ? known.filter((long) => long.startsWith(`-${flag}`) && !long.startsWith('--no-')) : [];
-  const near = beginning.length > 0 ? beginning : nearMatches(flag.replace(/^-*/, '--'), known);
-  const remedy = near.length > 0 ? `did you mean ${orList(near)}?` : `see ${asTyped(`ftest ${command.name()} --help`)}`;
+  const suggestions = prefixed.length > 0 ? prefixed : nearMatches(flag.replace(/^-*/, '--'), known);
+  const remedy =
+    suggestions.length > 0
+      ? `did you mean ${orList(suggestions)}?`
+      : `see ${asTyped(`ftest ${command.name()} --help`)}`;
   return `unknown option ${flag}: ${remedy}`;
 }
 
-const values: Readonly<Record<string, string>> = {
+const valueDescriptions: Readonly<Record<string, string>> = {
   file: 'a file',
   folder: 'a folder',
   name: 'a name',
@@ -69,7 +72,7 @@ const values: Readonly<Record<string, string>> = {
 };
 
 const missingValue = ({ flags, long }: Option): string =>
-  `${long} needs ${values[/<(.*)>/.exec(flags)?.[1] ?? ''] ?? 'a value'}`;
+  `${long} needs ${valueDescriptions[/<(.*)>/.exec(flags)?.[1] ?? ''] ?? 'a value'}`;
 
 /** Prevents an option from consuming the next option as its value, as in `--html --quiet`. */
 export function refuseOptionsAsValues(command: Command): void {

@@ -26,8 +26,8 @@ export const renderAnnotations = (problems: readonly Problem[]): string =>
   problems
     .slice(0, shownMax)
     .map(({ title, message }) => {
-      const named = title === undefined ? '' : ` title=${escapeProperty(title)}`;
-      return `::error${named}::${escapeData(truncate(message, messageMax))}\n`;
+      const titleProperty = title === undefined ? '' : ` title=${escapeProperty(title)}`;
+      return `::error${titleProperty}::${escapeData(truncate(message, messageMax))}\n`;
     })
     .join('');
 

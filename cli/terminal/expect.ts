@@ -15,21 +15,21 @@ export type Expectation = NonNullable<GivenOptions<'test'>['expect']>;
 export function exitCodeWanted(
   valid: Validity,
   expected: Results['expected'] | undefined,
-  wanted: Expectation | undefined,
+  expectation: Expectation | undefined,
 ): ExitCode {
-  if (wanted === undefined || valid === 'unknown') return exitCodeOf(valid);
-  if (valid === true) return missed(`--expect ${wanted}: no violation was found`);
-  if (wanted === 'violation' || expected === 'limit') return exitCodes.valid;
-  return missed('--expect limit: the violation is not a known limitation of the target');
+  if (expectation === undefined || valid === 'unknown') return exitCodeOf(valid);
+  if (valid === true) return reportUnmetExpectation(`--expect ${expectation}: no violation was found`);
+  if (expectation === 'violation' || expected === 'limit') return exitCodes.valid;
+  return reportUnmetExpectation('--expect limit: the violation is not a known limitation of the target');
 }
 
 /** Several invalid runs count as a known limitation only if each of them does. */
-export function expectedOfAll(each: readonly Results['expected'][]): Results['expected'] {
-  const other = each.find((expected) => expected !== 'limit');
+export function expectedOfAll(expectations: readonly Results['expected'][]): Results['expected'] {
+  const other = expectations.find((expected) => expected !== 'limit');
   return other === undefined ? 'limit' : other;
 }
 
-function missed(message: string): ExitCode {
+function reportUnmetExpectation(message: string): ExitCode {
   process.stderr.write(`${message}\n`);
   annotate([{ message }]);
   return exitCodes.invalid;

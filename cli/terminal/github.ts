@@ -6,13 +6,13 @@ import { type ExitCode, exitCodes } from '../exit.ts';
 import { commandLine } from '../parsing/command-line.ts';
 import { annotate, isOnGithub, type Problem } from './annotations.ts';
 
-export interface ForGithub extends Omit<JobSummary, 'command'> {
+export interface GithubReport extends Omit<JobSummary, 'command'> {
   /** The reasons for the failure, worst first. */
   readonly problems: readonly Problem[];
 }
 
 /** Appends to the job summary, and annotates the job if the command failed. */
-export async function reportToGithub(code: ExitCode, outcome: () => ForGithub): Promise<void> {
+export async function reportToGithub(code: ExitCode, outcome: () => GithubReport): Promise<void> {
   if (!isOnGithub()) return;
   const { problems, ...summary } = outcome();
   if (code !== exitCodes.valid) annotate(problems);
@@ -21,8 +21,8 @@ export async function reportToGithub(code: ExitCode, outcome: () => ForGithub): 
   const { renderJobSummary, summaryBytesMax } = await import('../../reports/ci/github-summary.ts');
   const command = asTyped(commandLine(process.argv.slice(2)));
   try {
-    const taken = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
-    appendFileSync(file, renderJobSummary({ ...summary, command }, summaryBytesMax - taken));
+    const usedBytes = statSync(file, { throwIfNoEntry: false })?.size ?? 0;
+    appendFileSync(file, renderJobSummary({ ...summary, command }, summaryBytesMax - usedBytes));
   } catch (error) {
     // A reporting failure must not change the exit code.
     process.stderr.write(`the job summary was not written: ${(error as Error).message}\n`);

@@ -14,19 +14,19 @@ export function table(rows: readonly (readonly string[])[], width: number): stri
   const [first = []] = rows;
   const widest = (measure: (cell: string) => number): number[] =>
     first.map((_, column) => Math.max(...rows.map((row) => measure(row[column] as string))));
-  const least = widest((cell) => Math.max(...cell.split(' ').map((word) => word.length)));
+  const minWidths = widest((cell) => Math.max(...cell.split(' ').map((word) => word.length)));
   const widths = widest((cell) => cell.length);
   let excess = widths.reduce((sum, each) => sum + each + gap.length, -gap.length) - width;
   for (; excess > 0; excess--) {
-    const wrapping = widths.map((each, column) => (each > (least[column] as number) ? each : 0));
-    const column = wrapping.indexOf(Math.max(...wrapping));
-    if (wrapping[column] === 0) break;
+    const shrinkableWidths = widths.map((each, column) => (each > (minWidths[column] as number) ? each : 0));
+    const column = shrinkableWidths.indexOf(Math.max(...shrinkableWidths));
+    if (shrinkableWidths[column] === 0) break;
     (widths[column] as number)--;
   }
-  return rows.flatMap((row) => besideEachOther(row, widths)).join('\n');
+  return rows.flatMap((row) => formatRow(row, widths)).join('\n');
 }
 
-function besideEachOther(cells: readonly string[], widths: readonly number[]): string[] {
+function formatRow(cells: readonly string[], widths: readonly number[]): string[] {
   const wrapped = cells.map((cell, column) => wrap(cell, widths[column] as number));
   const height = Math.max(...wrapped.map((lines) => lines.length));
   return Array.from({ length: height }, (_, line) =>
@@ -41,5 +41,5 @@ function besideEachOther(cells: readonly string[], widths: readonly number[]): s
 export const indented = (text: string): string => text.replace(/^(?=.)/gm, gap);
 
 /** Shortens a line to `width` characters at a word boundary, and marks the omission with an ellipsis. */
-export const shortened = (line: string, width: number): string =>
+export const truncateAtWord = (line: string, width: number): string =>
   line.length <= width ? line : `${line.slice(0, width).replace(/[\s,;:]*\S*$/, '')}…`;

@@ -22,10 +22,10 @@ const isCreated = (name: (typeof streamNames)[number]): boolean =>
  */
 export function tolerateClosedPipes(): void {
   for (const name of streamNames) {
-    const described = Object.getOwnPropertyDescriptor(process, name)!;
+    const descriptor = Object.getOwnPropertyDescriptor(process, name)!;
     let stream: NodeJS.WriteStream | undefined;
     const get = (): NodeJS.WriteStream => {
-      stream ??= (described.get?.call(process) ?? described.value).on('error', (error: NodeJS.ErrnoException) => {
+      stream ??= (descriptor.get?.call(process) ?? descriptor.value).on('error', (error: NodeJS.ErrnoException) => {
         if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
       });
       // The simulator may have replaced the property in the meantime.

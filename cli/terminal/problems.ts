@@ -20,11 +20,11 @@ export function problemsOfRun(results: Results): readonly Problem[] {
 }
 
 /** Returns the problems of many runs, worst first. */
-export function problemsOfRuns(of: Of, results: RunsResults): readonly Problem[] {
+export function problemsOfRuns(test: Of, results: RunsResults): readonly Problem[] {
   const { valid, failedRuns, unknownRuns, untested, interrupted, missingShards = [] } = results;
   const runs = [
-    ...failedRuns.map((run) => problemOf(of, false, run)),
-    ...unknownRuns.map((run) => problemOf(of, 'unknown', run)),
+    ...failedRuns.map((run) => problemOf(test, false, run)),
+    ...unknownRuns.map((run) => problemOf(test, 'unknown', run)),
   ];
   if (runs.length > 0 || valid === true) return runs;
   const why = [
@@ -32,5 +32,5 @@ export function problemsOfRuns(of: Of, results: RunsResults): readonly Problem[]
     ...(missingShards.length > 0 ? [describeMissing(missingShards)] : []),
     ...untested,
   ].join(' ');
-  return [{ title: `${of.target}, ${of.workload}`, message: `${verdictWord(valid)} ${verdictSign(valid)} ${why}` }];
+  return [{ title: `${test.target}, ${test.workload}`, message: `${verdictWord(valid)} ${verdictSign(valid)} ${why}` }];
 }

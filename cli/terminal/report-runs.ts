@@ -17,19 +17,19 @@ export class RunsReport {
   #firstFailure: Summary | undefined;
 
   /** Collects the parts of the summary that the results do not contain. */
-  note(event: ProgressEvent): void {
+  onEvent(event: ProgressEvent): void {
     if (event.type === 'start') this.#start = event;
     if (event.type === 'failure') this.#firstFailure = event.run;
   }
 
   async print(results: RunsResults, { strict = false, expect, json }: GivenOptions<'merge'>): Promise<ExitCode> {
-    const { spec, runs: asked, keepGoing = false } = this.#start!;
+    const { spec, runs: requestedRuns, keepGoing = false } = this.#start!;
     const failure = this.#firstFailure;
-    const render = (to: Terminal): readonly string[] => [
-      renderSeeds({ ...results, asked, keepGoing, isStrict: strict }, to),
+    const render = (output: Terminal): readonly string[] => [
+      renderSeeds({ ...results, requestedRuns, keepGoing, isStrict: strict }, output),
       ...(failure === undefined
         ? []
-        : [`The first invalid run, seed ${failure.results.seed}:\n\n${renderSummary(failure, to)}`]),
+        : [`The first invalid run, seed ${failure.results.seed}:\n\n${renderSummary(failure, output)}`]),
     ];
     if (json) printJson(results);
     else process.stdout.write(render(terminal()).join('\n'));

@@ -13,7 +13,7 @@ import { printProgress } from './output.ts';
  */
 export async function inTerminal<Result>(
   work: (controls: Controls) => Promise<Result>,
-  stopping: string,
+  stopMessage: string,
   onEvent: (event: ProgressEvent) => unknown,
   prepare?: (event: StartEvent) => Promise<void>,
 ): Promise<Result> {
@@ -24,8 +24,8 @@ export async function inTerminal<Result>(
     if (event.type === 'notice') printProgress(event.message);
     if (event.type === 'start' && interrupt === undefined) {
       await prepare?.(event);
-      process.prependListener('exit', refuseVerdict);
-      interrupt = onInterrupt(() => printProgress(stopping));
+      process.prependListener('exit', failOnEarlyExit);
+      interrupt = onInterrupt(() => printProgress(stopMessage));
       interrupt.signal.addEventListener('abort', () => controller.abort());
     }
     await onEvent(event);
@@ -34,12 +34,12 @@ export async function inTerminal<Result>(
     return await work({ signal: controller.signal, onProgress, commandLine: commandLine(process.argv.slice(2)) });
   } finally {
     interrupt?.release();
-    process.off('exit', refuseVerdict);
+    process.off('exit', failOnEarlyExit);
   }
 }
 
 /** A target that calls `process.exit()` in the middle of a run must not make CI pass. */
-function refuseVerdict(code: number): void {
+function failOnEarlyExit(code: number): void {
   if (code > exitCodes.unknown) return;
   process.exitCode = exitCodes.harnessFailed;
   writeSync(

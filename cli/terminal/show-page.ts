@@ -5,7 +5,7 @@ import { once } from 'node:events';
 export async function showPage(path: string): Promise<void> {
   process.stdout.write(`${path}\n`);
   const opener = openerOf(process.platform, process.env);
-  if (opener !== undefined && !(await isStarted(opener, path))) {
+  if (opener !== undefined && !(await tryLaunch(opener, path))) {
     process.stderr.write(`${opener} could not be started: open this file in a browser\n`);
   }
 }
@@ -19,7 +19,7 @@ function openerOf(platform: NodeJS.Platform, environment: NodeJS.ProcessEnv): st
 }
 
 /** Starts the opener without waiting for it to exit, because it may be the browser itself. */
-async function isStarted(opener: string, path: string): Promise<boolean> {
+async function tryLaunch(opener: string, path: string): Promise<boolean> {
   const child = spawn(opener, [path], { stdio: 'ignore', detached: true, env: process.env });
   try {
     await once(child, 'spawn');

@@ -12,7 +12,7 @@ import { type Results, reproduceCommand } from '../../harness/results.ts';
 import type { TestSpec } from '../../harness/spec.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { targets } from '../../targets/reference/index.ts';
-import { combinations, type Finding, findBestCombination } from './findings.ts';
+import { type BugMeasurement, combinations, findBestCombination } from './findings.ts';
 import { measured, writeMeasured } from './measured.ts';
 import { medianText, repeatSearch } from './median-runs.ts';
 
@@ -27,7 +27,7 @@ const targetBugs: readonly TargetBug[] = systems.flatMap((system) =>
   system.bugs.map(({ name }) => ({ system, bug: name })),
 );
 
-async function search({ system, bug }: TargetBug, pool: RunPool): Promise<Finding> {
+async function search({ system, bug }: TargetBug, pool: RunPool): Promise<BugMeasurement> {
   let runs = 0;
   let errors = 0;
   const run = async (spec: TestSpec): Promise<Results | undefined> => {
@@ -41,18 +41,20 @@ async function search({ system, bug }: TargetBug, pool: RunPool): Promise<Findin
   };
   const finding = await findBestCombination(combinations(system, bug), run);
   const { spec, invariant, violation } = finding;
-  const shown = [invariant, violation].map((each) => (each === null ? 'none' : `${each.name} (${each.seed})`));
-  console.log(`${bug}: ${shown.join(', ')}; ${runs} runs, ${errors} without a verdict\n  ${reproduceCommand(spec)}`);
+  const detections = [invariant, violation].map((each) => (each === null ? 'none' : `${each.name} (${each.seed})`));
+  console.log(
+    `${bug}: ${detections.join(', ')}; ${runs} runs, ${errors} without a verdict\n  ${reproduceCommand(spec)}`,
+  );
   const searches = await repeatSearch(finding.spec, run);
   console.log(`${bug}: median ${medianText(searches)}`);
   return { ...finding, ...searches };
 }
 
 /** Stores the new findings and keeps those of the other bugs, in declaration order. */
-function write(found: readonly Finding[]): void {
+function write(newFindings: readonly BugMeasurement[]): void {
   const findings = targetBugs.flatMap(({ system, bug }) => {
-    const isOf = ({ spec }: Finding): boolean => spec.target === system.name && spec.bug === bug;
-    const finding = found.find(isOf) ?? measured().findings.find(isOf);
+    const isOfBug = ({ spec }: BugMeasurement): boolean => spec.target === system.name && spec.bug === bug;
+    const finding = newFindings.find(isOfBug) ?? measured().findings.find(isOfBug);
     return finding === undefined ? [] : [finding];
   });
   writeMeasured({ findings });
@@ -60,10 +62,10 @@ function write(found: readonly Finding[]): void {
 
 async function main(args: readonly string[]): Promise<number> {
   const names = args.filter((arg) => arg !== '--write');
-  const known = [...targets.keys(), ...targetBugs.map(({ bug }) => bug)];
-  const unknown = names.find((name) => !known.includes(name));
+  const knownNames = [...targets.keys(), ...targetBugs.map(({ bug }) => bug)];
+  const unknown = names.find((name) => !knownNames.includes(name));
   if (unknown !== undefined) {
-    console.error(unknownName('bug', unknown, known));
+    console.error(unknownName('bug', unknown, knownNames));
     return exitCodes.badInput;
   }
   const bugs = names.filter((name) => !targets.has(name));
@@ -72,14 +74,14 @@ async function main(args: readonly string[]): Promise<number> {
       (bugs.length === 0 || bugs.includes(bug)) && (bugs.length === names.length || names.includes(system.name)),
   );
   const pool = startRunPool(availableParallelism());
-  let found: readonly Finding[];
+  let newFindings: readonly BugMeasurement[];
   try {
-    found = await Promise.all(selected.map((suspect) => search(suspect, pool)));
+    newFindings = await Promise.all(selected.map((targetBug) => search(targetBug, pool)));
   } finally {
     await pool.close();
   }
-  if (args.includes('--write')) write(found);
-  return found.every(({ invariant, violation }) => invariant ?? violation) ? exitCodes.valid : exitCodes.invalid;
+  if (args.includes('--write')) write(newFindings);
+  return newFindings.every(({ invariant, violation }) => invariant ?? violation) ? exitCodes.valid : exitCodes.invalid;
 }
 
 process.exitCode = await main(process.argv.slice(2));

@@ -20,11 +20,11 @@ export const requiredCoveragePoints = (system: NodeSystem): Readonly<Record<stri
 
 /** Returns the required coverage points that no run reached. */
 export const missedCoveragePoints = (system: NodeSystem, tally: Tally): readonly string[] =>
-  Object.keys(requiredCoveragePoints(system)).filter((name) => tally.mark(name).total === 0);
+  Object.keys(requiredCoveragePoints(system)).filter((name) => tally.coveragePoint(name).total === 0);
 
 const columnsOf = ({ total, runs }: Frequency): readonly string[] => [displayCount(total), displayCount(runs)];
 
-function figures(tally: Tally): readonly (readonly string[])[] {
+function totalRows(tally: Tally): readonly (readonly string[])[] {
   const { ops, recoveryMs } = tally;
   return [
     ['runs', displayCount(tally.runs)],
@@ -46,11 +46,11 @@ function figures(tally: Tally): readonly (readonly string[])[] {
 export function campaignTables(system: NodeSystem, tally: Tally): string {
   const coveragePoints = Object.entries(requiredCoveragePoints(system));
   return [
-    markdownTable([['total', ''], ...figures(tally)], [1]),
+    markdownTable([['total', ''], ...totalRows(tally)], [1]),
     markdownTable(
       [
         ['coverage point', 'description', 'count', 'runs'],
-        ...coveragePoints.map(([name, meaning]) => [name, meaning, ...columnsOf(tally.mark(name))]),
+        ...coveragePoints.map(([name, meaning]) => [name, meaning, ...columnsOf(tally.coveragePoint(name))]),
       ],
       [2, 3],
     ),
@@ -62,7 +62,7 @@ export function campaignTables(system: NodeSystem, tally: Tally): string {
 }
 
 /** The stored summary of one campaign. */
-export interface CampaignFigures {
+export interface CampaignSummary {
   readonly target: string;
   /** The command that repeats the campaign. */
   readonly command: string;
@@ -76,7 +76,7 @@ export interface CampaignFigures {
   readonly recoveryMsMax: number;
 }
 
-export const campaignsTable = (campaigns: readonly CampaignFigures[]): string =>
+export const campaignsTable = (campaigns: readonly CampaignSummary[]): string =>
   markdownTable(
     [
       ['`npm run campaign --`', 'runs', 'invalid', 'unknown', 'simulated', 'ops'],

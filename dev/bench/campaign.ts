@@ -22,7 +22,7 @@ import { isKnownLimitation } from '../../harness/systems/guarantees.ts';
 import type { NodeSystem } from '../../node-contract/system.ts';
 import { simRuntime } from '../../runtime/sim/timed/runtime.ts';
 import { targets } from '../../targets/reference/index.ts';
-import { type CampaignFigures, campaignTables, missedCoveragePoints } from './campaign-tables.ts';
+import { type CampaignSummary, campaignTables, missedCoveragePoints } from './campaign-tables.ts';
 import { measured, writeMeasured } from './measured.ts';
 import { Tally } from './tally.ts';
 
@@ -88,18 +88,18 @@ const defaultOpTimeout = '5';
 /** Returns the simulator's nemeses under which all of the target's guarantees hold. */
 function toleratedNemeses({ guarantees = [] }: NodeSystem): readonly string[] {
   const refuses = simRuntime().refuses;
-  const holds = (fault: FaultName): boolean =>
+  const isTolerated = (fault: FaultName): boolean =>
     refuses(fault) === undefined &&
     (!beginsFault(fault) || guarantees.every(({ property }) => !isKnownLimitation(guarantees, property, [fault])));
   // The upgrade nemesis needs a version to upgrade to.
   return [...createRegistry().nemeses.values()]
-    .filter(({ name, faults, onRequest }) => name !== 'upgrade' && !onRequest && faults.every(holds))
+    .filter(({ name, faults, onRequest }) => name !== 'upgrade' && !onRequest && faults.every(isTolerated))
     .map(({ name }) => name);
 }
 
-function randomNemeses(random: Random, promised: readonly string[]): readonly string[] {
-  const drawn = random.shuffle(promised).slice(0, random.between(1, 3));
-  return promised.filter((name) => drawn.includes(name));
+function randomNemeses(random: Random, tolerated: readonly string[]): readonly string[] {
+  const chosen = random.shuffle(tolerated).slice(0, random.between(1, 3));
+  return tolerated.filter((name) => chosen.includes(name));
 }
 
 const workloadsOf = ({ services }: NodeSystem): readonly string[] =>
@@ -113,11 +113,11 @@ function randomSpec(campaign: Campaign, seed: number): TestSpec {
   const nemesisIntervalMs = random.between(500, 10_000);
   const rate = random.between(20, 200);
   const options: TestSpec['options'] = random.chance(1, 4) ? { values: 'small' } : {};
-  const drawn = workload === 'all' ? random.pick(workloadsOf(system)) : workload;
-  const defaults = defaultSpec(system.name, drawn, seed, nodes);
+  const chosen = workload === 'all' ? random.pick(workloadsOf(system)) : workload;
+  const defaults = defaultSpec(system.name, chosen, seed, nodes);
   const opTimeoutMs = random.pick(campaign.opTimeoutsMs);
-  const isPromised = campaign.nemesis[0] === 'promised';
-  const nemesis = isPromised ? randomNemeses(random, toleratedNemeses(system)) : campaign.nemesis;
+  const usesTolerated = campaign.nemesis[0] === 'promised';
+  const nemesis = usesTolerated ? randomNemeses(random, toleratedNemeses(system)) : campaign.nemesis;
   return { ...defaults, nemesis, nemesisIntervalMs, opTimeoutMs, rate, timeLimitMs, options };
 }
 
@@ -134,7 +134,7 @@ async function runAll(campaign: Campaign): Promise<Tally> {
   const pool = startRunPool(size);
   const report = (spec: TestSpec, what: string): void => console.log(`${what}\n  ${reproduceCommand(spec)}`);
   let next = campaign.seed;
-  const work = async (): Promise<void> => {
+  const runSeeds = async (): Promise<void> => {
     while (next < campaign.seed + campaign.runs) {
       const spec = randomSpec(campaign, next++);
       try {
@@ -153,7 +153,7 @@ async function runAll(campaign: Campaign): Promise<Tally> {
     console.error(`${runs} of ${campaign.runs} runs, ${invalid} invalid, ${unknown} unknown, ${errors} errors`);
   }, progressMs);
   try {
-    await Promise.all(Array.from({ length: size }, work));
+    await Promise.all(Array.from({ length: size }, runSeeds));
   } finally {
     clearInterval(progress);
     await pool.close();
@@ -176,7 +176,7 @@ function commandOf({ system, runs, seed, nemesis, workload, timeLimitMs, nodes, 
 /** Replaces the stored results of the target's previous campaign. */
 function write(campaign: Campaign, tally: Tally): void {
   const target = campaign.system.name;
-  const figures: CampaignFigures = {
+  const summary: CampaignSummary = {
     target,
     command: commandOf(campaign),
     date: new Date().toISOString().slice(0, 10),
@@ -189,24 +189,24 @@ function write(campaign: Campaign, tally: Tally): void {
   };
   const names = [...targets.keys()];
   const others = measured().campaigns.filter((each) => each.target !== target);
-  const campaigns = [...others, figures].sort((a, b) => names.indexOf(a.target) - names.indexOf(b.target));
+  const campaigns = [...others, summary].sort((a, b) => names.indexOf(a.target) - names.indexOf(b.target));
   writeMeasured({ campaigns });
 }
 
-function exitCode(tally: Tally, absent: readonly string[]): number {
+function exitCode(tally: Tally, missedPoints: readonly string[]): number {
   if (tally.invalid > 0) return exitCodes.invalid;
   if (tally.errors > 0) return exitCodes.harnessFailed;
-  return tally.unknown > 0 || absent.length > 0 ? exitCodes.unknown : exitCodes.valid;
+  return tally.unknown > 0 || missedPoints.length > 0 ? exitCodes.unknown : exitCodes.valid;
 }
 
 async function main(): Promise<number> {
   const campaign = readArguments(process.argv.slice(2));
   const tally = await runAll(campaign);
   console.log(campaignTables(campaign.system, tally));
-  const absent = missedCoveragePoints(campaign.system, tally);
-  for (const name of absent) console.log(`coverage point not reached: ${name}`);
+  const missedPoints = missedCoveragePoints(campaign.system, tally);
+  for (const name of missedPoints) console.log(`coverage point not reached: ${name}`);
   if (campaign.write) write(campaign, tally);
-  return exitCode(tally, absent);
+  return exitCode(tally, missedPoints);
 }
 
 /** Also accepts the TypeErrors that `parseArgs` throws for bad arguments. */

@@ -8,13 +8,13 @@ import { join } from 'node:path';
 import { markdownTable } from '../docs/markdown.ts';
 import type { ResourceUsage } from './cpu-time.ts';
 import { jsonLines, plumeText, register } from './history-files.ts';
-import { alternate, type MeasuredCommand, measure } from './whole-process.ts';
+import { type MeasuredCommand, measure, measureInTurn } from './whole-process.ts';
 
 interface Comparison {
   readonly job: string;
   readonly peer: string;
   /** The environment variables that name the peer and its data. */
-  readonly needs: readonly string[];
+  readonly requiredVariables: readonly string[];
   /** The highest ratios of ftest to the peer that meet the aim. */
   readonly aim: { readonly time: number; readonly memory?: number };
   readonly rounds: number;
@@ -25,21 +25,21 @@ interface Comparison {
 const { env, execPath: node } = process;
 const ftest = [node, join(import.meta.dirname, '../../cli/main.cjs')];
 
-function written(folder: string, name: string, text: string): string {
+function writeInput(folder: string, name: string, text: string): string {
   writeFileSync(join(folder, name), text);
   return join(folder, name);
 }
 
 let sessionsFile = env.FTEST_BENCH_SESSIONS;
 
-const isolation = (level: string, model: string, aim: Comparison['aim']): Comparison => ({
+const isolationComparison = (level: string, model: string, aim: Comparison['aim']): Comparison => ({
   job: `100,000 transactions, ${level.replace('-', ' ')}`,
   peer: 'AWDIT',
-  needs: ['FTEST_BENCH_AWDIT'],
+  requiredVariables: ['FTEST_BENCH_AWDIT'],
   aim,
   rounds: 5,
   commands(folder) {
-    sessionsFile ??= written(folder, 'sessions.txt', plumeText(100_000));
+    sessionsFile ??= writeInput(folder, 'sessions.txt', plumeText(100_000));
     return [
       { words: [...ftest, 'check', sessionsFile, '--model', `strong-session-${model}`] },
       { words: [env.FTEST_BENCH_AWDIT!, 'check', '-i', level, sessionsFile] },
@@ -47,14 +47,14 @@ const isolation = (level: string, model: string, aim: Comparison['aim']): Compar
   },
 });
 
-const raft = (more: readonly string[], time: number, rounds: number): Comparison => ({
-  job: ['raft', '--nemesis', 'partition', ...more].join(' '),
+const raftComparison = (extraArgs: readonly string[], time: number, rounds: number): Comparison => ({
+  job: ['raft', '--nemesis', 'partition', ...extraArgs].join(' '),
   peer: 'ftest at e79df0d',
-  needs: ['FTEST_BENCH_BASELINE'],
+  requiredVariables: ['FTEST_BENCH_BASELINE'],
   aim: { time },
   rounds,
   commands(cwd) {
-    const args = ['raft', '--nemesis', 'partition', '--seed', '1', ...more];
+    const args = ['raft', '--nemesis', 'partition', '--seed', '1', ...extraArgs];
     return [
       { words: [...ftest, ...args], cwd },
       { words: [node, env.FTEST_BENCH_BASELINE!, ...args], cwd },
@@ -66,7 +66,7 @@ const comparisons: readonly Comparison[] = [
   {
     job: "Porcupine's etcd logs",
     peer: 'Porcupine',
-    needs: ['FTEST_BENCH_PORCUPINE', 'FTEST_BENCH_PORCUPINE_SOURCE'],
+    requiredVariables: ['FTEST_BENCH_PORCUPINE', 'FTEST_BENCH_PORCUPINE_SOURCE'],
     aim: { time: 0.8 },
     rounds: 7,
     commands() {
@@ -77,19 +77,19 @@ const comparisons: readonly Comparison[] = [
       ];
     },
   },
-  isolation('read-committed', 'monotonic-atomic-view', { time: 1.5, memory: 2 }),
-  isolation('read-atomic', 'read-atomic', { time: 1 }),
-  isolation('causal', 'causal', { time: 0.6 }),
-  raft([], 0.7, 5),
-  raft(['--runs', '60', '--no-report'], 0.6, 3),
+  isolationComparison('read-committed', 'monotonic-atomic-view', { time: 1.5, memory: 2 }),
+  isolationComparison('read-atomic', 'read-atomic', { time: 1 }),
+  isolationComparison('causal', 'causal', { time: 0.6 }),
+  raftComparison([], 0.7, 5),
+  raftComparison(['--runs', '60', '--no-report'], 0.6, 3),
   {
     job: 'a tiny history',
     peer: 'node -e 0',
-    needs: [],
+    requiredVariables: [],
     aim: { time: 1.8 },
     rounds: 41,
     commands: (folder) => [
-      { words: [...ftest, 'check', written(folder, 'tiny.jsonl', jsonLines(register(3)))] },
+      { words: [...ftest, 'check', writeInput(folder, 'tiny.jsonl', jsonLines(register(3)))] },
       { words: [node, '-e', '0'] },
     ],
   },
@@ -101,11 +101,11 @@ async function compare({ job, peer, aim, rounds, commands }: Comparison, folder:
   const pair = commands(folder);
   // The first run writes the code cache.
   if (pair[0].words.includes('check')) await measure(pair[0]);
-  const [own, other] = (await alternate(pair, rounds)) as [ResourceUsage, ResourceUsage];
-  const [time, memory] = [own.cpuS / other.cpuS, own.peakMb / other.peakMb];
+  const [ftestUsage, peerUsage] = (await measureInTurn(pair, rounds)) as [ResourceUsage, ResourceUsage];
+  const [time, memory] = [ftestUsage.cpuS / peerUsage.cpuS, ftestUsage.peakMb / peerUsage.peakMb];
   const isMet = time <= aim.time && memory <= (aim.memory ?? memory);
-  const aimed = `${aim.time}${aim.memory === undefined ? '' : `, memory ${aim.memory}`}: ${isMet ? 'met' : 'missed'}`;
-  return [job, peer, usageText(own), usageText(other), time.toFixed(2), memory.toFixed(2), aimed];
+  const aimText = `${aim.time}${aim.memory === undefined ? '' : `, memory ${aim.memory}`}: ${isMet ? 'met' : 'missed'}`;
+  return [job, peer, usageText(ftestUsage), usageText(peerUsage), time.toFixed(2), memory.toFixed(2), aimText];
 }
 
 export async function benchCommands(words: readonly string[]): Promise<void> {
@@ -113,9 +113,9 @@ export async function benchCommands(words: readonly string[]): Promise<void> {
   const rows = [['job', 'peer', 'ftest takes', 'the peer takes', 'time ratio', 'memory ratio', 'aim']];
   try {
     for (const comparison of comparisons) {
-      const { job, peer, needs } = comparison;
+      const { job, peer, requiredVariables } = comparison;
       if (words.length > 0 && !words.some((word) => `${job} ${peer}`.includes(word))) continue;
-      const missing = needs.find((name) => !env[name]);
+      const missing = requiredVariables.find((name) => !env[name]);
       console.error(missing === undefined ? `Measuring ${job}` : `Skipping ${job}, because ${missing} is not set`);
       if (missing === undefined) rows.push(await compare(comparison, folder));
     }

@@ -29,7 +29,7 @@ async function recorded(spec, log?: StepLog) {
   const last = new Map();
   let lines = 0;
   const add = (entry) => entries[entries.push({ ...entry, seq: entries.length, lines }) - 1];
-  const inner = log?.watching(unrecorded) ?? unrecorded;
+  const inner = log?.wrapJournal(unrecorded) ?? unrecorded;
   const forwarded = ['sent', 'left', 'ended', 'stored', 'answered'].map((name) => [name, (...a) => log?.[name](...a)]);
   const journal = {
     ...inner,

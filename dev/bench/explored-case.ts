@@ -30,7 +30,7 @@ export interface Detection {
 export interface Shrunk {
   readonly cpuS: number;
   /** Whether the schedule file reproduces the violation. */
-  readonly isSeenAgain: boolean;
+  readonly isReproduced: boolean;
   /** `any-order` counts as one fault, and each crash under it as another. */
   readonly faults?: number;
   readonly ops?: number;
@@ -54,19 +54,19 @@ export async function measureExploring(target: string, bug: string | null, limit
     // Warm up first, so that JIT compilation is not measured.
     if (!isWarm) await explore({ ...searchOf('echo'), forMs: 1000 });
     isWarm = true;
-    let began = cpuSeconds();
-    const cpuS = (): number => Number((cpuSeconds() - began).toFixed(1));
+    let startCpuS = cpuSeconds();
+    const cpuS = (): number => Number((cpuSeconds() - startCpuS).toFixed(1));
     let first: Detection | null = null;
     let visible: Detection | null = null;
     let shrunk: Promise<Shrunk> | null = null;
     const onProgress = (event: ProgressEvent): void => {
-      if (event.type === 'searched') began = cpuSeconds();
+      if (event.type === 'searched') startCpuS = cpuSeconds();
       if (event.type === 'shrunk') shrunk = measureShrunk(event.shrunk, cpuS());
       if (event.type !== 'found') return;
       const { violation, spec } = event.finding;
-      const seen = { checker: violation.checker, cpuS: cpuS(), command: reproduceCommand(spec) };
-      first ??= seen;
-      if (violation.isVisible) visible ??= seen;
+      const detection = { checker: violation.checker, cpuS: cpuS(), command: reproduceCommand(spec) };
+      first ??= detection;
+      if (violation.isVisible) visible ??= detection;
     };
     const times = { forMs: limits.searchS * 1000, shrinkForMs: limits.shrinkS * 1000 };
     await explore({ ...searchOf(target), ...times, bug: bug ?? undefined, onProgress });
@@ -78,15 +78,15 @@ export async function measureExploring(target: string, bug: string | null, limit
 
 async function measureShrunk({ small, stored }: ShrunkFinding, cpuS: number): Promise<Shrunk> {
   const { spec, violation } = small;
-  const again = await run({ target: spec.target, schedule: stored.schedule }).catch((error: Error) => error);
+  const rerun = await run({ target: spec.target, schedule: stored.schedule }).catch((error: Error) => error);
   // A run has no results if a node throws.
-  if (again instanceof Error)
-    return { cpuS, isSeenAgain: violation.kind === 'threw' && again.message.includes(' threw ') };
-  const { results } = again;
+  if (rerun instanceof Error)
+    return { cpuS, isReproduced: violation.kind === 'threw' && rerun.message.includes(' threw ') };
+  const { results } = rerun;
   const crashes = spec.schedule?.steps?.filter((step) => step.includes(' s crash ')).length ?? 0;
   return {
     cpuS,
-    isSeenAgain: isSameViolation(violation, violationOf(results)),
+    isReproduced: isSameViolation(violation, violationOf(results)),
     faults: Object.values(results.faults).reduce((sum, count) => sum + count, crashes),
     ops: results.stats.invoke,
   };

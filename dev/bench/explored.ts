@@ -21,8 +21,8 @@ interface Case {
   measure(limits: Limits): Explored | Promise<Explored>;
 }
 
-const namedCases = (target: string, isAsIs: boolean): readonly Case[] =>
-  (isAsIs ? [null] : (targets.get(target)?.bugs ?? []).map(({ name }) => name)).map((bug) => ({
+const namedCases = (target: string, withoutBug: boolean): readonly Case[] =>
+  (withoutBug ? [null] : (targets.get(target)?.bugs ?? []).map(({ name }) => name)).map((bug) => ({
     target,
     bug,
     measure: (limits) => measureExploring(target, bug, limits),
@@ -34,8 +34,8 @@ const patchedCase = (patch: Patch): Case => ({
   measure: (limits) => measurePatched(patch, limits),
 });
 
-const shown = (sighting: Detection | null): string =>
-  sighting === null ? 'nothing' : `${sighting.checker} after ${sighting.cpuS} s`;
+const describeDetection = (detection: Detection | null): string =>
+  detection === null ? 'nothing' : `${detection.checker} after ${detection.cpuS} s`;
 
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({
@@ -53,11 +53,11 @@ async function main(): Promise<number> {
     return exitCodes.badInput;
   }
   const patches = values.patches ? readPatches() : undefined;
-  const known = [...(patches ?? targets).keys()];
-  const names = positionals.length === 0 ? known : positionals;
-  const unknown = names.find((name) => !known.includes(name));
+  const knownNames = [...(patches ?? targets).keys()];
+  const names = positionals.length === 0 ? knownNames : positionals;
+  const unknown = names.find((name) => !knownNames.includes(name));
   if (unknown !== undefined) {
-    console.error(unknownName(values.patches ? 'patch' : 'target', unknown, known));
+    console.error(unknownName(values.patches ? 'patch' : 'target', unknown, knownNames));
     return exitCodes.badInput;
   }
   const cases =
@@ -68,12 +68,14 @@ async function main(): Promise<number> {
   let isAsExpected = true;
   for (const { target, bug, measure } of cases) {
     const { first, visible, shrunk } = await measure(limits);
-    console.log(`${target} ${bug ?? 'without a bug'}: ${shown(first)}; clients: ${shown(visible)}`);
-    const sighting = visible ?? first;
-    if (sighting !== null) console.log(`  ${sighting.command}`);
-    if ((sighting === null) === (bug !== null)) isAsExpected = false;
+    console.log(
+      `${target} ${bug ?? 'without a bug'}: ${describeDetection(first)}; clients: ${describeDetection(visible)}`,
+    );
+    const detection = visible ?? first;
+    if (detection !== null) console.log(`  ${detection.command}`);
+    if ((detection === null) === (bug !== null)) isAsExpected = false;
     if (shrunk !== null) console.log(`  shrunk: ${JSON.stringify(shrunk)}`);
-    if (shrunk?.isSeenAgain === false) isAsExpected = false;
+    if (shrunk?.isReproduced === false) isAsExpected = false;
   }
   return isAsExpected ? exitCodes.valid : exitCodes.invalid;
 }

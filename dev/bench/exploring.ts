@@ -19,19 +19,19 @@ const rounds = 7;
 async function msPerRun(spec: TestSpec, runs: number): Promise<number> {
   const times: number[] = [];
   for (let round = 0; round < warmUps + rounds; round++) {
-    const began = cpuSeconds();
+    const startCpuS = cpuSeconds();
     const job = { spec: { ...spec, seed: round * runs }, runs, before: 0 };
     const report = (await answer({ job }, registry)) as JobReport;
-    if (round >= warmUps) times.push((1000 * (cpuSeconds() - began)) / report.runs);
+    if (round >= warmUps) times.push((1000 * (cpuSeconds() - startCpuS)) / report.runs);
   }
   return median(times);
 }
 
 /** Measures one target per process, because JIT-compiled code slows down once it has seen several. */
-export async function benchExploring([name = 'raft', chosen]: readonly string[]): Promise<void> {
+export async function benchExploring([name = 'raft', workloadName]: readonly string[]): Promise<void> {
   const system = targets.get(name);
   if (system === undefined) throw new Error(`expected one of ${[...targets.keys()].join(', ')}, got "${name}"`);
-  const workload = chosen ?? system.defaultWorkload;
+  const workload = workloadName ?? system.defaultWorkload;
   const longMs = await msPerRun({ ...defaultSpec(name, workload, 0), nemesis: ['kill'] }, 3);
   const short = { nemesis: ['any-order'], timeLimitMs: 200, nemesisIntervalMs: 50, rate: 60 };
   const shortMs = await msPerRun({ ...defaultSpec(name, workload, 0, 3), ...short }, 500);

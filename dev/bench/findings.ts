@@ -22,7 +22,7 @@ export interface FirstSeeds {
 }
 
 /** The best combination for a bug, and the number of runs that it needs. */
-export type Finding = FirstSeeds & Searches;
+export type BugMeasurement = FirstSeeds & Searches;
 
 /** Returns the name of the first violated invariant. */
 export const brokenInvariant = ({ brokenInvariants }: Results): string | undefined => brokenInvariants[0]?.name;
@@ -51,11 +51,11 @@ export const nemesesFor = (system: NodeSystem): readonly (readonly string[])[] =
 
 /** Returns the specs to try on a bug, simplest first. Each runs for 60 simulated seconds. */
 export function combinations(system: NodeSystem, bug: string): readonly TestSpec[] {
-  const { nemesis: own, workload = system.defaultWorkload } = system.bugs.find(({ name }) => name === bug) ?? {};
-  return (own === undefined ? nemesesFor(system) : [own]).flatMap((nemesis) =>
+  const { nemesis: bugNemeses, workload = system.defaultWorkload } = system.bugs.find(({ name }) => name === bug) ?? {};
+  return (bugNemeses === undefined ? nemesesFor(system) : [bugNemeses]).flatMap((nemesis) =>
     [3, 5].flatMap((nodes) =>
       // A bug that names its nemeses may need many faults.
-      (own === undefined ? [1000, 3000] : [200, 1000, 3000]).map((nemesisIntervalMs) => ({
+      (bugNemeses === undefined ? [1000, 3000] : [200, 1000, 3000]).map((nemesisIntervalMs) => ({
         ...defaultSpec(system.name, workload, 1, nodes),
         nemesis,
         nemesisIntervalMs,
@@ -80,7 +80,7 @@ const byCost = (a: FirstSeeds, b: FirstSeeds): number => cost(a) - cost(b);
 /** The number of seeds to keep waiting for an invariant violation after clients have seen the bug. */
 const seedsForInvariant = 10;
 
-const complete = ({ invariant, violation }: FirstSeeds, seed: number): boolean =>
+const isComplete = ({ invariant, violation }: FirstSeeds, seed: number): boolean =>
   violation !== null && (invariant !== null || seed > violation.seed + seedsForInvariant);
 
 /**
@@ -92,9 +92,9 @@ export async function findBestCombination(
   run: (spec: TestSpec) => Promise<Results | undefined>,
 ): Promise<FirstSeeds> {
   let findings = specs.map((spec): FirstSeeds => ({ spec, invariant: null, violation: null }));
-  for (let seed = 1; seed <= seedsMax && !findings.some((each) => complete(each, seed)); seed++) {
+  for (let seed = 1; seed <= seedsMax && !findings.some((each) => isComplete(each, seed)); seed++) {
     findings = await Promise.all(
-      findings.map(async (finding) => extend(finding, seed, await run({ ...finding.spec, seed }))),
+      findings.map(async (finding) => withRun(finding, seed, await run({ ...finding.spec, seed }))),
     );
     const promising = findings.filter(({ invariant, violation }) => invariant ?? violation);
     if (seed >= seedsMin && promising.length >= promisingMax) {
@@ -104,11 +104,11 @@ export async function findBestCombination(
   return findings.toSorted(byCost)[0] as FirstSeeds;
 }
 
-function extend(finding: FirstSeeds, seed: number, results: Results | undefined): FirstSeeds {
+function withRun(finding: FirstSeeds, seed: number, results: Results | undefined): FirstSeeds {
   if (results === undefined) return finding;
-  const found = (name: string | undefined): Detection | null => (name === undefined ? null : { name, seed });
-  const invariant = finding.invariant ?? found(brokenInvariant(results));
-  const violation = finding.violation ?? found(visibleViolation(results));
+  const detectionOf = (name: string | undefined): Detection | null => (name === undefined ? null : { name, seed });
+  const invariant = finding.invariant ?? detectionOf(brokenInvariant(results));
+  const violation = finding.violation ?? detectionOf(visibleViolation(results));
   const spec = { ...finding.spec, seed: violation?.seed ?? invariant?.seed ?? finding.spec.seed };
   return { spec, invariant, violation };
 }

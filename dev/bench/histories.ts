@@ -30,7 +30,7 @@ export interface HistoryShape {
   readonly seed: number;
 }
 
-interface Pending {
+interface PendingOp {
   readonly process: number;
   readonly f: 'read' | 'write' | 'cas';
   readonly input: Value;
@@ -44,82 +44,82 @@ const fewValues = 5;
 const nsPerLine = 100_000;
 
 /** The age of a stale read's value, in writes. */
-const staleBy = 1000;
+const staleWrites = 1000;
 
 /** Generates a history deterministically. A cas that finds a different value fails with `precondition-failed`. */
 export function generateHistory(shape: HistoryShape): History {
   const { family, concurrency, crashedPerMille, invocations, seed } = shape;
   const random = randomStream(seed, `history ${family}`);
   const builder = new HistoryBuilder();
-  const clients: Pending[] = [];
-  const seen: Value[] = [];
-  const abandoned: Pending[] = [];
-  const past: Value[] = [null];
+  const clients: PendingOp[] = [];
+  const lastSeenValues: Value[] = [];
+  const crashedWrites: PendingOp[] = [];
+  const pastValues: Value[] = [null];
   let state: Value = null;
   let invoked = 0;
-  let written = 0;
+  let lastWrittenValue = 0;
   let time = 0;
-  let staleDue = shape.stale;
+  let needsStaleRead = shape.stale;
 
-  const later = (): number => {
+  const nextTime = (): number => {
     time += nsPerLine;
     return time;
   };
-  const leave = (value: Value): void => {
+  const setState = (value: Value): void => {
     state = value;
-    past.push(value);
-    if (past.length > staleBy * 2) past.splice(0, staleBy);
+    pastValues.push(value);
+    if (pastValues.length > staleWrites * 2) pastValues.splice(0, staleWrites);
   };
-  const drawn = (): Value => random.below(fewValues);
-  const fresh = (): Value => (family === 'few-values' ? drawn() : ++written);
+  const randomValue = (): Value => random.below(fewValues);
+  const nextValue = (): Value => (family === 'few-values' ? randomValue() : ++lastWrittenValue);
   const invoke = (client: number, process: number): void => {
-    const draw = random.below(family === 'distinct' ? 2 : 3);
-    const f = draw === 0 ? 'read' : draw === 1 ? 'write' : 'cas';
-    const expected = (): Value => (family === 'few-values' ? drawn() : (seen[client] ?? null));
-    const input: Value = f === 'read' ? null : f === 'write' ? fresh() : [expected(), fresh()];
+    const choice = random.below(family === 'distinct' ? 2 : 3);
+    const f = choice === 0 ? 'read' : choice === 1 ? 'write' : 'cas';
+    const expected = (): Value => (family === 'few-values' ? randomValue() : (lastSeenValues[client] ?? null));
+    const input: Value = f === 'read' ? null : f === 'write' ? nextValue() : [expected(), nextValue()];
     clients[client] = { process, f, input, output: null, applied: false, refused: false };
-    builder.push({ time: later(), process, type: 'invoke', f, value: input });
+    builder.push({ time: nextTime(), process, type: 'invoke', f, value: input });
     invoked++;
   };
-  const apply = (op: Pending): void => {
+  const apply = (op: PendingOp): void => {
     op.applied = true;
     if (op.f === 'read') op.output = state;
-    else if (op.f === 'write') leave(op.input);
+    else if (op.f === 'write') setState(op.input);
     else {
       const [expected, replacement] = op.input as readonly [Value, Value];
-      if (state === expected) leave(replacement);
+      if (state === expected) setState(replacement);
       else op.refused = true;
     }
   };
-  const isStale = (op: Pending): boolean => staleDue && op.f === 'read' && invoked >= invocations * 0.99;
+  const isStale = (op: PendingOp): boolean => needsStaleRead && op.f === 'read' && invoked >= invocations * 0.99;
   const staleValue = (): Value => {
-    staleDue = false;
-    if (family !== 'few-values') return past[Math.max(0, past.length - staleBy)]!;
-    const recent = past.slice(-2 * fewValues);
+    needsStaleRead = false;
+    if (family !== 'few-values') return pastValues[Math.max(0, pastValues.length - staleWrites)]!;
+    const recent = pastValues.slice(-2 * fewValues);
     const values = Array.from({ length: fewValues }, (_, value) => value);
     return values.sort((a, b) => recent.lastIndexOf(a) - recent.lastIndexOf(b))[0]!;
   };
-  const complete = (client: number, op: Pending): void => {
+  const complete = (client: number, op: PendingOp): void => {
     const { process, f, input } = op;
     if (op.refused)
-      builder.push({ time: later(), process, type: 'fail', f, value: input, error: 'precondition-failed' });
+      builder.push({ time: nextTime(), process, type: 'fail', f, value: input, error: 'precondition-failed' });
     else {
       const value = f === 'read' ? (isStale(op) ? staleValue() : op.output) : input;
-      builder.push({ time: later(), process, type: 'ok', f, value });
-      seen[client] = f === 'read' ? value : f === 'write' ? input : (input as readonly Value[])[1]!;
+      builder.push({ time: nextTime(), process, type: 'ok', f, value });
+      lastSeenValues[client] = f === 'read' ? value : f === 'write' ? input : (input as readonly Value[])[1]!;
     }
     if (invoked < invocations) invoke(client, process);
   };
 
-  const crash = (client: number, { process, f, input }: Pending): void => {
-    builder.push({ time: later(), process, type: 'info', f, value: input });
+  const crash = (client: number, { process, f, input }: PendingOp): void => {
+    builder.push({ time: nextTime(), process, type: 'info', f, value: input });
     if (invoked < invocations) invoke(client, process + concurrency);
   };
   const crashes = (): boolean => random.below(2000) < crashedPerMille;
 
   for (let client = 0; client < concurrency; client++) invoke(client, client);
-  for (let idle = 0; idle < concurrency; ) {
-    if (abandoned.length > 0 && random.below(20) === 0) apply(abandoned.pop()!);
+  for (let idleClients = 0; idleClients < concurrency; ) {
+    if (crashedWrites.length > 0 && random.below(20) === 0) apply(crashedWrites.pop()!);
     const client = random.below(concurrency);
     const op = clients[client];
     if (op === undefined) continue;
@@ -129,10 +129,10 @@ export function generateHistory(shape: HistoryShape): History {
       continue;
     }
     delete clients[client];
-    if (!op.applied && random.below(2) === 0) abandoned.push(op);
+    if (!op.applied && random.below(2) === 0) crashedWrites.push(op);
     if (crashed) crash(client, op);
     else complete(client, op);
-    if (clients[client] === undefined) idle++;
+    if (clients[client] === undefined) idleClients++;
   }
   return builder.build();
 }

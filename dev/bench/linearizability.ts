@@ -10,23 +10,23 @@ const crashedPerMilles = [0, 10, 50];
 const sizes = [10_000, 100_000, 1_000_000];
 
 export async function benchLinearizability(args: readonly string[]): Promise<void> {
-  const chosen = families.filter((family) => args.length === 0 || args.includes(family));
-  const most = Math.max(...args.map(Number).filter(Number.isFinite), 0) || sizes.at(-1)!;
-  for (const family of chosen) await benchFamily(family, most);
+  const selectedFamilies = families.filter((family) => args.length === 0 || args.includes(family));
+  const opsMax = Math.max(...args.map(Number).filter(Number.isFinite), 0) || sizes.at(-1)!;
+  for (const family of selectedFamilies) await benchFamily(family, opsMax);
 }
 
-async function benchFamily(family: HistoryFamily, most: number): Promise<void> {
+async function benchFamily(family: HistoryFamily, opsMax: number): Promise<void> {
   const rows: string[][] = [];
-  let decided = 0;
-  let cases = 0;
+  let decidedCount = 0;
+  let caseCount = 0;
   for (const concurrency of concurrencies) {
     for (const crashedPerMille of crashedPerMilles) {
       for (const stale of [false, true]) {
         const cells: string[] = [];
-        for (const invocations of sizes.filter((size) => size <= most)) {
+        for (const invocations of sizes.filter((size) => size <= opsMax)) {
           const result = await runCase({ family, concurrency, crashedPerMille, invocations, stale, seed: 1 });
-          cases++;
-          if (result.valid !== 'unknown') decided++;
+          caseCount++;
+          if (result.valid !== 'unknown') decidedCount++;
           const verdict = result.valid === 'unknown' ? 'undecided' : result.valid ? 'valid' : 'invalid';
           cells.push(`${verdict}, ${(result.cpuS - result.readS).toFixed(2)} s, ${Math.round(result.peakMb)} MB`);
         }
@@ -36,8 +36,8 @@ async function benchFamily(family: HistoryFamily, most: number): Promise<void> {
     }
   }
   process.stderr.write('\n');
-  console.log(`${family}: ${decided} of ${cases} decided within 60 s\n`);
-  const columns = sizes.filter((size) => size <= most).map((size) => `${size.toLocaleString('en')} ops`);
+  console.log(`${family}: ${decidedCount} of ${caseCount} decided within 60 s\n`);
+  const columns = sizes.filter((size) => size <= opsMax).map((size) => `${size.toLocaleString('en')} ops`);
   console.log(`${markdownTable([['clients', 'crashed', 'history', ...columns], ...rows])}\n`);
 }
 

@@ -11,17 +11,17 @@ export interface SafeRun {
   readonly recoveryS: number | null;
 }
 
-export interface SafeFigures {
+export interface SafeRuns {
   readonly target: string;
   readonly options: string;
   readonly runs: readonly SafeRun[];
   readonly measured: string;
 }
 
-export const safeTable = (figures: readonly SafeFigures[]): string =>
+export const safeTable = (rows: readonly SafeRuns[]): string =>
   markdownTable([
     ['system', 'verdicts', 'extra options'],
-    ...figures.map(({ target, options, runs }) => [
+    ...rows.map(({ target, options, runs }) => [
       target,
       runs.map(({ verdict }) => verdict).join('; '),
       options === '' ? '' : `\`${options}\``,

@@ -61,13 +61,13 @@ const findingRunsMax = 5;
 
 const program = fileURLToPath(new URL('../../cli/main.js', import.meta.url));
 
-interface Ended {
+interface CommandResult {
   readonly exitCode: number;
   readonly json: string;
   readonly cpuS: number;
 }
 
-async function ftest(args: readonly string[], nodeFlags: readonly string[] = []): Promise<Ended> {
+async function ftest(args: readonly string[], nodeFlags: readonly string[] = []): Promise<CommandResult> {
   const line = [...nodeFlags, ...reportUsageFlags, program, ...args, '--json', '--quiet'];
   const { exitCode = exitCodes.harnessFailed, stdout, stderr } = await execa(process.execPath, line, { reject: false });
   if (exitCode > exitCodes.unknown) console.error(stderr);
@@ -95,18 +95,18 @@ async function soak(target: string, minutes: number, workers: number): Promise<b
   return valid === true;
 }
 
-async function safe(target: string): Promise<boolean> {
+async function runSafeTests(target: string): Promise<boolean> {
   const options = safeOptions[target] ?? '';
-  const isRight = await safeWith(target, options);
-  if (!alsoWithSets.includes(target)) return isRight;
-  return (await safeWith(target, `--workload set ${options}`.trim())) && isRight;
+  const isAsExpected = await runSafeTestsWith(target, options);
+  if (!alsoWithSets.includes(target)) return isAsExpected;
+  return (await runSafeTestsWith(target, `--workload set ${options}`.trim())) && isAsExpected;
 }
 
-async function safeWith(target: string, options: string): Promise<boolean> {
+async function runSafeTestsWith(target: string, options: string): Promise<boolean> {
   // postgres has a single node, so it cannot be partitioned.
   const faults = target === 'postgres' ? 'kill,pause' : 'partition,kill,pause';
   const runs: SafeRun[] = [];
-  let isRight = true;
+  let isAsExpected = true;
   for (const seed of [1, 2, 3]) {
     mkdirSync('store', { recursive: true });
     const store = mkdtempSync(join('store', `safe-${target}-${seed}-`));
@@ -116,43 +116,46 @@ async function safeWith(target: string, options: string): Promise<boolean> {
     const startS = firstOp();
     if (exitCode > exitCodes.unknown) return false;
     const results: Results = JSON.parse(json);
-    const isNew = ([name, { valid }]: [string, Verdict]): boolean =>
+    const isUnexpected = ([name, { valid }]: [string, Verdict]): boolean =>
       valid === false && !knownToFail[target]?.includes(name);
-    if (results.expected !== 'limit' && Object.entries(results.checkers).some(isNew)) isRight = false;
+    if (results.expected !== 'limit' && Object.entries(results.checkers).some(isUnexpected)) isAsExpected = false;
     runs.push(safeRunOf(results, startS));
     console.log(target, seed, JSON.stringify(runs.at(-1)), results.store);
   }
-  const kept = measured().safe.filter((row) => row.target !== target || row.options !== options);
-  writeMeasured({ safe: inOrder([...kept, { target, options, runs, measured: stamp }], Object.keys(safeOptions)) });
-  return isRight;
+  const otherRows = measured().safe.filter((row) => row.target !== target || row.options !== options);
+  writeMeasured({
+    safe: inOrder([...otherRows, { target, options, runs, measured: stamp }], Object.keys(safeOptions)),
+  });
+  return isAsExpected;
 }
 
 /** Reruns each of a target's findings until it shows a violation. Only the first attempt uses the command's seed. */
-async function findings(target: string): Promise<boolean> {
+async function reproduceFindings(target: string): Promise<boolean> {
   const page = readFileSync(new URL('../../../docs/findings.md', import.meta.url), 'utf8');
-  let isRight = true;
+  let isAsExpected = true;
   for (const [, line = ''] of page.matchAll(new RegExp(`^npx ftest (${target} .+?) +# exits with 1$`, 'gm'))) {
-    let shown: Results | undefined;
+    let violation: Results | undefined;
     let runs = 0;
-    while (shown === undefined && runs++ < findingRunsMax) {
+    while (violation === undefined && runs++ < findingRunsMax) {
       const { exitCode, json } = await ftest((runs === 1 ? line : line.replace(/ --seed \d+/, '')).split(' '));
       if (exitCode > exitCodes.unknown) return false;
-      if (exitCode === exitCodes.invalid) shown = JSON.parse(json);
+      if (exitCode === exitCodes.invalid) violation = JSON.parse(json);
     }
     const outcome =
-      shown && `reproduced in run ${runs}, expected ${shown.expected}: ${shown.headline?.line}\n  ${shown.store}`;
+      violation &&
+      `reproduced in run ${runs}, expected ${violation.expected}: ${violation.headline?.line}\n  ${violation.store}`;
     console.log(`${line}\n  ${outcome ?? 'not reproduced'}`);
-    isRight &&= shown !== undefined && shown.expected === 'limit';
+    isAsExpected &&= violation !== undefined && violation.expected === 'limit';
   }
-  return isRight;
+  return isAsExpected;
 }
 
 /** Polls a file. The returned function stops polling and returns the seconds for which the file was empty. */
 function timeFirstLine(path: string): () => number {
-  const began = performance.now();
+  const startMs = performance.now();
   let emptyMs = 0;
   const timer = setInterval(() => {
-    if (!existsSync(path) || statSync(path).size === 0) emptyMs = performance.now() - began;
+    if (!existsSync(path) || statSync(path).size === 0) emptyMs = performance.now() - startMs;
   }, 200);
   return () => {
     clearInterval(timer);
@@ -161,14 +164,14 @@ function timeFirstLine(path: string): () => number {
 }
 
 function safeRunOf({ valid, expected, checkers }: Results, startS: number): SafeRun {
-  const by = Object.keys(checkers).filter((name) => checkers[name]?.valid === valid);
+  const decidingCheckers = Object.keys(checkers).filter((name) => checkers[name]?.valid === valid);
   const kind = valid === 'unknown' ? valid : expected === 'limit' ? 'known limitation' : 'invalid';
   const recoveryMs = checkers.recovery?.recoveredAfterMs as number | undefined;
   const phases = (checkers.availability?.phases ?? []) as readonly { readonly after: string; readonly ok: number }[];
-  const healed = phases.findIndex(({ after }) => after === 'heal' || after === 'recovery');
+  const healPhase = phases.findIndex(({ after }) => after === 'heal' || after === 'recovery');
   return {
-    verdict: valid === true ? 'valid' : `${kind} (${by.join(', ')})`,
-    ok: phases.slice(0, healed < 0 ? undefined : healed).reduce((sum, { ok }) => sum + ok, 0),
+    verdict: valid === true ? 'valid' : `${kind} (${decidingCheckers.join(', ')})`,
+    ok: phases.slice(0, healPhase < 0 ? undefined : healPhase).reduce((sum, { ok }) => sum + ok, 0),
     startS,
     recoveryS: recoveryMs === undefined ? null : Math.round(recoveryMs / 100) / 10,
   };
@@ -179,21 +182,22 @@ async function main(): Promise<number> {
     allowPositionals: true,
     options: { minutes: { type: 'string', default: '20' }, workers: { type: 'string' } },
   });
-  const [part = '', ...chosen] = positionals;
+  const [part = '', ...selectedTargets] = positionals;
   const workers = Number(values.workers ?? availableParallelism());
   const runPart = new Map([
     ['soak', (name: string) => soak(name, Number(values.minutes), workers)],
-    ['safe', safe],
-    ['findings', findings],
+    ['safe', runSafeTests],
+    ['findings', reproduceFindings],
   ]).get(part);
   const all = part === 'soak' ? [...targets.keys()].filter((name) => name !== 'echo') : Object.keys(safeOptions);
-  if (runPart === undefined || !chosen.every((name) => all.includes(name))) {
+  if (runPart === undefined || !selectedTargets.every((name) => all.includes(name))) {
     console.error(`expected soak, safe, or findings, optionally followed by targets, got "${positionals.join(' ')}"`);
     return exitCodes.badInput;
   }
-  let isRight = true;
-  for (const name of chosen.length === 0 ? all : chosen) isRight = (await runPart(name)) && isRight;
-  return isRight ? exitCodes.valid : exitCodes.invalid;
+  let isAsExpected = true;
+  for (const name of selectedTargets.length === 0 ? all : selectedTargets)
+    isAsExpected = (await runPart(name)) && isAsExpected;
+  return isAsExpected ? exitCodes.valid : exitCodes.invalid;
 }
 
 process.exitCode = await main();

@@ -3,14 +3,14 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { CampaignFigures } from './campaign-tables.ts';
-import type { Finding } from './findings.ts';
-import type { SafeFigures } from './long-run-tables.ts';
+import type { CampaignSummary } from './campaign-tables.ts';
+import type { BugMeasurement } from './findings.ts';
+import type { SafeRuns } from './long-run-tables.ts';
 
 export interface Measured {
-  readonly findings: readonly Finding[];
-  readonly campaigns: readonly CampaignFigures[];
-  readonly safe: readonly SafeFigures[];
+  readonly findings: readonly BugMeasurement[];
+  readonly campaigns: readonly CampaignSummary[];
+  readonly safe: readonly SafeRuns[];
 }
 
 /** The repository root, whether this module runs from source or from dist/. */

@@ -14,7 +14,7 @@ const simulatedSeconds = 30;
 const searchesMax = 5;
 const runsMax = 40;
 /** The number of concurrent runs. Results after the last search ends are discarded. */
-const batch = 8;
+const batchSize = 8;
 
 /** Runs seeds from 1 until `searchesMax` searches have succeeded or `runsMax` runs are done. */
 export async function repeatSearch(
@@ -23,8 +23,8 @@ export async function repeatSearch(
 ): Promise<Searches> {
   const runs: number[] = [];
   let openRuns = 0;
-  for (let seed = 1; seed <= runsMax && runs.length < searchesMax; seed += batch) {
-    const seeds = Array.from({ length: batch }, (_, i) => ({
+  for (let seed = 1; seed <= runsMax && runs.length < searchesMax; seed += batchSize) {
+    const seeds = Array.from({ length: batchSize }, (_, i) => ({
       ...spec,
       timeLimitMs: simulatedSeconds * 1000,
       seed: seed + i,
@@ -42,8 +42,8 @@ export async function repeatSearch(
 
 /** Formats the median, such as `3`. An unfinished search also counts, and is shown as a lower bound, such as `> 12`. */
 export function medianText({ runs, openRuns }: Searches): string {
-  const ended = runs.map((count) => ({ count, open: false }));
-  const all = [...ended, ...(openRuns > 0 ? [{ count: openRuns, open: true }] : [])];
+  const finishedSearches = runs.map((count) => ({ count, open: false }));
+  const all = [...finishedSearches, ...(openRuns > 0 ? [{ count: openRuns, open: true }] : [])];
   const middle = all.toSorted((a, b) => a.count - b.count)[all.length >> 1];
   if (middle === undefined) return '';
   return middle.open ? `> ${middle.count}` : `${middle.count}`;

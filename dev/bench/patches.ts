@@ -45,9 +45,9 @@ export function applyPatch({ path }: Patch, cwd: string, ...flags: readonly stri
 export function measurePatched(patch: Patch, limits: Limits): Explored {
   const copy = mkdtempSync(join(tmpdir(), 'ftest-patched-'));
   // Ctrl-C stops the child process. This process must survive it to remove the copy.
-  const outlive = (): void => {};
+  const ignoreSignal = (): void => {};
   let isInterrupted = false;
-  process.on('SIGINT', outlive);
+  process.on('SIGINT', ignoreSignal);
   try {
     copySources(copy);
     applyPatch(patch, copy);
@@ -59,14 +59,14 @@ export function measurePatched(patch: Patch, limits: Limits): Explored {
     throw error;
   } finally {
     rmSync(copy, { recursive: true, force: true });
-    process.off('SIGINT', outlive);
+    process.off('SIGINT', ignoreSignal);
     if (isInterrupted) process.kill(process.pid, 'SIGINT');
   }
 }
 
 function copySources(copy: string): void {
-  const unneeded = ['--exclude-standard', '--', ':!node_modules', ':!*/testdata/*'];
-  const files = run(root, 'git', 'ls-files', '-z', '--cached', '--others', ...unneeded).split('\0');
+  const exclusions = ['--exclude-standard', '--', ':!node_modules', ':!*/testdata/*'];
+  const files = run(root, 'git', 'ls-files', '-z', '--cached', '--others', ...exclusions).split('\0');
   for (const file of files) {
     if (file !== '' && existsSync(join(root, file))) cpSync(join(root, file), join(copy, file));
   }

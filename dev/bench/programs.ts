@@ -23,22 +23,22 @@ const spec: TestSpec = {
 
 export async function benchPrograms([count = '1000']: readonly string[]): Promise<void> {
   setFlagsFromString('--expose-gc');
-  const collect = runInNewContext('gc');
+  const collectGarbage = runInNewContext('gc');
   // The simulation stays on this thread, so that its heap can be measured.
   const registry = createRegistry({ isLocal: true });
   let seed = 0;
   const run = async (runs: number): Promise<number> => {
-    let [simulatedS, beganS] = [0, cpuSeconds()];
+    let [simulatedS, startCpuS] = [0, cpuSeconds()];
     for (let i = 0; i < runs; i++) {
       const { results } = await performUnwatched({ ...spec, seed: seed++ }, registry, unrecorded);
       simulatedS += results.simulatedMs / 1000;
     }
-    return simulatedS / (cpuSeconds() - beganS);
+    return simulatedS / (cpuSeconds() - startCpuS);
   };
   await run(warmUpRuns);
   for (let report = 0; report < reports; report++) {
     const rate = await run(Math.ceil(Number(count) / reports));
-    collect();
+    collectGarbage();
     const [heap, rss] = [getHeapStatistics().used_heap_size, process.memoryUsage.rss()].map((bytes) => bytes >>> 20);
     console.log(
       `${seed - warmUpRuns} runs: ${Math.round(rate)} simulated s per CPU s, heap ${heap} MiB, RSS ${rss} MiB`,

@@ -11,13 +11,13 @@ export interface ScalingResult extends ResourceUsage {
   readonly readS: number;
 }
 
-const [beganS, beganMb] = [cpuSeconds(), process.memoryUsage.rss() / 2 ** 20];
+const [startCpuS, startMb] = [cpuSeconds(), process.memoryUsage.rss() / 2 ** 20];
 let readS: number | undefined;
 const { valid } = await checkFiles({
   ...JSON.parse(process.argv[2]!),
   onProgress({ type }) {
-    if (type === 'checking' || type === 'checked') readS ??= cpuSeconds() - beganS;
+    if (type === 'checking' || type === 'checked') readS ??= cpuSeconds() - startCpuS;
   },
 });
-const peakMb = process.resourceUsage().maxRSS / 1024 - beganMb;
-console.log(JSON.stringify({ valid, cpuS: cpuSeconds() - beganS, readS: readS!, peakMb } satisfies ScalingResult));
+const peakMb = process.resourceUsage().maxRSS / 1024 - startMb;
+console.log(JSON.stringify({ valid, cpuS: cpuSeconds() - startCpuS, readS: readS!, peakMb } satisfies ScalingResult));

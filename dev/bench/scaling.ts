@@ -74,9 +74,9 @@ function inTurns(ops: number, step: (n: number) => readonly [f: string, input: V
 const container = (workload: string, put: string, take: string): Case =>
   generated(workload, (ops) => inTurns(ops, (n) => (n % 2 === 0 ? [put, n, n] : [take, null, n - 1])), { workload });
 
-const database = (shape: Pick<TransactionShape, 'workload' | 'isolation' | 'flaw'>, model: string): Case =>
+const transactionCase = (shape: Pick<TransactionShape, 'workload' | 'isolation' | 'anomaly'>, model: string): Case =>
   generated(
-    `${shape.workload}, ${model}${shape.flaw === 'none' ? '' : `, ${shape.flaw}`}`,
+    `${shape.workload}, ${model}${shape.anomaly === 'none' ? '' : `, ${shape.anomaly}`}`,
     (transactions) =>
       jsonLines(generateTransactions({ ...shape, transactions, concurrency: 20, crashedPerMille: 10, seed: 1 })),
     { model },
@@ -139,10 +139,10 @@ const cases: readonly Case[] = [
   container('stack', 'push', 'pop'),
   ...weakLevels.map((model) => generated(`sessions, ${model}`, plumeText, { model })),
   ...(['list-append', 'rw-register'] as const).flatMap((workload) => [
-    database({ workload, isolation: 'strict-serializable', flaw: 'none' }, 'strict-serializable'),
-    database({ workload, isolation: 'strict-serializable', flaw: 'stale-reads' }, 'strict-serializable'),
+    transactionCase({ workload, isolation: 'strict-serializable', anomaly: 'none' }, 'strict-serializable'),
+    transactionCase({ workload, isolation: 'strict-serializable', anomaly: 'stale-reads' }, 'strict-serializable'),
     ...['snapshot-isolation', 'read-committed', 'strong-session-causal'].map((model) =>
-      database({ workload, isolation: 'snapshot-isolation', flaw: 'none' }, model),
+      transactionCase({ workload, isolation: 'snapshot-isolation', anomaly: 'none' }, model),
     ),
   ]),
   ...[...workloads.keys()].map(simulated),
@@ -175,18 +175,18 @@ export async function benchScaling(args: readonly string[]): Promise<void> {
   const words = args.filter((word) => !Number.isFinite(Number(word)));
   const ops = args.map(Number).find(Number.isFinite) ?? 20_000;
   const rows = [['case', 'verdict', 'the long history takes', 'read at', 'file', 'time', 'memory', 'growth']];
-  for (const one of cases.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))) {
-    const [short, long] = [await measureCase(one, ops), await measureCase(one, 10 * ops)];
+  for (const benchCase of cases.filter(({ name }) => words.length === 0 || words.some((word) => name.includes(word)))) {
+    const [short, long] = [await measureCase(benchCase, ops), await measureCase(benchCase, 10 * ops)];
     if (short === undefined || long === undefined) continue;
-    const [file, time] = [long.bytes / short.bytes, long.cpuS / short.cpuS];
-    const memory = long.peakMb / Math.max(short.peakMb, memoryMinMb);
+    const [sizeRatio, timeRatio] = [long.bytes / short.bytes, long.cpuS / short.cpuS];
+    const memoryRatio = long.peakMb / Math.max(short.peakMb, memoryMinMb);
     const row = [
-      one.name,
+      benchCase.name,
       long.valid === true ? 'valid' : long.valid || 'invalid',
       `${long.cpuS.toFixed(2)} s, ${Math.round(long.peakMb)} MB`,
       `${Math.round(long.bytes / 1e6 / long.readS)} MB/s`,
-      ...[file, time, memory].map((ratio) => `× ${ratio.toFixed(1)}`),
-      Math.max(time, memory) > excessMax * Math.max(10, file) ? 'superlinear' : 'linear',
+      ...[sizeRatio, timeRatio, memoryRatio].map((ratio) => `× ${ratio.toFixed(1)}`),
+      Math.max(timeRatio, memoryRatio) > excessMax * Math.max(10, sizeRatio) ? 'superlinear' : 'linear',
     ];
     rows.push(row);
     console.error(row.join(' | '));

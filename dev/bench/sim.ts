@@ -52,9 +52,9 @@ async function measure(name: string, run: (seed: number) => Promise<number>): Pr
   for (let seed = 0; seed < warmUpRuns; seed++) await run(seed);
   const rates: number[] = [];
   for (let seed = 0; seed < runs; seed++) {
-    const began = performance.now();
-    const simulated = await run(seed);
-    rates.push((simulated * 1000) / (performance.now() - began));
+    const startMs = performance.now();
+    const simulatedS = await run(seed);
+    rates.push((simulatedS * 1000) / (performance.now() - startMs));
   }
   const [lowest, middle, highest] = [Math.min(...rates), median(rates), Math.max(...rates)].map(Math.round);
   console.log(`${name.padEnd(34)} ${middle} simulated s per wall s (${lowest} to ${highest}, ${runs} runs)`);

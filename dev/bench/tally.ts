@@ -45,7 +45,7 @@ export class Tally {
     return quantilesOf(this.#recoveryMs);
   }
 
-  mark(name: string): Frequency {
+  coveragePoint(name: string): Frequency {
     return this.#coveragePoints.get(name) ?? { total: 0, runs: 0 };
   }
 
@@ -56,9 +56,9 @@ export class Tally {
 }
 
 function count(frequencies: Map<string, Frequency>, counts: Readonly<Record<string, number>>): void {
-  for (const [name, times] of Object.entries(counts)) {
-    if (times === 0) continue;
+  for (const [name, occurrences] of Object.entries(counts)) {
+    if (occurrences === 0) continue;
     const { total, runs } = frequencies.get(name) ?? { total: 0, runs: 0 };
-    frequencies.set(name, { total: total + times, runs: runs + 1 });
+    frequencies.set(name, { total: total + occurrences, runs: runs + 1 });
   }
 }

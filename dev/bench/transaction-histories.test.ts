@@ -3,7 +3,7 @@ import { checkListAppend } from '../../checkers/transactional/list-append.ts';
 import { checkRwRegister } from '../../checkers/transactional/rw-register.ts';
 import { generateTransactions } from './transaction-histories.ts';
 
-const shape = { transactions: 3000, crashedPerMille: 10, flaw: 'none', seed: 1 };
+const shape = { transactions: 3000, crashedPerMille: 10, anomaly: 'none', seed: 1 };
 
 describe.each([
   ['list-append', checkListAppend],

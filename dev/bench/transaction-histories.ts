@@ -19,7 +19,7 @@ export interface TransactionShape {
    * The anomaly to inject, three times in the last 10% of the history. The affected transaction reads values that are
    * three versions old. It is read-only for `stale-reads`, and writes a key that it read for `lost-updates`.
    */
-  readonly flaw: 'none' | 'stale-reads' | 'lost-updates';
+  readonly anomaly: 'none' | 'stale-reads' | 'lost-updates';
   readonly transactions: number;
   readonly concurrency: number;
   /** The number of transactions per thousand that end in `info`. Some of them have committed. */
@@ -40,13 +40,13 @@ interface MicroOp {
   readonly written: number | undefined;
 }
 
-interface Pending {
+interface PendingTransaction {
   readonly process: number;
   readonly microOps: readonly MicroOp[];
-  readonly asked: Value;
+  readonly request: Value;
   /** The number of versions that each micro-op sees. Undefined until the transaction begins. */
   seen: readonly number[] | undefined;
-  answer: Value;
+  response: Value;
   committed: boolean;
   aborted: boolean;
 }
@@ -55,20 +55,20 @@ const activeKeys = 10;
 const writesMax = 32;
 const microOpsMax = 4;
 const nsPerLine = 100_000;
-const flawsMax = 3;
+const anomaliesMax = 3;
 /** The number of recent versions that a stale read misses. */
-const staleBy = 3;
+const staleVersions = 3;
 
 /** Generates a history deterministically. */
 export function generateTransactions(shape: TransactionShape): History {
-  const { workload, isolation, flaw, transactions, concurrency, crashedPerMille, seed } = shape;
+  const { workload, isolation, anomaly, transactions, concurrency, crashedPerMille, seed } = shape;
   const random = randomStream(seed, `transactions ${workload} ${isolation}`);
   const builder = new HistoryBuilder();
   const keys = new ActiveKeys(random);
-  const clients: (Pending | undefined)[] = [];
-  const writes = workload === 'list-append' ? 'append' : 'w';
+  const clients: (PendingTransaction | undefined)[] = [];
+  const writeF = workload === 'list-append' ? 'append' : 'w';
   const isSnapshot = isolation === 'snapshot-isolation';
-  let flawsLeft = flaw === 'none' ? 0 : flawsMax;
+  let anomaliesLeft = anomaly === 'none' ? 0 : anomaliesMax;
   let invoked = 0;
 
   const push = (process: number, type: 'invoke' | 'ok' | 'fail' | 'info', value: Value): void => {
@@ -76,33 +76,33 @@ export function generateTransactions(shape: TransactionShape): History {
   };
   const invoke = (client: number, process: number): void => {
     const microOps = Array.from({ length: random.between(1, microOpsMax) }, () => keys.microOp());
-    const asked = microOps.map(
-      ({ key, written }): Value => (written === undefined ? ['r', key.name, null] : [writes, key.name, written]),
+    const request = microOps.map(
+      ({ key, written }): Value => (written === undefined ? ['r', key.name, null] : [writeF, key.name, written]),
     );
-    clients[client] = { process, microOps, asked, seen: undefined, answer: null, committed: false, aborted: false };
-    push(process, 'invoke', asked);
+    clients[client] = { process, microOps, request, seen: undefined, response: null, committed: false, aborted: false };
+    push(process, 'invoke', request);
     invoked++;
   };
 
-  const begin = (pending: Pending): void => {
+  const begin = (pending: PendingTransaction): void => {
     const { microOps } = pending;
-    const unseen = isFlawed(microOps) ? staleBy : 0;
+    const unseen = injectsAnomaly(microOps) ? staleVersions : 0;
     const seen = microOps.map(({ key }) => key.versions.length - unseen);
     pending.seen = seen;
-    pending.answer = microOps.map(({ key, written }, i): Value => {
-      if (written !== undefined) return [writes, key.name, written];
-      const own = microOps.slice(0, i).filter((earlier) => earlier.key === key && earlier.written !== undefined);
+    pending.response = microOps.map(({ key, written }, i): Value => {
+      if (written !== undefined) return [writeF, key.name, written];
+      const prior = microOps.slice(0, i).filter((earlier) => earlier.key === key && earlier.written !== undefined);
       if (workload === 'list-append') {
-        return ['r', key.name, [...key.versions.slice(0, seen[i]), ...own.map((earlier) => earlier.written!)]];
+        return ['r', key.name, [...key.versions.slice(0, seen[i]), ...prior.map((earlier) => earlier.written!)]];
       }
-      return ['r', key.name, own.at(-1)?.written ?? key.versions[seen[i]! - 1] ?? null];
+      return ['r', key.name, prior.at(-1)?.written ?? key.versions[seen[i]! - 1] ?? null];
     });
   };
-  const commit = (pending: Pending): void => {
+  const commit = (pending: PendingTransaction): void => {
     const { microOps, seen } = pending;
-    const overtaken = ({ key, written }: MicroOp, i: number): boolean =>
+    const hasWriteConflict = ({ key, written }: MicroOp, i: number): boolean =>
       written !== undefined && key.versions.length !== seen![i];
-    if (isSnapshot && microOps.some(overtaken)) {
+    if (isSnapshot && microOps.some(hasWriteConflict)) {
       pending.aborted = true;
       return;
     }
@@ -111,26 +111,26 @@ export function generateTransactions(shape: TransactionShape): History {
     }
     pending.committed = true;
   };
-  const isFlawed = (microOps: readonly MicroOp[]): boolean => {
-    if (flawsLeft === 0 || invoked < transactions * 0.9) return false;
+  const injectsAnomaly = (microOps: readonly MicroOp[]): boolean => {
+    if (anomaliesLeft === 0 || invoked < transactions * 0.9) return false;
     const isRead = ({ written }: MicroOp): boolean => written === undefined;
     const isUpdate = (one: MicroOp, i: number): boolean =>
       !isRead(one) && microOps.slice(0, i).some((earlier) => earlier.key === one.key && isRead(earlier));
-    const fits = flaw === 'stale-reads' ? microOps.every(isRead) : microOps.some(isUpdate);
-    if (!fits || microOps.some(({ key }) => key.versions.length < staleBy)) return false;
-    flawsLeft--;
+    const isCandidate = anomaly === 'stale-reads' ? microOps.every(isRead) : microOps.some(isUpdate);
+    if (!isCandidate || microOps.some(({ key }) => key.versions.length < staleVersions)) return false;
+    anomaliesLeft--;
     return true;
   };
 
   for (let client = 0; client < concurrency; client++) invoke(client, client);
-  for (let idle = 0; idle < concurrency; ) {
+  for (let idleClients = 0; idleClients < concurrency; ) {
     const client = random.below(concurrency);
     const pending = clients[client];
     if (pending === undefined) continue;
-    const { process, asked } = pending;
+    const { process, request } = pending;
     let next = process;
     if (random.below(isSnapshot ? 3000 : 2000) < crashedPerMille) {
-      push(process, 'info', asked);
+      push(process, 'info', request);
       next = process + concurrency;
     } else if (pending.seen === undefined) {
       begin(pending);
@@ -139,12 +139,12 @@ export function generateTransactions(shape: TransactionShape): History {
     } else if (!pending.committed && !pending.aborted) {
       commit(pending);
       continue;
-    } else if (pending.committed) push(process, 'ok', pending.answer);
-    else push(process, 'fail', asked);
+    } else if (pending.committed) push(process, 'ok', pending.response);
+    else push(process, 'fail', request);
     if (invoked < transactions) invoke(client, next);
     else {
       clients[client] = undefined;
-      idle++;
+      idleClients++;
     }
   }
   return builder.build();
@@ -154,7 +154,7 @@ export function generateTransactions(shape: TransactionShape): History {
 class ActiveKeys {
   readonly #random: Random;
   readonly #keys: Key[];
-  #names = activeKeys;
+  #nextName = activeKeys;
 
   constructor(random: Random) {
     this.#random = random;
@@ -166,7 +166,7 @@ class ActiveKeys {
     const key = this.#keys[at]!;
     if (this.#random.below(2) === 0) return { key, written: undefined };
     const written = ++key.written;
-    if (written === writesMax) this.#keys[at] = { name: this.#names++, written: 0, versions: [] };
+    if (written === writesMax) this.#keys[at] = { name: this.#nextName++, written: 0, versions: [] };
     return { key, written };
   }
 }

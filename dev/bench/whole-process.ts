@@ -17,21 +17,21 @@ const env = { NODE_EXTRA_CA_CERTS: undefined, NODE_OPTIONS: undefined, LC_NUMERI
 
 /** Runs the command once. Throws if it ends with another exit code, because it has then done other work. */
 export async function measure({ words, cwd, exitCode = 0 }: MeasuredCommand): Promise<ResourceUsage> {
-  const ended = await execa('bash', ['-c', timed, 'bash', ...words], { env, reject: false, ...(cwd && { cwd }) });
-  if (ended.exitCode !== exitCode) {
-    throw new Error(`${words.join(' ')} exited with ${ended.exitCode} instead of ${exitCode}: ${ended.stderr}`);
+  const result = await execa('bash', ['-c', timed, 'bash', ...words], { env, reject: false, ...(cwd && { cwd }) });
+  if (result.exitCode !== exitCode) {
+    throw new Error(`${words.join(' ')} exited with ${result.exitCode} instead of ${exitCode}: ${result.stderr}`);
   }
-  const [kilobytes, userS, systemS] = ended.stderr.split(/\s+/).slice(-3).map(Number);
+  const [kilobytes, userS, systemS] = result.stderr.split(/\s+/).slice(-3).map(Number);
   return { cpuS: userS! + systemS!, peakMb: kilobytes! / 1024 };
 }
 
 /** Runs the commands in turn, so that a change in the machine's speed affects all of them. Returns each one's medians. */
-export async function alternate(commands: readonly MeasuredCommand[], rounds: number): Promise<ResourceUsage[]> {
-  const taken = commands.map((): ResourceUsage[] => []);
+export async function measureInTurn(commands: readonly MeasuredCommand[], rounds: number): Promise<ResourceUsage[]> {
+  const samples = commands.map((): ResourceUsage[] => []);
   for (let round = 0; round < rounds; round++) {
-    for (const [i, command] of commands.entries()) taken[i]!.push(await measure(command));
+    for (const [i, command] of commands.entries()) samples[i]!.push(await measure(command));
   }
-  return taken.map((all) => ({
+  return samples.map((all) => ({
     cpuS: median(all.map(({ cpuS }) => cpuS)),
     peakMb: median(all.map(({ peakMb }) => peakMb)),
   }));

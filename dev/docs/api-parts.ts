@@ -34,13 +34,13 @@ const printedTypes = [
 export function apiPart(name: string): string | undefined {
   if (!name.startsWith('api-')) return undefined;
   const exported = readExports().toSorted((a, b) => (a.name.toLowerCase() < b.name.toLowerCase() ? -1 : 1));
-  const printed = new Set(printedTypes.map((type) => exported.find((each) => each.name === type)!));
+  const jsonTypes = new Set(printedTypes.map((type) => exported.find((each) => each.name === type)!));
   // A Set also visits the items that are added while it is iterated, so this collects all nested types.
-  for (const { references } of printed)
-    for (const each of references) if (each.entry === undefined && !isChecker(each)) printed.add(each);
-  const all = [...new Set([...exported, ...exported.flatMap(({ references }) => references), ...printed])];
+  for (const { references } of jsonTypes)
+    for (const each of references) if (each.entry === undefined && !isChecker(each)) jsonTypes.add(each);
+  const all = [...new Set([...exported, ...exported.flatMap(({ references }) => references), ...jsonTypes])];
   const pageOf = (declaration: Declaration): string =>
-    printed.has(declaration)
+    jsonTypes.has(declaration)
       ? 'json-output'
       : Object.keys(topics).find((topic) => topics[topic]!.test(declaration.file))!;
   const topic = name.slice('api-'.length);
@@ -53,7 +53,7 @@ export function apiPart(name: string): string | undefined {
     const links = (entry: string): string[] => exported.filter((each) => each.entry === entry).map(link);
     return entries.map((entry) => `## ${entry}\n\n${wrapped(links(entry).join(', '))}`).join('\n\n');
   }
-  const listed = (topic === 'json-output' ? [...printed] : all).filter((each) => pageOf(each) === topic);
+  const listed = (topic === 'json-output' ? [...jsonTypes] : all).filter((each) => pageOf(each) === topic);
   return listed.map((each) => section(each, all, link)).join('\n\n');
 }
 
@@ -62,32 +62,32 @@ const isChecker = ({ file }: Declaration): boolean => file.startsWith('checkers/
 /** Describes a declaration. Fields that another entry or the table of options describes are only named. */
 function section(declaration: Declaration, all: readonly Declaration[], link: (other: Declaration) => string): string {
   const { name, entry, doc, source, members, references } = declaration;
-  const placeOf = (member: Member): string | undefined => {
+  const crossReferenceOf = (member: Member): string | undefined => {
     if (member.isOption) return 'The [options](../cli.md#options)';
-    const describers = all.filter((each) =>
+    const owners = all.filter((each) =>
       each.members.some(({ text, owner }) => text === member.text && owner === member.owner),
     );
-    const describer =
-      describers.find((each) => each.name === member.owner) ??
-      describers.findLast(({ name }) => name.endsWith('System')) ??
-      describers[0];
-    return member.owner === undefined || describer === declaration ? undefined : `As in ${link(describer!)}`;
+    const describingType =
+      owners.find((each) => each.name === member.owner) ??
+      owners.findLast(({ name }) => name.endsWith('System')) ??
+      owners[0];
+    return member.owner === undefined || describingType === declaration ? undefined : `As in ${link(describingType!)}`;
   };
-  const places = members.map(placeOf);
-  const elsewhere = [...new Set(places)]
-    .filter((place) => place !== undefined)
-    .map((place) => {
-      const names = members.filter((_, i) => places[i] === place).map((member) => code(member.name));
-      return wrapped(`- ${place}: ${names.join(', ')}.`).replaceAll('\n', '\n  ');
+  const crossReferences = members.map(crossReferenceOf);
+  const crossReferenceItems = [...new Set(crossReferences)]
+    .filter((reference) => reference !== undefined)
+    .map((reference) => {
+      const names = members.filter((_, i) => crossReferences[i] === reference).map((member) => code(member.name));
+      return wrapped(`- ${reference}: ${names.join(', ')}.`).replaceAll('\n', '\n  ');
     });
-  const described = members.filter((_, i) => places[i] === undefined);
-  const words = new Set([source, ...described.map(({ text }) => text)].join(' ').match(/\w+/g));
+  const describedMembers = members.filter((_, i) => crossReferences[i] === undefined);
+  const words = new Set([source, ...describedMembers.map(({ text }) => text)].join(' ').match(/\w+/g));
   const links = references.filter((other) => all.includes(other) && words.has(other.name)).map(link);
   return [
     `## ${name}`,
     ...(source === '' ? [] : [`\`\`\`typescript\n${source}\n\`\`\``]),
     [doc, entry === undefined && !doc.includes('\n    ') ? '(Not exported by name.)' : ''].join(' ').trim(),
-    [...described.map(memberItem), ...elsewhere].join('\n'),
+    [...describedMembers.map(memberItem), ...crossReferenceItems].join('\n'),
     links.length === 0 ? '' : `See ${links.join(', ')}.`,
   ]
     .filter((text) => text !== '')

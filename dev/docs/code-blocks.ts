@@ -9,7 +9,7 @@ export interface CodeBlock {
   readonly text: string;
   readonly line: number;
   /** Whether it directly follows another block, as the output of a command does. */
-  readonly isAttached: boolean;
+  readonly followsBlock: boolean;
 }
 
 export function codeBlocks(page: string): readonly CodeBlock[] {
@@ -20,12 +20,12 @@ export function codeBlocks(page: string): readonly CodeBlock[] {
     file,
     text,
     line: markdown.slice(0, index).split('\n').length,
-    isAttached: markdown.endsWith('```\n\n', index),
+    followsBlock: markdown.endsWith('```\n\n', index),
   }));
 }
 
 /** Returns a file's content after a block, which is either the whole file or a diff with hunks separated by `@@`. */
-export function applied({ language, file, text }: CodeBlock, before = ''): string {
+export function applyBlock({ language, file, text }: CodeBlock, before = ''): string {
   if (language !== 'diff') return text;
   return text.split('@@\n').reduce((content, hunk) => {
     const [from, to] = [/^\+.*\n/gm, /^-.*\n/gm].map((other) => hunk.replace(other, '').replace(/^./gm, ''));

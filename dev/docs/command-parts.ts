@@ -40,16 +40,16 @@ export function optionsPart(): string {
 }
 
 /** The cells of an option. Each names the commands in which the option differs from its first command. */
-function optionRow({ field, commands: own }: Option): readonly string[] {
+function optionRow({ field, commands: optionCommands }: Option): readonly string[] {
   const cell = (textOf: (option: Option) => string): string => {
-    const texts = own.map((command) => textOf(optionsOf(command).find((each) => each.field === field)!));
+    const texts = optionCommands.map((command) => textOf(optionsOf(command).find((each) => each.field === field)!));
     const [first, ...others] = new Set(texts);
-    const usersOf = (text: string): string =>
-      own
+    const commandsWithText = (text: string): string =>
+      optionCommands
         .filter((_, i) => texts[i] === text)
         .map((command) => code(titleOf(command)))
         .join(', ');
-    return [first, ...others.map((text) => `${usersOf(text)}: ${text}`)].join('<br>');
+    return [first, ...others.map((text) => `${commandsWithText(text)}: ${text}`)].join('<br>');
   };
   return [
     cell(({ flags }) => code(flags)),

@@ -79,7 +79,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
     return checker.getExportsOfModule(module).map((symbol) => [resolved(symbol), entry] as const);
   });
   const entryOf = new Map(exported);
-  const known = new Map<TsSymbol, Declaration>();
+  const declarationCache = new Map<TsSymbol, Declaration>();
   const isOurs = ({ declarations: [first] }: TsSymbol): boolean => !first?.path.includes('/node_modules/');
   const isInternal = (symbol: TsSymbol): boolean =>
     symbol.getJsDocTags(checker).some(({ name }) => name === 'internal');
@@ -106,9 +106,9 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
     const optional = symbol.flags & SymbolFlags.Optional ? '?' : '';
     const isOption = symbol.declarations[0]?.path.includes('/engine/options/') ?? false;
     const [node] = nodesOf(symbol) as { type?: Node; parameters?: unknown; parent?: { name?: { text: string } } }[];
-    const declared = node?.parameters === undefined ? node?.type?.getText() : undefined;
-    const isShort = declared !== undefined && !/\n|\['/.test(declared);
-    const type = isShort ? declared : typeText(checker.getTypeOfSymbol(symbol)!);
+    const declaredType = node?.parameters === undefined ? node?.type?.getText() : undefined;
+    const isShort = declaredType !== undefined && !/\n|\['/.test(declaredType);
+    const type = isShort ? declaredType : typeText(checker.getTypeOfSymbol(symbol)!);
     const text = `${symbol.name}${optional}: ${optional ? type.replace(/ \| undefined$/, '') : type}`;
     return {
       name: symbol.name,
@@ -120,7 +120,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
   }
 
   function declarationOf(symbol: TsSymbol): Declaration {
-    const cached = known.get(symbol);
+    const cached = declarationCache.get(symbol);
     if (cached !== undefined) return cached;
     const nodes = nodesOf(symbol);
     const type = symbol.flags & typeFlags ? checker.getDeclaredTypeOfSymbol(symbol) : undefined;
@@ -143,7 +143,7 @@ function exportsOf({ checker, program }: Project): readonly Declaration[] {
       members: members.map(memberOf),
       references: [],
     };
-    known.set(symbol, declaration);
+    declarationCache.set(symbol, declaration);
     const found = new Set<TsSymbol>();
     for (const node of members.length > 0 ? members.flatMap(nodesOf) : nodes) typesIn(node, found);
     found.delete(symbol);

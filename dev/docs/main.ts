@@ -1,6 +1,6 @@
 /** `npm run docs`: regenerates the generated parts of the manual. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pages, regenerated, root } from './pages.ts';
+import { pages, regeneratePage, root } from './pages.ts';
 
-for (const page of pages()) writeFileSync(join(root, page), regenerated(page));
+for (const page of pages()) writeFileSync(join(root, page), regeneratePage(page));

@@ -7,7 +7,7 @@ import { builtInTargets } from '../../engine/registry.ts';
 import { partitionNames } from '../../nemesis/options.ts';
 import { readExports } from './declarations.ts';
 import { anchorOf } from './markdown.ts';
-import { pages, readPage, regenerated, root } from './pages.ts';
+import { pages, readPage, regeneratePage, root } from './pages.ts';
 
 const prose = (page) => readPage(page).replace(/^```[\s\S]*?^```$/gm, '');
 
@@ -21,7 +21,7 @@ const linksOf = (page) =>
 const anchorsOf = (page) => [...prose(page).matchAll(/^#+ (.+)$/gm)].map(([, heading]) => anchorOf(heading));
 
 test('generated parts are up to date; `npm run docs` regenerates them', () => {
-  expect(pages().filter((page) => readPage(page) !== regenerated(page))).toEqual([]);
+  expect(pages().filter((page) => readPage(page) !== regeneratePage(page))).toEqual([]);
 });
 
 test('every link leads to an existing file and heading', () => {

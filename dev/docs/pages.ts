@@ -26,7 +26,7 @@ export const pages = (): readonly string[] => [
 export const readPage = (page: string): string => readFileSync(join(root, page), 'utf8');
 
 /** Returns the text of a page with its generated parts brought up to date. */
-export function regenerated(page: string): string {
+export function regeneratePage(page: string): string {
   const input = withParts(page);
   if (!page.includes('/api/')) return input;
   // The linter formats the signatures in code blocks.

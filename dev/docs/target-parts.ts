@@ -13,7 +13,7 @@ import {
   tuningParametersOf,
 } from '../../node-contract/system.ts';
 import { campaignsTable } from '../bench/campaign-tables.ts';
-import type { Finding } from '../bench/findings.ts';
+import type { BugMeasurement } from '../bench/findings.ts';
 import { safeTable } from '../bench/long-run-tables.ts';
 import type { Measured } from '../bench/measured.ts';
 import { medianText } from '../bench/median-runs.ts';
@@ -45,7 +45,7 @@ function overview(systems: readonly RegisteredSystem[]): string {
 }
 
 /** A target's guarantees, followed by a section for each other part of its definition. */
-function targetSections(system: RegisteredSystem, findings: readonly Finding[]): string {
+function targetSections(system: RegisteredSystem, findings: readonly BugMeasurement[]): string {
   const { name, invariants, guarantees, bugs } = system;
   const stateMachine = system.kind === 'state-machine' ? system : undefined;
   const { options = [], triggers = [] } = stateMachine ?? {};
@@ -92,8 +92,8 @@ const invariantsTable = (invariants: RegisteredSystem['invariants']): string =>
 /** Groups the properties that hold under the same faults and exceptions into one row. */
 function guaranteeRows(guarantees: readonly Guarantee[]): readonly (readonly string[])[] {
   const rows = new Map<string, { readonly names: string[]; readonly under: string; readonly except: string }>();
-  for (const { property, under, except: stated = '', still } of guarantees) {
-    const except = still === undefined ? stated : `${stated}; ${code(still.model)} must hold`;
+  for (const { property, under, except: exception = '', still } of guarantees) {
+    const except = still === undefined ? exception : `${exception}; ${code(still.model)} must hold`;
     const faults =
       under === 'all'
         ? 'every fault'
@@ -130,7 +130,7 @@ const parametersTable = (parameters: readonly TuningParameter[]): string =>
     [2],
   );
 
-function bugsTable({ bugs }: RegisteredSystem, findings: readonly Finding[]): string {
+function bugsTable({ bugs }: RegisteredSystem, findings: readonly BugMeasurement[]): string {
   const rows = bugs.map(({ name, summary, source }) => {
     const finding = findings.find(({ spec }) => spec.bug === name);
     return [code(name), summary, source, ...(finding === undefined ? ['', '', ''] : columnsOf(finding))];
@@ -139,7 +139,7 @@ function bugsTable({ bugs }: RegisteredSystem, findings: readonly Finding[]): st
   return markdownTable([head, ...rows], [5]);
 }
 
-function columnsOf({ spec, invariant, violation, ...searches }: Finding): readonly string[] {
+function columnsOf({ spec, invariant, violation, ...searches }: BugMeasurement): readonly string[] {
   const { nemesis, nodes, nemesisIntervalMs, seed } = spec;
   const settings = `${nemesis.join(',')}; ${nodes} nodes, interval ${nemesisIntervalMs / 1000} s, seed ${seed}`;
   return [settings, `${violation?.name ?? 'none'}; ${invariant?.name ?? 'none'}`, medianText(searches)];

@@ -20,33 +20,33 @@ export function trackRecordPart(name: string): string | undefined {
 const overview = (found: readonly Entry[]): string =>
   markdownTable([
     ['bug', 'entry', 'found by'],
-    ...found.map(({ name, title, command, foundBy = finderOf(command) }) => [
+    ...found.map(({ name, title, command, foundBy = discoveryMethodOf(command) }) => [
       `[${title}](#${anchorOf(title)})`,
       code(name),
       foundBy,
     ]),
   ]);
 
-function finderOf(command: string): string {
+function discoveryMethodOf(command: string): string {
   if (/^explore \S+( --(runtime|for|seed|workers) \S+| --keep-going)*$/.test(command))
     return '`explore`, without hints';
   if (command.startsWith('explore ')) return '`explore`, with hints';
   return command.includes('--schedule') ? 'a schedule' : 'chosen options';
 }
 
-const described = ({ version, origin }: Release): string => `${version} from ${origin}`;
+const describeRelease = ({ version, origin }: Release): string => `${version} from ${origin}`;
 
 function section({ name, kind, title, about, command, affected, onAffected, fixed, onFixed }: Entry): string {
   const facts = [
-    `Affected, ${described(affected)}: ${onAffected}`,
-    fixed === undefined ? onFixed : `Fixed, ${described(fixed)}: ${onFixed}`,
+    `Affected, ${describeRelease(affected)}: ${onAffected}`,
+    fixed === undefined ? onFixed : `Fixed, ${describeRelease(fixed)}: ${onFixed}`,
   ];
-  const exit = kind === 'missed' ? '' : '  # exits with 1';
+  const exitComment = kind === 'missed' ? '' : '  # exits with 1';
   return [
     `### ${title}`,
     wrapped(about),
     facts.map((fact) => wrapped(`- ${fact}`, '  ')).join('\n'),
-    `\`\`\`sh\nnpm run track-record -- ${name}\nnpx ftest ${command} --program-dir ${folderNameOf(affected)}${exit}\n\`\`\``,
+    `\`\`\`sh\nnpm run track-record -- ${name}\nnpx ftest ${command} --program-dir ${folderNameOf(affected)}${exitComment}\n\`\`\``,
   ].join('\n\n');
 }
 

@@ -51,7 +51,7 @@ export class FindingExplainer implements Explainer {
   }
 
   watching(journal: Journal): Journal {
-    return this.#log.watching(journal);
+    return this.#log.wrapJournal(journal);
   }
 
   explain(outcome: TestedRun, stored: StoredRun): TestedRun {

@@ -52,7 +52,7 @@ test('names a cause only if shrinking finished and the fault precedes the eviden
 
 test('names a crash as the cause if the restart in the same instant breaks an invariant', () => {
   const log = new StepLog();
-  const journal = log.watching(unrecorded);
+  const journal = log.wrapJournal(unrecorded);
   const start = { type: 'start', nowMs: 0, incarnation: 1, durable: { values: new Map(), logs: new Map() } };
   for (const atNs of [0, 5e6]) log.stepped(atNs, 'n1', start, [], { role: 'peer', primary: false, term: 0 });
   const broken = { name: 'kept', node: 'n1', time: 5e6, reason: 'n1 forgot' };
@@ -84,7 +84,7 @@ test('recording the steps does not change the run of any target', async () => {
     if (kind !== 'state-machine') continue;
     const short = { ...defaultSpec(name, defaultWorkload, 1, 5), timeLimitMs: 300, rate: 40 };
     const plain = await perform(short, registry, unrecorded);
-    const watched = await perform(short, registry, new StepLog().watching(unrecorded));
+    const watched = await perform(short, registry, new StepLog().wrapJournal(unrecorded));
     expect([...watched.history.ops()], name).toEqual([...plain.history.ops()]);
   }
 });

@@ -32,9 +32,9 @@ export function save(play: Play): string {
 /**
  * Describes the history's length and digest, so that it can be compared with the command line's output.
  *
- * @param stored The digest of the stored history, if the page was generated from a stored run.
+ * @param storedDigest The digest of the stored history, if the page was generated from a stored run.
  */
-export async function describeDigest(play: Play, stored: string | undefined): Promise<string> {
+export async function describeDigest(play: Play, storedDigest: string | undefined): Promise<string> {
   const { history } = play.tape;
   const lines = `${history.length} lines`;
   // `crypto.subtle` is available only in secure contexts.
@@ -42,7 +42,8 @@ export async function describeDigest(play: Play, stored: string | undefined): Pr
   const bytes = new TextEncoder().encode([...encodeHistory(history)].join(''));
   const digest = new Uint8Array(await crypto.subtle.digest('SHA-256', bytes));
   const sha256 = [...digest].map((byte) => byte.toString(16).padStart(2, '0')).join('');
-  const isOther = play.changes.length === 0 && stored !== undefined && stored !== sha256;
-  const why = 'This run differs from the stored one, which may have been interrupted or recorded by another version. ';
-  return `${isOther ? why : ''}${lines}, sha256 ${sha256}`;
+  const differsFromStored = play.changes.length === 0 && storedDigest !== undefined && storedDigest !== sha256;
+  const warning =
+    'This run differs from the stored one, which may have been interrupted or recorded by another version. ';
+  return `${differsFromStored ? warning : ''}${lines}, sha256 ${sha256}`;
 }

@@ -11,11 +11,11 @@ export interface CommandFormOptions {
   /** An element to place before the input. */
   readonly before?: HTMLElement;
   /** Runs the command. If it throws, the form shows the error's message. */
-  submit(words: string): void;
+  submit(input: string): void;
 }
 
 /** Returns the user's input in the field, so that it survives re-rendering. */
-function typed(id: string): string | undefined {
+function userInputOf(id: string): string | undefined {
   const field = document.getElementById(id) as HTMLInputElement | null;
   return field === null || field.value === field.defaultValue ? undefined : field.value;
 }
@@ -29,31 +29,31 @@ export function commandForm({
   before,
   submit,
 }: CommandFormOptions): HTMLFormElement {
-  const words = element('input', {
+  const input = element('input', {
     id: `${id}-words`,
     class: 'field',
     list: `${id}-examples`,
-    value: typed(`${id}-words`) ?? examples[0] ?? '',
+    value: userInputOf(`${id}-words`) ?? examples[0] ?? '',
     autocomplete: 'off',
     spellcheck: 'false',
   });
-  const refused = element('p', { class: 'refused', role: 'alert' });
-  const perform = (event: Event): void => {
+  const errorText = element('p', { class: 'refused', role: 'alert' });
+  const onSubmit = (event: Event): void => {
     event.preventDefault();
     try {
-      submit(words.value.trim());
-      refused.textContent = '';
+      submit(input.value.trim());
+      errorText.textContent = '';
     } catch (error) {
-      refused.textContent = (error as Error).message;
+      errorText.textContent = (error as Error).message;
     }
   };
   return element(
     'form',
-    { class: 'ask', submit: perform },
+    { class: 'ask', submit: onSubmit },
     before,
-    element('label', {}, label, words),
+    element('label', {}, label, input),
     element('datalist', { id: `${id}-examples` }, ...examples.map((value) => element('option', { value }))),
     element('button', { type: 'submit', id, disabled: isDisabled }, button),
-    refused,
+    errorText,
   );
 }

@@ -9,7 +9,7 @@ export const editButtons =
     button(label, () => act(change), { disabled: readOnlyReason !== undefined, ...attributes });
 
 /** Replaces the children of the element `id`. If that removes the focused element, focus moves to its replacement. */
-export function show(id: string, ...children: readonly Child[]): void {
+export function replaceContent(id: string, ...children: readonly Child[]): void {
   const host = document.getElementById(id);
   const focused = document.activeElement?.id ?? '';
   host?.replaceChildren(...children.filter((child) => child !== undefined));

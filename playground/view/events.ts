@@ -14,30 +14,30 @@ const keyEventsMax = 60;
 /** Formats a time to the microsecond, which is needed to distinguish consecutive messages. */
 export const exactTime = (ns: number): string => `${(ns / 1e9).toFixed(6)} s`;
 
-export type Go = (cursor: number) => void;
+export type Seek = (cursor: number) => void;
 
-function line(play: Play, place: number, go: Go, id: string, timeOf: (ns: number) => string): HTMLLIElement {
-  const event = play.events[place] as TapeEvent;
-  const isNow = place === play.cursor;
-  const isWrong = place === play.violation?.at;
-  const state = place > play.cursor ? 'later' : isWrong ? 'wrong' : '';
+function line(play: Play, at: number, seek: Seek, id: string, timeOf: (ns: number) => string): HTMLLIElement {
+  const event = play.events[at] as TapeEvent;
+  const isCurrent = at === play.cursor;
+  const isViolation = at === play.violation?.at;
+  const state = at > play.cursor ? 'later' : isViolation ? 'wrong' : '';
   return element(
     'li',
     { class: state },
     element(
       'button',
-      { type: 'button', id: `${id}-${place}`, 'aria-current': isNow ? 'step' : undefined, click: () => go(place) },
+      { type: 'button', id: `${id}-${at}`, 'aria-current': isCurrent ? 'step' : undefined, click: () => seek(at) },
       element('span', { class: 'when' }, timeOf(event.atNs)),
-      element('span', {}, `${isWrong ? '✗ ' : ''}${describeTapeEvent(event, play.tape)}`),
+      element('span', {}, `${isViolation ? '✗ ' : ''}${describeTapeEvent(event, play.tape)}`),
     ),
   );
 }
 
-export function nearbyEvents(play: Play, go: Go): HTMLElement {
+export function nearbyEvents(play: Play, seek: Seek): HTMLElement {
   const from = Math.max(0, play.cursor - before);
   const to = Math.min(play.events.length, play.cursor + after + 1);
-  const places = Array.from({ length: to - from }, (_, i) => from + i);
-  return element('ol', { class: 'events' }, ...places.map((place) => line(play, place, go, 'at', exactTime)));
+  const indexes = Array.from({ length: to - from }, (_, i) => from + i);
+  return element('ol', { class: 'events' }, ...indexes.map((at) => line(play, at, seek, 'at', exactTime)));
 }
 
 /** Shows the input and effects of the current step. Returns undefined for other events. */
@@ -45,12 +45,12 @@ export function stepDetails(play: Play): HTMLElement | undefined {
   const step = play.events[play.cursor];
   if (step?.is !== 'step') return undefined;
   const { event, effects } = step;
-  const did = displayText(describeEffects(effects, undefined, 1));
+  const effectsText = displayText(describeEffects(effects, undefined, 1));
   const body = event.type === 'message' ? JSON.stringify(event.message.body, null, 2).split('\n') : undefined;
   return element(
     'div',
     { class: 'details' },
-    element('p', {}, did === '' ? 'This step has no effects.' : `Effects: ${did}`),
+    element('p', {}, effectsText === '' ? 'This step has no effects.' : `Effects: ${effectsText}`),
     body !== undefined
       ? element(
           'details',
@@ -65,25 +65,25 @@ export function stepDetails(play: Play): HTMLElement | undefined {
 /** Returns the indexes of the key events: faults, crashes, new leaders, and the conflicting ops. */
 export function keyEventsOf({ events, violation, tape }: Play): readonly number[] {
   const leaders = new Map<string, boolean>();
-  const places = events.flatMap((event, place) => {
-    if (place === violation?.at) return [place];
+  const indexes = events.flatMap((event, at) => {
+    if (at === violation?.at) return [at];
     if (event.is === 'change') {
       const { node, primary, role } = event.change;
-      const isNews = (primary && leaders.get(node) !== true) || role === 'down';
+      const isKeyChange = (primary && leaders.get(node) !== true) || role === 'down';
       leaders.set(node, primary);
-      return isNews ? [place] : [];
+      return isKeyChange ? [at] : [];
     }
     if (event.is !== 'line') return [];
     const { process, type, index } = event.op;
-    if (process === 'nemesis') return [place];
+    if (process === 'nemesis') return [at];
     const invocation = type === 'invoke' ? index : tape.history.invocationOf(index);
-    return violation?.conflictingOps.has(invocation) ? [place] : [];
+    return violation?.conflictingOps.has(invocation) ? [at] : [];
   });
   // Prefer the events that lead up to the violation.
-  const end = violation === undefined ? keyEventsMax : places.indexOf(violation.at) + keyEventsMax / 4;
-  return places.slice(Math.max(0, end - keyEventsMax), Math.max(end, keyEventsMax));
+  const end = violation === undefined ? keyEventsMax : indexes.indexOf(violation.at) + keyEventsMax / 4;
+  return indexes.slice(Math.max(0, end - keyEventsMax), Math.max(end, keyEventsMax));
 }
 
-export function keyEventList(play: Play, places: readonly number[], go: Go): HTMLElement {
-  return element('ol', { class: 'events' }, ...places.map((place) => line(play, place, go, 'moment', displayTime)));
+export function keyEventList(play: Play, indexes: readonly number[], seek: Seek): HTMLElement {
+  return element('ol', { class: 'events' }, ...indexes.map((at) => line(play, at, seek, 'moment', displayTime)));
 }

@@ -19,12 +19,12 @@ export function formatMessage(body: Body): string {
  */
 export function summarizeJson(json: Json): string {
   const request = requestIn(json);
-  const shown = request ?? json;
-  if (!isObject(shown)) return truncate(displayText(JSON.stringify(json)), lengthMax);
-  const { type, msg_id: _, in_reply_to: __, ...fields } = shown;
+  const subject = request ?? json;
+  if (!isObject(subject)) return truncate(displayText(JSON.stringify(json)), lengthMax);
+  const { type, msg_id: _, in_reply_to: __, ...fields } = subject;
   const { term } = json as JsonObject;
   const words = [
-    ...(shown === json || term === undefined ? [] : [`term ${JSON.stringify(term)}:`]),
+    ...(subject === json || term === undefined ? [] : [`term ${JSON.stringify(term)}:`]),
     ...(type === undefined ? [] : [String(type)]),
     ...Object.entries(fields).map(([name, value]) => `${name} ${JSON.stringify(value)}`),
   ];

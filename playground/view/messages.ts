@@ -13,35 +13,35 @@ const delayMs = 200;
 export function messageList(play: Play, act: Act): readonly HTMLElement[] {
   const { inFlight } = play.cluster;
   if (inFlight.length === 0) return [element('p', { class: 'hint' }, 'No messages are in flight.')];
-  const more = inFlight.length - shownMax;
+  const omitted = inFlight.length - shownMax;
   return [
     element(
       'ul',
       { class: 'messages' },
       ...inFlight.slice(0, shownMax).map((each, i) => messageLine(play, each, i, act)),
     ),
-    ...(more > 0 ? [element('p', { class: 'hint' }, `And ${more} more.`)] : []),
+    ...(omitted > 0 ? [element('p', { class: 'hint' }, `And ${omitted} more.`)] : []),
   ];
 }
 
 function messageLine(play: Play, { flight, ...message }: InFlightMessage, place: number, act: Act): HTMLElement {
   const { from, to } = message;
-  const what = `${formatMessage(flight.message.body)}, ${from} → ${to}`;
-  const comes = Number.isFinite(flight.dueNs) ? `, arrives in ${displayMs((flight.dueNs - play.atNs) / 1e6)}` : '';
+  const label = `${formatMessage(flight.message.body)}, ${from} → ${to}`;
+  const arrival = Number.isFinite(flight.dueNs) ? `, arrives in ${displayMs((flight.dueNs - play.atNs) / 1e6)}` : '';
   const button = (name: string, change: (play: Play) => Promise<Play>): HTMLElement =>
-    editButtons(play, act)(name, change, { id: `message-${place}-${name}`, 'aria-label': `${name}: ${what}` });
+    editButtons(play, act)(name, change, { id: `message-${place}-${name}`, 'aria-label': `${name}: ${label}` });
   return element(
     'li',
     {},
-    element('span', {}, `${what}${comes}`),
+    element('span', {}, `${label}${arrival}`),
     element(
       'span',
       { class: 'tools' },
-      button('Deliver', (now) => now.do({ does: 'deliver', message })),
-      button('Drop', (now) => now.do({ does: 'lose', message })),
+      button('Deliver', (current) => current.takeStep({ does: 'deliver', message })),
+      button('Drop', (current) => current.takeStep({ does: 'lose', message })),
       play.isAnyOrder
-        ? button('Duplicate', (now) => now.do({ does: 'copy', message }))
-        : button(`Delay ${delayMs} ms`, (now) => now.do({ does: 'delay', message, ms: delayMs })),
+        ? button('Duplicate', (current) => current.takeStep({ does: 'copy', message }))
+        : button(`Delay ${delayMs} ms`, (current) => current.takeStep({ does: 'delay', message, ms: delayMs })),
     ),
   );
 }

@@ -21,23 +21,23 @@ export function nodeCards(play: Play, act: Act): readonly HTMLElement[] {
       'article',
       { class: 'node', 'aria-label': node.id },
       element('h3', {}, node.id, element('span', { class: 'state' }, stateOf(node))),
-      ...written(node.written),
+      ...storageView(node.storage),
       controls(play, node, act),
     ),
   );
 }
 
-function stateOf({ condition, now }: NodeView): string {
-  if (condition !== 'running' || now === undefined) return condition;
-  const { role, term, progress } = now;
+function stateOf({ condition, status }: NodeView): string {
+  if (condition !== 'running' || status === undefined) return condition;
+  const { role, term, progress } = status;
   return displayText(`${role}, term ${term}${progress === undefined ? '' : `, ${progress} applied`}`);
 }
 
-function written({ values, logs }: Durable): readonly HTMLElement[] {
-  const small = [...values].filter(([, value]) => JSON.stringify(value).length < 60);
+function storageView({ values, logs }: Durable): readonly HTMLElement[] {
+  const smallValues = [...values].filter(([, value]) => JSON.stringify(value).length < 60);
   return [
     ...[...logs].map(([name, log]) => logTail(name, log)),
-    element('p', { class: 'values' }, small.map(([key, value]) => `${key}: ${summarizeJson(value)}`).join('; ')),
+    element('p', { class: 'values' }, smallValues.map(([key, value]) => `${key}: ${summarizeJson(value)}`).join('; ')),
   ];
 }
 
@@ -55,12 +55,12 @@ function controls(play: Play, node: NodeView, act: Act): HTMLElement {
   const button = (name: string, change: (play: Play) => Promise<Play>): HTMLElement =>
     editButtons(play, act)(name, change, { id: `${id}-${name}`, 'aria-label': `${name} ${id}` });
   const fault = (f: 'kill' | 'start' | 'pause' | 'resume') => (now: Play) => now.inject({ f, nodes: [id] } as Fault);
-  const incarnation = play.isAnyOrder
+  const lifecycleButtons = play.isAnyOrder
     ? [
         condition === 'down'
-          ? button('Start', (now) => now.do({ does: 'start', node: id }))
-          : button('Kill', (now) => now.do({ does: 'crash', node: id, kept: 0 })),
-        ...(condition === 'down' ? [] : [button('Sync', (now) => now.do({ does: 'sync', node: id }))]),
+          ? button('Start', (now) => now.takeStep({ does: 'start', node: id }))
+          : button('Kill', (now) => now.takeStep({ does: 'crash', node: id, kept: 0 })),
+        ...(condition === 'down' ? [] : [button('Sync', (now) => now.takeStep({ does: 'sync', node: id }))]),
       ]
     : condition === 'down'
       ? [button('Start', fault('start'))]
@@ -68,15 +68,15 @@ function controls(play: Play, node: NodeView, act: Act): HTMLElement {
           button('Kill', fault('kill')),
           condition === 'paused' ? button('Resume', fault('resume')) : button('Pause', fault('pause')),
         ];
-  const fires = timers.map((timer) =>
-    button(`Fire ${displayText(timer)}`, (now) => now.do({ does: 'fire', node: id, timer })),
+  const timerButtons = timers.map((timer) =>
+    button(`Fire ${displayText(timer)}`, (now) => now.takeStep({ does: 'fire', node: id, timer })),
   );
   return element(
     'div',
     { class: 'tools' },
-    ...incarnation,
-    ...fires,
-    play.isAnyOrder ? undefined : links(id, play, act),
+    ...lifecycleButtons,
+    ...timerButtons,
+    play.isAnyOrder ? undefined : linkToggles(id, play, act),
   );
 }
 
@@ -97,34 +97,37 @@ export function faultForm(play: Play, act: Act): HTMLElement | undefined {
     button: 'Inject',
     examples: faultExamples,
     isDisabled: play.readOnlyReason !== undefined,
-    submit: (words) => {
-      readTimedFault(`0 s ${words}`, play.tape.test.nodeIds);
-      act((now) => now.injectText(words));
+    submit: (syntax) => {
+      readTimedFault(`0 s ${syntax}`, play.tape.test.nodeIds);
+      act((now) => now.injectText(syntax));
     },
   });
 }
 
 /** One toggle per peer. A pressed toggle means that the link is open in both directions. */
-function links(id: string, play: Play, act: Act): HTMLElement {
+function linkToggles(id: string, play: Play, act: Act): HTMLElement {
   const { nodes, cut } = play.cluster;
   const button = editButtons(play, act);
   const others = nodes.map((node) => node.id).filter((other) => other !== id);
-  const both = (other: string): readonly Link[] => [
+  const linksWith = (other: string): readonly Link[] => [
     { from: id, to: other },
     { from: other, to: id },
   ];
-  const reaches = (other: string): boolean => !both(other).some((link) => hasLink(cut, link));
-  const isWhole = others.some(reaches);
-  const label = isWhole ? 'Isolate' : 'Reconnect';
+  const isLinkOpen = (other: string): boolean => !linksWith(other).some((link) => hasLink(cut, link));
+  const isOnline = others.some(isLinkOpen);
+  const label = isOnline ? 'Isolate' : 'Reconnect';
   return element(
     'div',
     { class: 'links', role: 'group', 'aria-label': `links of ${id}` },
-    button(label, (now) => now.cut(others.flatMap(both), isWhole), { id: `${id}-all`, 'aria-label': `${label} ${id}` }),
+    button(label, (now) => now.setBlocked(others.flatMap(linksWith), isOnline), {
+      id: `${id}-all`,
+      'aria-label': `${label} ${id}`,
+    }),
     ...(others.length > linksMax ? [] : others).map((other) =>
-      button(other, (now) => now.cut(both(other), reaches(other)), {
+      button(other, (now) => now.setBlocked(linksWith(other), isLinkOpen(other)), {
         id: `${id}-to-${other}`,
         class: 'link',
-        'aria-pressed': String(reaches(other)),
+        'aria-pressed': String(isLinkOpen(other)),
         'aria-label': `link between ${id} and ${other}`,
       }),
     ),

@@ -14,16 +14,16 @@ const opsShown = 12;
 /** Lists the most recently invoked ops, newest first, with the responses received so far. */
 export function opTable(play: Play): HTMLElement {
   const { history } = play.tape;
-  const begun: Op[] = [];
+  const invocations: Op[] = [];
   const completed = new Set<number>();
-  for (let i = play.cursor; i >= 0 && begun.length < opsShown; i--) {
+  for (let i = play.cursor; i >= 0 && invocations.length < opsShown; i--) {
     const event = play.events[i];
     if (event?.is !== 'line' || event.op.process === 'nemesis') continue;
     const { op } = event;
-    if (op.type === 'invoke') begun.push(op);
+    if (op.type === 'invoke') invocations.push(op);
     else completed.add(history.invocationOf(op.index));
   }
-  const rows = begun.map((op) => {
+  const rows = invocations.map((op) => {
     const span = spanOf(op, play.tape);
     const isConflicting = play.isPastViolation && play.violation?.conflictingOps.has(op.index);
     const response = completed.has(op.index) ? describeResponse(span) : '…';
@@ -52,8 +52,8 @@ function examples(play: Play): readonly string[] {
     const event = play.events[i];
     if (event?.is !== 'line' || event.op.process === 'nemesis' || event.op.type !== 'invoke') continue;
     const { f, value, key } = event.op;
-    const what = value === null ? f : `${f} ${JSON.stringify(value)}`;
-    if (!found.has(f)) found.set(f, key === undefined ? what : `${what} of ${JSON.stringify(key)}`);
+    const opText = value === null ? f : `${f} ${JSON.stringify(value)}`;
+    if (!found.has(f)) found.set(f, key === undefined ? opText : `${opText} of ${JSON.stringify(key)}`);
   }
   // Reads come first because they are a harmless default.
   return [...found].sort(([a], [b]) => Number(service.isRead(b)) - Number(service.isRead(a))).map(([, text]) => text);
@@ -73,8 +73,8 @@ export function requestForm(play: Play, act: Act): HTMLElement {
     examples: examples(play),
     isDisabled: play.readOnlyReason !== undefined,
     before: element('label', {}, 'Client ', client),
-    submit: (words) => {
-      const text = `client ${client.value} ${words}`;
+    submit: (syntax) => {
+      const text = `client ${client.value} ${syntax}`;
       const { f, key, value } = readTimedOp(`at 0 s ${text}`, spec.concurrency);
       service.request({ f, value, ...(key === undefined ? {} : { key }) }, 1);
       act((now) => now.submitOp(text));

@@ -58,8 +58,8 @@ export function picture(play: Play): SVGSVGElement {
   const links = nodeIds.length > lanesMax ? cut : nodeIds.flatMap((from) => nodeIds.map((to) => ({ from, to })));
   const labels = new LabelSpace();
   const scale = scaleOf(nodeIds.length);
-  const members = nodes.map((node) =>
-    drawNode(node, places.get(node.id) as Point, { isActor: node.id === actor(play), scale }, labels),
+  const nodeShapes = nodes.map((node) =>
+    drawNode(node, places.get(node.id) as Point, { isActive: node.id === activeNodeOf(play), scale }, labels),
   );
   // The current event is labeled first, because a label is left out if its place is taken.
   const current = [clientCaption(play, places, labels), drawCurrentMessage(play, lane, labels)];
@@ -67,7 +67,7 @@ export function picture(play: Play): SVGSVGElement {
     'svg',
     { viewBox: `0 0 ${width} ${height}`, class: 'cluster', role: 'img', 'aria-label': summary(play) },
     ...links.filter(({ from, to }) => from !== to).map((link) => drawLane(lane(link), hasLink(cut, link))),
-    ...members,
+    ...nodeShapes,
     ...oldest(inFlight).map(({ flight, more, ...link }) =>
       drawMessage(flight.message, lane(link), { part: progressOf(flight, play.atNs), more }, labels),
     ),
@@ -86,14 +86,16 @@ function boxOf(text: string, x: number, y: number, letterWidth = 7): Box {
   return { x: left, y: y - 0.8 * textHeight, width: textWidth, height: textHeight };
 }
 
-const label = (text: string, box: Box, look?: string): SVGElement =>
-  svg('text', { x: box.x + box.width / 2, y: box.y + 0.8 * box.height, class: look }, text);
+const label = (text: string, box: Box, style?: string): SVGElement =>
+  svg('text', { x: box.x + box.width / 2, y: box.y + 0.8 * box.height, class: style }, text);
 
 /** Describes the picture for screen readers. */
 function summary(play: Play): string {
   const { nodes, cut, inFlight } = play.cluster;
-  const each = nodes.map(({ id, condition, now }) =>
-    condition === 'running' && now !== undefined ? `${id} is ${now.role} in term ${now.term}` : `${id} is ${condition}`,
+  const each = nodes.map(({ id, condition, status }) =>
+    condition === 'running' && status !== undefined
+      ? `${id} is ${status.role} in term ${status.term}`
+      : `${id} is ${condition}`,
   );
   const links =
     cut.length === 0
@@ -102,39 +104,45 @@ function summary(play: Play): string {
   return `${each.join('; ')}; ${links}; messages in flight: ${inFlight.length}`;
 }
 
-const drawLane = ([from, to]: readonly [Point, Point], isCut: boolean): SVGElement =>
-  svg('line', { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: isCut ? 'lane cut' : 'lane' });
+const drawLane = ([from, to]: readonly [Point, Point], isBlocked: boolean): SVGElement =>
+  svg('line', { x1: from.x, y1: from.y, x2: to.x, y2: to.y, class: isBlocked ? 'lane cut' : 'lane' });
 
 /** Returns the node that the current event belongs to. */
-function actor({ events, cursor }: Play): string | undefined {
+function activeNodeOf({ events, cursor }: Play): string | undefined {
   const event = events[cursor];
   if (event?.is === 'step' || event?.is === 'release') return event.node;
   return event?.is === 'change' ? event.change.node : undefined;
 }
 
 function drawNode(
-  { id, condition, now }: NodeView,
+  { id, condition, status }: NodeView,
   { x, y }: Point,
-  { isActor, scale }: { readonly isActor: boolean; readonly scale: number },
+  { isActive, scale }: { readonly isActive: boolean; readonly scale: number },
   labels: LabelSpace,
 ): SVGElement {
-  const isRunning = condition === 'running' && now !== undefined;
-  const look = !isRunning ? 'stopped' : now.primary ? 'primary' : /candidate/.test(now.role) ? 'candidate' : 'follower';
+  const isRunning = condition === 'running' && status !== undefined;
+  const style = !isRunning
+    ? 'stopped'
+    : status.primary
+      ? 'primary'
+      : /candidate/.test(status.role)
+        ? 'candidate'
+        : 'follower';
   const r = nodeRadius * scale;
   // Crowded nodes show only their names. Their colors and their cards tell the rest.
   const isCrowded = scale < 0.85;
-  const role = isRunning && scale === 1 ? now.role : '';
+  const role = isRunning && scale === 1 ? status.role : '';
   // The role goes on the side that faces away from the other nodes.
   const roleBox = boxOf(role, x, y < height / 2 - radius / 2 ? y - r - 6 : y + r + (narrow.matches ? 20 : 14));
-  const free = role === '' ? undefined : labels.claim(roleBox);
+  const labelBox = role === '' ? undefined : labels.claim(roleBox);
   labels.reserve({ x: x - r, y: y - r, width: 2 * r, height: 2 * r });
   return svg(
     'g',
-    { class: `member ${look}${isActor ? ' actor' : ''}` },
+    { class: `member ${style}${isActive ? ' actor' : ''}` },
     svg('circle', { cx: x, cy: y, r }),
     svg('text', { x, y: isCrowded ? y + 5 : y - 2, class: 'name' }, id),
-    isCrowded ? undefined : svg('text', { x, y: y + 14 }, isRunning ? `term ${now.term}` : condition),
-    free && label(role, free, 'role'),
+    isCrowded ? undefined : svg('text', { x, y: y + 14 }, isRunning ? `term ${status.term}` : condition),
+    labelBox && label(role, labelBox, 'role'),
   );
 }
 
@@ -178,23 +186,23 @@ function drawMessage(
   const [x, y] = [from.x + (to.x - from.x) * part, from.y + (to.y - from.y) * part];
   const angle = (Math.atan2(to.y - from.y, to.x - from.x) * 180) / Math.PI;
   const text = `${isLost ? '✗ ' : ''}${formatMessage(message.body)}${more === 0 ? '' : ` +${more}`}`;
-  const sideways = boxOf(text, x, y).width / 2 + 8;
+  const sideOffset = boxOf(text, x, y).width / 2 + 8;
   const offsets = [
     [0, -9],
     [0, 19],
-    [sideways, 4],
-    [-sideways, 4],
-    [sideways, -11],
-    [-sideways, -11],
-    [sideways, 19],
-    [-sideways, 19],
+    [sideOffset, 4],
+    [-sideOffset, 4],
+    [sideOffset, -11],
+    [-sideOffset, -11],
+    [sideOffset, 19],
+    [-sideOffset, 19],
   ] as const;
-  const free = labels.claim(...offsets.map(([dx, dy]) => boxOf(text, x + dx, y + dy)));
+  const labelBox = labels.claim(...offsets.map(([dx, dy]) => boxOf(text, x + dx, y + dy)));
   return svg(
     'g',
     { class: isLost ? 'message lost' : 'message' },
     svg('path', { d: 'M-7,-5 L6,0 L-7,5 Z', transform: `translate(${x} ${y}) rotate(${angle})` }),
-    free && label(text, free),
+    labelBox && label(text, labelBox),
   );
 }
 
@@ -204,17 +212,17 @@ function clientCaption(play: Play, places: ReadonlyMap<string, Point>, labels: L
   if (event?.is !== 'line' || event.op.node === undefined) return undefined;
   const { op } = event;
   const { x, y } = places.get(op.node as string) as Point;
-  const isWrong = play.violation?.at === play.cursor;
+  const isViolation = play.violation?.at === play.cursor;
   const span = spanOf(op, play.tape);
   const request = `${describeRequest(span)}${op.type === 'invoke' ? '?' : ` ${describeResponse(span)}`}`;
   // A transaction's request alone would fill the caption.
   const words = op.f === 'txn' && op.type === 'ok' ? describeSpan(span) : request;
-  const text = `${isWrong ? '✗ ' : ''}${shortened(displayText(words), captionMax)}`;
+  const text = `${isViolation ? '✗ ' : ''}${shortened(displayText(words), captionMax)}`;
   const outward = y > height / 2 ? 1 : -1;
   const boxes = [0, 1, 2, 3].map((step) => boxOf(text, x, y + outward * (nodeRadius + 16 + 16 * step) + 4, 8));
   // The edges of the picture are always free.
   const box =
     labels.claim(...boxes.filter((one) => one.y >= 0 && one.y + one.height <= height)) ??
     boxOf(text, x, outward > 0 ? height - 4 : 13, 8);
-  return label(text, box, isWrong ? 'speech wrong' : 'speech');
+  return label(text, box, isViolation ? 'speech wrong' : 'speech');
 }

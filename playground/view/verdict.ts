@@ -6,27 +6,27 @@ import { canCheckPrefix } from '../first-violation.ts';
 import type { Play } from '../play.ts';
 
 export interface Headline {
-  readonly look: 'valid' | 'invalid' | 'unknown';
+  readonly style: 'valid' | 'invalid' | 'unknown';
   readonly title: string;
-  readonly why: string;
+  readonly detail: string;
 }
 
 export function headline(play: Play): Headline {
   const { violation, isPastViolation, tape, cursor, events } = play;
   if (isPastViolation && violation !== undefined) {
-    return { look: 'invalid', title: violation.headline.line, why: sentencesOf(violation.headline).join(' ') };
+    return { style: 'invalid', title: violation.headline.line, detail: sentencesOf(violation.headline).join(' ') };
   }
-  if (cursor === events.length - 1) return atEnd(play);
+  if (cursor === events.length - 1) return finalHeadline(play);
   return canCheckPrefix(tape)
     ? {
-        look: 'valid',
+        style: 'valid',
         title: 'Valid so far',
-        why: `The responses that clients have received so far are consistent. ${describeOutlook(play)}`,
+        detail: `The responses that clients have received so far are consistent. ${describeOutlook(play)}`,
       }
     : {
-        look: 'unknown',
+        style: 'unknown',
         title: 'No verdict yet',
-        why: `The ${displayText(tape.test.spec.workload)} workload can only be checked at the end of the run.`,
+        detail: `The ${displayText(tape.test.spec.workload)} workload can only be checked at the end of the run.`,
       };
 }
 
@@ -39,17 +39,18 @@ function describeOutlook({ violation, events, tape }: Play): string {
     : `The final verdict is ${valid === false ? 'invalid' : 'unknown'}.`;
 }
 
-function atEnd({ tape: { isTruncated, results } }: Play): Headline {
+function finalHeadline({ tape: { isTruncated, results } }: Play): Headline {
   if (isTruncated) {
-    const why = 'The run has more events than the playground can record. Use a shorter time limit to see all of them.';
-    return { look: 'unknown', title: 'End of the recording', why };
+    const detail =
+      'The run has more events than the playground can record. Use a shorter time limit to see all of them.';
+    return { style: 'unknown', title: 'End of the recording', detail };
   }
-  const why = Object.entries(results.checkers)
+  const detail = Object.entries(results.checkers)
     .filter(([, { valid }]) => valid !== true)
     .map(([name, { reason }]) => displayText(`${name}: ${reason ?? 'not valid'}`))
     .join('. ');
-  if (results.valid === true) return { look: 'valid', title: 'The run is valid', why };
+  if (results.valid === true) return { style: 'valid', title: 'The run is valid', detail };
   return results.valid === false
-    ? { look: 'invalid', title: 'The run is invalid', why }
-    : { look: 'unknown', title: 'The verdict is unknown', why };
+    ? { style: 'invalid', title: 'The run is invalid', detail }
+    : { style: 'unknown', title: 'The verdict is unknown', detail };
 }

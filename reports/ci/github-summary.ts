@@ -34,13 +34,13 @@ export function renderJobSummary({ valid, command, results }: JobSummary, bytesM
     bytesLeft -= size;
     return true;
   });
-  const left = results.length - shown.length;
-  return [head, ...shown, ...(left > 0 ? [omittedNote(left)] : [])].join('');
+  const omitted = results.length - shown.length;
+  return [head, ...shown, ...(omitted > 0 ? [omittedNote(omitted)] : [])].join('');
 }
 
 /** Returns a fence that is longer than any run of backticks in `text`. */
-const fenceOf = (text: string, least: number): string =>
-  '`'.repeat([...text.matchAll(/`+/g)].reduce((most, [ticks]) => Math.max(most, ticks.length + 1), least));
+const fenceOf = (text: string, lengthMin: number): string =>
+  '`'.repeat([...text.matchAll(/`+/g)].reduce((longest, [ticks]) => Math.max(longest, ticks.length + 1), lengthMin));
 
 function codeBlock(text: string): string {
   const fence = fenceOf(text, 3);

@@ -61,9 +61,9 @@ function evidence(name: string, verdict: Verdict, results: Results, spec: TestSp
   }
   const expected = describeExpected(results);
   const { headline } = results;
-  const told = headline?.checker === name ? [[`${headline.line}.`, ...sentencesOf(headline)].join('\n')] : [];
+  const headlineText = headline?.checker === name ? [[`${headline.line}.`, ...sentencesOf(headline)].join('\n')] : [];
   return [
-    ...told,
+    ...headlineText,
     sentence(summarizeVerdict(verdict)),
     ...explanations,
     `${describeRun(results, spec)}.`,
@@ -92,12 +92,12 @@ const messageOf = (checker: string, verdict: Verdict, { headline }: Results): st
 function testcase(checker: string, verdict: Verdict, results: Results, spec: TestSpec, ms: number): string {
   const classname = `ftest.${results.target}.${results.workload}`;
   const name = `${checker}, ${describeOptions(spec)}`;
-  const head = `    <testcase classname="${attribute(classname)}" name="${attribute(name)}" time="${secondsOf(ms)}"`;
-  if (verdict.valid === true) return `${head}/>`;
+  const openingTag = `    <testcase classname="${attribute(classname)}" name="${attribute(name)}" time="${secondsOf(ms)}"`;
+  if (verdict.valid === true) return `${openingTag}/>`;
   const kind = verdict.valid === false ? 'failure' : 'error';
   const type = verdict.valid === false ? 'invalid' : 'unknown';
   const text = escapeXml(evidence(checker, verdict, results, spec));
-  return `${head}>\n      <${kind} type="${type}" message="${attribute(messageOf(checker, verdict, results))}">${text}</${kind}>\n    </testcase>`;
+  return `${openingTag}>\n      <${kind} type="${type}" message="${attribute(messageOf(checker, verdict, results))}">${text}</${kind}>\n    </testcase>`;
 }
 
 function testsuite(results: Results, spec: TestSpec): string {

@@ -12,7 +12,7 @@ const lowestMs = 0.01;
 const infoType = 2;
 const failType = 1;
 
-function shadeFaults(run: Run, labelled: boolean): uPlot.Plugin {
+function shadeFaults(run: Run, hasLabels: boolean): uPlot.Plugin {
   return {
     hooks: {
       drawClear: (plot) => {
@@ -22,7 +22,7 @@ function shadeFaults(run: Run, labelled: boolean): uPlot.Plugin {
         ctx.textBaseline = 'top';
         // Drawing the axes changes the alignment.
         ctx.textAlign = 'left';
-        let free = Number.NEGATIVE_INFINITY;
+        let nextLabelX = Number.NEGATIVE_INFINITY;
         for (const { color, label, startMs, endMs } of run.head.faults) {
           const left = plot.valToPos(startMs, 'x', true);
           const width = Math.max(devicePixelRatio, plot.valToPos(endMs, 'x', true) - left);
@@ -31,11 +31,11 @@ function shadeFaults(run: Run, labelled: boolean): uPlot.Plugin {
           ctx.fillRect(left, bbox.top, width, bbox.height);
           ctx.globalAlpha = 1;
           const textLeft = Math.max(left, bbox.left) + 4 * devicePixelRatio;
-          const isInSight = left + width >= bbox.left && left <= bbox.left + bbox.width;
-          if (!labelled || !isInSight || textLeft < free) continue;
+          const isVisible = left + width >= bbox.left && left <= bbox.left + bbox.width;
+          if (!hasLabels || !isVisible || textLeft < nextLabelX) continue;
           ctx.fillStyle = palette.muted;
           ctx.fillText(label, textLeft, bbox.top - 15 * devicePixelRatio);
-          free = textLeft + ctx.measureText(label).width + 8 * devicePixelRatio;
+          nextLabelX = textLeft + ctx.measureText(label).width + 8 * devicePixelRatio;
         }
         ctx.fillStyle = palette.muted;
         for (const { startMs } of run.head.phases.slice(1)) {
@@ -46,11 +46,11 @@ function shadeFaults(run: Run, labelled: boolean): uPlot.Plugin {
         }
         ctx.fillStyle = palette.invalid;
         // The headline's problem gets a band over its evidence and a solid line. The others get a faint line.
-        run.head.problems.forEach(({ startMs, endMs, atMs }, place) => {
+        run.head.problems.forEach(({ startMs, endMs, atMs }, rank) => {
           const x = (ms: number): number => plot.valToPos(ms, 'x', true);
-          ctx.globalAlpha = place === 0 ? 1 : 0.3;
+          ctx.globalAlpha = rank === 0 ? 1 : 0.3;
           ctx.fillRect(x(atMs), bbox.top, 1.5 * devicePixelRatio, bbox.height);
-          if (place === 0) ctx.fillRect(x(startMs), bbox.top, x(endMs) - x(startMs), 3 * devicePixelRatio);
+          if (rank === 0) ctx.fillRect(x(startMs), bbox.top, x(endMs) - x(startMs), 3 * devicePixelRatio);
         });
         ctx.restore();
       },
@@ -62,14 +62,14 @@ function shadeFaults(run: Run, labelled: boolean): uPlot.Plugin {
  * Draws the points of one op type. Shapes supplement color: crosses for fail, triangles for info, and squares for the
  * rest.
  */
-function drawPoints(plot: uPlot, run: Run, type: number, colour: string, from: number, to: number): void {
+function drawPoints(plot: uPlot, run: Run, type: number, fillColor: string, from: number, to: number): void {
   const { ctx } = plot;
   const types = run.columns.type;
   const ys = plot.data[1] as unknown as Float64Array;
   const size = (type === failType || type === infoType ? 6 : 2.5) * devicePixelRatio;
   const half = size / 2;
-  ctx.fillStyle = colour;
-  ctx.strokeStyle = colour;
+  ctx.fillStyle = fillColor;
+  ctx.strokeStyle = fillColor;
   ctx.lineWidth = 1.5 * devicePixelRatio;
   ctx.beginPath();
   for (let row = from; row <= to; row++) {
@@ -110,12 +110,12 @@ function drawQuantile(plot: uPlot, run: Run, values: readonly (number | null)[],
   });
   ctx.lineJoin = 'round';
   // Stroke a wider line in the background color first, so that the line is visible among the points.
-  for (const [colour, width] of [
+  for (const [fillColor, width] of [
     [palette.raised, 4],
     [palette.text, 1.5],
   ] as const) {
     ctx.setLineDash(width === 4 ? [] : dash.map((length) => length * devicePixelRatio));
-    ctx.strokeStyle = colour;
+    ctx.strokeStyle = fillColor;
     ctx.lineWidth = width * devicePixelRatio;
     ctx.stroke();
   }
@@ -124,23 +124,23 @@ function drawQuantile(plot: uPlot, run: Run, values: readonly (number | null)[],
 
 function nearestRow(plot: uPlot, run: Run, left: number, top: number): number {
   const ys = plot.data[1] as unknown as Float64Array;
-  const reach = 8;
-  const from = plot.posToIdx(left - reach);
-  const to = plot.posToIdx(left + reach);
-  let best = reach * reach;
-  let found = -1;
+  const radiusPx = 8;
+  const from = plot.posToIdx(left - radiusPx);
+  const to = plot.posToIdx(left + radiusPx);
+  let bestDistance = radiusPx * radiusPx;
+  let nearest = -1;
   for (let row = from; row <= to; row++) {
     const dx = plot.valToPos(run.startMs[row] as number, 'x') - left;
     const dy = plot.valToPos(ys[row] as number, 'y') - top;
-    if (dx * dx + dy * dy < best) {
-      best = dx * dx + dy * dy;
-      found = row;
+    if (dx * dx + dy * dy < bestDistance) {
+      bestDistance = dx * dx + dy * dy;
+      nearest = row;
     }
   }
-  return found;
+  return nearest;
 }
 
-function axes({ yLabel, ySplits, xLabels }: ChartParts): uPlot.Axis[] {
+function axes({ yLabel, ySplits, xLabels }: ChartOptions): uPlot.Axis[] {
   const common = {
     font,
     stroke: () => palette.muted,
@@ -167,7 +167,7 @@ function axes({ yLabel, ySplits, xLabels }: ChartParts): uPlot.Axis[] {
   ];
 }
 
-interface ChartParts {
+interface ChartOptions {
   readonly title: string;
   readonly heightPx: number;
   readonly data: uPlot.AlignedData;
@@ -180,7 +180,7 @@ interface ChartParts {
   readonly onCursor?: (plot: uPlot) => void;
 }
 
-function mount(host: HTMLElement, run: Run, range: Range, parts: ChartParts): uPlot {
+function mount(host: HTMLElement, run: Run, range: Range, parts: ChartOptions): uPlot {
   const block = element('div', { 'aria-hidden': 'true' });
   host.append(element('h3', {}, parts.title), block);
   const plot: uPlot = new uPlot(
@@ -228,7 +228,7 @@ const latencyText = (ms: number): string => (ms >= 1000 ? `${ms / 1000} s` : `${
 const latenciesOf = ({ startMs, endMs }: Run): Float64Array =>
   endMs.map((end, row) => Math.max(lowestMs, end - (startMs[row] as number)));
 
-function latencyChart(run: Run): ChartParts {
+function latencyChart(run: Run): ChartOptions {
   const ys = latenciesOf(run);
   const highest = ys.reduce((most, ms) => Math.max(most, ms), 1);
   const lowest = ys.reduce((least, ms) => Math.min(least, ms), Number.POSITIVE_INFINITY);
@@ -270,16 +270,16 @@ function latencyChart(run: Run): ChartParts {
 
 const dashes: Readonly<Record<string, number[]>> = { fail: [6, 3], info: [2, 3], refused: [10, 3] };
 
-function throughputChart(run: Run): ChartParts {
+function throughputChart(run: Run): ChartOptions {
   const { binMs } = run.head.throughput;
   const perSecond = (counts: readonly number[]): number[] => counts.map((count) => (count * 1000) / binMs);
-  const middles = run.head.throughput.ok.map((_, bin) => Math.min(run.head.durationMs, (bin + 0.5) * binMs));
+  const binCenters = run.head.throughput.ok.map((_, bin) => Math.min(run.head.durationMs, (bin + 0.5) * binMs));
   const columns = run.head.opTypes.map((type) => perSecond(run.head.throughput[type]));
   const highest = Math.max(1, ...columns.flat());
   return {
     title: 'Throughput',
     heightPx: 170,
-    data: [middles, ...columns],
+    data: [binCenters, ...columns],
     y: { range: () => [0, highest * 1.1] },
     yLabel: (value) => `${value} /s`,
     xLabels: true,
@@ -296,7 +296,7 @@ function throughputChart(run: Run): ChartParts {
 /** Mounts both charts on a shared time range. */
 export function mountCharts(host: HTMLElement, run: Run, range: Range): void {
   const charts = [latencyChart(run), throughputChart(run)].map((parts) => mount(host, run, range, parts));
-  run.onOps(() => charts[0]?.setData([run.startMs, latenciesOf(run)]));
+  run.onOpsChange(() => charts[0]?.setData([run.startMs, latenciesOf(run)]));
   onThemeChange(() => {
     for (const chart of charts) chart.redraw(false);
   });

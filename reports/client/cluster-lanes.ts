@@ -3,7 +3,7 @@ import type { PageFault, PageHead, PageNodeChange } from '../html/page-data.ts';
 import { type Interval, intervalLane, type Lane } from './lanes.ts';
 import { secondsText } from './run.ts';
 
-const between = (startMs: number, endMs: number): string =>
+const describeInterval = (startMs: number, endMs: number): string =>
   `${secondsText(startMs, 100)} to ${secondsText(endMs, 100)}`;
 
 function faultInterval({ color, label, detail, startMs, endMs, healed }: PageFault): Interval {
@@ -15,7 +15,7 @@ function faultInterval({ color, label, detail, startMs, endMs, healed }: PageFau
     details: [
       label,
       ...(detail === '' ? [] : [detail]),
-      healed ? between(startMs, endMs) : `from ${secondsText(startMs, 100)}, never healed`,
+      healed ? describeInterval(startMs, endMs) : `from ${secondsText(startMs, 100)}, never healed`,
     ].join('\n'),
     color: `fault-${color}`,
   };
@@ -25,9 +25,9 @@ function faultInterval({ color, label, detail, startMs, endMs, healed }: PageFau
 function faultLanes(faults: readonly PageFault[]): Lane[] {
   const rows: PageFault[][] = [];
   for (const fault of faults) {
-    const free = rows.find((row) => (row.at(-1) as PageFault).endMs <= fault.startMs);
-    if (free === undefined) rows.push([fault]);
-    else free.push(fault);
+    const freeRow = rows.find((row) => (row.at(-1) as PageFault).endMs <= fault.startMs);
+    if (freeRow === undefined) rows.push([fault]);
+    else freeRow.push(fault);
   }
   return rows.map((row, i) => intervalLane(i === 0 ? 'faults' : '', row.map(faultInterval), 19, i === 0 ? 8 : 0));
 }
@@ -38,7 +38,7 @@ function nodeInterval({ role, term, primary, node, timeMs }: PageNodeChange, end
     startMs: timeMs,
     endMs,
     label: stopped || term === 0 ? role : `${role} ${term}`,
-    details: `${node}: ${role}\n${stopped ? '' : `term ${term}\n`}${between(timeMs, endMs)}`,
+    details: `${node}: ${role}\n${stopped ? '' : `term ${term}\n`}${describeInterval(timeMs, endMs)}`,
     color: stopped ? 'stopped' : primary ? 'primary' : role === 'candidate' ? 'candidate' : 'follower',
   };
 }
@@ -59,7 +59,7 @@ function phaseLane(head: PageHead): Lane[] {
       startMs,
       endMs,
       label: name,
-      details: `phase ${name}\n${between(startMs, endMs)}`,
+      details: `phase ${name}\n${describeInterval(startMs, endMs)}`,
       color: 'rule',
     }),
   );

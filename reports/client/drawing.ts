@@ -14,7 +14,7 @@ const letterWidth = 7.3;
 const reasonWidth = 240;
 
 /** Draws a number in a pill that is wide enough for its digits. */
-function numbered(number: string, x: number, y: number): SVGElement[] {
+function drawStepNumber(number: string, x: number, y: number): SVGElement[] {
   const width = Math.max(pointHeight, 6 + digitWidth * number.length);
   return [
     svg('rect', {
@@ -62,7 +62,7 @@ class DrawingView {
   /** Labels that must not overlap the lane names while scrolling, with their allowed ranges. */
   readonly #slidingTexts: SlidingText[] = [];
   /** The labels of fault bands. Bands may overlap, so their labels are placed side by side. */
-  readonly #bandNames: (SlidingText & { readonly width: number })[] = [];
+  readonly #bandLabels: (SlidingText & { readonly width: number })[] = [];
   readonly #top: number;
   readonly #namesWidth: number;
   /** Maps an op's index to its step in the current order. */
@@ -76,7 +76,7 @@ class DrawingView {
     this.#status = host.querySelector<HTMLElement>('.said') as HTMLElement;
     this.#top = drawing.faults.length > 0 ? faultsHeight : 0;
     this.#namesWidth = 24 + letterWidth * Math.max(...drawing.lanes.map((name) => name.length));
-    this.#groups = drawing.ops.map((op, place) => this.#drawOp(op, place));
+    this.#groups = drawing.ops.map((op, opIndex) => this.#drawOp(op, opIndex));
     this.#frame.replaceChildren(this.#drawNames(), this.#drawAll());
     host.querySelector('.tools')?.replaceChildren(...this.#tools());
     this.#frame.addEventListener('keydown', (event) => {
@@ -85,25 +85,25 @@ class DrawingView {
     });
     this.#frame.addEventListener('scroll', () => this.#slide(), { passive: true });
     this.#showOrder(0);
-    this.#showError();
+    this.#showViolation();
   }
 
   get #bottom(): number {
     return this.#top + this.#drawing.lanes.length * laneHeight + 6;
   }
 
-  get #shown(): DrawnOrder | undefined {
+  get #currentOrder(): DrawnOrder | undefined {
     return this.#drawing.orders[this.#order];
   }
 
-  get #error(): number {
+  get #impossibleOp(): number {
     return this.#drawing.ops.findIndex(({ impossible }) => impossible);
   }
 
   #tools(): Element[] {
     const { orders } = this.#drawing;
     const tools: Element[] = [];
-    if (this.#error >= 0) tools.push(button('Go to violation', () => this.#showError()));
+    if (this.#impossibleOp >= 0) tools.push(button('Go to violation', () => this.#showViolation()));
     if (orders.some(({ steps }) => steps.length > 0)) {
       tools.push(
         button('Previous step', () => this.#step(-1)),
@@ -137,7 +137,7 @@ class DrawingView {
   #drawAll(): SVGElement {
     const { width, times, faults, window, gaps, lanes } = this.#drawing;
     const bottom = this.#bottom;
-    const right = width + (this.#error >= 0 ? reasonWidth : 24);
+    const right = width + (this.#impossibleOp >= 0 ? reasonWidth : 24);
     return svg(
       'svg',
       { class: 'figure', width: right, height: bottom + axisHeight, 'aria-hidden': 'true' },
@@ -147,7 +147,7 @@ class DrawingView {
       ]),
       ...times.flatMap(({ x, text }) => [
         svg('line', { class: 'tick', x1: x, x2: x, y1: this.#top, y2: bottom }),
-        this.#sliding(svg('text', { class: 'time', x, y: bottom + 15 }, text), x, x),
+        this.#addSlidingText(svg('text', { class: 'time', x, y: bottom + 15 }, text), x, x),
       ]),
       ...lanes.map((_, lane) => {
         const y = this.#top + (lane + 1) * laneHeight + 2;
@@ -176,11 +176,11 @@ class DrawingView {
     const width = label.length * letterWidth + 12;
     if (from + width >= to) return [];
     const text = svg('text', { class: 'fault', x: from + 6, y: 15 }, label);
-    this.#bandNames.push({ text, from: from + 6, to: to - width, width });
+    this.#bandLabels.push({ text, from: from + 6, to: to - width, width });
     return [text];
   }
 
-  #sliding(text: SVGElement, from: number, to: number): SVGElement {
+  #addSlidingText(text: SVGElement, from: number, to: number): SVGElement {
     this.#slidingTexts.push({ text, from, to });
     return text;
   }
@@ -189,21 +189,21 @@ class DrawingView {
   #slide(): void {
     const left = this.#frame.scrollLeft + margin;
     for (const text of this.#slidingTexts) slideTo(left, text);
-    let free = left;
-    for (const name of this.#bandNames) {
-      const x = slideTo(free, name);
-      if (x !== undefined) free = x + name.width;
+    let nextLabelX = left;
+    for (const name of this.#bandLabels) {
+      const x = slideTo(nextLabelX, name);
+      if (x !== undefined) nextLabelX = x + name.width;
     }
   }
 
-  #drawOp(op: DrawnOp, place: number): SVGElement {
-    const { x, width, next, type, label, impossible, told, line } = op;
+  #drawOp(op: DrawnOp, opIndex: number): SVGElement {
+    const { x, width, next, type, label, impossible, isConflicting, line } = op;
     const y = this.#yOf(op);
     const middle = y + barHeight / 2;
-    const names = ['op', type, ...(impossible ? ['impossible'] : []), ...(told ? ['told'] : [])];
+    const classNames = ['op', type, ...(impossible ? ['impossible'] : []), ...(isConflicting ? ['told'] : [])];
     const group = svg(
       'g',
-      { class: names.join(' '), 'data-op': line },
+      { class: classNames.join(' '), 'data-op': line },
       ...(type === 'info' && next > x + width
         ? [svg('line', { class: 'later', x1: x + width, x2: next - 6, y1: middle, y2: middle })]
         : []),
@@ -212,18 +212,18 @@ class DrawingView {
       ...(impossible ? [svg('text', { class: 'cross', x: x + width + 5, y: y + 17 }, '✗ impossible')] : []),
     );
     group.addEventListener('pointermove', (event) =>
-      showTip(this.#describe(place), (event as PointerEvent).clientX, (event as PointerEvent).clientY),
+      showTip(this.#describe(opIndex), (event as PointerEvent).clientX, (event as PointerEvent).clientY),
     );
     group.addEventListener('pointerleave', hideTip);
     return group;
   }
 
   /** Returns an op's tooltip, including its position in the current order. */
-  #describe(place: number): string {
-    const { details, impossible } = this.#drawing.ops[place] as DrawnOp;
-    const order = this.#shown;
+  #describe(opIndex: number): string {
+    const { details, impossible } = this.#drawing.ops[opIndex] as DrawnOp;
+    const order = this.#currentOrder;
     if (order === undefined || order.steps.length === 0) return details;
-    const step = this.#stepOf.get(place);
+    const step = this.#stepOf.get(opIndex);
     if (step === undefined) {
       if (impossible && order.end) return `${details}\nIn this order: ${order.end}.`;
       return `${details}\nNot part of this order${order.skipped > 0 ? ', or earlier than the steps shown' : ''}.`;
@@ -241,81 +241,82 @@ class DrawingView {
 
   #showOrder(number: number): void {
     this.#order = number;
-    const order = this.#shown;
+    const order = this.#currentOrder;
     if (order === undefined) return;
     this.#stepOf = new Map(order.steps.map(([op], step) => [op, step]));
     const { ops, orders } = this.#drawing;
     const points = order.steps.map(([op, x]) => ({ x, y: this.#yOf(ops[op] as DrawnOp) + barHeight + 3 }));
     const last = points.at(-1);
-    const dead = order.end === null ? undefined : ops[this.#error];
+    const deadEnd = order.end === null ? undefined : ops[this.#impossibleOp];
     const total = order.skipped + order.steps.length;
     this.#path.replaceChildren(
       svg('polyline', { class: 'path', points: points.map(({ x, y }) => `${x},${y}`).join(' ') }),
-      ...(last === undefined || dead === undefined
+      ...(last === undefined || deadEnd === undefined
         ? []
         : [
             svg('line', {
               class: 'dead',
               x1: last.x,
               y1: last.y,
-              x2: Math.min(dead.x + dead.width - 8, Math.max(dead.x + 8, last.x)),
-              y2: this.#yOf(dead) + (last.y > this.#yOf(dead) + barHeight ? barHeight : 0),
+              x2: Math.min(deadEnd.x + deadEnd.width - 8, Math.max(deadEnd.x + 8, last.x)),
+              y2: this.#yOf(deadEnd) + (last.y > this.#yOf(deadEnd) + barHeight ? barHeight : 0),
             }),
           ]),
       ...points.map(({ x, y }, step) =>
-        svg('g', { class: 'point' }, ...numbered(String(order.skipped + step + 1), x, y)),
+        svg('g', { class: 'point' }, ...drawStepNumber(String(order.skipped + step + 1), x, y)),
       ),
     );
-    const which = orders.length > 1 ? `Order ${number + 1} of ${orders.length}: ` : '';
+    const orderText = orders.length > 1 ? `Order ${number + 1} of ${orders.length}: ` : '';
     const size = total === 1 ? '1 op' : `${total} ops`;
-    this.#orderLabel.textContent = total === 0 ? '' : `${which}${size}${order.end === null ? '' : ', then a dead end'}`;
+    this.#orderLabel.textContent =
+      total === 0 ? '' : `${orderText}${size}${order.end === null ? '' : ', then a dead end'}`;
     this.#status.textContent = order.end === null || order.end === '' ? '' : `Dead end: ${order.end}.`;
   }
 
-  #showError(): void {
-    if (this.#error >= 0) this.#focus(this.#error, false);
+  #showViolation(): void {
+    if (this.#impossibleOp >= 0) this.#focus(this.#impossibleOp, false);
   }
 
   #step(by: number): void {
-    const steps = this.#shown?.steps ?? [];
-    const here = this.#stepOf.get(this.#focused);
-    const from = here ?? (by > 0 ? -1 : steps.length);
+    const steps = this.#currentOrder?.steps ?? [];
+    const current = this.#stepOf.get(this.#focused);
+    const from = current ?? (by > 0 ? -1 : steps.length);
     const op = steps[Math.min(steps.length - 1, Math.max(0, from + by))]?.[0];
     if (op !== undefined) this.#focus(op, true);
   }
 
   #onKey(key: string): boolean {
     const { ops } = this.#drawing;
-    const here = ops[this.#focused];
-    const inLane = (lane: number): number[] => ops.flatMap((op, place) => (op.lane === lane ? [place] : []));
+    const current = ops[this.#focused];
+    const inLane = (lane: number): number[] => ops.flatMap((op, opIndex) => (op.lane === lane ? [opIndex] : []));
     if (key === 'ArrowLeft' || key === 'ArrowRight') {
-      const lane = inLane(here?.lane ?? 0);
+      const lane = inLane(current?.lane ?? 0);
       const at = lane.indexOf(this.#focused) + (key === 'ArrowRight' ? 1 : -1);
       this.#focus(lane[Math.min(lane.length - 1, Math.max(0, at))] ?? -1, true);
       return true;
     }
     if (key !== 'ArrowUp' && key !== 'ArrowDown') return false;
     const lanes = this.#drawing.lanes.length;
-    const lane = inLane(((here?.lane ?? 0) + (key === 'ArrowDown' ? 1 : lanes - 1)) % lanes);
-    const distance = (place: number): number => Math.abs((ops[place] as DrawnOp).x - (here?.x ?? 0));
+    const lane = inLane(((current?.lane ?? 0) + (key === 'ArrowDown' ? 1 : lanes - 1)) % lanes);
+    const distance = (opIndex: number): number => Math.abs((ops[opIndex] as DrawnOp).x - (current?.x ?? 0));
     this.#focus(lane.sort((a, b) => distance(a) - distance(b))[0] ?? -1, true);
     return true;
   }
 
   /** Scrolls an op into view. If `aloud`, also writes its description to the live region. */
-  #focus(place: number, aloud: boolean): void {
-    const op = this.#drawing.ops[place];
+  #focus(opIndex: number, announce: boolean): void {
+    const op = this.#drawing.ops[opIndex];
     if (op === undefined) return;
     this.#groups[this.#focused]?.classList.remove('focused');
-    this.#groups[place]?.classList.add('focused');
-    this.#focused = place;
+    this.#groups[opIndex]?.classList.add('focused');
+    this.#focused = opIndex;
     const frame = this.#frame;
-    const shown = frame.clientWidth - this.#namesWidth;
+    const visibleWidth = frame.clientWidth - this.#namesWidth;
     const end = op.x + op.width;
-    if (end < frame.scrollLeft + 40 || end > frame.scrollLeft + shown - 40 || !aloud) {
-      frame.scrollLeft = Math.max(0, end - shown * 0.6);
+    if (end < frame.scrollLeft + 40 || end > frame.scrollLeft + visibleWidth - 40 || !announce) {
+      frame.scrollLeft = Math.max(0, end - visibleWidth * 0.6);
     }
-    if (aloud) this.#status.textContent = this.#describe(place).replaceAll('\n', ' · ');
+    if (announce) this.#status.textContent = this.#describe(opIndex).replaceAll('\n', ' · ');
   }
 }
 

@@ -3,14 +3,14 @@
 export type Attributes = Readonly<Record<string, string | number | boolean | undefined | ((event: Event) => void)>>;
 export type Child = Node | string | undefined;
 
-function fill<Made extends Element>(made: Made, attributes: Attributes, children: readonly Child[]): Made {
+function fill<Target extends Element>(target: Target, attributes: Attributes, children: readonly Child[]): Target {
   for (const [name, value] of Object.entries(attributes)) {
-    if (typeof value === 'function') made.addEventListener(name, value);
-    else if (value === true) made.setAttribute(name, '');
-    else if (value !== undefined && value !== false) made.setAttribute(name, String(value));
+    if (typeof value === 'function') target.addEventListener(name, value);
+    else if (value === true) target.setAttribute(name, '');
+    else if (value !== undefined && value !== false) target.setAttribute(name, String(value));
   }
-  made.append(...children.filter((child) => child !== undefined));
-  return made;
+  target.append(...children.filter((child) => child !== undefined));
+  return target;
 }
 
 /** Creates an element. Function attributes become event listeners; undefined and false ones are omitted. */

@@ -1,20 +1,20 @@
 /** Adds mouse and keyboard behavior to the static counterexample figures and the Copy button. */
 
 export function enableFigureInteraction(): void {
-  for (const box of document.querySelectorAll('.picture .scroll')) {
-    const wrong = [...box.querySelectorAll('.wrong')].at(-1);
-    if (wrong !== undefined)
-      box.scrollLeft = wrong.getBoundingClientRect().right - box.getBoundingClientRect().right + 24;
+  for (const scroller of document.querySelectorAll('.picture .scroll')) {
+    const violatingOp = [...scroller.querySelectorAll('.wrong')].at(-1);
+    if (violatingOp !== undefined)
+      scroller.scrollLeft = violatingOp.getBoundingClientRect().right - scroller.getBoundingClientRect().right + 24;
   }
   for (const configuration of document.querySelectorAll<HTMLElement>('[data-pending]')) {
     const pending = new Set((configuration.dataset.pending ?? '').split(' '));
-    const mark = (on: boolean): void => {
+    const highlight = (isOn: boolean): void => {
       for (const op of configuration.closest('article')?.querySelectorAll<SVGElement>('.figure .op') ?? []) {
-        op.classList.toggle('pending', on && pending.has(op.dataset.op ?? ''));
+        op.classList.toggle('pending', isOn && pending.has(op.dataset.op ?? ''));
       }
     };
-    for (const event of ['pointerenter', 'focus']) configuration.addEventListener(event, () => mark(true));
-    for (const event of ['pointerleave', 'blur']) configuration.addEventListener(event, () => mark(false));
+    for (const event of ['pointerenter', 'focus']) configuration.addEventListener(event, () => highlight(true));
+    for (const event of ['pointerleave', 'blur']) configuration.addEventListener(event, () => highlight(false));
   }
 }
 
@@ -23,18 +23,18 @@ export function enableFigureInteraction(): void {
  */
 export function enableCopy(): void {
   const button = document.querySelector<HTMLButtonElement>('#copy');
-  const line = document.querySelector<HTMLElement>('#reproduce');
-  if (button === null || line === null) return;
+  const command = document.querySelector<HTMLElement>('#reproduce');
+  if (button === null || command === null) return;
   button.addEventListener('click', () => {
-    getSelection()?.selectAllChildren(line);
-    const said = (text: string): void => {
+    getSelection()?.selectAllChildren(command);
+    const flashLabel = (text: string): void => {
       button.textContent = text;
       setTimeout(() => {
         button.textContent = 'Copy';
       }, 1600);
     };
-    const copySelection = (): void => said(document.execCommand('copy') ? 'Copied' : 'Selected');
+    const copySelection = (): void => flashLabel(document.execCommand('copy') ? 'Copied' : 'Selected');
     if (navigator.clipboard === undefined) copySelection();
-    else navigator.clipboard.writeText(line.textContent ?? '').then(() => said('Copied'), copySelection);
+    else navigator.clipboard.writeText(command.textContent ?? '').then(() => flashLabel('Copied'), copySelection);
   });
 }

@@ -10,7 +10,7 @@ import type { RecordedMessages } from '../../harness/message-log.ts';
 export type MessageColumns = Pick<RecordedMessages, 'places' | 'from' | 'to' | 'tookUs' | 'sentMeanwhile' | 'process'>;
 
 /** A range of rows in the message log: a single message, or an op's request and response. */
-export interface Span {
+export interface RowRange {
   readonly first: number;
   readonly last: number;
 }
@@ -33,20 +33,20 @@ export class HappensBefore {
     const count = from.length;
     const width = places.length + clients;
     // Place 0 represents all clients, but they share no knowledge, so each gets its own clock.
-    const who = (place: number, row: number): number =>
+    const processOf = (place: number, row: number): number =>
       place === 0 && (process[row] as number) >= 0 ? places.length + ((process[row] as number) % clients) : place;
     this.#width = width;
     this.#clocks = new Uint32Array(count * width);
-    this.#senders = Uint32Array.from(from, who);
+    this.#senders = Uint32Array.from(from, processOf);
     const now = new Uint32Array(width * width);
     /** For each row, a linked list of the messages that arrived since the previous row was sent. */
     const lastArrived = new Int32Array(count).fill(-1);
     const arrivedBefore = new Int32Array(count).fill(-1);
     for (let row = 0; row < count; row++) {
-      for (let came = lastArrived[row] as number; came >= 0; came = arrivedBefore[came] as number) {
-        const receiver = who(to[came] as number, came) * width;
+      for (let arrived = lastArrived[row] as number; arrived >= 0; arrived = arrivedBefore[arrived] as number) {
+        const receiver = processOf(to[arrived] as number, arrived) * width;
         for (let i = 0; i < width; i++) {
-          now[receiver + i] = Math.max(now[receiver + i] as number, this.#clocks[came * width + i] as number);
+          now[receiver + i] = Math.max(now[receiver + i] as number, this.#clocks[arrived * width + i] as number);
         }
       }
       const sender = this.#senders[row] as number;
@@ -67,10 +67,10 @@ export class HappensBefore {
   }
 
   /** Returns the relation of `one` to `chosen`. */
-  relation(one: Span, chosen: Span): Relation {
-    const isKnown = this.couldKnow(one.first, chosen.last);
-    const knows = this.couldKnow(chosen.first, one.last);
-    if (isKnown && knows) return 'between';
-    return isKnown ? 'before' : knows ? 'after' : 'concurrent';
+  relation(range: RowRange, selection: RowRange): Relation {
+    const precedes = this.couldKnow(range.first, selection.last);
+    const follows = this.couldKnow(selection.first, range.last);
+    if (precedes && follows) return 'between';
+    return precedes ? 'before' : follows ? 'after' : 'concurrent';
   }
 }

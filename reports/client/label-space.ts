@@ -8,18 +8,18 @@ export interface Box {
 
 /** Places labels on a first come, first served basis, so that none overlaps another. */
 export class LabelSpace {
-  readonly #taken: Box[] = [];
+  readonly #occupied: Box[] = [];
 
   /** Takes and returns the first of the boxes that is free. Returns undefined if none is. */
   claim(...boxes: readonly Box[]): Box | undefined {
-    const free = boxes.find((box) => !this.#taken.some((other) => overlap(box, other)));
-    if (free !== undefined) this.#taken.push(free);
+    const free = boxes.find((box) => !this.#occupied.some((other) => overlap(box, other)));
+    if (free !== undefined) this.#occupied.push(free);
     return free;
   }
 
   /** Takes a box even if it overlaps another. */
   reserve(box: Box): void {
-    this.#taken.push(box);
+    this.#occupied.push(box);
   }
 }
 

@@ -25,9 +25,9 @@ export interface Lane {
   readonly spaceAbovePx: number;
   draw(pen: Pen, y: number): void;
   /** Returns the tooltip for a time and vertical offset in the lane, or null if nothing is there. */
-  details(ms: number, slackMs: number, yPx?: number): string | null;
+  details(ms: number, toleranceMs: number, yPx?: number): string | null;
   /** Handles a click at a time and vertical offset in the lane. */
-  click?(ms: number, slackMs: number, yPx: number): void;
+  click?(ms: number, toleranceMs: number, yPx: number): void;
 }
 
 export interface Interval {
@@ -66,18 +66,18 @@ function hatch({ context }: Pen, left: number, y: number, width: number, height:
 export function barLabel(context: CanvasRenderingContext2D, text: string, x: number, y: number, width: number): void {
   const maxWidth = width - 8;
   if (maxWidth < 18) return;
-  let shown = text;
+  let visibleText = text;
   const textWidth = context.measureText(text).width;
   if (textWidth > maxWidth) {
     // Estimate the cutoff from the average character width, to save measurements.
-    const most = Math.floor((text.length * maxWidth) / textWidth) + 4;
-    shown = text.slice(0, most);
-    while (shown !== '' && context.measureText(`${shown} …`).width > maxWidth)
-      shown = shown.replace(/[\s,]*[^\s,]*$/, '');
-    shown = shown === '' ? firstWord(text) : `${shown} …`;
-    if (context.measureText(shown).width > maxWidth) return;
+    const lengthEstimate = Math.floor((text.length * maxWidth) / textWidth) + 4;
+    visibleText = text.slice(0, lengthEstimate);
+    while (visibleText !== '' && context.measureText(`${visibleText} …`).width > maxWidth)
+      visibleText = visibleText.replace(/[\s,]*[^\s,]*$/, '');
+    visibleText = visibleText === '' ? firstWord(text) : `${visibleText} …`;
+    if (context.measureText(visibleText).width > maxWidth) return;
   }
-  context.fillText(shown, x + 4, y);
+  context.fillText(visibleText, x + 4, y);
 }
 
 const firstWord = (text: string): string => text.slice(0, text.search(/[\s,:]|$/));
@@ -85,9 +85,10 @@ const firstWord = (text: string): string => text.slice(0, text.search(/[\s,:]|$/
 /** Truncates a lane's label to the width of the gutter. */
 function truncateLabel(context: CanvasRenderingContext2D, label: string): string {
   const maxWidth = gutterPx - 12;
-  let shown = label;
-  while (shown.length > 1 && context.measureText(shown).width > maxWidth) shown = `${shown.slice(0, -2)}…`;
-  return shown;
+  let visibleText = label;
+  while (visibleText.length > 1 && context.measureText(visibleText).width > maxWidth)
+    visibleText = `${visibleText.slice(0, -2)}…`;
+  return visibleText;
 }
 
 /** Creates a lane for a small number of sorted, non-overlapping intervals. */
@@ -110,15 +111,15 @@ export function intervalLane(label: string, intervals: readonly Interval[], heig
         barLabel(context, fits ? one.label : (one.shortLabel ?? one.label), left, y + heightPx / 2 + 0.5, width);
       }
     },
-    details: (ms, slackMs) =>
-      intervals.find(({ startMs, endMs }) => startMs - slackMs <= ms && ms <= endMs + slackMs)?.details ?? null,
+    details: (ms, toleranceMs) =>
+      intervals.find(({ startMs, endMs }) => startMs - toleranceMs <= ms && ms <= endMs + toleranceMs)?.details ?? null,
   };
 }
 
-function tickMs(spanMs: number, wanted: number): number {
-  const rough = spanMs / wanted;
-  const power = 10 ** Math.floor(Math.log10(rough));
-  return power * ([1, 2, 5, 10].find((step) => power * step >= rough) ?? 10);
+function tickMs(spanMs: number, tickCount: number): number {
+  const exactStepMs = spanMs / tickCount;
+  const power = 10 ** Math.floor(Math.log10(exactStepMs));
+  return power * ([1, 2, 5, 10].find((step) => power * step >= exactStepMs) ?? 10);
 }
 
 type Behind = Pick<PageHead, 'faults' | 'problems'>;
@@ -258,7 +259,7 @@ export class Lanes {
     }
   }
 
-  get #slackMs(): number {
+  get #toleranceMs(): number {
     return (2 / Math.max(1, this.#host.clientWidth - gutterPx - marginPx)) * this.#range.span;
   }
 
@@ -267,7 +268,7 @@ export class Lanes {
     let details: string | null = null;
     this.#eachLane((lane, y) => {
       if (px < gutterPx || py < y || py >= y + lane.heightPx) return;
-      details = lane[method]?.(this.#timeAt(px), this.#slackMs, py - y) ?? null;
+      details = lane[method]?.(this.#timeAt(px), this.#toleranceMs, py - y) ?? null;
     });
     return details;
   }

@@ -10,10 +10,10 @@ import { Lanes } from './lanes.ts';
 import { mountNodeLogs } from './node-logs.ts';
 import { mountOpSearch } from './op-search.ts';
 import { Range } from './range.ts';
-import { numberIn, onRoute, record, startRouter, whenShown } from './router.ts';
+import { numberIn, onRoute, startRouter, whenShown, writeRoute } from './router.ts';
 import { inflate, Run, secondsText } from './run.ts';
 import { mountSequence } from './sequence.ts';
-import { followOps } from './server-queries.ts';
+import { loadVisibleOps } from './server-queries.ts';
 import { mountTimeline, routeTimeline } from './timeline.ts';
 
 function legend(run: Run): HTMLElement {
@@ -35,7 +35,7 @@ function mountOverview(run: Run): void {
   mountCharts(host, run, range);
   range.onChange(() => {
     const [from, to] = [range.min, range.max].map((ms) => Number(ms.toFixed(4)));
-    record('over-time', range.span === range.fullMs ? {} : { from, to }, 'replace');
+    writeRoute('over-time', range.span === range.fullMs ? {} : { from, to }, 'replace');
   });
   onRoute('over-time', (params) => range.set(numberIn(params, 'from') ?? 0, numberIn(params, 'to') ?? range.fullMs));
   const lanes = [...nemesisLanes(run.head), ...nodeLanes(run.head)];
@@ -44,26 +44,26 @@ function mountOverview(run: Run): void {
     new Lanes(host, range, lanes, run.head, 'zoom').start();
   }
   showRangeText('overview-time', range);
-  followOps(run, range);
+  loadVisibleOps(run, range);
 }
 
 /** Shows the visible time range as text, which screen readers can also announce. */
 function showRangeText(id: string, range: Range | undefined): void {
   const host = document.getElementById(id);
   if (host === null || range === undefined) return;
-  const say = (): void => {
+  const updateText = (): void => {
     const { min, max, span, fullMs } = range;
     host.textContent =
       span === fullMs
         ? `Showing the whole run (${secondsText(fullMs)})`
         : `Showing ${secondsText(min, span)} to ${secondsText(max, span)} of ${secondsText(fullMs)}`;
   };
-  range.onChange(say);
-  say();
+  range.onChange(updateText);
+  updateText();
 }
 
 /** Returns the data embedded under `id`. A scorecard has none, and a report on several histories has no ops. */
-const packed = (id: string): string | undefined => document.getElementById(id)?.textContent ?? undefined;
+const embeddedData = (id: string): string | undefined => document.getElementById(id)?.textContent ?? undefined;
 
 /** Under `ftest serve` the playground is available at a URL, so the command is replaced with a link. */
 function linkPlayground(): void {
@@ -78,9 +78,9 @@ async function start(): Promise<void> {
   enableCopy();
   linkPlayground();
   enableFigureInteraction();
-  const drawings = packed('drawings');
+  const drawings = embeddedData('drawings');
   if (drawings !== undefined) mountDrawings(JSON.parse(new TextDecoder().decode(await inflate(drawings))) as Drawing[]);
-  const data = packed('data');
+  const data = embeddedData('data');
   if (data !== undefined) {
     const run = new Run(await inflate(data));
     whenShown('over-time', () => mountOverview(run));
@@ -89,7 +89,7 @@ async function start(): Promise<void> {
     showRangeText('ops-time', timeline?.range);
     mountNodeLogs(timeline?.range);
     if (timeline !== undefined) {
-      followOps(run, timeline.range);
+      loadVisibleOps(run, timeline.range);
       mountOpSearch(run, (op) => timeline.find(op));
       routeTimeline(timeline);
     }
@@ -98,7 +98,7 @@ async function start(): Promise<void> {
 }
 
 start().catch((error: unknown) => {
-  const said = document.querySelector('#overview');
-  if (said !== null) said.textContent = `The charts could not be drawn: ${String(error)}`;
+  const status = document.querySelector('#overview');
+  if (status !== null) status.textContent = `The charts could not be drawn: ${String(error)}`;
   throw error;
 });

@@ -7,25 +7,25 @@ import { secondsText } from './run.ts';
 import { type CausalSelection, relationText } from './selection.ts';
 
 /** Arrows get labels if their average spacing exceeds this. */
-const labelledPx = 30;
+const labelSpacingMinPx = 30;
 const labelHeightPx = 13;
 
 export function messageDetails(messages: RecordedMessages, row: number): string {
   const { places, types, from, to, type, sentUs, tookUs } = messages;
-  const took = tookUs[row] ?? -1;
+  const latencyUs = tookUs[row] ?? -1;
   return [
     `${types[type[row] ?? 0]}`,
     `${places[from[row] ?? 0]} to ${places[to[row] ?? 0]}`,
     `sent at ${secondsText((sentUs[row] ?? 0) / 1000, 1)}`,
-    took === -1 ? 'never arrived' : `arrived after ${(took / 1000).toFixed(2)} ms`,
+    latencyUs === -1 ? 'never arrived' : `arrived after ${(latencyUs / 1000).toFixed(2)} ms`,
   ].join('\n');
 }
 
-/** @param onChosen Called with the row of the clicked message, or -1 if the click hit none. */
+/** @param onSelect Called with the row of the clicked message, or -1 if the click hit none. */
 export function messageLane(
   messages: RecordedMessages,
-  chosen: CausalSelection,
-  onChosen: (row: number) => void,
+  selection: CausalSelection,
+  onSelect: (row: number) => void,
 ): Lane {
   const { places, types, from, to, type, sentUs, tookUs } = messages;
   const shown = [...places.keys()].filter((place) => from.includes(place) || to.includes(place));
@@ -61,33 +61,33 @@ export function messageLane(
     const name = types[type[row] ?? 0] ?? '';
     const size = { width: context.measureText(name).width + 6, height: labelHeightPx };
     const along = (part: number) => ({ ...size, x: left + (endX - left) * part + 4, y: top + (endY - top) * part });
-    const free = labels.claim(along(0.5), along(0.25), along(0.75));
-    if (free !== undefined) context.fillText(name, free.x, free.y);
+    const labelBox = labels.claim(along(0.5), along(0.25), along(0.75));
+    if (labelBox !== undefined) context.fillText(name, labelBox.x, labelBox.y);
   };
 
   /** Returns the row of the message nearest to a point, or -1 if none is close. */
-  const nearest = (ms: number, slackMs: number, yPx: number): number => {
+  const nearest = (ms: number, toleranceMs: number, yPx: number): number => {
     let found = -1;
     let distance = 8;
     sentUs.forEach((_, row) => {
       const [begin, end] = [sentMs(row), endMs(row)];
-      if (ms < begin - 4 * slackMs || ms > end + 4 * slackMs) return;
+      if (ms < begin - 4 * toleranceMs || ms > end + 4 * toleranceMs) return;
       const share = end > begin ? Math.min(1, Math.max(0, (ms - begin) / (end - begin))) : 0.5;
-      const line = yOf(from[row]) + share * (yOf(to[row]) - yOf(from[row]));
-      const isSteep = end - begin <= 2 * slackMs;
-      const between = (yPx - yOf(from[row])) * (yPx - yOf(to[row])) <= 0;
-      const away = isSteep && between ? Math.abs(ms - begin) / slackMs : Math.abs(yPx - line);
-      if (away >= distance) return;
-      distance = away;
+      const arrowY = yOf(from[row]) + share * (yOf(to[row]) - yOf(from[row]));
+      const isSteep = end - begin <= 2 * toleranceMs;
+      const isBetweenRows = (yPx - yOf(from[row])) * (yPx - yOf(to[row])) <= 0;
+      const candidateDistance = isSteep && isBetweenRows ? Math.abs(ms - begin) / toleranceMs : Math.abs(yPx - arrowY);
+      if (candidateDistance >= distance) return;
+      distance = candidateDistance;
       found = row;
     });
     return found;
   };
 
-  const styled = (context: CanvasRenderingContext2D, row: number, opacity: number): void => {
-    const relation = chosen.ofMessage(row);
-    const isChosen = chosen.isMessage(row);
-    context.lineWidth = isChosen ? 3 : relation === 'between' ? 2 : 1;
+  const applyStyle = (context: CanvasRenderingContext2D, row: number, opacity: number): void => {
+    const relation = selection.ofMessage(row);
+    const isSelected = selection.isMessage(row);
+    context.lineWidth = isSelected ? 3 : relation === 'between' ? 2 : 1;
     context.globalAlpha = relation === 'concurrent' ? 0.25 : relation === undefined ? opacity : 0.9;
     if (relation === 'before') context.strokeStyle = palette.before;
     else if (relation === 'after') context.strokeStyle = palette.after;
@@ -114,22 +114,22 @@ export function messageLane(
         context.fillStyle = palette.muted;
         context.fillText('no messages were kept for this time range', gutterPx + 8, y + yOf(shown[0]) + rowPx / 2);
       }
-      const labels = rows.length * labelledPx < rightPx - gutterPx ? new LabelSpace() : undefined;
+      const labels = rows.length * labelSpacingMinPx < rightPx - gutterPx ? new LabelSpace() : undefined;
       saveAndClip(context, gutterPx, y, rightPx - gutterPx, shown.length * rowPx);
       const opacity = rows.length > 2000 ? 0.35 : 0.9;
       context.fillStyle = palette.text;
       for (const row of rows) {
-        styled(context, row, opacity);
+        applyStyle(context, row, opacity);
         arrow(pen, row, y, labels);
       }
       context.restore();
     },
-    details(ms, slackMs, yPx = 0) {
-      const row = nearest(ms, slackMs, yPx);
+    details(ms, toleranceMs, yPx = 0) {
+      const row = nearest(ms, toleranceMs, yPx);
       if (row < 0) return null;
-      const relation = chosen.isMessage(row) ? undefined : chosen.ofMessage(row);
+      const relation = selection.isMessage(row) ? undefined : selection.ofMessage(row);
       return messageDetails(messages, row) + relationText(relation);
     },
-    click: (ms, slackMs, yPx) => onChosen(nearest(ms, slackMs, yPx)),
+    click: (ms, toleranceMs, yPx) => onSelect(nearest(ms, toleranceMs, yPx)),
   };
 }

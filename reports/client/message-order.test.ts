@@ -8,11 +8,11 @@ const messages = {
   sentMeanwhile: [0, 2, 0, 0, 0],
   op: [4, -1, -1, 6, 8],
 } as unknown as RecordedMessages;
-const problem = { label: '', startMs: 0, endMs: 0, contradiction: -1, replacedBy: -1 };
+const problem = { label: '', startMs: 0, endMs: 0, impossibleOp: -1, missedWrite: -1 };
 
 test('the diagram opens at the last message of the evidence within its window', () => {
   expect(messageOfProblem(messages, { ...problem, ops: [4, 6, 8], atMs: 7 })).toBe(3);
-  expect(messageOfProblem(messages, { ...problem, ops: [4, 6], contradiction: 4, atMs: 7 })).toBe(0);
+  expect(messageOfProblem(messages, { ...problem, ops: [4, 6], impossibleOp: 4, atMs: 7 })).toBe(0);
 });
 
 test('without ops, it opens at the last message that had arrived', () => {

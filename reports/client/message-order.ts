@@ -8,13 +8,13 @@ import type { PageProblem } from '../html/page-data.ts';
  */
 export function messageOfProblem(
   { op, sentUs, tookUs }: RecordedMessages,
-  { ops, contradiction, atMs }: PageProblem,
+  { ops, impossibleOp, atMs }: PageProblem,
 ): number {
   const atUs = Math.ceil(atMs * 1000);
-  const isOwn = (line: number): boolean => (contradiction >= 0 ? line === contradiction : ops.includes(line));
-  const own = op.findLastIndex((line, row) => isOwn(line) && (sentUs[row] as number) <= atUs);
+  const isOfProblem = (line: number): boolean => (impossibleOp >= 0 ? line === impossibleOp : ops.includes(line));
+  const lastProblemRow = op.findLastIndex((line, row) => isOfProblem(line) && (sentUs[row] as number) <= atUs);
   // The window may end when an op begins, but its reply is what shows the violation.
-  if (own >= 0) return op.lastIndexOf(op[own] as number);
+  if (lastProblemRow >= 0) return op.lastIndexOf(op[lastProblemRow] as number);
   let found = -1;
   let latestUs = -1;
   sentUs.forEach((us, row) => {
@@ -25,9 +25,9 @@ export function messageOfProblem(
 }
 
 /** Returns the place in `rows`, which is ascending, of the last message that was sent before `rows[place]` arrived. */
-export function arrivalOf({ sentMeanwhile }: RecordedMessages, rows: readonly number[], place: number): number {
-  const last = (rows[place] as number) + (sentMeanwhile[rows[place] as number] as number);
-  let at = place;
+export function arrivalOf({ sentMeanwhile }: RecordedMessages, rows: readonly number[], position: number): number {
+  const last = (rows[position] as number) + (sentMeanwhile[rows[position] as number] as number);
+  let at = position;
   while ((rows[at + 1] ?? Number.POSITIVE_INFINITY) <= last) at++;
   return at;
 }

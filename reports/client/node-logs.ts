@@ -1,7 +1,7 @@
 /** Makes the node logs searchable and keeps them in sync with the timeline. */
 import { element } from './elements.ts';
 import type { Range } from './range.ts';
-import { onRoute, record } from './router.ts';
+import { onRoute, writeRoute } from './router.ts';
 import { canFetch, DebouncedFetcher } from './server-queries.ts';
 
 /** How much time to show on each side of a log line's link. */
@@ -15,28 +15,28 @@ interface LogLine {
 
 export function mountNodeLogs(range: Range | undefined): void {
   const search = document.querySelector<HTMLInputElement>('#log-search');
-  const found = document.querySelector('#log-found');
+  const countLabel = document.querySelector('#log-found');
   const body = document.querySelector<HTMLElement>('#log-lines tbody');
   const choice = document.querySelector<HTMLSelectElement>('#log-node');
-  if (search === null || choice === null || found === null || body === null) return;
+  if (search === null || choice === null || countLabel === null || body === null) return;
   let rows = [...body.querySelectorAll<HTMLElement>('tr')];
-  const box = body.closest<HTMLElement>('.scroll');
+  const scroller = body.closest<HTMLElement>('.scroll');
 
   const filter = (): void => {
     const words = search.value.toLowerCase().split(/\s+/).filter(Boolean);
     let count = 0;
     for (const row of rows) {
       const text = (row.textContent ?? '').toLowerCase();
-      const isOfOther = choice.value !== '' && row.children[1]?.textContent !== choice.value;
-      row.hidden = isOfOther || !words.every((word) => text.includes(word));
+      const isOtherNode = choice.value !== '' && row.children[1]?.textContent !== choice.value;
+      row.hidden = isOtherNode || !words.every((word) => text.includes(word));
       if (!row.hidden) count++;
     }
-    found.textContent = count === 1 ? '1 line' : `${count} lines`;
+    countLabel.textContent = count === 1 ? '1 line' : `${count} lines`;
   };
 
   /** Highlights the lines in the visible time range and scrolls to the first. */
-  const mark = (): void => {
-    if (range === undefined || box === null) return;
+  const highlightVisibleLines = (): void => {
+    if (range === undefined || scroller === null) return;
     let first: HTMLElement | undefined;
     for (const row of rows) {
       const ms = timeOf(row);
@@ -44,36 +44,36 @@ export function mountNodeLogs(range: Range | undefined): void {
       row.classList.toggle('in-sight', isShown && range.span < range.fullMs);
       if (ms >= range.min && !row.hidden) first ??= row;
     }
-    box.scrollTop = first === undefined ? body.offsetTop : first.offsetTop - 2 * first.offsetHeight;
+    scroller.scrollTop = first === undefined ? body.offsetTop : first.offsetTop - 2 * first.offsetHeight;
   };
 
-  const asker = new DebouncedFetcher('logs');
-  const follow = (): void => {
-    mark();
+  const fetcher = new DebouncedFetcher('logs');
+  const syncWithTimeline = (): void => {
+    highlightVisibleLines();
     if (!canFetch() || range === undefined) return;
-    asker.request(
+    fetcher.request(
       { at: (range.min + range.max) / 2, words: `${choice.value} ${search.value}`.trim() },
-      async (answer) => {
-        const { lines } = (await answer.json()) as { readonly lines: readonly LogLine[] };
+      async (response) => {
+        const { lines } = (await response.json()) as { readonly lines: readonly LogLine[] };
         rows = lines.map(rowOf);
         body.replaceChildren(...rows);
         filter();
-        mark();
+        highlightVisibleLines();
       },
     );
   };
 
   const update = (): void => {
     filter();
-    follow();
+    syncWithTimeline();
   };
   const recordAs = (step: 'push' | 'replace') => (): void => {
     update();
-    record('node-logs', { node: choice.value, search: search.value }, step);
+    writeRoute('node-logs', { node: choice.value, search: search.value }, step);
   };
   search.addEventListener('input', recordAs('replace'));
   choice.addEventListener('change', recordAs('push'));
-  range?.onChange(follow);
+  range?.onChange(syncWithTimeline);
   onRoute('node-logs', (params) => {
     choice.value = params.get('node') ?? '';
     search.value = params.get('search') ?? '';

@@ -10,17 +10,17 @@ const foundMax = 50;
 export function mountOpSearch(run: Run, goTo: (op: FoundOps['ops'][number]) => void): void {
   const search = document.querySelector<HTMLInputElement>('#op-search');
   const count = document.querySelector('#op-count');
-  const hits = document.querySelector<HTMLElement>('#op-hits');
-  if (search === null || count === null || hits === null) return;
-  const asker = new DebouncedFetcher('found');
+  const resultList = document.querySelector<HTMLElement>('#op-hits');
+  if (search === null || count === null || resultList === null) return;
+  const fetcher = new DebouncedFetcher('found');
   const show = ({ ops, isAll }: FoundOps): void => {
-    hits.replaceChildren(...ops.map((op) => hit(op, goTo)));
-    hits.hidden = ops.length === 0;
+    resultList.replaceChildren(...ops.map((op) => resultItem(op, goTo)));
+    resultList.hidden = ops.length === 0;
     count.textContent = isAll ? `${ops.length} found` : `showing the first ${ops.length}`;
   };
   search.addEventListener('input', () => {
     const words = search.value.trim();
-    asker.cancel();
+    fetcher.cancel();
     if (words === '') {
       show({ ops: [], isAll: true });
       count.textContent = '';
@@ -29,17 +29,17 @@ export function mountOpSearch(run: Run, goTo: (op: FoundOps['ops'][number]) => v
       const onFailure = (): void => {
         count.textContent = 'ftest serve is not responding';
       };
-      asker.request({ words }, async (answer) => show((await answer.json()) as FoundOps), onFailure);
-    } else show(findHere(run, words));
+      fetcher.request({ words }, async (response) => show((await response.json()) as FoundOps), onFailure);
+    } else show(findEmbeddedOps(run, words));
   });
 }
 
-function hit(op: FoundOps['ops'][number], goTo: (op: FoundOps['ops'][number]) => void): HTMLElement {
+function resultItem(op: FoundOps['ops'][number], goTo: (op: FoundOps['ops'][number]) => void): HTMLElement {
   const time = button(`${(op.startMs / 1000).toFixed(3)} s`, () => goTo(op), { class: 'moment' });
   return element('li', {}, time, ` ${op.text}`);
 }
 
-function findHere(run: Run, words: string): FoundOps {
+function findEmbeddedOps(run: Run, words: string): FoundOps {
   const patterns = patternsOf(words);
   const ops: FoundOps['ops'][number][] = [];
   for (let row = 0; row < run.rows; row++) {

@@ -13,12 +13,12 @@ const listeners = new Map<string, Listener>();
 const deferred = new Map<string, () => void>();
 /** Replacing the address is rate-limited in browsers, so it waits until a drag pauses. */
 const replaceAfterMs = 120;
-let pending: (() => void) | undefined;
+let pendingWrite: (() => void) | undefined;
 let timer: ReturnType<typeof setTimeout> | undefined;
 
 function flush(): void {
-  pending?.();
-  pending = undefined;
+  pendingWrite?.();
+  pendingWrite = undefined;
 }
 
 const linksTo = (pane: Element): NodeListOf<HTMLAnchorElement> =>
@@ -31,7 +31,7 @@ function reveal(pane: Element): void {
   }
 }
 
-function current(): { target: HTMLElement | null; params: URLSearchParams } {
+function currentRoute(): { target: HTMLElement | null; params: URLSearchParams } {
   const [id = '', query = ''] = location.hash.slice(1).split('?');
   return { target: document.getElementById(id), params: new URLSearchParams(query) };
 }
@@ -42,7 +42,7 @@ const panesAround = (element: Element | null): Element[] => {
 };
 
 /** Points the links of the outer panes at the current address, so that a reader returns to where they left. */
-function remember(target: Element | null): void {
+function updatePaneLinks(target: Element | null): void {
   for (const pane of panesAround(target)) {
     for (const link of linksTo(pane)) link.hash = location.hash;
   }
@@ -61,12 +61,12 @@ export function whenShown(id: string, draw: () => void): void {
 }
 
 function route(): void {
-  pending = undefined;
-  const { target, params } = current();
+  pendingWrite = undefined;
+  const { target, params } = currentRoute();
   for (const first of document.querySelectorAll('.stack > :first-child')) reveal(first);
   const panes = panesAround(target);
   for (const pane of panes) reveal(pane);
-  remember(target);
+  updatePaneLinks(target);
   for (let at = target?.closest('details'); at; at = at.parentElement?.closest('details')) at.open = true;
   runDeferred(isShown);
   for (const [id, listener] of listeners) if (isShown(id)) listener(params);
@@ -93,28 +93,28 @@ export function startRouter(): void {
 /** Calls `listener` with the address's parameters whenever the address leads to the pane of element `id`. */
 export function onRoute(id: string, listener: Listener): void {
   listeners.set(id, listener);
-  if (isShown(id)) listener(current().params);
+  if (isShown(id)) listener(currentRoute().params);
 }
 
 /**
  * Writes the state of element `id` to the address, unless its pane is hidden.
  *
- * @param step `push` adds an entry to the browser's history, as for a selection. `replace` does not, as for a zoom.
+ * @param historyMode `push` adds an entry to the browser's history, as for a selection. `replace` does not, as for a zoom.
  */
-export function record(id: string, params: Params, step: 'push' | 'replace'): void {
+export function writeRoute(id: string, params: Params, historyMode: 'push' | 'replace'): void {
   if (!isShown(id)) return;
-  const given = Object.entries(params).filter(([, value]) => value !== undefined && value !== '');
-  const query = String(new URLSearchParams(given.map(([name, value]) => [name, String(value)])));
+  const definedParams = Object.entries(params).filter(([, value]) => value !== undefined && value !== '');
+  const query = String(new URLSearchParams(definedParams.map(([name, value]) => [name, String(value)])));
   const hash = `#${id}${query === '' ? '' : `?${query}`}`;
-  const before = location.hash;
-  pending = (): void => {
+  const previousHash = location.hash;
+  pendingWrite = (): void => {
     // The reader has gone elsewhere, and the event that says so is still queued.
-    if (location.hash !== before) return;
-    if (hash !== location.hash) history[`${step}State`](null, '', hash);
-    remember(document.getElementById(id));
+    if (location.hash !== previousHash) return;
+    if (hash !== location.hash) history[`${historyMode}State`](null, '', hash);
+    updatePaneLinks(document.getElementById(id));
   };
   clearTimeout(timer);
-  if (step === 'push') flush();
+  if (historyMode === 'push') flush();
   else timer = setTimeout(flush, replaceAfterMs);
 }
 

@@ -12,8 +12,8 @@ interface Ops {
 export class Run {
   readonly head: PageHead;
   readonly #embedded: Ops;
-  #shown: Ops;
-  readonly text = (place: number | undefined): string => this.#shown.texts[place ?? 0] ?? '';
+  #loaded: Ops;
+  readonly text = (textIndex: number | undefined): string => this.#loaded.texts[textIndex ?? 0] ?? '';
   /** Built lazily. */
   #clients: readonly Uint32Array[] | undefined;
   readonly #listeners: (() => void)[] = [];
@@ -21,25 +21,25 @@ export class Run {
   constructor(bytes: Uint8Array) {
     const { head, columns } = decodePage(bytes);
     this.head = head;
-    this.#embedded = timed(head, columns, head);
-    this.#shown = this.#embedded;
+    this.#embedded = withTimes(head, columns, head);
+    this.#loaded = this.#embedded;
   }
 
   get columns(): PageColumns {
-    return this.#shown.columns;
+    return this.#loaded.columns;
   }
 
   get rows(): number {
-    return this.#shown.startMs.length;
+    return this.#loaded.startMs.length;
   }
 
   get startMs(): Float64Array {
-    return this.#shown.startMs;
+    return this.#loaded.startMs;
   }
 
   /** End times. An op that never completed ends with the run. */
   get endMs(): Float64Array {
-    return this.#shown.endMs;
+    return this.#loaded.endMs;
   }
 
   /** Each client's rows, ordered by start time. */
@@ -58,21 +58,21 @@ export class Run {
   }
 
   /** Switches to the ops in `part`, or back to the embedded ops if `part` is omitted. */
-  show(part?: { readonly head: ColumnsHead; readonly columns: PageColumns }): void {
-    const next = part === undefined ? this.#embedded : timed(part.head, part.columns, this.head);
-    if (next === this.#shown) return;
-    this.#shown = next;
+  loadOps(part?: { readonly head: ColumnsHead; readonly columns: PageColumns }): void {
+    const next = part === undefined ? this.#embedded : withTimes(part.head, part.columns, this.head);
+    if (next === this.#loaded) return;
+    this.#loaded = next;
     this.#clients = undefined;
     for (const listener of this.#listeners) listener();
   }
 
   /** Calls `listener` when the loaded ops change, which invalidates all row numbers. */
-  onOps(listener: () => void): void {
+  onOpsChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 }
 
-function timed({ texts }: ColumnsHead, columns: PageColumns, { neverUs, durationMs }: PageHead): Ops {
+function withTimes({ texts }: ColumnsHead, columns: PageColumns, { neverUs, durationMs }: PageHead): Ops {
   const rows = columns.index.length;
   const startMs = new Float64Array(rows);
   const endMs = new Float64Array(rows);
@@ -88,8 +88,8 @@ function timed({ texts }: ColumnsHead, columns: PageColumns, { neverUs, duration
 
 /** Decodes embedded data, which is gzipped and base64-encoded. */
 export async function inflate(base64: string): Promise<Uint8Array> {
-  const packed = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
-  const stream = new Blob([packed]).stream().pipeThrough(new DecompressionStream('gzip'));
+  const compressed = Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+  const stream = new Blob([compressed]).stream().pipeThrough(new DecompressionStream('gzip'));
   return new Uint8Array(await new Response(stream).arrayBuffer());
 }
 
@@ -103,8 +103,8 @@ export function opLabel(run: Run, row: number): string {
   const { columns, text } = run;
   const input = text(columns.input[row]);
   const output = text(columns.output[row]);
-  const asked = input === '' ? text(columns.f[row]) : `${text(columns.f[row])} ${input}`;
-  return output === '' || output === input ? asked : `${asked} → ${output}`;
+  const request = input === '' ? text(columns.f[row]) : `${text(columns.f[row])} ${input}`;
+  return output === '' || output === input ? request : `${request} → ${output}`;
 }
 
 export function opDetails(run: Run, row: number): string {
@@ -114,12 +114,14 @@ export function opDetails(run: Run, row: number): string {
   const error = text(columns.error[row]);
   const start = startMs[row] as number;
   const end = endMs[row] as number;
-  const never = columns.durationUs[row] === run.head.neverUs;
+  const isIncomplete = columns.durationUs[row] === run.head.neverUs;
   const type = run.head.opTypes[columns.type[row] as number];
   return [
     opLabel(run, row),
     `${key === '' ? '' : `key ${key}, `}process ${columns.process[row]}${node === '' ? '' : ` on ${node}`}`,
-    never ? 'never completed' : `${type}${error === '' ? '' : `: ${error}`}, after ${(end - start).toFixed(2)} ms`,
-    `${(start / 1000).toFixed(4)} s to ${never ? 'the end' : `${(end / 1000).toFixed(4)} s`}, line ${(columns.index[row] as number) + 1}`,
+    isIncomplete
+      ? 'never completed'
+      : `${type}${error === '' ? '' : `: ${error}`}, after ${(end - start).toFixed(2)} ms`,
+    `${(start / 1000).toFixed(4)} s to ${isIncomplete ? 'the end' : `${(end / 1000).toFixed(4)} s`}, line ${(columns.index[row] as number) + 1}`,
   ].join('\n');
 }

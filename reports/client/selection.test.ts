@@ -27,7 +27,7 @@ test('names the node that could not have known about a write', () => {
 test('relates ops and messages to the selection until it is cleared', () => {
   const chosen = reader(false);
   expect(chosen.ofOp(0)).toBeUndefined();
-  chosen.chooseOp(2);
+  chosen.selectOp(2);
   expect(chosen.ofOp(0)).toBe('concurrent');
   expect(chosen.summary()).toMatch(/0 before.*2 during/);
   chosen.clear();

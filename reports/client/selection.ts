@@ -1,7 +1,7 @@
 /** The selected message or op, and the causal relation of every other one to it. */
 
 import type { PageHead } from '../html/page-data.ts';
-import { HappensBefore, type Relation, type Span } from './happens-before.ts';
+import { HappensBefore, type Relation, type RowRange } from './happens-before.ts';
 
 const relationLabels: Readonly<Record<Relation, string>> = {
   before: 'before the selection, and may have influenced it',
@@ -13,10 +13,10 @@ const relationLabels: Readonly<Record<Relation, string>> = {
 export class CausalSelection {
   readonly #head: PageHead;
   /** The first and last message of each op whose messages are in the page, by invocation index. */
-  readonly #ops = new Map<number, Span>();
+  readonly #ops = new Map<number, RowRange>();
   /** Built lazily, because most users never select anything. */
   #order: HappensBefore | undefined;
-  #span: Span | undefined;
+  #span: RowRange | undefined;
 
   constructor(head: PageHead) {
     this.#head = head;
@@ -25,12 +25,12 @@ export class CausalSelection {
     });
   }
 
-  chooseMessage(row: number): void {
+  selectMessage(row: number): void {
     this.#span = { first: row, last: row };
   }
 
   /** Selects the op invoked at `line`. Clears the selection if the page has none of its messages. */
-  chooseOp(line: number): void {
+  selectOp(line: number): void {
     this.#span = this.#ops.get(line);
   }
 
@@ -52,7 +52,7 @@ export class CausalSelection {
     return this.#relation(this.#ops.get(line));
   }
 
-  #relation(span: Span | undefined): Relation | undefined {
+  #relation(span: RowRange | undefined): Relation | undefined {
     const { messages, concurrency } = this.#head;
     if (messages === undefined || span === undefined || this.#span === undefined) return undefined;
     this.#order ??= new HappensBefore(messages, concurrency);
@@ -62,12 +62,12 @@ export class CausalSelection {
   /** Returns the node that responded to `op` if no chain of messages could have informed it of `other`. */
   uninformedNode(op: number, other: number): string | undefined {
     const { messages, concurrency } = this.#head;
-    const [answer, request] = [this.#ops.get(op)?.last, this.#ops.get(other)?.first];
+    const [response, request] = [this.#ops.get(op)?.last, this.#ops.get(other)?.first];
     // Place 0 represents the clients.
-    if (messages === undefined || answer === undefined || request === undefined) return undefined;
-    if (messages.to[answer] !== 0 || messages.from[request] !== 0) return undefined;
+    if (messages === undefined || response === undefined || request === undefined) return undefined;
+    if (messages.to[response] !== 0 || messages.from[request] !== 0) return undefined;
     this.#order ??= new HappensBefore(messages, concurrency);
-    return this.#order.couldKnow(request, answer) ? undefined : messages.places[messages.from[answer] as number];
+    return this.#order.couldKnow(request, response) ? undefined : messages.places[messages.from[response] as number];
   }
 
   /** Counts the messages by their relation to the selection. Returns '' if nothing is selected. */

@@ -6,7 +6,7 @@ import type { RecordedMessages } from '../../harness/message-log.ts';
 import { button, element, svg } from './elements.ts';
 import { messageDetails } from './message-lane.ts';
 import { arrivalOf, messageOfProblem } from './message-order.ts';
-import { numberIn, onRoute, record } from './router.ts';
+import { numberIn, onRoute, writeRoute } from './router.ts';
 import { opLabel, type Run } from './run.ts';
 import { CausalSelection } from './selection.ts';
 
@@ -16,7 +16,7 @@ const headPx = 30;
 const letterPx = 7.3;
 const columnPx = { least: 39, most: 150 };
 /** The number of rows that are drawn above and below the visible ones. */
-const spareRows = 4;
+const overscanRows = 4;
 /** An arrow is drawn only if its message was sent at most this many rows above the visible ones. */
 const arrowRowsMax = 600;
 
@@ -25,7 +25,7 @@ class Sequence {
   readonly #status: HTMLElement;
   readonly #run: Run;
   readonly #messages: RecordedMessages;
-  readonly #chosen: CausalSelection;
+  readonly #selection: CausalSelection;
   /** The invocation indexes of the evidence. */
   readonly #evidence: ReadonlySet<number>;
   readonly #head = svg('svg', { class: 'figure heads', height: headPx, 'aria-hidden': 'true' });
@@ -43,7 +43,7 @@ class Sequence {
     this.#status = status;
     this.#run = run;
     this.#messages = messages;
-    this.#chosen = new CausalSelection(run.head);
+    this.#selection = new CausalSelection(run.head);
     this.#evidence = new Set(run.head.problems[0]?.ops);
     this.nodeChoice.append(new Option('all', ''), ...messages.places.map((place) => new Option(place)));
     this.nodeChoice.addEventListener('change', () => this.go(this.#selected, this.nodeChoice.value));
@@ -67,30 +67,30 @@ class Sequence {
   /** Shows a message, and writes it to the address. */
   go(row: number, node = this.nodeChoice.value, step: 'push' | 'replace' = 'push'): void {
     this.show(row, node);
-    record(id, { message: this.#selected, node: this.nodeChoice.value }, step);
+    writeRoute(id, { message: this.#selected, node: this.nodeChoice.value }, step);
   }
 
   /** Selects the message in `row`, or none if it is -1, among the messages that `node` sent or received. */
   show(row: number, node: string): void {
     const { places, from, to } = this.#messages;
-    const wanted = places.indexOf(node);
-    const isRefiltered = this.#rows.length === 0 || this.#filter !== wanted;
-    this.#filter = wanted;
-    this.nodeChoice.value = wanted < 0 ? '' : node;
-    this.#rows = [...from.keys()].filter((at) => wanted < 0 || from[at] === wanted || to[at] === wanted);
+    const filter = places.indexOf(node);
+    const isRefiltered = this.#rows.length === 0 || this.#filter !== filter;
+    this.#filter = filter;
+    this.nodeChoice.value = filter < 0 ? '' : node;
+    this.#rows = [...from.keys()].filter((at) => filter < 0 || from[at] === filter || to[at] === filter);
     const used = new Set(this.#rows.flatMap((at) => [from[at], to[at]]));
     this.#places = [...places.keys()].filter((place) => used.has(place));
     this.#selected = from[row] === undefined ? -1 : row;
-    if (this.#selected < 0) this.#chosen.clear();
-    else this.#chosen.chooseMessage(row);
+    if (this.#selected < 0) this.#selection.clear();
+    else this.#selection.selectMessage(row);
     const details = this.#selected < 0 ? '' : messageDetails(this.#messages, row).replaceAll('\n', ' · ');
-    this.#status.textContent = details && `${details}. ${this.#chosen.summary()}.`;
+    this.#status.textContent = details && `${details}. ${this.#selection.summary()}.`;
     this.#body.setAttribute('height', String(this.#rows.length * rowPx + rowPx));
     const { scrollTop, clientHeight } = this.#host;
     const y = this.#rows.findLastIndex((at) => at <= row) * rowPx;
-    const isInSight = y >= scrollTop && y + rowPx + headPx <= scrollTop + clientHeight;
+    const isVisible = y >= scrollTop && y + rowPx + headPx <= scrollTop + clientHeight;
     // The causes of a message precede it, so it goes near the bottom.
-    if (this.#selected >= 0 && (isRefiltered || !isInSight)) this.#host.scrollTop = y - 0.75 * clientHeight;
+    if (this.#selected >= 0 && (isRefiltered || !isVisible)) this.#host.scrollTop = y - 0.75 * clientHeight;
     this.#draw();
   }
 
@@ -111,44 +111,46 @@ class Sequence {
     const isNarrow = clientWidth < 640;
     const [timePx, labelPx] = isNarrow ? [8, 130] : [104, 236];
     const gutterPx = timePx + labelPx;
-    const share = (clientWidth - gutterPx - 8) / Math.max(1, this.#places.length);
-    const column = Math.min(columnPx.most, Math.max(columnPx.least, share));
+    const availablePx = (clientWidth - gutterPx - 8) / Math.max(1, this.#places.length);
+    const column = Math.min(columnPx.most, Math.max(columnPx.least, availablePx));
     const width = Math.max(clientWidth, gutterPx + column * this.#places.length);
     const x = (place: number | undefined): number => gutterPx + (this.#places.indexOf(place as number) + 0.5) * column;
-    const first = Math.max(0, Math.floor(scrollTop / rowPx) - spareRows);
-    const end = Math.min(this.#rows.length, Math.ceil((scrollTop + clientHeight) / rowPx) + spareRows);
-    const drawn: SVGElement[] = [];
+    const first = Math.max(0, Math.floor(scrollTop / rowPx) - overscanRows);
+    const end = Math.min(this.#rows.length, Math.ceil((scrollTop + clientHeight) / rowPx) + overscanRows);
+    const shapes: SVGElement[] = [];
     for (let place = Math.max(0, first - arrowRowsMax); place < end; place++) {
       const row = this.#rows[place] as number;
       const isLost = tookUs[row] === -1;
       const arrival = isLost ? place : arrivalOf(this.#messages, this.#rows, place);
       if (arrival < first) continue;
       const y = (place + 0.5) * rowPx;
-      const [x1, far] = [x(from[row]), x(to[row])];
-      const [x2, y2] = isLost ? [far - Math.sign(far - x1) * 0.3 * column, y] : [far, (arrival + 0.85) * rowPx];
-      const turn = (Math.atan2(y2 - y, x2 - x1) * 180) / Math.PI;
-      const looks = [
+      const [x1, receiverX] = [x(from[row]), x(to[row])];
+      const [x2, y2] = isLost
+        ? [receiverX - Math.sign(receiverX - x1) * 0.3 * column, y]
+        : [receiverX, (arrival + 0.85) * rowPx];
+      const angle = (Math.atan2(y2 - y, x2 - x1) * 180) / Math.PI;
+      const classNames = [
         'sent',
-        row === this.#selected ? 'selected' : (this.#chosen.ofMessage(row) ?? ''),
+        row === this.#selected ? 'selected' : (this.#selection.ofMessage(row) ?? ''),
         isLost ? 'lost' : '',
         this.#evidence.has(op[row] as number) ? 'evidence' : '',
       ];
       const text = place < first ? '' : this.#label(row);
-      drawn.push(
+      shapes.push(
         svg(
           'g',
-          { class: looks.join(' ') },
+          { class: classNames.join(' ') },
           svg('title', {}, `${text}\n${messageDetails(this.#messages, row)}`),
           svg('rect', { x: 0, y: place * rowPx, width, height: rowPx }),
           isNarrow
             ? ''
             : svg('text', { class: 'time', x: 10, y: y + 4 }, `${((sentUs[row] as number) / 1e6).toFixed(6)} s`),
-          svg('text', { class: 'label', x: timePx, y: y + 4 }, fitted(text, labelPx)),
+          svg('text', { class: 'label', x: timePx, y: y + 4 }, truncateToWidth(text, labelPx)),
           svg('circle', { cx: x1, cy: y, r: 2.5 }),
           svg('line', { x1, y1: y, x2, y2 }),
           svg('path', {
             d: isLost ? 'M-4,-4 4,4 M-4,4 4,-4' : 'M-7,-3.5 0,0 -7,3.5',
-            transform: `translate(${x2} ${y2}) rotate(${turn})`,
+            transform: `translate(${x2} ${y2}) rotate(${angle})`,
           }),
         ),
       );
@@ -158,20 +160,20 @@ class Sequence {
       ...this.#places.map((place) => {
         const name = places[place] as string;
         // The first column may extend into the gutter.
-        return svg('text', { x: x(place), y: 20 }, fitted(name, place === 0 ? 2 * column : column));
+        return svg('text', { x: x(place), y: 20 }, truncateToWidth(name, place === 0 ? 2 * column : column));
       }),
     );
     const [y1, y2] = [first * rowPx, (end + 1) * rowPx];
     const lifelines = this.#places.map((place) =>
       svg('line', { class: 'lifeline', x1: x(place), x2: x(place), y1, y2 }),
     );
-    this.#body.replaceChildren(...lifelines, ...drawn);
+    this.#body.replaceChildren(...lifelines, ...shapes);
   }
 }
 
-function fitted(text: string, px: number): string {
-  const most = Math.floor(px / letterPx);
-  return text.length <= most ? text : `${text.slice(0, most - 1)}…`;
+function truncateToWidth(text: string, px: number): string {
+  const lengthMax = Math.floor(px / letterPx);
+  return text.length <= lengthMax ? text : `${text.slice(0, lengthMax - 1)}…`;
 }
 
 /** The number of the evidence's ops that get a button. */

@@ -15,25 +15,25 @@ type Endpoint = 'ops' | 'found' | 'logs';
 /** A debounced fetcher. Each request cancels the previous one. */
 export class DebouncedFetcher {
   readonly #endpoint: Endpoint;
-  #last = new AbortController();
+  #controller = new AbortController();
 
-  constructor(what: Endpoint) {
-    this.#endpoint = what;
+  constructor(endpoint: Endpoint) {
+    this.#endpoint = endpoint;
   }
 
   /** Calls `use` with the response, or `onFailure` if the request fails. Neither is called for a canceled request. */
   request(
     query: Readonly<Record<string, string | number>>,
-    use: (answer: Response) => Promise<void>,
+    onResponse: (response: Response) => Promise<void>,
     onFailure = (): void => {},
   ): void {
     this.cancel();
-    const { signal } = this.#last;
-    const asked = new URLSearchParams(Object.entries(query).map(([name, value]) => [name, String(value)]));
+    const { signal } = this.#controller;
+    const params = new URLSearchParams(Object.entries(query).map(([name, value]) => [name, String(value)]));
     setTimeout(() => {
       if (signal.aborted) return;
-      fetch(`${this.#endpoint}?${asked}`, { signal })
-        .then((answer) => (answer.ok ? use(answer) : onFailure()))
+      fetch(`${this.#endpoint}?${params}`, { signal })
+        .then((response) => (response.ok ? onResponse(response) : onFailure()))
         .catch(() => {
           if (!signal.aborted) onFailure();
         });
@@ -41,29 +41,29 @@ export class DebouncedFetcher {
   }
 
   cancel(): void {
-    this.#last.abort();
-    this.#last = new AbortController();
+    this.#controller.abort();
+    this.#controller = new AbortController();
   }
 }
 
 /** Loads the ops of the visible range whenever it changes, unless there are too many, and shows the status. */
-export function followOps(run: Run, range: Range): void {
-  const said = document.querySelector('#ops-rest');
-  if (said === null || !canFetch() || run.head.opsTotal === run.rows) return;
-  const asker = new DebouncedFetcher('ops');
-  const show = async (answer: Response): Promise<void> => {
-    const { head, columns } = decodePage<PartHead>(new Uint8Array(await answer.arrayBuffer()));
+export function loadVisibleOps(run: Run, range: Range): void {
+  const status = document.querySelector('#ops-rest');
+  if (status === null || !canFetch() || run.head.opsTotal === run.rows) return;
+  const fetcher = new DebouncedFetcher('ops');
+  const show = async (response: Response): Promise<void> => {
+    const { head, columns } = decodePage<PartHead>(new Uint8Array(await response.arrayBuffer()));
     const isAll = columns.index.length === head.opsTotal;
-    run.show(isAll ? { head, columns } : undefined);
+    run.loadOps(isAll ? { head, columns } : undefined);
     const count = head.opsTotal.toLocaleString('en');
-    said.textContent = isAll ? `, all ${count} ops` : `, ${count} ops (zoom in to see them all)`;
+    status.textContent = isAll ? `, all ${count} ops` : `, ${count} ops (zoom in to see them all)`;
   };
   const onFailure = (): void => {
-    said.textContent = ', embedded ops only (ftest serve is not responding)';
+    status.textContent = ', embedded ops only (ftest serve is not responding)';
   };
   range.onChange(() => {
     // The first request is slow, because the server reads the whole history.
-    said.textContent = ', loading ops …';
-    asker.request({ from: range.min, to: range.max }, show, onFailure);
+    status.textContent = ', loading ops …';
+    fetcher.request({ from: range.min, to: range.max }, show, onFailure);
   });
 }

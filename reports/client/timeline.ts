@@ -5,16 +5,16 @@ import { nemesisLanes, nodeLanes } from './cluster-lanes.ts';
 import { button } from './elements.ts';
 import { Lanes } from './lanes.ts';
 import { messageDetails, messageLane } from './message-lane.ts';
-import { type Emphasis, opLanes } from './op-lanes.ts';
+import { type HighlightState, opLanes } from './op-lanes.ts';
 import { Range } from './range.ts';
-import { numberIn, onRoute, record, whenShown } from './router.ts';
+import { numberIn, onRoute, whenShown, writeRoute } from './router.ts';
 import { opDetails, opLabel, type Run } from './run.ts';
 import { CausalSelection } from './selection.ts';
 
 /** Labels the first problem, which is the headline's, in full, and further counterexamples with just their number. */
-function problemButton(label: string, place: number, press: () => void): HTMLButtonElement {
+function problemButton(label: string, place: number, onClick: () => void): HTMLButtonElement {
   const [, number] = /^Counterexample (\d+)$/.exec(label) ?? [];
-  return button(place > 1 && number !== undefined ? number : label, press, { 'aria-label': label });
+  return button(place > 1 && number !== undefined ? number : label, onClick, { 'aria-label': label });
 }
 
 const id = 'op-timeline';
@@ -28,7 +28,7 @@ const messagesShown = 40;
 
 /** A sequence that the arrow keys move along: one client's ops, or one sender's messages. */
 interface Track {
-  readonly of: 'ops' | 'messages';
+  readonly kind: 'ops' | 'messages';
   rows(): ArrayLike<number>;
 }
 
@@ -37,8 +37,8 @@ export class Timeline {
   readonly range: Range;
   readonly #lanes: Lanes;
   readonly #status: HTMLElement;
-  readonly #emphasis: Emphasis = { lines: new Set(), contradiction: -1, key: undefined, focused: -1 };
-  readonly #chosen: CausalSelection;
+  readonly #emphasis: HighlightState = { lines: new Set(), impossibleOp: -1, key: undefined, focused: -1 };
+  readonly #selection: CausalSelection;
   /** The clients' tracks, followed by the senders' tracks. */
   readonly #tracks: readonly Track[];
   #track = 0;
@@ -51,29 +51,29 @@ export class Timeline {
   /** Whether a key is moving the selection. Such steps are too many for the browser's history. */
   #isStepping = false;
 
-  constructor(host: HTMLElement, said: HTMLElement, run: Run) {
+  constructor(host: HTMLElement, status: HTMLElement, run: Run) {
     this.#run = run;
-    this.#status = said;
+    this.#status = status;
     this.range = new Range(run.head.durationMs);
-    this.#chosen = new CausalSelection(run.head);
+    this.#selection = new CausalSelection(run.head);
     const { messages } = run.head;
     const sentBy = (_: string, place: number): number[] =>
       messages?.from.flatMap((from, row) => (from === place ? [row] : [])) ?? [];
     const sent = (messages?.places ?? []).map(sentBy).filter((rows) => rows.length > 0);
     this.#tracks = [
-      ...run.clients.map((_, client) => ({ of: 'ops', rows: () => run.clients[client] as Uint32Array }) as const),
-      ...sent.map((rows) => ({ of: 'messages', rows: () => rows }) as const),
+      ...run.clients.map((_, client) => ({ kind: 'ops', rows: () => run.clients[client] as Uint32Array }) as const),
+      ...sent.map((rows) => ({ kind: 'messages', rows: () => rows }) as const),
     ];
-    const ofNodes = [
+    const cluster = [
       ...nodeLanes(run.head),
-      ...(messages === undefined ? [] : [messageLane(messages, this.#chosen, (row) => this.#chooseMessage(row))]),
+      ...(messages === undefined ? [] : [messageLane(messages, this.#selection, (row) => this.#selectMessage(row))]),
     ];
-    const ofOps = opLanes(run, { emphasis: this.#emphasis, chosen: this.#chosen }, (line) => this.#focus(line));
+    const clients = opLanes(run, { emphasis: this.#emphasis, selection: this.#selection }, (line) => this.#focus(line));
     const isCrowded = run.head.nodes.length > nodesAboveMax;
-    const lanes = [...nemesisLanes(run.head), ...(isCrowded ? [...ofOps, ...ofNodes] : [...ofNodes, ...ofOps])];
+    const lanes = [...nemesisLanes(run.head), ...(isCrowded ? [...clients, ...cluster] : [...cluster, ...clients])];
     this.#lanes = new Lanes(host, this.range, lanes, run.head, 'move');
-    this.range.onChange(() => this.#record('replace'));
-    run.onOps(() => this.#lanes.redraw());
+    this.range.onChange(() => this.#writeRoute('replace'));
+    run.onOpsChange(() => this.#lanes.redraw());
     host.addEventListener('keydown', (event) => {
       if (event.ctrlKey || event.metaKey || event.altKey) return;
       if (event.key === 'Escape') this.#focus(-1);
@@ -93,19 +93,19 @@ export class Timeline {
     this.showAll();
     if (problems[problem] !== undefined) this.showProblem(problem);
     else if ((messages?.sentUs.length ?? 0) > 0) this.#showMessages();
-    else if (this.#run.rows < opsTotal) this.showMoment(faults[0]?.startMs ?? 0);
+    else if (this.#run.rows < opsTotal) this.zoomToTime(faults[0]?.startMs ?? 0);
     if (from !== undefined && to !== undefined) this.range.set(from, to);
     if (op !== undefined) this.#focus(op);
-    else if (message !== undefined && messages?.from[message] !== undefined) this.#chooseMessage(message);
+    else if (message !== undefined && messages?.from[message] !== undefined) this.#selectMessage(message);
     this.#isRestoring = false;
   }
 
-  #record(step: 'push' | 'replace'): void {
+  #writeRoute(step: 'push' | 'replace'): void {
     if (this.#isRestoring) return;
     const [op, message] = [this.#emphasis.focused, this.#message].map((at) => (at < 0 ? undefined : at));
     const [from, to] = [this.range.min, this.range.max].map((ms) => Number(ms.toFixed(4)));
     const problem = this.#problem === 0 || this.#run.head.problems.length === 0 ? undefined : this.#problem;
-    record(id, { problem, from, to, op, message }, step);
+    writeRoute(id, { problem, from, to, op, message }, step);
   }
 
   start(): void {
@@ -120,10 +120,10 @@ export class Timeline {
     Object.assign(this.#emphasis, { key: undefined, focused: -1 });
     this.#message = -1;
     this.#problem = -1;
-    this.#chosen.clear();
+    this.#selection.clear();
     this.#status.textContent = '';
     this.range.reset();
-    this.#record('push');
+    this.#writeRoute('push');
     this.#lanes.redraw();
   }
 
@@ -133,27 +133,27 @@ export class Timeline {
     const run = this.#run;
     this.#problem = number;
     // The ops of every problem are embedded in the page, so switch back to those.
-    run.show();
-    const contradiction = run.rowOf(problem.contradiction);
-    const example = contradiction >= 0 ? contradiction : run.rowOf(problem.ops[0] ?? -1);
+    run.loadOps();
+    const impossibleRow = run.rowOf(problem.impossibleOp);
+    const example = impossibleRow >= 0 ? impossibleRow : run.rowOf(problem.ops[0] ?? -1);
     const key = example < 0 ? '' : run.text(run.columns.key[example]);
     Object.assign(this.#emphasis, {
       lines: new Set(problem.ops),
-      contradiction: problem.contradiction,
+      impossibleOp: problem.impossibleOp,
       key: key === '' ? undefined : key,
       focused: -1,
     });
     this.#message = -1;
-    this.#chosen.clear();
-    const space = Math.max(5, (problem.endMs - problem.startMs) * 0.4);
-    this.range.set(problem.startMs - space, problem.endMs + space);
-    const node = this.#chosen.uninformedNode(problem.contradiction, problem.replacedBy);
-    const other = run.rowOf(problem.replacedBy);
+    this.#selection.clear();
+    const marginMs = Math.max(5, (problem.endMs - problem.startMs) * 0.4);
+    this.range.set(problem.startMs - marginMs, problem.endMs + marginMs);
+    const node = this.#selection.uninformedNode(problem.impossibleOp, problem.missedWrite);
+    const other = run.rowOf(problem.missedWrite);
     this.#status.textContent =
       node === undefined || other < 0
         ? ''
-        : `${node} could not have known about ${opLabel(run, other)} when it returned ${opLabel(run, contradiction)}, because no chain of messages connects the two.`;
-    this.#record('push');
+        : `${node} could not have known about ${opLabel(run, other)} when it returned ${opLabel(run, impossibleRow)}, because no chain of messages connects the two.`;
+    this.#writeRoute('push');
     this.#lanes.redraw();
   }
 
@@ -169,22 +169,23 @@ export class Timeline {
 
   #onArrow(key: string): boolean {
     if (!['ArrowLeft', 'ArrowRight', 'ArrowUp', 'ArrowDown'].includes(key)) return false;
-    const on = this.#message >= 0 ? this.#message : this.#run.rowOf(this.#emphasis.focused);
+    const current = this.#message >= 0 ? this.#message : this.#run.rowOf(this.#emphasis.focused);
     const middle = (this.range.min + this.range.max) / 2;
-    const at = on < 0 ? middle : this.#message >= 0 ? this.#sentMs(on) : (this.#run.startMs[on] as number);
-    const down = key === 'ArrowDown' ? 1 : key === 'ArrowUp' ? -1 : 0;
-    this.#track = (this.#track + down + this.#tracks.length) % this.#tracks.length;
-    const { of, rows } = this.#tracks[this.#track] as Track;
+    const at =
+      current < 0 ? middle : this.#message >= 0 ? this.#sentMs(current) : (this.#run.startMs[current] as number);
+    const dy = key === 'ArrowDown' ? 1 : key === 'ArrowUp' ? -1 : 0;
+    this.#track = (this.#track + dy + this.#tracks.length) % this.#tracks.length;
+    const { kind, rows } = this.#tracks[this.#track] as Track;
     const all = Array.from(rows());
-    const timeOf = (row: number): number => (of === 'ops' ? (this.#run.startMs[row] as number) : this.#sentMs(row));
+    const timeOf = (row: number): number => (kind === 'ops' ? (this.#run.startMs[row] as number) : this.#sentMs(row));
     // Several items may start at the same time, so continue from the selected row rather than from its time.
-    const place = down === 0 && on >= 0 ? all.indexOf(on) : -1;
-    const here = place >= 0 ? place : all.findIndex((row) => timeOf(row) >= at);
-    const from = here < 0 ? all.length - 1 : here;
-    const step = down !== 0 || on < 0 ? 0 : key === 'ArrowRight' ? 1 : -1;
+    const place = dy === 0 && current >= 0 ? all.indexOf(current) : -1;
+    const currentPosition = place >= 0 ? place : all.findIndex((row) => timeOf(row) >= at);
+    const from = currentPosition < 0 ? all.length - 1 : currentPosition;
+    const step = dy !== 0 || current < 0 ? 0 : key === 'ArrowRight' ? 1 : -1;
     const row = all[Math.min(all.length - 1, Math.max(0, from + step))];
-    if (row !== undefined && of === 'ops') this.#focus(this.#run.columns.index[row] as number);
-    else if (row !== undefined) this.#chooseMessage(row);
+    if (row !== undefined && kind === 'ops') this.#focus(this.#run.columns.index[row] as number);
+    else if (row !== undefined) this.#selectMessage(row);
     return true;
   }
 
@@ -197,16 +198,16 @@ export class Timeline {
     const row = this.#run.rowOf(line);
     this.#emphasis.focused = line;
     this.#message = -1;
-    if (row < 0) this.#chosen.clear();
+    if (row < 0) this.#selection.clear();
     else {
-      this.#chosen.chooseOp(line);
-      this.#goTo('ops', row);
+      this.#selection.selectOp(line);
+      this.#switchToTrack('ops', row);
     }
     this.#announce(row < 0 ? '' : opDetails(this.#run, row), this.#run.startMs[row]);
   }
 
   /** Zooms to `ms`, close enough to distinguish individual ops. */
-  showMoment(ms: number): void {
+  zoomToTime(ms: number): void {
     const { durationMs, opsTotal } = this.#run.head;
     const aroundMs = Math.min(250, (durationMs * opsAround) / Math.max(1, opsTotal));
     this.range.set(ms - aroundMs, ms + aroundMs);
@@ -215,13 +216,13 @@ export class Timeline {
   /** Jumps to a search result, which may not be loaded yet. */
   find({ line, startMs, text }: FoundOps['ops'][number]): void {
     this.#emphasis.key = undefined;
-    this.showMoment(startMs);
+    this.zoomToTime(startMs);
     this.#focus(line);
     this.#status.textContent ||= text;
   }
 
   /** Selects a message. Pass -1 to clear the selection. */
-  #chooseMessage(row: number): void {
+  #selectMessage(row: number): void {
     const { messages } = this.#run.head;
     if (row < 0 || messages === undefined) {
       this.#focus(-1);
@@ -229,29 +230,29 @@ export class Timeline {
     }
     this.#emphasis.focused = -1;
     this.#message = row;
-    this.#chosen.chooseMessage(row);
-    this.#goTo('messages', row);
+    this.#selection.selectMessage(row);
+    this.#switchToTrack('messages', row);
     this.#announce(messageDetails(messages, row), this.#sentMs(row));
   }
 
   /** Switches to the track that contains `row`, so that the arrow keys continue from a clicked item. */
-  #goTo(of: Track['of'], row: number): void {
-    if (this.#isOn(this.#track, of, row)) return;
-    this.#track = this.#tracks.findIndex((_, place) => this.#isOn(place, of, row));
+  #switchToTrack(kind: Track['kind'], row: number): void {
+    if (this.#trackContains(this.#track, kind, row)) return;
+    this.#track = this.#tracks.findIndex((_, place) => this.#trackContains(place, kind, row));
   }
 
-  #isOn(place: number, of: Track['of'], row: number): boolean {
+  #trackContains(place: number, kind: Track['kind'], row: number): boolean {
     const track = this.#tracks[place];
-    return track?.of === of && Array.prototype.includes.call(track.rows(), row);
+    return track?.kind === kind && Array.prototype.includes.call(track.rows(), row);
   }
 
   #announce(details: string, atMs: number | undefined): void {
-    const summary = this.#chosen.summary();
+    const summary = this.#selection.summary();
     this.#status.textContent = `${details.replaceAll('\n', ' · ')}${summary === '' ? '' : `. ${summary}.`}`;
     if (atMs !== undefined && (atMs < this.range.min || atMs > this.range.max)) {
       this.range.set(atMs - this.range.span / 2, atMs + this.range.span / 2);
     }
-    this.#record(this.#isStepping ? 'replace' : 'push');
+    this.#writeRoute(this.#isStepping ? 'replace' : 'push');
     this.#lanes.redraw();
   }
 }
@@ -263,9 +264,9 @@ export const routeTimeline = (timeline: Timeline): void => onRoute(id, (params) 
 export function mountTimeline(run: Run): Timeline | undefined {
   const host = document.querySelector<HTMLElement>('#ops');
   const tools = document.querySelector<HTMLElement>('#ops-tools');
-  const said = document.querySelector<HTMLElement>('#ops-said');
-  if (host === null || tools === null || said === null) return undefined;
-  const timeline = new Timeline(host, said, run);
+  const status = document.querySelector<HTMLElement>('#ops-said');
+  if (host === null || tools === null || status === null) return undefined;
+  const timeline = new Timeline(host, status, run);
   const { problems } = run.head;
   tools.append(
     ...problems.map(({ label }, i) => problemButton(label, i, () => timeline.showProblem(i))),

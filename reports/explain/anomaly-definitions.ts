@@ -43,9 +43,9 @@ const orders: readonly (readonly [string, string])[] = [
 
 /** Returns the definition of an anomaly, or undefined for an unknown name. */
 export function describeAnomaly(name: string): string | undefined {
-  const { base, added } = partsOf(name);
+  const { base, note } = partsOf(name);
   const text = Object.hasOwn(anomalies, base) ? anomalies[base] : undefined;
-  return text === undefined ? undefined : `${text}${added}`;
+  return text === undefined ? undefined : `${text}${note}`;
 }
 
 const ranks: ReadonlyMap<string, number> = new Map(Object.keys(anomalies).map((name, rank) => [name, rank]));
@@ -60,8 +60,8 @@ export function worstFirst(names: readonly string[]): string[] {
 }
 
 /** Splits an anomaly's name. `order` is 0 for a plain anomaly, 1 for `-process`, and 2 for `-realtime`. */
-export function partsOf(name: string): { readonly base: string; readonly order: number; readonly added: string } {
-  const place = orders.findIndex(([ending]) => name.endsWith(ending));
-  const [ending, added] = orders[place] ?? ['', ''];
-  return { base: name.slice(0, name.length - ending.length).replace(/-item$/, ''), order: place + 1, added };
+export function partsOf(name: string): { readonly base: string; readonly order: number; readonly note: string } {
+  const at = orders.findIndex(([suffix]) => name.endsWith(suffix));
+  const [suffix, note] = orders[at] ?? ['', ''];
+  return { base: name.slice(0, name.length - suffix.length).replace(/-item$/, ''), order: at + 1, note };
 }

@@ -60,8 +60,8 @@ export function describeDelivery(sends: readonly Pick<Receipt, 'to' | 'body'>[],
     add(bodies.length - receipts.length, '');
     add(lateNs.length, ` until ${displayTime(lateNs[0] ?? 0)}`);
   }
-  const remarks = [...groups].map(([key, names]) =>
+  const notes = [...groups].map(([key, names]) =>
     key.split('|').join(names.length === receivers.length ? '' : ` by ${displayList(names)}`),
   );
-  return remarks.length === 0 ? '' : ` (${remarks.join('; ')})`;
+  return notes.length === 0 ? '' : ` (${notes.join('; ')})`;
 }

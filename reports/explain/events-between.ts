@@ -30,13 +30,16 @@ export function eventsBetween(
     ...(window.healed && !continues(window) ? [{ timeNs: window.endNs, text: `${window.label} ends` }] : []),
   ]);
   const [titleOf, untilNs] = [titlesOf(changes), certainUntilNs(lines, completion)];
-  const taken = promotionsIn(changes)
+  const promotions = promotionsIn(changes)
     .filter(({ time }) => fromNs < time && time <= untilNs)
     .map((change) => ({ timeNs: change.time, text: describePromotion(change, titleOf(change)) }))
     // In some systems every request makes a node a primary, which must not displace the faults.
     .slice(-Math.max(eventsMax / 2, eventsMax - faults.filter(({ timeNs }) => isBetween(timeNs)).length));
   // Within one instant, sort a node's reaction after the fault that caused it.
-  return [...faults.map((each) => ({ ...each, lagNs: 0 })), ...taken.map((each) => ({ ...each, lagNs: instantNs }))]
+  return [
+    ...faults.map((each) => ({ ...each, lagNs: 0 })),
+    ...promotions.map((each) => ({ ...each, lagNs: instantNs })),
+  ]
     .filter(({ timeNs }) => isBetween(timeNs))
     .sort((a, b) => a.timeNs + a.lagNs - (b.timeNs + b.lagNs))
     .slice(-eventsMax)

@@ -27,6 +27,6 @@ export function describeFault({ f, label, detail, startNs }: FaultWindow): strin
   // A partition that does not split the nodes into groups is described by its shape if its links are too many to list.
   const hasDetail = detail !== '' && (f !== 'partition' || detail.includes('|') || detail.length <= 40);
   const name = displayText(f === 'partition' && hasDetail && !label.includes(' at ') ? f : label);
-  const since = Number.isFinite(startNs) ? ` from ${displayTime(startNs)}` : '';
-  return `${name}${hasDetail ? ` (${truncate(displayText(detail), detailMax)})` : ''}${since}`;
+  const startText = Number.isFinite(startNs) ? ` from ${displayTime(startNs)}` : '';
+  return `${name}${hasDetail ? ` (${truncate(displayText(detail), detailMax)})` : ''}${startText}`;
 }

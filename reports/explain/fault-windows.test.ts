@@ -3,7 +3,7 @@ import type { Fault } from '../../harness/fault.ts';
 import type { Op } from '../../history/op.ts';
 import type { Value } from '../../history/value.ts';
 import { linesOf } from '../testing/sample.ts';
-import { describeCut, readFaults } from './fault-windows.ts';
+import { describePartition, readFaults } from './fault-windows.ts';
 
 const nodeIds = ['n1', 'n2', 'n3', 'n4', 'n5'];
 
@@ -142,7 +142,7 @@ test('a phase ends when the next one begins', () => {
   ]);
 });
 
-describe('describeCut', () => {
+describe('describePartition', () => {
   const between = (side: string[], other: string[]) =>
     side.flatMap((a) =>
       other.flatMap((b) => [
@@ -152,12 +152,12 @@ describe('describeCut', () => {
     );
 
   test('lists the sides of a clean partition', () => {
-    expect(describeCut(between(['n1', 'n4'], ['n2', 'n3', 'n5']), nodeIds)).toBe('n1 n4 | n2 n3 n5');
+    expect(describePartition(between(['n1', 'n4'], ['n2', 'n3', 'n5']), nodeIds)).toBe('n1 n4 | n2 n3 n5');
   });
 
   test('lists the blocked senders of a one-way partition', () => {
     expect(
-      describeCut(
+      describePartition(
         [
           { from: 'n1', to: 'n2' },
           { from: 'n3', to: 'n2' },
@@ -168,7 +168,7 @@ describe('describeCut', () => {
   });
 
   test('lists the blocked senders of a bridge partition', () => {
-    expect(describeCut(between(['n1'], ['n2']), ['n1', 'n2', 'n3'])).toBe(
+    expect(describePartition(between(['n1'], ['n2']), ['n1', 'n2', 'n3'])).toBe(
       'n1 cannot hear from n2; n2 cannot hear from n1',
     );
   });

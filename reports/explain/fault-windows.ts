@@ -35,7 +35,7 @@ const fieldsOf = (value: unknown): Fields => (isRecord(value) ? value : {});
 const strings = (value: unknown): string[] =>
   Array.isArray(value) ? value.filter((item): item is string => typeof item === 'string') : [];
 
-const cuts = (value: unknown): Link[] =>
+const linksIn = (value: unknown): Link[] =>
   Array.isArray(value)
     ? value
         .map(fieldsOf)
@@ -46,36 +46,36 @@ const cuts = (value: unknown): Link[] =>
  * Returns the groups into which the blocked links split the nodes, or undefined if the split is not clean and
  * symmetric.
  */
-function groups(cut: readonly Link[], nodeIds: readonly string[]): string[][] | undefined {
-  const isCut = new Set(cut.map(({ from, to }) => `${from} ${to}`));
-  const cutBoth = (a: string, b: string): boolean => isCut.has(`${a} ${b}`) && isCut.has(`${b} ${a}`);
+function sidesOf(blocked: readonly Link[], nodeIds: readonly string[]): string[][] | undefined {
+  const linkKeys = new Set(blocked.map(({ from, to }) => `${from} ${to}`));
+  const isSeparated = (a: string, b: string): boolean => linkKeys.has(`${a} ${b}`) && linkKeys.has(`${b} ${a}`);
   const result: string[][] = [];
   for (const id of nodeIds) {
-    const home = result.find((group) => !cutBoth(group[0] as string, id));
-    if (home === undefined) result.push([id]);
-    else home.push(id);
+    const ownGroup = result.find((group) => !isSeparated(group[0] as string, id));
+    if (ownGroup === undefined) result.push([id]);
+    else ownGroup.push(id);
   }
-  const clean = result.every((group, i) =>
+  const isCleanSplit = result.every((group, i) =>
     result.every((other, j) =>
-      group.every((a) => other.every((b) => a === b || (i === j ? !isCut.has(`${a} ${b}`) : cutBoth(a, b)))),
+      group.every((a) => other.every((b) => a === b || (i === j ? !linkKeys.has(`${a} ${b}`) : isSeparated(a, b)))),
     ),
   );
-  return clean && result.length > 1 ? result : undefined;
+  return isCleanSplit && result.length > 1 ? result : undefined;
 }
 
 /**
  * Describes a partition by its sides (`n1 n2 | n3 n4 n5`), or otherwise per node (`n1 cannot hear from n2 and n3; …`).
  */
-export function describeCut(cut: readonly Link[], known: readonly string[]): string {
+export function describePartition(blocked: readonly Link[], known: readonly string[]): string {
   // A history names only the nodes that clients contacted, so add the others.
-  const others = [...new Set(cut.flatMap(({ from, to }) => [from, to]))].filter((id) => !known.includes(id));
+  const others = [...new Set(blocked.flatMap(({ from, to }) => [from, to]))].filter((id) => !known.includes(id));
   const nodeIds =
     others.length === 0 ? known : [...known, ...others].sort((a, b) => a.length - b.length || (a < b ? -1 : 1));
-  const sides = groups(cut, nodeIds);
+  const sides = sidesOf(blocked, nodeIds);
   if (sides !== undefined) return sides.map((group) => group.join(' ')).join(' | ');
-  const receivers = nodeIds.filter((id) => cut.some(({ to }) => to === id));
+  const receivers = nodeIds.filter((id) => blocked.some(({ to }) => to === id));
   return receivers
-    .map((id) => `${id} cannot hear from ${displayList(cut.filter(({ to }) => to === id).map(({ from }) => from))}`)
+    .map((id) => `${id} cannot hear from ${displayList(blocked.filter(({ to }) => to === id).map(({ from }) => from))}`)
     .join('; ');
 }
 
@@ -91,7 +91,7 @@ function describe(f: string, fields: Fields, nodeIds: readonly string[]): { labe
       fields.direction === 'both' || fields.direction === undefined ? '' : ` (${String(fields.direction)})`;
     return {
       label: `partition ${String(fields.aim ?? fields.shape ?? '')}${direction}`.trim(),
-      detail: describeCut(cuts(fields.cut), nodeIds),
+      detail: describePartition(linksIn(fields.cut), nodeIds),
     };
   }
   const nodes = strings(fields.nodes);
@@ -104,7 +104,7 @@ function describe(f: string, fields: Fields, nodeIds: readonly string[]): { labe
   const numbers = Object.entries(fields)
     .filter((entry): entry is [string, number] => typeof entry[1] === 'number')
     .map(([name, value]) => (name.endsWith('Ms') ? `${name.slice(0, -2)} ${displayMs(value)}` : `${name} ${value}`));
-  const links = cuts(fields.links);
+  const links = linksIn(fields.links);
   const detail = [...numbers, ...(links.length === 0 ? [] : [`on ${links.length} links`])].join(', ');
   const node = typeof fields.node === 'string' ? [fields.node] : [];
   const process = typeof fields.process === 'string' ? [fields.process] : [];
@@ -115,13 +115,14 @@ function describe(f: string, fields: Fields, nodeIds: readonly string[]): { labe
 /** Lists the upgraded nodes by version, as in `n1 n3 with bug=stale-read, n2 with bug=none`. */
 function describeVersions(versions: ReadonlyMap<string, string>): string {
   const all = [...new Set(versions.values())];
-  const running = (version: string): string[] => [...versions].flatMap(([node, to]) => (to === version ? [node] : []));
-  return all.map((version) => `${running(version).sort().join(' ')} with ${version}`).join(', ');
+  const nodesWith = (version: string): string[] =>
+    [...versions].flatMap(([node, to]) => (to === version ? [node] : []));
+  return all.map((version) => `${nodesWith(version).sort().join(' ')} with ${version}`).join(', ');
 }
 
 interface Open extends Omit<FaultWindow, 'endNs' | 'to' | 'healed'> {
   /** The nodes that are still affected. Empty if the fault is healed all at once. */
-  readonly left: Set<string>;
+  readonly affected: Set<string>;
   /** For an upgrade, the version of each node restarted so far. */
   readonly versions?: ReadonlyMap<string, string>;
 }
@@ -130,9 +131,9 @@ function endedBy(open: Open, f: string, nodes: readonly string[]): boolean {
   // Histories from other tools name their faults in pairs, such as start-partition and stop-partition.
   if (open.f.startsWith('start-') && f === `stop-${open.f.slice('start-'.length)}`) return true;
   if (!(inverses[f as keyof typeof inverses] ?? []).some((undone) => undone === open.f)) return false;
-  if (nodes.length === 0 || open.left.size === 0) return true;
-  for (const node of nodes) open.left.delete(node);
-  return open.left.size === 0;
+  if (nodes.length === 0 || open.affected.size === 0) return true;
+  for (const node of nodes) open.affected.delete(node);
+  return open.affected.size === 0;
 }
 
 /**
@@ -141,12 +142,12 @@ function endedBy(open: Open, f: string, nodes: readonly string[]): boolean {
  */
 export class FaultTracker {
   readonly #nodeIds: readonly string[];
-  readonly #closed: FaultWindow[] = [];
+  readonly #ended: FaultWindow[] = [];
   readonly #phases: { name: string; startNs: number }[] = [];
   #open: Open[] = [];
-  #invoked: Op | undefined;
+  #invocation: Op | undefined;
   /** In Jepsen's older tests, a bare `start` and `stop` toggle the fault. This is the one that came first. */
-  #toggle: string | undefined;
+  #toggleStart: string | undefined;
   #lastNs = 0;
   #lastLine = 0;
 
@@ -174,71 +175,71 @@ export class FaultTracker {
     this.#lastLine = op.index;
     if (op.process !== 'nemesis') return;
     if (op.f === 'phase') {
-      this.#enter(String(op.value), op.time);
+      this.#enterPhase(String(op.value), op.time);
       return;
     }
-    const invoked = this.#invoked;
-    if (invoked?.f !== op.f) {
-      this.#invoked = op;
+    const invocation = this.#invocation;
+    if (invocation?.f !== op.f) {
+      this.#invocation = op;
       return;
     }
-    this.#invoked = undefined;
-    if (op.error === undefined) this.#happened(invoked, op);
+    this.#invocation = undefined;
+    if (op.error === undefined) this.#onFault(invocation, op);
   }
 
-  #enter(name: string, startNs: number): void {
+  #enterPhase(name: string, startNs: number): void {
     if (this.phase !== name) this.#phases.push({ name, startNs });
   }
 
-  #happened(invoked: Op, completed: Op): void {
+  #onFault(invocation: Op, completion: Op): void {
     // `settle` only waits, so it is not a fault.
-    if (invoked.f === 'settle') return;
-    if (this.#toggled(invoked, completed)) return;
-    const fields = fieldsOf(invoked.value);
+    if (invocation.f === 'settle') return;
+    if (this.#handleToggle(invocation, completion)) return;
+    const fields = fieldsOf(invocation.value);
     const nodes = strings(fields.nodes);
-    if (!(invoked.f in inverses) && !invoked.f.startsWith('stop-')) {
+    if (!(invocation.f in inverses) && !invocation.f.startsWith('stop-')) {
       // A new partition replaces the previous one.
-      if (invoked.f === 'partition') this.#close((open) => open.f === 'partition', invoked);
-      if (invoked.f === 'upgrade') {
-        this.#upgraded(invoked, nodes, String(fields.to));
+      if (invocation.f === 'partition') this.#close((open) => open.f === 'partition', invocation);
+      if (invocation.f === 'upgrade') {
+        this.#onUpgrade(invocation, nodes, String(fields.to));
         return;
       }
-      const { label, detail } = describe(invoked.f, fields, this.#nodeIds);
-      const moments = strings(fieldsOf(completed.value).moments);
-      const said = { label: moments.length === 0 ? label : `${label} at ${moments.join(', ')}`, detail };
-      const { f, time: startNs, index: from } = invoked;
-      this.#open.push({ f, ...said, startNs, from, nodes, left: new Set(nodes) });
+      const { label, detail } = describe(invocation.f, fields, this.#nodeIds);
+      const triggers = strings(fieldsOf(completion.value).moments);
+      const wording = { label: triggers.length === 0 ? label : `${label} at ${triggers.join(', ')}`, detail };
+      const { f, time: startNs, index: from } = invocation;
+      this.#open.push({ f, ...wording, startNs, from, nodes, affected: new Set(nodes) });
       return;
     }
-    this.#close((open) => endedBy(open, invoked.f, nodes), completed);
+    this.#close((open) => endedBy(open, invocation.f, nodes), completion);
   }
 
   /** Returns false if the op is not a bare `start` or `stop`, or if it restarts killed nodes. */
-  #toggled({ f, value, time: startNs, index: from }: Op, completed: Op): boolean {
+  #handleToggle({ f, value, time: startNs, index: from }: Op, completion: Op): boolean {
     if (value !== null || (f !== 'start' && f !== 'stop')) return false;
-    if (this.#closed.length + this.#open.length === 0) this.#toggle ??= f;
-    if (this.#toggle === undefined) return false;
-    if (f !== this.#toggle) this.#close((open) => open.f === this.#toggle, completed);
+    if (this.#ended.length + this.#open.length === 0) this.#toggleStart ??= f;
+    if (this.#toggleStart === undefined) return false;
+    if (f !== this.#toggleStart) this.#close((open) => open.f === this.#toggleStart, completion);
     else if (!this.#open.some((open) => open.f === f)) {
-      const detail = typeof completed.value === 'string' ? completed.value : '';
-      this.#open.push({ f, label: `nemesis ${f}`, detail, startNs, from, nodes: [], left: new Set() });
+      const detail = typeof completion.value === 'string' ? completion.value : '';
+      this.#open.push({ f, label: `nemesis ${f}`, detail, startNs, from, nodes: [], affected: new Set() });
     }
     return true;
   }
 
   /** Starts a new window at each upgrade step, because the mix of versions changes. */
-  #upgraded({ f, time: startNs, index: from }: Op, nodes: readonly string[], to: string): void {
+  #onUpgrade({ f, time: startNs, index: from }: Op, nodes: readonly string[], to: string): void {
     const before = this.#open.find((open) => open.f === f)?.versions ?? [];
     this.#close((open) => open.f === f, { time: startNs, index: from });
     const versions = new Map([...before, ...nodes.map((node) => [node, to] as const)]);
     const detail = describeVersions(versions);
-    this.#open.push({ f, label: f, detail, startNs, from, nodes: [...versions.keys()], left: new Set(), versions });
+    this.#open.push({ f, label: f, detail, startNs, from, nodes: [...versions.keys()], affected: new Set(), versions });
   }
 
   #close(isOver: (open: Open) => boolean, { time, index }: Pick<Op, 'time' | 'index'>): void {
     this.#open = this.#open.filter((open) => {
       if (!isOver(open)) return true;
-      this.#closed.push({ ...window(open, time, index), healed: true });
+      this.#ended.push({ ...window(open, time, index), healed: true });
       return false;
     });
   }
@@ -246,7 +247,7 @@ export class FaultTracker {
   /** Returns all fault windows by start time. Active ones end at the latest entry. */
   windows(): FaultWindow[] {
     const open = this.#open.map((one) => ({ ...window(one, this.#lastNs, this.#lastLine), healed: false }));
-    return [...this.#closed, ...open].sort((a, b) => a.startNs - b.startNs);
+    return [...this.#ended, ...open].sort((a, b) => a.startNs - b.startNs);
   }
 
   phases(): Phase[] {
@@ -258,7 +259,11 @@ export class FaultTracker {
   }
 }
 
-const window = ({ left: _, versions: __, ...open }: Open, endNs: number, to: number): Omit<FaultWindow, 'healed'> => ({
+const window = (
+  { affected: _, versions: __, ...open }: Open,
+  endNs: number,
+  to: number,
+): Omit<FaultWindow, 'healed'> => ({
   ...open,
   endNs,
   to,

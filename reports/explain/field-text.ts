@@ -5,7 +5,7 @@
 import { capitalize, displayCount, displayMs, displayText, truncate } from '../../history/display.ts';
 import type { Lines } from './spans.ts';
 
-const longestText = 300;
+const textLengthMax = 300;
 
 /** Fields whose values are history indexes. */
 export const lineFields: ReadonlySet<string> = new Set(['read', 'reads', 'lines', 'acquires', 'known', 'lastAbsent']);
@@ -32,7 +32,7 @@ export function scalarText(name: string, scalar: Scalar, lines?: Lines): string 
   }
   if (typeof scalar === 'boolean') return scalar ? 'yes' : 'no';
   if (scalar === null) return '–';
-  return typeof scalar === 'bigint' ? displayCount(Number(scalar)) : truncate(displayText(scalar), longestText);
+  return typeof scalar === 'bigint' ? displayCount(Number(scalar)) : truncate(displayText(scalar), textLengthMax);
 }
 
 /** Converts a history index to its line number in the file. An out-of-range index is returned as is. */

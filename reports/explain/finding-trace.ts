@@ -15,34 +15,34 @@ export const hasTrace = (finding: { readonly [name: string]: unknown }): boolean
 
 /** Returns one phrase per event, timestamped if the history has times. Linear in the length of the history. */
 export function traceOfFinding(finding: Pick<Finding, 'explanation' | 'story'>, lines: Lines): readonly string[] {
-  const trace = explanationOf(finding).filter((scene) => isScene(scene, lines));
+  const trace = explanationOf(finding).filter((event) => isTraceEvent(event, lines));
   const [first, last] = [trace[0], trace.at(-1)];
   if (first === undefined || last === undefined) return [];
-  const faults = faultScenes(lines).filter(({ line }) => line < last.line);
+  const faults = faultEvents(lines).filter(({ line }) => line < last.line);
   const before = faults.filter(({ line, ends }) => line < first.line && ends > first.line);
   const between = faults.filter(({ line }) => line > first.line);
-  const scenes = [...before, ...trace, ...between].sort((a, b) => a.line - b.line);
-  const left = scenes.length - sentencesMax;
+  const events = [...before, ...trace, ...between].sort((a, b) => a.line - b.line);
+  const omitted = events.length - sentencesMax;
   const format = ({ line, sentence }: TraceEvent): string => {
     const { time } = lines.op(line);
     return Number.isFinite(time) ? `${displayTime(time)}: ${sentence}` : sentence;
   };
-  if (left <= 0) return scenes.map(format);
+  if (omitted <= 0) return events.map(format);
   const half = sentencesMax / 2;
-  return [...scenes.slice(0, half).map(format), `… ${left} more`, ...scenes.slice(-half).map(format)];
+  return [...events.slice(0, half).map(format), `… ${omitted} more`, ...events.slice(-half).map(format)];
 }
 
 /** Validates a scene, because stored verdicts are untrusted. */
-const isScene = (scene: unknown, lines: Lines): scene is TraceEvent => {
-  const { line, sentence } = (scene ?? {}) as Partial<TraceEvent>;
+const isTraceEvent = (event: unknown, lines: Lines): event is TraceEvent => {
+  const { line, sentence } = (event ?? {}) as Partial<TraceEvent>;
   return Number.isInteger(line) && line! >= 0 && line! < lines.length && typeof sentence === 'string';
 };
 
 /** Returns a scene for the start and the end of each fault. `ends` is the index at which the fault ends. */
-function faultScenes(lines: Lines): readonly (TraceEvent & { readonly ends: number })[] {
+function faultEvents(lines: Lines): readonly (TraceEvent & { readonly ends: number })[] {
   return readFaults(lines, nodesIn(lines)).windows.flatMap(({ label, detail, from, to, healed }) => {
-    const begins = { line: from, ends: to, sentence: detail === '' ? label : `${label}: ${detail}` };
-    return healed ? [begins, { line: to, ends: to, sentence: `${label} ends` }] : [begins];
+    const startEvent = { line: from, ends: to, sentence: detail === '' ? label : `${label}: ${detail}` };
+    return healed ? [startEvent, { line: to, ends: to, sentence: `${label} ends` }] : [startEvent];
   });
 }
 

@@ -76,23 +76,25 @@ export function headlineOf(results: CheckedResults, lines: Lines): Headline | un
   const ops = opsOf(found, lines);
   const nodes = found.nodes ?? nodesOf(found, ops);
   // An invariant or a divergence usually involves several nodes, which are already named.
-  const isNamed = checker !== 'invariants' && checker !== 'convergence' && nodes.length > 0 && nodes.length <= nodesMax;
+  const namesNodes =
+    checker !== 'invariants' && checker !== 'convergence' && nodes.length > 0 && nodes.length <= nodesMax;
   // The node on which a loss was noticed need not be the one that lost the data.
   const observed = violation.at === 'missing' ? ' observed' : '';
-  const on = isNamed
+  const nodeSuffix = namesNodes
     ? `${observed} ${nodes.every((node) => node === haproxyId) ? 'behind' : 'on'} ${displayText(displayList(nodes))}`
     : '';
   // Include the Adya or Elle name of the anomaly for readers who know it.
-  const named = code !== undefined && /^G/.test(code) ? ` (${code})` : '';
+  const anomalySuffix = code !== undefined && /^G/.test(code) ? ` (${code})` : '';
   const [from, to] = [violation.isOld === true ? 0 : found.lines[0], found.firstShown ?? found.lines.at(-1)];
   const { windows } = readFaults(lines, nodesIn(lines));
   const hasWindow = from !== undefined && to !== undefined;
   const context = hasWindow && windows.length > 0 && describeContext(faultsWithin(windows, from, to));
-  const stretch = timeRangeOf(found, lines);
-  const certainNs = stretch && (found.timeNs ?? certainUntilNs(lines, Math.max(0, lastLineAt(lines, stretch.toNs))));
-  const before = stretch && describeRecentEvents(nodes, stretch, results.nodeChanges ?? [], windows, certainNs);
+  const timeRange = timeRangeOf(found, lines);
+  const certainNs =
+    timeRange && (found.timeNs ?? certainUntilNs(lines, Math.max(0, lastLineAt(lines, timeRange.toNs))));
+  const before = timeRange && describeRecentEvents(nodes, timeRange, results.nodeChanges ?? [], windows, certainNs);
   return {
-    line: `${violation.name}${named}${on}`,
+    line: `${violation.name}${anomalySuffix}${nodeSuffix}`,
     evidence: truncate(displayText(evidence), evidenceMax),
     ...(context && { context }),
     ...(before === undefined ? {} : { before }),
@@ -101,7 +103,7 @@ export function headlineOf(results: CheckedResults, lines: Lines): Headline | un
     ...(code === undefined ? {} : { code }),
     nodes,
     ops: [...new Set([...ops.map(({ index }) => index), ...(found.premises ?? [])])].sort((a, b) => a - b),
-    ...(stretch && { window: { ...stretch, ...(violation.isOld && { fromNs: 0 }) } }),
+    ...(timeRange && { window: { ...timeRange, ...(violation.isOld && { fromNs: 0 }) } }),
   };
 }
 
@@ -122,9 +124,9 @@ export function evidenceExtent(
   if (found.timeNs !== undefined) return { lines: [], endNs: found.timeNs ?? undefined };
   const ops = opsOf(found, lines);
   // The evidence for a lost write names only the write, so the later reads are needed too.
-  const isOpen = found.needsRest === true || ops.length <= (found.violationKind.at === 'missing' ? 1 : 0);
+  const needsWholeRun = found.needsRest === true || ops.length <= (found.violationKind.at === 'missing' ? 1 : 0);
   const endNs = Math.max(...ops.map((op) => op.endNs ?? op.startNs));
-  return { lines: found.lines, endNs: isOpen ? undefined : endNs };
+  return { lines: found.lines, endNs: needsWholeRun ? undefined : endNs };
 }
 
 /** Returns the time span of the evidence, or undefined if there is none or the history has no times. */
@@ -169,7 +171,7 @@ function simplestViolation(results: CheckedResults, lines: Lines): Candidate | u
     first(bad, ([checker, verdict]) => (isCustom(checker) ? fromReason(checker, verdict, lines) : undefined)) ??
     fromInvariants(results, lines) ??
     first(
-      causesFirst(bad),
+      nodesCheckerFirst(bad),
       ([checker, verdict]) => fromFindings(checker, verdict) ?? fromReason(checker, verdict, lines),
     )
   );
@@ -194,7 +196,7 @@ function fromDivergence({ checkers }: CheckedResults): Candidate | undefined {
 }
 
 /** Sorts the `nodes` checker first, because a crashed node explains why clients were not served. */
-const causesFirst = (bad: readonly (readonly [string, Verdict])[]): typeof bad => [
+const nodesCheckerFirst = (bad: readonly (readonly [string, Verdict])[]): typeof bad => [
   ...bad.filter(([checker]) => checker === 'nodes'),
   ...bad.filter(([checker]) => checker !== 'nodes'),
 ];
@@ -211,7 +213,7 @@ const secondaryCheckers: ReadonlySet<string> = new Set([
 ]);
 
 const isCustom = (checker: string): boolean =>
-  checker !== 'invariants' && !secondaryCheckers.has(checker) && !Object.hasOwn(failures, checker);
+  checker !== 'invariants' && !secondaryCheckers.has(checker) && !Object.hasOwn(reasonHeadlines, checker);
 
 function first<Item, Found>(items: readonly Item[], find: (item: Item) => Found | undefined): Found | undefined {
   for (const item of items) {
@@ -228,18 +230,21 @@ function first<Item, Found>(items: readonly Item[], find: (item: Item) => Found 
 function fromFindings(checker: string, verdict: Verdict): Candidate | undefined {
   if (verdict.valid !== false) return undefined;
   const { findings, results, reason = '' } = verdict;
-  const wrong = [...reason.matchAll(/([\w-]+) \(\d+\)/g)].map(([, kind]) => kind);
-  const told = Array.isArray(findings) ? (findings as readonly Finding[]) : [];
-  const found = first(wrong, (kind) => told.find((one) => one.kind === kind));
+  const violatedKinds = [...reason.matchAll(/([\w-]+) \(\d+\)/g)].map(([, kind]) => kind);
+  const reportedFindings = Array.isArray(findings) ? (findings as readonly Finding[]) : [];
+  const found = first(violatedKinds, (kind) => reportedFindings.find((one) => one.kind === kind));
   if (found !== undefined) {
     const { kind, variant = kind, sentence: evidence, lines, firstShown } = found;
     return { violationKind: violationKindOf(checker, variant), checker, code: kind, evidence, lines, firstShown };
   }
   if (!Array.isArray(results)) return undefined;
-  return first(results as readonly { readonly key: unknown; readonly verdict?: Verdict }[], ({ key, verdict: own }) => {
-    const one = own === undefined ? undefined : fromFindings(checker, own);
-    return one && { ...one, evidence: `Key ${displayValue(key as never, 40)}: ${one.evidence}` };
-  });
+  return first(
+    results as readonly { readonly key: unknown; readonly verdict?: Verdict }[],
+    ({ key, verdict: ofKey }) => {
+      const one = ofKey === undefined ? undefined : fromFindings(checker, ofKey);
+      return one && { ...one, evidence: `Key ${displayValue(key as never, 40)}: ${one.evidence}` };
+    },
+  );
 }
 
 /** Picks the simplest anomaly that the requested models prohibit. */
@@ -251,10 +256,10 @@ function fromTransactions(
 ): Candidate | undefined {
   if (verdict.valid !== false || !isTransactional(verdict)) return undefined;
   const orders = verdict.anomalies.map((anomaly) => partsOf(anomaly).order);
-  const isKept = orders.includes(2) ? 'realtime' : orders.includes(1) ? 'process' : undefined;
+  const ordering = orders.includes(2) ? 'realtime' : orders.includes(1) ? 'process' : undefined;
   const candidates = verdict.anomalies.flatMap((anomaly) => {
     const [shown] = casesOf(verdict, anomaly);
-    const missed = shown === undefined || isKept === undefined ? undefined : missedWrite(shown, isKept, lines);
+    const missed = shown === undefined || ordering === undefined ? undefined : missedWrite(shown, ordering, lines);
     return shown === undefined ? [] : [{ anomaly, shown, missed }];
   });
   // A missed write that had already completed explains most other anomalies, so it outranks all but the simplest.
@@ -263,16 +268,16 @@ function fromTransactions(
     const rank = rankOfAnomaly(base) + 100 * order;
     return missed === undefined ? rank : Math.min(rank, missed.isLost ? 0.5 : 1.5);
   };
-  const [plain] = candidates.sort((a, b) => rankOf(a) - rankOf(b));
-  if (plain === undefined) return undefined;
-  const { anomaly, shown, missed } = plain;
-  if (missed !== undefined && rankOf(plain) > 0) {
+  const [simplest] = candidates.sort((a, b) => rankOf(a) - rankOf(b));
+  if (simplest === undefined) return undefined;
+  const { anomaly, shown, missed } = simplest;
+  if (missed !== undefined && rankOf(simplest) > 0) {
     const { isLost, isUnseen, evidence, writer, reader } = missed;
     const nodes = [reader.node].filter((node) => node !== undefined);
-    const shownBy = [writer.completion ?? writer.index, reader.completion ?? reader.index];
-    const isGone = isUnseen && isRestartBetween(writer, reader, results, lines);
-    const violation = isLost ? lostWrite : isGone ? missingAfterRestart : staleRead;
-    return { violationKind: violation, checker, code: anomaly, evidence, lines: shownBy, nodes };
+    const proofLines = [writer.completion ?? writer.index, reader.completion ?? reader.index];
+    const isMissingAfterRestart = isUnseen && isRestartBetween(writer, reader, results, lines);
+    const violation = isLost ? lostWrite : isMissingAfterRestart ? missingAfterRestart : staleRead;
+    return { violationKind: violation, checker, code: anomaly, evidence, lines: proofLines, nodes };
   }
   const { base } = partsOf(anomaly);
   const opLines = linesOfSpans(spansOf(lines, shown.ops));
@@ -307,19 +312,19 @@ function fromLinearizability(results: CheckedResults, lines: Lines): Candidate |
   if (first === undefined || explanationOf(first.failure).length === 0) return undefined;
   const { checker, failure } = first;
   const { clash, completion, key } = failure;
-  const of = key === null ? '' : `Key ${displayValue(key, 40)}: `;
-  const begun = clash?.by ?? clash?.op ?? invocationOf(lines, completion) ?? completion;
+  const keyPrefix = key === null ? '' : `Key ${displayValue(key, 40)}: `;
+  const firstLine = clash?.by ?? clash?.op ?? invocationOf(lines, completion) ?? completion;
   const premises = failure.conflict ?? failure.minimal;
-  const common = { checker, lines: [begun, completion].sort((a, b) => a - b), premises };
-  const evidence = `${of}${explanationOf(failure).at(-1)}`;
+  const common = { checker, lines: [firstLine, completion].sort((a, b) => a - b), premises };
+  const evidence = `${keyPrefix}${explanationOf(failure).at(-1)}`;
   const node = completion < 0 ? undefined : (lines.op(completion).node ?? lines.op(clash?.op ?? completion).node);
   const nodes = node === undefined ? [] : [node];
   if (clash === undefined) return { ...common, violationKind: notLinearizable, evidence, nodes };
   if (clash.kind === 'never-written') return { ...common, violationKind: phantomRead, evidence, nodes };
   if (clash.kind === 'failed-write') return { ...common, violationKind: failedWriteSeen, evidence, nodes };
   const violation = kindOfOverwritten(clash, failure, results, lines);
-  const split = violation === staleRead ? describeSplitBrain(nodeChanges, lines, completion) : '';
-  return { ...common, violationKind: violation, evidence: `${evidence}${split}`, nodes };
+  const splitBrain = violation === staleRead ? describeSplitBrain(nodeChanges, lines, completion) : '';
+  return { ...common, violationKind: violation, evidence: `${evidence}${splitBrain}`, nodes };
 }
 
 /** The roles that only one node should have at a time, unlike a coordinator or a proposer. */
@@ -327,14 +332,14 @@ const exclusiveRoles: ReadonlySet<string> = new Set(['leader', 'primary', 'maste
 
 /** Returns a sentence with a leading space if several nodes claimed an exclusive role at a history line. */
 function describeSplitBrain(changes: readonly NodeChange[], lines: Lines, line: number): string {
-  const rivals = primariesAt(changes, certainUntilNs(lines, line));
-  const [title = '', ...others] = new Set(rivals.map(titlesOf(changes)));
-  if (rivals.length < 2 || others.length > 0 || !exclusiveRoles.has(title)) return '';
+  const primaries = primariesAt(changes, certainUntilNs(lines, line));
+  const [title = '', ...others] = new Set(primaries.map(titlesOf(changes)));
+  if (primaries.length < 2 || others.length > 0 || !exclusiveRoles.has(title)) return '';
   // A system that has several leaders before any fault has one for each shard.
   const [fault] = readFaults(lines, []).windows;
   if (fault !== undefined && primariesAt(changes, fault.startNs).length > 1) return '';
-  const all = rivals.length === 2 ? 'both' : 'all';
-  return ` ${displayList(rivals.map(({ node }) => node))} ${all} believed they were the ${title} (split brain).`;
+  const all = primaries.length === 2 ? 'both' : 'all';
+  return ` ${displayList(primaries.map(({ node }) => node))} ${all} believed they were the ${title} (split brain).`;
 }
 
 /**
@@ -348,32 +353,33 @@ function kindOfOverwritten(
   lines: Lines,
 ): ViolationKind {
   const spans = readSpans(lines, (line) => valuesEqual(line.key ?? null, key));
-  const replacing = spans.find(({ index }) => index === by);
+  const overwriter = spans.find(({ index }) => index === by);
   const impossible = spans.find(({ index }) => index === op);
-  if (replacing?.completion === undefined || impossible === undefined) return staleRead;
-  const [seen, newer] = [seenBy(impossible), leftBy(replacing)];
-  const builtOn = ({ f, input, type }: Span): boolean =>
+  if (overwriter?.completion === undefined || impossible === undefined) return staleRead;
+  const [seen, newer] = [valueSeenBy(impossible), valueAfter(overwriter)];
+  const buildsOnOldValue = ({ f, input, type }: Span): boolean =>
     type === 'ok' && f === 'cas' && isArray(input) && valuesEqual(input[0]!, seen);
-  if (builtOn(impossible)) return builtOn(replacing) ? lostUpdate : lostWrite;
+  if (buildsOnOldValue(impossible)) return buildsOnOldValue(overwriter) ? lostUpdate : lostWrite;
   // If the old value is written again, later ops may legitimately observe it.
-  const again = spans.find(
+  const rewrite = spans.find(
     ({ index, f, input, type }) =>
       index > by! &&
       type !== 'fail' &&
       f !== 'read' &&
       valuesEqual(f === 'cas' && isArray(input) ? input[1]! : input, seen),
   );
-  const end = again?.index ?? Number.POSITIVE_INFINITY;
-  const later = spans.filter(({ index, type }) => index > replacing.completion! && index < end && type === 'ok');
-  if (later.some(builtOn)) return lostWrite;
+  const end = rewrite?.index ?? Number.POSITIVE_INFINITY;
+  const later = spans.filter(({ index, type }) => index > overwriter.completion! && index < end && type === 'ok');
+  if (later.some(buildsOnOldValue)) return lostWrite;
   const reads = later.filter(({ input }) => input === null);
-  const isKnown = reads.some(({ output }) => valuesEqual(output, newer));
+  const isNewerSeen = reads.some(({ output }) => valuesEqual(output, newer));
   // The nodes have converged by the final reads, so one of those is conclusive.
-  const least = op > finalReadsIn(lines) ? 1 : 2;
-  const isOldToTheEnd = reads.length >= least && reads.slice(-least).every(({ output }) => valuesEqual(output, seen));
-  if (!isKnown && isOldToTheEnd) return lostWrite;
-  const isBack = reads.some(({ index, output }) => index > op && valuesEqual(output, newer));
-  return !isBack && isRestartBetween(replacing, impossible, results, lines) ? missingAfterRestart : staleRead;
+  const readsNeeded = op > finalReadsIn(lines) ? 1 : 2;
+  const isOldToTheEnd =
+    reads.length >= readsNeeded && reads.slice(-readsNeeded).every(({ output }) => valuesEqual(output, seen));
+  if (!isNewerSeen && isOldToTheEnd) return lostWrite;
+  const isSeenLater = reads.some(({ index, output }) => index > op && valuesEqual(output, newer));
+  return !isSeenLater && isRestartBetween(overwriter, impossible, results, lines) ? missingAfterRestart : staleRead;
 }
 
 /**
@@ -384,7 +390,7 @@ function isRestartBetween(write: Span, missing: Span, { nodeChanges = [] }: Chec
   const [fromNs, toNs] = [write.endNs ?? write.startNs, missing.endNs ?? missing.startNs];
   const leaders = leadersAt(nodeChanges, toNs);
   if (leaders.length > 1) return false;
-  const knowing = new Set([write.node, missing.node, ...leadersAt(nodeChanges, fromNs), ...leaders]);
+  const informedNodes = new Set([write.node, missing.node, ...leadersAt(nodeChanges, fromNs), ...leaders]);
   const { windows } = readFaults(lines, []);
   const killed = windows.filter(({ f, healed, to, from }) => {
     const isBetween = from > write.index && to < (missing.completion ?? missing.index);
@@ -392,10 +398,10 @@ function isRestartBetween(write: Span, missing: Span, { nodeChanges = [] }: Chec
   });
   // In a shrunk run, healing restarts nodes just after the last response but within the same instant. Exclude those.
   const past = nodeChanges.filter(({ time }) => time >= write.startNs && time + instantNs <= toNs);
-  const died = new Set<string>();
-  const restarted = past.filter(({ node, role }) => (role === 'down' ? !died.add(node) : died.has(node)));
+  const crashed = new Set<string>();
+  const restarted = past.filter(({ node, role }) => (role === 'down' ? !crashed.add(node) : crashed.has(node)));
   return [...killed.flatMap(({ nodes }) => nodes), ...restarted.map(({ node }) => node)].some((node) =>
-    knowing.has(node),
+    informedNodes.has(node),
   );
 }
 
@@ -425,21 +431,21 @@ function fromStaleness(
     const { evidence } = fromReason(checker, verdict, lines);
     return { ...common, violationKind: tooOld, evidence, lines: [read.index, completion] };
   }
-  const of = key === null ? '' : `Key ${displayValue(key, 40)}: `;
+  const keyPrefix = key === null ? '' : `Key ${displayValue(key, 40)}: `;
   const [old, newer] = [read.output, write.input].map((value) => displayValue(value, 60));
   const age = displayMs((read.startNs - write.endNs) / 1e6);
-  const evidence = `${of}Process ${read.process} read ${old} at ${displayTime(read.endNs ?? read.startNs)}, but the write of ${newer} had completed ${age} before the read began. The staleness bound is ${displayMs(staleMsMax)}.`;
-  const isBack = spans.some(
+  const evidence = `${keyPrefix}Process ${read.process} read ${old} at ${displayTime(read.endNs ?? read.startNs)}, but the write of ${newer} had completed ${age} before the read began. The staleness bound is ${displayMs(staleMsMax)}.`;
+  const isSeenLater = spans.some(
     ({ index, f, output }) => index > read.index && f === 'read' && valuesEqual(output, write.input),
   );
-  const violation = !isBack && isRestartBetween(write, read, results, lines) ? missingAfterRestart : tooOld;
+  const violation = !isSeenLater && isRestartBetween(write, read, results, lines) ? missingAfterRestart : tooOld;
   return { ...common, violationKind: violation, evidence, lines: [write.index, completion] };
 }
 
-const seenBy = ({ f, input, output }: Span): Value => (f === 'cas' && isArray(input) ? input[0]! : output);
+const valueSeenBy = ({ f, input, output }: Span): Value => (f === 'cas' && isArray(input) ? input[0]! : output);
 
 /** Returns the register's value after the op. */
-const leftBy = ({ f, input, output }: Span): Value =>
+const valueAfter = ({ f, input, output }: Span): Value =>
   f === 'cas' && isArray(input) ? input[1]! : input === null ? output : input;
 
 /** Returns the index at which the final reads start, or the history's length if there are none. */
@@ -463,12 +469,12 @@ function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lin
   const failed = Object.keys(checkers).filter(
     (checker) => checker !== 'invariants' && checkers[checker]?.valid === false,
   );
-  const unseen =
+  const otherChecks =
     failed.length === 0 ? 'No client observed an effect in this run.' : `The run also failed ${displayList(failed)}.`;
   const at = Math.max(0, lastLineAt(lines, time));
   return {
     violationKind: { name: violationTitle ?? `Invariant ${name} violated`, at: 'none' },
-    advice: rule === undefined ? unseen : `The rule is: ${rule} ${unseen}`,
+    advice: rule === undefined ? otherChecks : `The rule is: ${rule} ${otherChecks}`,
     checker: 'invariants',
     code: name,
     evidence: `${reason.replace(/^[a-z]+ /, (word) => word.charAt(0).toUpperCase() + word.slice(1)).replace(/\.$/, '')}.`,
@@ -479,7 +485,7 @@ function fromInvariants({ checkers, brokenInvariants = [] }: CheckedResults, lin
 }
 
 /** Headlines for checkers that report only a reason. */
-const failures: Readonly<Record<string, string>> = {
+const reasonHeadlines: Readonly<Record<string, string>> = {
   nodes: 'Node failed unexpectedly',
   commands: 'Test command failed',
   'final-checks': 'Final check failed',
@@ -514,9 +520,9 @@ function nameOfUnavailability({ reason = '', longestOutage }: Verdict): string {
 
 /** Names a recovery failure by how many clients were affected. */
 function nameOfFailedRecovery({ reason = '' }: Verdict): string {
-  const [, late, all] = /^(\d+) of (\d+) clients /.exec(reason) ?? [];
-  if (late === undefined) return 'Nodes did not converge after the faults';
-  if (late !== all) return 'Some clients did not recover after the faults';
+  const [, unrecoveredCount, all] = /^(\d+) of (\d+) clients /.exec(reason) ?? [];
+  if (unrecoveredCount === undefined) return 'Nodes did not converge after the faults';
+  if (unrecoveredCount !== all) return 'Some clients did not recover after the faults';
   return reason.includes('each kind')
     ? 'Some kinds of op did not recover after the faults'
     : 'No client recovered after the faults';
@@ -542,7 +548,7 @@ function fromReason(checker: string, verdict: Verdict, lines: Lines): Candidate 
       ? nameOfFailedRecovery(verdict)
       : checker === 'availability'
         ? nameOfUnavailability(verdict)
-        : failures[checker];
+        : reasonHeadlines[checker];
   if (name === undefined) return fromCustomVerdict(checker, verdict, evidence, lines);
   const advice = "The nodes' logs are in the run's folder.";
   return { violationKind: { name, at: 'none' }, advice, checker, evidence, lines: [], timeNs: null, nodes: [] };

@@ -26,28 +26,28 @@ const valueMax = 2000;
  * Formats a message, a record, or a value like JSON without the quotes of field names, in at most `most` characters. To
  * fit, it first leaves out the deepest objects, then the ends of lists and strings, and only then the last fields.
  */
-export function compactText(value: unknown, most: number): string {
+export function compactText(value: unknown, lengthMax: number): string {
   let text = '';
   for (let depth = 8; depth >= 2; depth--) {
-    text = textToDepth(value, depth, most);
-    if (text.length <= most) return text;
+    text = textToDepth(value, depth, lengthMax);
+    if (text.length <= lengthMax) return text;
   }
-  for (let items = most >> 2; items >= 1; items >>= 1) {
-    text = textToDepth(value, 2, most, items);
-    if (text.length <= most) return text;
+  for (let items = lengthMax >> 2; items >= 1; items >>= 1) {
+    text = textToDepth(value, 2, lengthMax, items);
+    if (text.length <= lengthMax) return text;
   }
-  return `${text.slice(0, most - 1)}…`;
+  return `${text.slice(0, lengthMax - 1)}…`;
 }
 
 /**
  * Stops soon after `most` characters. Lists do not count as a level, unless they are directly nested. Lists end after
  * `items` items, and strings after a proportional length.
  */
-function textToDepth(value: unknown, depthMax: number, most: number, items = most): string {
+function textToDepth(value: unknown, depthMax: number, lengthMax: number, items = lengthMax): string {
   let text = '';
   const add = (item: unknown, depth: number, isInList: boolean): void => {
     if (typeof item !== 'object' || item === null) {
-      text += typeof item === 'string' ? JSON.stringify(truncate(item, Math.min(most, 16 * items))) : String(item);
+      text += typeof item === 'string' ? JSON.stringify(truncate(item, Math.min(lengthMax, 16 * items))) : String(item);
       return;
     }
     const isList = Symbol.iterator in item;
@@ -56,7 +56,7 @@ function textToDepth(value: unknown, depthMax: number, most: number, items = mos
     if (depth >= depthMax) text += '…';
     else {
       for (const each of isList ? (item as Iterable<unknown>) : Object.entries(item)) {
-        if (text.length > most) return;
+        if (text.length > lengthMax) return;
         const separator = count++ === 0 ? '' : ', ';
         if (isList && count > items) {
           text += ', …';
@@ -105,7 +105,7 @@ export class StateReader {
     } else {
       const fields = object as Record<string, unknown>;
       for (const name of [...Object.keys(object), ...this.#gettersOf(Object.getPrototypeOf(object))]) {
-        yield [name, unlessThrown(() => fields[name])];
+        yield [name, tryOrUndefined(() => fields[name])];
       }
       if (typeof fields.appliedState === 'function') yield [appliedName, this.#appliedOf(object as Description)];
     }
@@ -113,9 +113,9 @@ export class StateReader {
 
   #appliedOf(description: Description): unknown {
     const { progress } = description;
-    const known = this.#applied.get(description);
-    if (known !== undefined && known.progress === progress) return known.state;
-    const state = unlessThrown(() => description.appliedState?.());
+    const cached = this.#applied.get(description);
+    if (cached !== undefined && cached.progress === progress) return cached.state;
+    const state = tryOrUndefined(() => description.appliedState?.());
     this.#applied.set(description, { progress, state });
     return state;
   }
@@ -130,7 +130,7 @@ export class StateReader {
 }
 
 /** A getter may throw in a state in which the invariants never call it. */
-function unlessThrown<Result>(read: () => Result): Result | undefined {
+function tryOrUndefined<Result>(read: () => Result): Result | undefined {
   try {
     return read();
   } catch {
@@ -145,7 +145,7 @@ function summaryOf(value: unknown, isDeepest: boolean): string | undefined {
   const isCollection = Symbol.iterator in (value as object);
   if (isCollection && !(typeof length === 'number' && length <= itemsMax)) return `${length ?? 'many'} items`;
   const isFlat = isCollection && !(value instanceof Map) && [...(value as Iterable<unknown>)].every(isScalar);
-  return isFlat || isDeepest ? (unlessThrown(() => compactText(value, valueMax)) ?? '?') : undefined;
+  return isFlat || isDeepest ? (tryOrUndefined(() => compactText(value, valueMax)) ?? '?') : undefined;
 }
 
 /** Returns the paths whose values differ, the shallowest first. */

@@ -13,8 +13,8 @@ const microOpsIn = ({ f }: Span, value: Value): readonly (readonly Value[])[] | 
 
 /** Formats an op, as in `read of key 3` or `write 7 on key 3`. */
 function opText(f: string, key: Value | undefined, value: Value, scale: number): string {
-  const what = value === null ? f : `${f} ${displayValue(value, scale * valueMax)}`;
-  return key === undefined ? what : `${what} ${value === null ? 'of' : 'on'} key ${displayValue(key, 40)}`;
+  const request = value === null ? f : `${f} ${displayValue(value, scale * valueMax)}`;
+  return key === undefined ? request : `${request} ${value === null ? 'of' : 'on'} key ${displayValue(key, 40)}`;
 }
 
 export function describeRequest(span: Span, scale = 1): string {
@@ -30,12 +30,12 @@ export function describeRequest(span: Span, scale = 1): string {
 /** Describes an op's outcome as a verb phrase whose subject is the request. */
 export function describeResponse(span: Span, scale = 1): string {
   const { type, input, output, error } = span;
-  const why =
+  const errorText =
     error === undefined
       ? ''
       : ` (${typeof error === 'string' ? truncate(error, scale * 60) : displayValue(error, scale * 60)})`;
-  if (type === 'info') return `has an unknown outcome${why}`;
-  if (type !== 'ok') return `${type === 'refused' ? 'is refused' : 'fails'}${why}`;
+  if (type === 'info') return `has an unknown outcome${errorText}`;
+  if (type !== 'ok') return `${type === 'refused' ? 'is refused' : 'fails'}${errorText}`;
   const reads = microOpsIn(span, output)
     ?.filter(isRead)
     .map(([, key = null, value = null]) => `${displayValue(value, scale * valueMax)} for key ${displayValue(key, 40)}`);

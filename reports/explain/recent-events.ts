@@ -36,22 +36,22 @@ export function describeRecentEvents(
   windows: readonly FaultWindow[],
   certainNs = toNs,
 ): string | undefined {
-  const past = changes.filter(({ time }) => time <= certainNs);
+  const earlier = changes.filter(({ time }) => time <= certainNs);
   const uncertain = new Set(changes.filter(({ time }) => certainNs < time && time <= toNs).map(({ node }) => node));
   const titleOf = titlesOf(changes);
-  const changesOf = (node: string): readonly NodeChange[] => past.filter((change) => change.node === node);
-  const all = [...new Set(past.map(({ node }) => node))];
+  const changesOf = (node: string): readonly NodeChange[] => earlier.filter((change) => change.node === node);
+  const all = [...new Set(earlier.map(({ node }) => node))];
   // Leaders are relevant because the named nodes depend on them.
-  const relevant = all.filter((node) => nodes.includes(node) || changesOf(node).at(-1)?.primary === true);
-  const ofNodes = all.flatMap((node) => {
+  const relevantNodes = all.filter((node) => nodes.includes(node) || changesOf(node).at(-1)?.primary === true);
+  const nodeEvents = all.flatMap((node) => {
     const nodeChanges = changesOf(node);
     return [
-      ...(relevant.includes(node) ? lastOutage(nodeChanges) : []),
+      ...(relevantNodes.includes(node) ? lastOutage(nodeChanges) : []),
       ...(nodes.includes(node) ? lastStepDown(nodeChanges, titleOf) : []),
       ...(uncertain.has(node) ? [] : currentLeadership(nodeChanges, titleOf)),
     ];
   });
-  const clauses = [...lastHealedFault(windows, toNs, relevant), ...ofNodes]
+  const clauses = [...lastHealedFault(windows, toNs, relevantNodes), ...nodeEvents]
     .filter(({ timeNs }) => timeNs >= fromNs - recentNs)
     .sort((a, b) => a.timeNs + (a.lagNs ?? 0) - (b.timeNs + (b.lagNs ?? 0)))
     .slice(-clausesMax)
@@ -62,7 +62,7 @@ export function describeRecentEvents(
 
 type TitleOf = (change: NodeChange) => string;
 
-const isOut = ({ role }: NodeChange): boolean => role === 'down' || role === 'paused';
+const isStopped = ({ role }: NodeChange): boolean => role === 'down' || role === 'paused';
 
 /** Times do not order the events of one instant, so the clause for the violation's instant claims no order. */
 const clauseOf =
@@ -72,36 +72,36 @@ const clauseOf =
       ? `${subject} ${verb.replace(/^been /, 'was ')} in that instant`
       : `${subject} had ${verb} ${age} earlier`;
 
-const done = ({ node, time }: NodeChange, verb: string): RecentEvent => ({
+const eventOf = ({ node, time }: NodeChange, verb: string): RecentEvent => ({
   timeNs: time,
   clause: clauseOf(node, verb),
 });
 
 function lastOutage(nodeChanges: readonly NodeChange[]): readonly RecentEvent[] {
-  const place = nodeChanges.findLastIndex(isOut);
-  const [out, back] = [nodeChanges[place], nodeChanges[place + 1]];
-  if (out === undefined) return [];
-  if (back === undefined) return [done(out, out.role === 'down' ? 'crashed' : 'been paused')];
-  return [done(back, out.role === 'down' ? 'restarted' : 'resumed')];
+  const at = nodeChanges.findLastIndex(isStopped);
+  const [stop, recovery] = [nodeChanges[at], nodeChanges[at + 1]];
+  if (stop === undefined) return [];
+  if (recovery === undefined) return [eventOf(stop, stop.role === 'down' ? 'crashed' : 'been paused')];
+  return [eventOf(recovery, stop.role === 'down' ? 'restarted' : 'resumed')];
 }
 
 function lastStepDown(nodeChanges: readonly NodeChange[], titleOf: TitleOf): readonly RecentEvent[] {
-  const place = nodeChanges.findLastIndex(({ primary }) => primary);
-  const [last, next] = [nodeChanges[place], nodeChanges[place + 1]];
-  if (last === undefined || next === undefined || isOut(next)) return [];
-  return [done(next, titleOf(last) === 'leader' ? 'stepped down' : `stopped being ${titleOf(last)}`)];
+  const at = nodeChanges.findLastIndex(({ primary }) => primary);
+  const [last, next] = [nodeChanges[at], nodeChanges[at + 1]];
+  if (last === undefined || next === undefined || isStopped(next)) return [];
+  return [eventOf(next, titleOf(last) === 'leader' ? 'stepped down' : `stopped being ${titleOf(last)}`)];
 }
 
 /** Describes how long a node has been a primary, counting pauses. Ignores a node that started as one. */
 function currentLeadership(nodeChanges: readonly NodeChange[], titleOf: TitleOf): readonly RecentEvent[] {
-  const awake = nodeChanges.filter(({ role }) => role !== 'paused');
-  const place = awake.findLastIndex(({ primary }) => !primary);
-  const since = awake[place + 1];
-  if (place < 0 || since === undefined || awake[place]?.role === 'down') return [];
-  const title = awake.slice(place + 1).every(({ role }) => role === since.role) ? titleOf(since) : anyPrimary;
+  const unpaused = nodeChanges.filter(({ role }) => role !== 'paused');
+  const at = unpaused.findLastIndex(({ primary }) => !primary);
+  const promotion = unpaused[at + 1];
+  if (at < 0 || promotion === undefined || unpaused[at]?.role === 'down') return [];
+  const title = unpaused.slice(at + 1).every(({ role }) => role === promotion.role) ? titleOf(promotion) : anyPrimary;
   const clause = (age?: string): string =>
-    `${since.node} ${age === undefined ? `became ${title} in that instant` : `had been ${title} for ${age}`}`;
-  return [{ timeNs: since.time, clause }];
+    `${promotion.node} ${age === undefined ? `became ${title} in that instant` : `had been ${title} for ${age}`}`;
+  return [{ timeNs: promotion.time, clause }];
 }
 
 const isOutage = (f: string): boolean => f === 'pause' || inverses.start?.some((name) => name === f) === true;
@@ -110,11 +110,11 @@ const isOutage = (f: string): boolean => f === 'pause' || inverses.start?.some((
 function lastHealedFault(
   windows: readonly FaultWindow[],
   toNs: number,
-  relevant: readonly string[],
+  relevantNodes: readonly string[],
 ): readonly RecentEvent[] {
   const [last] = windows
     .filter(({ f, healed, endNs }) => healed && endNs <= toNs && f !== 'any-order' && f !== 'upgrade')
-    .filter(({ f, nodes }) => !(isOutage(f) && nodes.some((node) => relevant.includes(node))))
+    .filter(({ f, nodes }) => !(isOutage(f) && nodes.some((node) => relevantNodes.includes(node))))
     .sort((a, b) => b.endNs - a.endNs);
   if (last === undefined) return [];
   const clause =

@@ -10,8 +10,8 @@ export const anyPrimary = 'a primary';
 
 /** Returns a function that gives a primary's title. That is its role, unless other nodes have had that role too. */
 export function titlesOf(changes: readonly NodeChange[]): (change: NodeChange) => string {
-  const shared = new Set(changes.flatMap(({ role, primary }) => (primary ? [] : role)));
-  return ({ role }) => (shared.has(role) ? anyPrimary : role);
+  const nonPrimaryRoles = new Set(changes.flatMap(({ role, primary }) => (primary ? [] : role)));
+  return ({ role }) => (nonPrimaryRoles.has(role) ? anyPrimary : role);
 }
 
 /**

@@ -39,7 +39,7 @@ function traceOf(lines: readonly Line[][], changes: readonly NodeChange[] = [], 
   const ops = lines.flat().sort((a, b) => a.time - b.time);
   const history = History.from(ops.map((line, index) => ({ index, ...line })));
   const log = new StepLog();
-  const journal = log.watching(unrecorded);
+  const journal = log.wrapJournal(unrecorded);
   const pending = [...changes];
   for (const op of history.ops()) {
     while (pending[0] !== undefined && pending[0].time < op.time) journal.nodeChanged(pending.shift());
@@ -99,7 +99,7 @@ describe('the steps of nodes', () => {
   /** Returns a log, and a function that lets a node handle a message and send others. */
   function cluster() {
     const log = new StepLog();
-    const journal = log.watching(unrecorded);
+    const journal = log.wrapJournal(unrecorded);
     let atNs = 0;
     const step = (node, message, sends = [], state = {}, effects = []) => {
       const event = message ? { type: 'message', nowMs: 0, message } : { type: 'timer', nowMs: 0, name: 'tick' };

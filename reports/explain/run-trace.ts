@@ -23,15 +23,15 @@ export interface RunTrace {
  */
 export function traceOfRun(run: TracedRun, eventsMax: number, scale = 1): RunTrace {
   const all = eventsOf(run);
-  const kept = selected(all, eventsMax);
+  const kept = selectEvents(all, eventsMax);
   const width = displayTime(all.reduce((last, { atNs }) => Math.max(last, atNs), 0)).length;
   const lines: string[] = [];
   const write = (time: string, [sentence = '', ...details]: readonly string[]): void => {
     lines.push(`${time.padStart(width)}  ${displayText(sentence)}`);
     for (const detail of details) lines.push(`${' '.repeat(width + 4)}${displayText(detail)}`);
   };
-  const steps = new Set<unknown>(kept.map((place) => all[place]!.step));
-  const shown = kept.filter((place) => all[place]!.toldBy === undefined || !steps.has(all[place]!.toldBy));
+  const steps = new Set<unknown>(kept.map((at) => all[at]!.step));
+  const shown = kept.filter((at) => all[at]!.replacedBy === undefined || !steps.has(all[at]!.replacedBy));
   for (let i = 0; i < shown.length; i++) {
     const first = all[shown[i]!]!;
     while (i + 1 < shown.length && continues(first, all[shown[i + 1]!]!)) i++;
@@ -51,27 +51,27 @@ function joined(first: TraceEvent, last: TraceEvent, scale: number): readonly st
 }
 
 /** Returns the indexes of the events to show, ascending. Among equals it prefers the later ones. */
-function selected(events: readonly TraceEvent[], eventsMax: number): readonly number[] {
-  const seen = new Map<string, Set<object>>();
+function selectEvents(events: readonly TraceEvent[], eventsMax: number): readonly number[] {
+  const unitsByKind = new Map<string, Set<object>>();
   // An op's request and response count as one event.
   const unitOf = (event: TraceEvent): object => event.span ?? event;
   const ranked = events.toReversed().map((event) => {
     const { kind, weight, step } = event;
     if (kind === undefined) return { event, weight };
-    const same = seen.get(kind) ?? new Set();
-    seen.set(kind, same);
-    if (same.size < (keptOfKind[weight] ?? 0)) same.add(unitOf(event));
-    if (same.has(unitOf(event))) return { event, weight };
+    const unitsOfKind = unitsByKind.get(kind) ?? new Set();
+    unitsByKind.set(kind, unitsOfKind);
+    if (unitsOfKind.size < (keptOfKind[weight] ?? 0)) unitsOfKind.add(unitOf(event));
+    if (unitsOfKind.has(unitOf(event))) return { event, weight };
     return { event, weight: Math.min(weight, step?.changes.length === 0 ? weights.routine : weights.change) };
   });
   const units = new Set<object>();
-  let others = 0;
+  let optionalCount = 0;
   for (const { event, weight } of ranked.sort((a, b) => b.weight - a.weight)) {
-    const isAlways = weight === weights.always;
-    const hasRoom = isAlways ? units.size < 2 * eventsMax : units.size < eventsMax || others < eventsMax / 2;
-    if (!hasRoom || units.has(unitOf(event))) continue;
+    const isMandatory = weight === weights.always;
+    const fits = isMandatory ? units.size < 2 * eventsMax : units.size < eventsMax || optionalCount < eventsMax / 2;
+    if (!fits || units.has(unitOf(event))) continue;
     units.add(unitOf(event));
-    if (!isAlways) others++;
+    if (!isMandatory) optionalCount++;
   }
   return events.flatMap((event, i) => (units.has(unitOf(event)) ? i : []));
 }

@@ -39,12 +39,13 @@ function faultsInPast({ history, past, nodeIds, steps = [] }: TracedRun): readon
     // A node may restart in the instant of its crash.
     const follows = ({ atNs, event }: NodeStep): boolean => atNs > at || (atNs === at && event.type === 'start');
     if (!all.some((later) => later.node === step.node && follows(later))) return [];
-    const what = step.does === 'crash' ? 'crash' : 'clock jump';
-    return { atNs: at, text: displayText(`${what} of ${step.node} at ${displayTime(at)}`) };
+    const faultName = step.does === 'crash' ? 'crash' : 'clock jump';
+    return { atNs: at, text: displayText(`${faultName} of ${step.node} at ${displayTime(at)}`) };
   });
   // Only a scheduled duplicate is known to be needed. A packet fault causes many.
-  const copies = steps.length === 0 || injected.length > 0 ? [] : all.filter(({ arrival }) => arrival === 'duplicate');
-  const duplicates = copies.flatMap(({ event, node, atNs }) =>
+  const duplicateSteps =
+    steps.length === 0 || injected.length > 0 ? [] : all.filter(({ arrival }) => arrival === 'duplicate');
+  const duplicates = duplicateSteps.flatMap(({ event, node, atNs }) =>
     event.type === 'message'
       ? { atNs, text: displayText(`duplicate ${event.message.body.type} to ${node} at ${displayTime(atNs)}`) }
       : [],
@@ -56,8 +57,8 @@ function faultsInPast({ history, past, nodeIds, steps = [] }: TracedRun): readon
 function describeStored({ history, log, past }: TracedRun): string | undefined {
   const [op, later] = past.ops;
   if (op === undefined || later === undefined || op.type !== 'ok' || op.input === null) return undefined;
-  const alike = readSpans(history).filter(({ f, key = null }) => f === op.f && valuesEqual(key, op.key ?? null));
-  if (alike.filter(({ input }) => valuesEqual(input, op.input)).length > 1) return undefined;
+  const similarOps = readSpans(history).filter(({ f, key = null }) => f === op.f && valuesEqual(key, op.key ?? null));
+  if (similarOps.filter(({ input }) => valuesEqual(input, op.input)).length > 1) return undefined;
   const [request] = log.filter(isStep).flatMap((step) => {
     const { event } = step;
     return event.type === 'message' && event.message.src === clientOf(op) && isDuring(op, step)

@@ -69,20 +69,20 @@ export function spanAt(history: History, invocation: number): Span {
 /** Returns the spans of the client ops that `keep` accepts, in invocation order. Linear in the length of the history. */
 export function readSpans(lines: Lines, keep: (invocation: Op) => boolean = () => true): Span[] {
   const spans: Span[] = [];
-  const pending = new Map<number, { readonly place: number; readonly invocation: Op }>();
+  const pending = new Map<number, { readonly spanIndex: number; readonly invocation: Op }>();
   for (let index = 0; index < lines.length; index++) {
     const op = lines.op(index);
     if (op.process === 'nemesis') continue;
     if (op.type === 'invoke') {
       if (!keep(op)) continue;
-      pending.set(op.process, { place: spans.length, invocation: op });
+      pending.set(op.process, { spanIndex: spans.length, invocation: op });
       spans.push(span(op, undefined));
       continue;
     }
-    const begun = pending.get(op.process);
-    if (begun === undefined) continue;
+    const started = pending.get(op.process);
+    if (started === undefined) continue;
     pending.delete(op.process);
-    spans[begun.place] = span(begun.invocation, op);
+    spans[started.spanIndex] = span(started.invocation, op);
   }
   return spans;
 }
@@ -129,9 +129,10 @@ export const linesOfSpans = (spans: readonly Span[]): number[] =>
 /** Formats an op, as in `write 3`, `read → 4`, `cas [1 2]`, or `txn r 3 → [1], append 3 2`. */
 export function describeSpan(span: Span): string {
   if (span.f === 'txn') return `txn ${describeTransaction(span)}`;
-  const asked = span.input === null ? span.f : `${span.f} ${displayValue(span.input, 60)}`;
-  const tells = span.type === 'ok' && (span.input === null || displayValue(span.output) !== displayValue(span.input));
-  return tells ? `${asked} → ${displayValue(span.output, 60)}` : asked;
+  const request = span.input === null ? span.f : `${span.f} ${displayValue(span.input, 60)}`;
+  const hasResult =
+    span.type === 'ok' && (span.input === null || displayValue(span.output) !== displayValue(span.input));
+  return hasResult ? `${request} → ${displayValue(span.output, 60)}` : request;
 }
 
 /** Formats an outcome, as in `ok`, `refused: precondition-failed`, `info: timeout`, or `never completed`. */
@@ -142,8 +143,8 @@ export function describeOutcome(span: Span): string {
 
 /** Formats an op's interval as `12.345 s to 12.350 s`, or as `lines 17 to 20` if the history has no times. */
 export function describeWhen({ startNs, endNs, index, completion }: Span, lines: Lines): string {
-  const timed = Number.isFinite(startNs) && (endNs === undefined || Number.isFinite(endNs));
-  if (timed) return `${displayTime(startNs)} to ${endNs === undefined ? 'the end' : displayTime(endNs)}`;
+  const hasTimes = Number.isFinite(startNs) && (endNs === undefined || Number.isFinite(endNs));
+  if (hasTimes) return `${displayTime(startNs)} to ${endNs === undefined ? 'the end' : displayTime(endNs)}`;
   const line = (at: number): number => lines.line?.(at) ?? at + 1;
   return completion === undefined ? `line ${line(index)} to the end` : `lines ${line(index)} to ${line(completion)}`;
 }

@@ -17,10 +17,10 @@ export function describeStates(log: readonly LogEntry[], { end, steps }: CausalP
   const position = broken === undefined ? end : positionOf(broken);
   const last = lastSteps(log, position);
   if (last.length === 0) return [];
-  const breaking = broken && last.reduce((a, b) => (b.place > a.place ? b : a));
-  const diverged = breaking && divergedStates(log, breaking, scale);
+  const violatingStep = broken && last.reduce((a, b) => (b.place > a.place ? b : a));
+  const diverged = violatingStep && divergedStates(log, violatingStep, scale);
   if (diverged !== undefined) return diverged;
-  const shown = last.length <= columnsMax ? last : last.filter((step) => steps.has(step)).slice(0, columnsMax);
+  const shownSteps = last.length <= columnsMax ? last : last.filter((step) => steps.has(step)).slice(0, columnsMax);
   const isDown = ({ node, place }: NodeStep): boolean =>
     log.some(
       (entry) =>
@@ -33,8 +33,8 @@ export function describeStates(log: readonly LogEntry[], { end, steps }: CausalP
   const atNs = Math.max(...last.map((step) => step.atNs));
   return table(
     `Where the nodes differ at ${displayTime(atNs)}:`,
-    shown.map((step) => (isDown(step) ? `${step.node} (before its crash)` : step.node)),
-    shown.map(stateAfter),
+    shownSteps.map((step) => (isDown(step) ? `${step.node} (before its crash)` : step.node)),
+    shownSteps.map(stateAfter),
     scale,
   );
 }

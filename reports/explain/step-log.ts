@@ -57,7 +57,7 @@ export class StepLog implements Trace {
   readonly #repliers = new WeakMap<Body, NodeStep>();
   readonly #received = new WeakSet<Message>();
   /** For each link, the place of the newest step whose message has arrived. */
-  readonly #newest = new Map<string, number>();
+  readonly #newestArrivals = new Map<string, number>();
   /** The number of history lines so far. */
   lines = 0;
   #steps = 0;
@@ -68,7 +68,7 @@ export class StepLog implements Trace {
   }
 
   /** Returns a journal that records into both `journal` and this log. */
-  watching(journal: Journal): Journal {
+  wrapJournal(journal: Journal): Journal {
     return {
       record: (op) => {
         this.lines++;
@@ -172,8 +172,8 @@ export class StepLog implements Trace {
     if (this.#received.has(message)) return 'duplicate';
     this.#received.add(message);
     const link = `${message.src} ${message.dest}`;
-    if (place < (this.#newest.get(link) ?? 0)) return 'late';
-    this.#newest.set(link, place);
+    if (place < (this.#newestArrivals.get(link) ?? 0)) return 'late';
+    this.#newestArrivals.set(link, place);
     return 'first';
   }
 }

@@ -27,7 +27,8 @@ export const isFromEarlierTerm = ({ sentBy, previous }: NodeStep): boolean =>
 
 export const isTimer = ({ type }: Effect): boolean => type === 'set-timer' || type === 'clear-timer';
 
-const partyOf = (id: string): string => (isClientId(id) ? `process ${Number(id.slice(1)) - 1} (${id})` : id);
+const describeParticipant = (id: string): string =>
+  isClientId(id) ? `process ${Number(id.slice(1)) - 1} (${id})` : id;
 
 function fieldsOf({ type: _, ...fields }: Message['body'], scale: number): string {
   return Object.keys(fields).length === 0 ? '' : ` ${compactText(fields, scale * bodyMax)}`;
@@ -39,10 +40,10 @@ export function describeEvent(step: NodeStep, scale: number): string {
   if (event.type === 'timer') return `${node}'s "${event.name}" timer fires`;
   if (event.type === 'start') return `${node} starts with ${describeDisk(event.durable, scale)}`;
   const { src, body } = event.message;
-  const received = `${node} receives ${body.type} from ${partyOf(src)}${isClientId(src) ? '' : fieldsOf(body, scale)}`;
+  const received = `${node} receives ${body.type} from ${describeParticipant(src)}${isClientId(src) ? '' : fieldsOf(body, scale)}`;
   if (sentBy === undefined || (arrival === 'first' && !isFromEarlierTerm(step))) return received;
-  const how = arrival === 'first' ? '' : arrival === 'late' ? 'out of order, ' : 'a duplicate, ';
-  return `${received} (${how}sent at ${displayTime(sentBy.atNs)}${sentBy.term > 0 ? ` in term ${sentBy.term}` : ''})`;
+  const remark = arrival === 'first' ? '' : arrival === 'late' ? 'out of order, ' : 'a duplicate, ';
+  return `${received} (${remark}sent at ${displayTime(sentBy.atNs)}${sentBy.term > 0 ? ` in term ${sentBy.term}` : ''})`;
 }
 
 function describeDisk({ values, logs }: Durable, scale: number): string {
@@ -94,7 +95,8 @@ export function describeEffects(
   receipts: readonly Receipt[] | undefined,
   scale: number,
 ): string {
-  const remarkOn = (some: readonly Send[]): string => (receipts === undefined ? '' : describeDelivery(some, receipts));
+  const deliveryNote = (batch: readonly Send[]): string =>
+    receipts === undefined ? '' : describeDelivery(batch, receipts);
   const texts: string[] = [];
   let sends: Send[] = [];
   const others = effects.filter((effect) => !isTimer(effect));
@@ -103,13 +105,13 @@ export function describeEffects(
     else if (isClientId(effect.to)) {
       const { to, body } = effect;
       const verb = body.in_reply_to === undefined ? 'send' : 'reply';
-      texts.push(`${verb} ${body.type}${fieldsOf(body, scale)} to ${to}${remarkOn([effect])}`);
+      texts.push(`${verb} ${body.type}${fieldsOf(body, scale)} to ${to}${deliveryNote([effect])}`);
     } else {
       sends.push(effect);
       const next = all[i + 1];
       if (next?.type === 'send' && !isClientId(next.to) && next.body.type === effect.body.type) return;
       const receivers = displayList([...new Set(sends.map(({ to }) => to))]);
-      texts.push(`send ${effect.body.type} to ${receivers}${remarkOn(sends)}`);
+      texts.push(`send ${effect.body.type} to ${receivers}${deliveryNote(sends)}`);
       sends = [];
     }
   });
@@ -141,6 +143,6 @@ export function describeFault({ f, value }: FaultOp, nodeIds: readonly string[])
 
 /** Describes a message that did not arrive, as in `vote from n1 to n2 is lost`. */
 export function describeLoss({ src, dest, body }: Message, fate: Fate): string {
-  const why = fate === 'cut' ? ': the link is blocked' : fate === 'down' ? `: ${dest} is down` : '';
-  return `${body.type} from ${src} to ${dest} is ${fate === 'delayed' ? fate : 'lost'}${why}`;
+  const reason = fate === 'cut' ? ': the link is blocked' : fate === 'down' ? `: ${dest} is down` : '';
+  return `${body.type} from ${src} to ${dest} is ${fate === 'delayed' ? fate : 'lost'}${reason}`;
 }

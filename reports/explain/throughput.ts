@@ -17,11 +17,11 @@ export interface Measurements {
   readonly throughput: PageThroughput;
 }
 
-const binsWanted = 120;
+const binsMax = 120;
 const binWidthsMs = [1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000, 10_000, 20_000, 60_000];
 
 const binWidthMs = (durationMs: number): number =>
-  binWidthsMs.find((width) => durationMs / width <= binsWanted) ?? Math.ceil(durationMs / binsWanted);
+  binWidthsMs.find((width) => durationMs / width <= binsMax) ?? Math.ceil(durationMs / binsMax);
 
 class Tally {
   readonly counts = { invoke: 0, ok: 0, fail: 0, info: 0, refused: 0 };
@@ -38,26 +38,26 @@ export function measure(lines: Lines): Measurements {
   const counts = { binMs, ok: zeros(bins), fail: zeros(bins), info: zeros(bins), refused: zeros(bins) };
   const okNs = Array.from({ length: bins }, (): number[] => []);
   const tallies = new Map<string, Tally>();
-  const begun = new Map<number, number>();
+  const startTimes = new Map<number, number>();
   for (let index = 0; index < lines.length; index++) {
     const op = lines.op(index);
     if (op.process === 'nemesis') continue;
     const tally = getOrInsert(tallies, op.f, () => new Tally());
     if (op.type === 'invoke') {
       tally.counts.invoke++;
-      begun.set(op.process, op.time);
+      startTimes.set(op.process, op.time);
       continue;
     }
     const bin = Math.min(bins - 1, Math.max(0, Math.floor(op.time / 1e6 / binMs)));
     const outcome = outcomeOf(op);
     tally.counts[outcome]++;
     counts[outcome][bin] = (counts[outcome][bin] ?? 0) + 1;
-    const start = begun.get(op.process);
-    begun.delete(op.process);
+    const start = startTimes.get(op.process);
+    startTimes.delete(op.process);
     if (op.type !== 'ok' || start === undefined) continue;
-    const tookNs = Math.max(0, op.time - start);
-    tally.okNs.push(tookNs);
-    okNs[bin]?.push(tookNs);
+    const latencyNs = Math.max(0, op.time - start);
+    tally.okNs.push(latencyNs);
+    okNs[bin]?.push(latencyNs);
   }
   const quantiles = okNs.map(quantilesOf);
   const inMs = (name: keyof Quantiles): (number | null)[] =>

@@ -48,7 +48,7 @@ export interface TraceEvent {
   /** The node's step, if this event is one. */
   readonly step?: NodeStep;
   /** A step that tells this event in more detail, and so replaces it if both are shown. */
-  readonly toldBy?: LogEntry | undefined;
+  readonly replacedBy?: LogEntry | undefined;
   /** The term, if this event only says that it began. */
   readonly term?: number;
 }
@@ -74,8 +74,8 @@ export function eventsOf(run: TracedRun): readonly TraceEvent[] {
   ];
   const causes = [...opEvents(spans, past.ops), ...stepEvents(past, receiptsOf(run.log, all, past.end, deadlines))];
   // Every run ends with a heal. Omit it unless something relevant follows.
-  const needed = causes.reduce((last, { position }) => Math.max(last, position), heal - 1);
-  const end = past.end < Number.POSITIVE_INFINITY || past.ops.length === 0 ? past.end : needed;
+  const lastRelevant = causes.reduce((last, { position }) => Math.max(last, position), heal - 1);
+  const end = past.end < Number.POSITIVE_INFINITY || past.ops.length === 0 ? past.end : lastRelevant;
   return [...causes, ...faultEvents(nemesis, run.nodeIds), ...clusterEvents(run), ...clockEvents(run)]
     .filter(({ position }) => position <= end)
     .sort((a, b) => a.position - b.position);
@@ -86,13 +86,13 @@ const nodesOf = ({ value }: Op): readonly string[] | undefined =>
 
 /** A fault is placed at its invocation, but only its completion lists the nodes that it affected. */
 function faultEvents(nemesis: readonly Op[], nodeIds: readonly string[]): readonly TraceEvent[] {
-  return nemesis.flatMap((begun, i) => {
-    const op = nemesis[i + 1] ?? begun;
+  return nemesis.flatMap((invocation, i) => {
+    const op = nemesis[i + 1] ?? invocation;
     if (i % 2 === 1 || !isFaultOp(op) || op.f === 'start') return [];
     if (op.error !== undefined || nodesOf(op)?.length === 0) return [];
     return {
-      position: begun.index,
-      atNs: begun.time,
+      position: invocation.index,
+      atNs: invocation.time,
       lines: () => [describeFault(op, nodeIds)],
       weight: weights.always,
     };
@@ -120,7 +120,7 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
   );
   let highestTerm = 0;
   for (const entry of log) {
-    const tell = (sentence: string, more: Partial<TraceEvent> = {}): void =>
+    const add = (sentence: string, more: Partial<TraceEvent> = {}): void =>
       void events.push({
         position: positionOf(entry),
         atNs: entry.atNs,
@@ -129,14 +129,14 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
         ...more,
       });
     if (entry.is === 'broken') {
-      tell(`The invariant ${entry.broken.name} is violated: ${entry.broken.reason.replace(/\.$/, '')}.`);
+      add(`The invariant ${entry.broken.name} is violated: ${entry.broken.reason.replace(/\.$/, '')}.`);
     } else if (entry.is === 'loss' && entry.sentBy !== undefined && past.steps.has(entry.sentBy)) {
       const { message, fate } = entry;
       // A fault explains why messages are cut off or find their receiver down.
       if (fate !== 'lost' && fate !== 'delayed') continue;
       const kind = `${fate} ${message.body.type}`;
-      const the = fate === 'lost' && received.has(message) ? 'A copy of the' : 'The';
-      tell(`${the} ${describeLoss(message, fate)}.`, { weight: weights.notable, kind });
+      const article = fate === 'lost' && received.has(message) ? 'A copy of the' : 'The';
+      add(`${article} ${describeLoss(message, fate)}.`, { weight: weights.notable, kind });
     }
     // A pause does not change the role that a node believes it has.
     if (entry.is !== 'change' || entry.change.role === 'paused') continue;
@@ -150,22 +150,26 @@ function clusterEvents({ log, past }: TracedRun): readonly TraceEvent[] {
       const isInStep = previous?.is === 'step' && previous.node === node && previous.atNs === entry.atNs;
       const crashes = `${node} crashes${isInStep ? ', possibly before the last effects of that step' : ''}`;
       const lines = (scale: number): string[] => [`${crashes}. These writes were not durable: ${lost(scale)}.`];
-      tell(`${crashes}.`, entry.unsynced.length === 0 ? {} : { lines });
+      add(`${crashes}.`, entry.unsynced.length === 0 ? {} : { lines });
       continue;
     }
-    const toldBy = log[entry.place - 1];
-    if (before?.role === 'down') tell(`${node} restarts.`, { toldBy });
+    const replacedBy = log[entry.place - 1];
+    if (before?.role === 'down') add(`${node} restarts.`, { replacedBy });
     const title = titleOf(entry.change);
     const isPromoted = promotions.has(entry.change);
-    if (primary && before === undefined) tell(`${node} starts as ${title}.`);
-    else if (isPromoted && title !== anyPrimary) tell(`${describePromotion(entry.change, title)}.`);
+    if (primary && before === undefined) add(`${node} starts as ${title}.`);
+    else if (isPromoted && title !== anyPrimary) add(`${describePromotion(entry.change, title)}.`);
     else {
       // In some systems every request makes a node a primary.
-      const often = { weight: weights.notable, kind: 'primary', toldBy: role === before?.role ? toldBy : undefined };
-      if (term > highestTerm) tell(`Term ${term} begins on ${node}.`, { term, toldBy });
-      if (isPromoted) tell(`${describePromotion(entry.change, title)}.`, often);
+      const often = {
+        weight: weights.notable,
+        kind: 'primary',
+        replacedBy: role === before?.role ? replacedBy : undefined,
+      };
+      if (term > highestTerm) add(`Term ${term} begins on ${node}.`, { term, replacedBy });
+      if (isPromoted) add(`${describePromotion(entry.change, title)}.`, often);
       else if (!primary && before?.primary && titleOf(before) === anyPrimary)
-        tell(`${node} stops being ${anyPrimary}.`, often);
+        add(`${node} stops being ${anyPrimary}.`, often);
     }
     highestTerm = Math.max(highestTerm, term);
   }
@@ -212,21 +216,25 @@ function describeStep(step: NodeStep, receipts: readonly Receipt[], scale: numbe
 }
 
 /** Steps are of one kind if nodes in one role handle the same type of event in the same way. */
-function classify(step: NodeStep, isOfSafety: boolean): Pick<TraceEvent, 'weight' | 'kind'> {
+function classify(step: NodeStep, isSafetyViolation: boolean): Pick<TraceEvent, 'weight' | 'kind'> {
   const { event, effects, changes, role, arrival } = step;
   const hasEffect = changes.length > 0 || effects.some(isWrite);
-  const oddity = arrival === 'duplicate' || isFromEarlierTerm(step) || (arrival === 'late' && hasEffect);
+  const isUnusual = arrival === 'duplicate' || isFromEarlierTerm(step) || (arrival === 'late' && hasEffect);
   const coveragePoints = effects.flatMap((effect) => (effect.type === 'mark' ? effect.name : []));
   const name = event.type === 'message' ? event.message.body.type : event.type === 'timer' ? event.name : '';
   // A step that changes nothing can explain why the cluster is stuck, but rarely a wrong state.
-  const isIdle = isOfSafety && !hasEffect && !oddity;
-  const acts = effects.flatMap((effect) =>
+  const isIdle = isSafetyViolation && !hasEffect && !isUnusual;
+  const actions = effects.flatMap((effect) =>
     effect.type === 'send' ? effect.body.type : isWrite(effect) ? effect.type : [],
   );
   return {
     weight:
-      coveragePoints.length > 0 || (oddity && hasEffect) ? weights.notable : isIdle ? weights.routine : weights.typical,
-    kind: JSON.stringify([role, name, oddity, hasEffect, coveragePoints, [...new Set(acts)]]),
+      coveragePoints.length > 0 || (isUnusual && hasEffect)
+        ? weights.notable
+        : isIdle
+          ? weights.routine
+          : weights.typical,
+    kind: JSON.stringify([role, name, isUnusual, hasEffect, coveragePoints, [...new Set(actions)]]),
   };
 }
 
@@ -237,10 +245,10 @@ function opEvents(spans: readonly Span[], evidence: readonly Span[]): readonly T
     const priority = evidence.some((op) => op.index === index)
       ? { weight: weights.always }
       : { weight: isOnKey ? weights.notable : weights.routine, kind: `${span.f} ${span.type} ${isOnKey}` };
-    const asked = (scale: number): string[] => [describeInvocation(span, scale)];
-    const question = { position: index, atNs: startNs, lines: asked, span, ...priority };
-    if (completion === undefined || endNs === undefined) return [question];
-    const answered = (scale: number): string[] => [describeCompletion(span, scale)];
-    return [question, { ...question, position: completion, atNs: endNs, lines: answered }];
+    const requestLines = (scale: number): string[] => [describeInvocation(span, scale)];
+    const request = { position: index, atNs: startNs, lines: requestLines, span, ...priority };
+    if (completion === undefined || endNs === undefined) return [request];
+    const responseLines = (scale: number): string[] => [describeCompletion(span, scale)];
+    return [request, { ...request, position: completion, atNs: endNs, lines: responseLines }];
   });
 }

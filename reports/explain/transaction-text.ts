@@ -11,15 +11,15 @@ export interface MicroOpText {
   readonly key: string | undefined;
 }
 
-const longestValue = 40;
-const longestTransaction = 160;
+const valueLengthMax = 40;
+const transactionLengthMax = 160;
 
 /** Formats a transaction's micro-ops from its completion if it was ok, and from its invocation otherwise. */
 export function microOpsOf({ input, output, type }: Pick<Span, 'input' | 'output' | 'type'>): MicroOpText[] {
-  const returned = type === 'ok' && isArray(output);
-  const told = returned ? output : input;
-  const microOps = isArray(told) ? told : told === null ? [] : [told];
-  return microOps.map((microOp) => ({ text: describeMicroOp(microOp, returned), key: keyOf(microOp) }));
+  const hasResults = type === 'ok' && isArray(output);
+  const shownValue = hasResults ? output : input;
+  const microOps = isArray(shownValue) ? shownValue : shownValue === null ? [] : [shownValue];
+  return microOps.map((microOp) => ({ text: describeMicroOp(microOp, hasResults), key: keyOf(microOp) }));
 }
 
 /** Formats a transaction as in `append 3 5, r 3 → [1 2]`, truncated if it is long. */
@@ -28,28 +28,28 @@ export const describeTransaction = (span: Span): string =>
     microOpsOf(span)
       .map(({ text }) => text)
       .join(', '),
-    longestTransaction,
+    transactionLengthMax,
   );
 
 export const keyText = (key: Json): string => JSON.stringify(key);
 
 /** Formats a value from evidence, in which keywords are strings that start with a colon. */
-export const displayJson = (json: Json, longest = longestValue): string =>
+export const displayJson = (json: Json, lengthMax = valueLengthMax): string =>
   typeof json === 'string' && /^:[^\s"]+$/.test(json)
-    ? displayText(json.slice(0, longest))
-    : displayValue(json as Value, longest);
+    ? displayText(json.slice(0, lengthMax))
+    : displayValue(json as Value, lengthMax);
 
 const keyOf = (microOp: Value): string | undefined =>
   isArray(microOp) && microOp.length > 1 ? keyText(toJson(microOp[1]!)) : undefined;
 
 export const isRead = ([f = null]: readonly Value[]): boolean => ['r', 'read'].includes(nameOf(f) ?? '');
 
-function describeMicroOp(microOp: Value, returned: boolean): string {
-  if (!isArray(microOp) || microOp.length < 2 || microOp.length > 3) return displayValue(microOp, 2 * longestValue);
+function describeMicroOp(microOp: Value, hasResults: boolean): string {
+  if (!isArray(microOp) || microOp.length < 2 || microOp.length > 3) return displayValue(microOp, 2 * valueLengthMax);
   const [f, key, value = null] = microOp as readonly [Value, Value, Value?];
-  const asked = `${displayText(nameOf(f) ?? formatValue(f))} ${displayValue(key, longestValue)}`;
-  if (nameOf(f) === 'delete') return asked;
+  const request = `${displayText(nameOf(f) ?? formatValue(f))} ${displayValue(key, valueLengthMax)}`;
+  if (nameOf(f) === 'delete') return request;
   if (isRead(microOp) || nameOf(f) === 'rp')
-    return returned ? `${asked} → ${displayValue(value, longestValue)}` : asked;
-  return `${asked} ${displayValue(value, longestValue)}`;
+    return hasResults ? `${request} → ${displayValue(value, valueLengthMax)}` : request;
+  return `${request} ${displayValue(value, valueLengthMax)}`;
 }

@@ -44,26 +44,26 @@ const coveragePointsMax = 6;
 export function describeValidRun(results: Results, lines: Lines): ValidRun {
   const changes = leaderChanges(results, lines);
   const events = [...faultCounts(results.faults), ...(changes === 0 ? [] : [plural(changes, 'leader change')])];
-  const held = displayText(describeProperties(results.checkers));
-  const under = events.length === 0 ? 'without faults' : `across ${displayList(events)}`;
+  const propertiesText = displayText(describeProperties(results.checkers));
+  const faultsText = events.length === 0 ? 'without faults' : `across ${displayList(events)}`;
   return {
-    line: `${capitalize(held)} ${under}, ${plural(results.stats.invoke, 'op')}`,
+    line: `${capitalize(propertiesText)} ${faultsText}, ${plural(results.stats.invoke, 'op')}`,
     untested: untestedBy(results),
   };
 }
 
 function describeProperties(checkers: Results['checkers']): string {
-  const own = Object.entries(checkers).filter(([name]) => !generalCheckers.has(name));
-  const known = [...new Set(own.flatMap(([name, verdict]) => propertyOf(name, verdict) ?? []))];
-  if (known.length > 0) return displayList(known);
-  const names = own.length > 0 ? own.map(([name]) => name) : Object.keys(checkers);
+  const workloadCheckers = Object.entries(checkers).filter(([name]) => !generalCheckers.has(name));
+  const knownPhrases = [...new Set(workloadCheckers.flatMap(([name, verdict]) => propertyOf(name, verdict) ?? []))];
+  if (knownPhrases.length > 0) return displayList(knownPhrases);
+  const names = workloadCheckers.length > 0 ? workloadCheckers.map(([name]) => name) : Object.keys(checkers);
   return `the ${displayList(names)} ${names.length === 1 ? 'check' : 'checks'} passed`;
 }
 
 function propertyOf(name: string, verdict: Verdict): string | undefined {
   if (isTransactional(verdict)) return `no violation of ${displayList(verdict.models)}`;
-  const described = properties.find(({ checker }) => checker({}).name === name);
-  const [property, count] = described?.ifValid ?? (Object.hasOwn(phrases, name) ? phrases[name]! : []);
+  const descriptor = properties.find(({ checker }) => checker({}).name === name);
+  const [property, count] = descriptor?.ifValid ?? (Object.hasOwn(phrases, name) ? phrases[name]! : []);
   // A custom check with the same name has no such count. A built-in checker's verdict on several keys omits it.
   return count === undefined || verdict[count] === 0 || verdict.untestedKeys !== undefined ? property : undefined;
 }
@@ -90,16 +90,16 @@ function untestedBy({ faults: injected, nodeChanges, tested }: Results): readonl
   // The crashes of an any-order run are steps, which are not counted as faults.
   const hasCrashes = 'any-order' in injected && nodeChanges.some(({ role }) => role === 'down');
   const faults: Results['faults'] = hasCrashes ? { ...injected, kill: 1 } : injected;
-  const happened = Object.entries(faults).flatMap(([f, count]) => (count > 0 && faultDescriptors.get(f)) || []);
-  const families = new Set(happened.flatMap(({ family, alsoTests = [] }) => [family, ...alsoTests]));
+  const injectedFaults = Object.entries(faults).flatMap(([f, count]) => (count > 0 && faultDescriptors.get(f)) || []);
+  const families = new Set(injectedFaults.flatMap(({ family, alsoTests = [] }) => [family, ...alsoTests]));
   const missed = familyNames.filter(([family]) => !families.has(family));
   const coveragePoints = tested?.coveragePointsNotReached ?? [];
-  const listed =
+  const listedPoints =
     coveragePoints.length > coveragePointsMax
       ? [...coveragePoints.slice(0, coveragePointsMax), `${coveragePoints.length - coveragePointsMax} more`]
       : coveragePoints;
   return [
     ...(missed.length === 0 ? [] : [`Not tested: ${displayList(missed.map(([, name]) => name))}.`]),
-    ...(coveragePoints.length === 0 ? [] : [displayText(`Coverage points not reached: ${displayList(listed)}.`)]),
+    ...(coveragePoints.length === 0 ? [] : [displayText(`Coverage points not reached: ${displayList(listedPoints)}.`)]),
   ];
 }

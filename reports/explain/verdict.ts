@@ -127,11 +127,11 @@ export function summarizeVerdict(verdict: Verdict): string {
 function summarizeBriefly(verdict: Verdict): string {
   if (!carriesFailures(verdict) || verdict.failures.length === 0) return summarizeVerdict(verdict);
   const { failures, keys, failureCount: count = failures.length } = verdict;
-  const named = failures.map(({ key }) => displayValue(key, 20));
+  const labels = failures.map(({ key }) => displayValue(key, 20));
   if (failures[0]?.key === null) return 'the history is not linearizable';
-  const which =
-    count > keysMax ? `${named.slice(0, keysMax).join(', ')}, and ${count - keysMax} more` : displayList(named);
-  return `${count} of ${plural(keys, 'key')} ${count === 1 ? 'is' : 'are'} not linearizable: ${which}`;
+  const keyList =
+    count > keysMax ? `${labels.slice(0, keysMax).join(', ')}, and ${count - keysMax} more` : displayList(labels);
+  return `${count} of ${plural(keys, 'key')} ${count === 1 ? 'is' : 'are'} not linearizable: ${keyList}`;
 }
 
 const keysMax = 8;
@@ -193,17 +193,17 @@ export function describeCoverage({ tested, checkers }: Results): string {
     [crashesBeforeSync, 'crash between write and sync', 'crashes between write and sync'],
     [conflicts, 'conflict', 'conflicts'],
   ] as const;
-  const met = counts.flatMap(([count, one, several]) =>
-    count === 0 ? [] : `${displayCount(count)} ${count === 1 ? one : several}`,
+  const phrases = counts.flatMap(([count, singularNoun, pluralNoun]) =>
+    count === 0 ? [] : `${displayCount(count)} ${count === 1 ? singularNoun : pluralNoun}`,
   );
   const coveragePoints = coveragePointsReached + coveragePointsNotReached.length;
-  const left =
+  const missedText =
     coveragePointsNotReached.length > coveragePointsMax ? '' : ` (missed ${displayList(coveragePointsNotReached)})`;
   if (coveragePoints > 0)
-    met.push(
-      `${coveragePointsReached} of ${plural(coveragePoints, 'coverage point')} reached${coveragePointsNotReached.length === 0 ? '' : left}`,
+    phrases.push(
+      `${coveragePointsReached} of ${plural(coveragePoints, 'coverage point')} reached${coveragePointsNotReached.length === 0 ? '' : missedText}`,
     );
-  return met.join(', ');
+  return phrases.join(', ');
 }
 
 /** Missed coverage points are listed by name only if there are at most this many. */
@@ -237,12 +237,12 @@ const typesMax = 5;
 export function describeMessages({ messages }: Results): string {
   if (messages === undefined || messages.count === 0) return '';
   const types = Object.entries(messages.byType);
-  const named = types.slice(0, typesMax).map(([type, count]) => `${displayCount(count)} ${displayText(type)}`);
+  const labels = types.slice(0, typesMax).map(([type, count]) => `${displayCount(count)} ${displayText(type)}`);
   const more = types.length > typesMax ? [`${types.length - typesMax} more types`] : [];
-  return `${displayCount(messages.count)} between nodes: ${[...named, ...more].join(', ')}`;
+  return `${displayCount(messages.count)} between nodes: ${[...labels, ...more].join(', ')}`;
 }
 
-const places = {
+const runtimePhrases = {
   sim: 'in the simulator',
   process: 'as real processes',
   docker: 'in containers',
@@ -252,14 +252,14 @@ const places = {
 
 /** Describes the test in one sentence, without the final period. */
 export function describeRun(results: Results, spec: TestSpec): string {
-  const where = places[results.runtime];
+  const location = runtimePhrases[results.runtime];
   const bug = results.bug === null ? '' : ` with the bug ${results.bug}`;
   const load =
     spec.schedule?.ops === undefined
       ? `for ${displayMs(spec.timeLimitMs)} at ${spec.rate} ops/s`
       : `for ${plural(spec.schedule.ops.length, 'scheduled op')}`;
   return (
-    `${results.target}${bug} ran on ${plural(nodeIdsOf(spec).length, 'node')} ${where} and served the ${results.workload} workload ` +
+    `${results.target}${bug} ran on ${plural(nodeIdsOf(spec).length, 'node')} ${location} and served the ${results.workload} workload ` +
     `${load}, with ${describeFaults(results.faults)}`
   );
 }
@@ -270,15 +270,15 @@ export function describeVerdict(results: Results): string {
   if (results.headline !== undefined) return results.headline.line;
   if (results.valid === true) return `${plural(all.length, 'check')} passed: ${displayList(all.map(([name]) => name))}`;
   const decisive = all.filter(([, verdict]) => verdict.valid === results.valid);
-  const why = decisive
+  const reasons = decisive
     .map(([name, verdict]) => {
       const summary = summarizeBriefly(verdict).replace(/\.$/, '');
       // A complete sentence already names its subject, so it needs no prefix.
       return summary.includes(name) || /^[A-Z]/.test(summary) ? summary : `${name}: ${summary}`;
     })
     .join('; ');
-  if (results.interrupted) return why === '' ? 'the run was interrupted' : `the run was interrupted; ${why}`;
-  return why === '' ? 'no checker gave a reason' : why;
+  if (results.interrupted) return reasons === '' ? 'the run was interrupted' : `the run was interrupted; ${reasons}`;
+  return reasons === '' ? 'no checker gave a reason' : reasons;
 }
 
 /** Explains why a violation was expected, or notes that an enabled bug went undetected. Undefined otherwise. */
@@ -303,8 +303,8 @@ export function describeExpected(results: Results): string | undefined {
 /** Describes the software of a third-party system, as `etcd 3.4.23 from /usr/bin/etcd`. Empty if it is unknown. */
 export function describeServers({ target, servers = [] }: Results): string {
   const parts = servers.map(({ version, source, nodes }) => {
-    const where = servers.length === 1 ? '' : ` on ${nodes.join(', ')}`;
-    return `${version ?? 'of unknown version'}${source === null ? '' : ` from ${source}`}${where}`;
+    const location = servers.length === 1 ? '' : ` on ${nodes.join(', ')}`;
+    return `${version ?? 'of unknown version'}${source === null ? '' : ` from ${source}`}${location}`;
   });
   return parts.length === 0 ? '' : displayText(`${target} ${parts.join('; ')}`);
 }

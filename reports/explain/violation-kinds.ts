@@ -43,8 +43,8 @@ export function violationKindOf(checker: string, kind: string): ViolationKind {
   const headlines: Headlines = { ...commonHeadlines, ...(property?.headlines ?? otherHeadlines.get(checker)) };
   if (Object.hasOwn(headlines, kind)) return headlines[kind]!;
   // A custom check may return the verdict of a built-in checker under another name.
-  const [only, ...others] = properties.flatMap(({ headlines: own = {} }) =>
-    Object.hasOwn(own, kind) ? own[kind]! : [],
+  const [only, ...others] = properties.flatMap(({ headlines: propertyHeadlines = {} }) =>
+    Object.hasOwn(propertyHeadlines, kind) ? propertyHeadlines[kind]! : [],
   );
   if (only !== undefined && others.every(({ name }) => name === only.name)) return only;
   return { name: capitalize(kind.replaceAll('-', ' ')) };
@@ -91,11 +91,11 @@ export function violationKindOfAnomaly(
 ): ViolationKind {
   if (steps.some(({ kind, predicate }) => kind === 'rw' && predicate)) return phantom;
   const kinds = steps.map(({ kind }) => kind);
-  const missed = kinds.filter((kind) => kind === 'rw').length;
-  if (base === 'G2' && !(kinds.length === 2 && missed === 2)) {
+  const antiDependencies = kinds.filter((kind) => kind === 'rw').length;
+  if (base === 'G2' && !(kinds.length === 2 && antiDependencies === 2)) {
     return { ...anomalies.G2!, name: 'Serializability violation' };
   }
-  if (base === 'G-nonadjacent' && !(kinds.length === 4 && missed === 2 && kinds.includes('wr'))) {
+  if (base === 'G-nonadjacent' && !(kinds.length === 4 && antiDependencies === 2 && kinds.includes('wr'))) {
     return { ...anomalies['G-nonadjacent']!, name: 'Readers disagree on write order' };
   }
   if (Object.hasOwn(anomalies, base)) return anomalies[base]!;

@@ -39,8 +39,8 @@ const isOutage = (outage: unknown): outage is Outage =>
   isRecord(outage) && typeof outage.from === 'number' && typeof outage.to === 'number';
 
 function describeOutage({ from, to, durationNs }: Outage, lines: Lines): Markup {
-  const lasted = durationNs === undefined ? 'ran' : `lasted ${displayMs(durationNs / 1e6)},`;
-  return markup`<p>The longest outage (no successful op) ${lasted} from line ${lineText(from, lines)} to line ${lineText(to, lines)}.</p>`;
+  const durationText = durationNs === undefined ? 'ran' : `lasted ${displayMs(durationNs / 1e6)},`;
+  return markup`<p>The longest outage (no successful op) ${durationText} from line ${lineText(from, lines)} to line ${lineText(to, lines)}.</p>`;
 }
 
 /** Renders a stacked bar of ok, info, and fail. */

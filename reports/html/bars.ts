@@ -28,7 +28,7 @@ export interface Bars {
 
 const charWidth = 7.3;
 const gap = 16;
-const longestLabel = 30;
+const labelLengthMax = 30;
 
 /** With more processes than this, those whose lifetimes do not overlap share a lane. */
 const dedicatedLanesMax = 16;
@@ -38,21 +38,21 @@ const dedicatedLanesMax = 16;
  * @param spaceAfter The minimum space after an entry, by history index.
  */
 export function placeBars(spans: readonly Span[], spaceAfter: ReadonlyMap<number, number> = new Map()): Bars {
-  const labels = spans.map((span) => truncate(describeSpan(span), longestLabel));
+  const labels = spans.map((span) => truncate(describeSpan(span), labelLengthMax));
   const lines = linesOfSpans(spans);
   const xs = placeLines(spans, labels, lines, spaceAfter);
   const starts = spans.map(({ index }, i) => xs.get(index)! + labelWidth(labels[i]!));
   const width = Math.max(200, ...xs.values(), ...starts) + gap;
   const { laneOf, lanes } = placeLanes(spans);
-  const following: number[] = [];
+  const nextBarX: number[] = [];
   const bars: Bar[] = [];
   for (let i = spans.length - 1; i >= 0; i--) {
     const span = spans[i]!;
     const lane = laneOf.get(span.process)!;
     const x = xs.get(span.index)!;
-    const next = following[lane] ?? width;
+    const next = nextBarX[lane] ?? width;
     const end = span.completion === undefined ? next : xs.get(span.completion)!;
-    following[lane] = x;
+    nextBarX[lane] = x;
     bars.push({ span, label: labels[i]!, lane, x, width: Math.max(8, end - x), open: span.type === 'info', next });
   }
   bars.reverse();
@@ -86,11 +86,11 @@ function placeLanes(spans: readonly Span[]): { laneOf: ReadonlyMap<number, numbe
     const lifetime = lifetimes.get(process) ?? { first: index, last: index };
     lifetimes.set(process, { first: lifetime.first, last: Math.max(lifetime.last, completion ?? index) });
   }
-  const shared = lifetimes.size > dedicatedLanesMax;
+  const sharesLanes = lifetimes.size > dedicatedLanesMax;
   const lanes: { last: number; processes: number[] }[] = [];
   const laneOf = new Map<number, number>();
   for (const [process, { first, last }] of lifetimes) {
-    let lane = shared ? lanes.findIndex((one) => one.last < first) : -1;
+    let lane = sharesLanes ? lanes.findIndex((one) => one.last < first) : -1;
     if (lane < 0) lane = lanes.push({ last, processes: [] }) - 1;
     lanes[lane]!.last = last;
     lanes[lane]!.processes.push(process);

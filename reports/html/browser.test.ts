@@ -418,7 +418,7 @@ describe.skipIf(whyNoBrowser !== undefined)('in a browser', () => {
         ...run,
         state,
         name: `${run.series}/${state}`,
-        why: '',
+        reason: '',
         invoke: 9,
         ok: 8,
         p99Ns: 1e6,

@@ -35,7 +35,7 @@ export const drawingFrame = (name: string, title: string): Markup =>
   markup`<div class="drawing" id="${drawingId(name)}"><div class="tools"></div><div class="frame" tabindex="0" role="group" aria-label="${title}" aria-describedby="help"><p class="hint">This drawing requires JavaScript.</p></div><p class="said" aria-live="polite"></p></div>${drawingHint}`;
 
 /** Whether the drawing's dead end already conveys the only final configuration. */
-const isDrawnWhole = ({ configurations, paths = [] }: KeyFailure): boolean =>
+const isCoveredByDrawing = ({ configurations, paths = [] }: KeyFailure): boolean =>
   configurations.length === 1 && paths[0]?.dies.why === configurations[0]?.whyDead;
 
 function configurations({ configurations, basis }: KeyFailure): Part {
@@ -51,7 +51,7 @@ function configurations({ configurations, basis }: KeyFailure): Part {
   return markup`<h4>${title}</h4><ul class="configurations">${rows}</ul>`;
 }
 
-const bases = {
+const basisHints = {
   history: 'These orders cover the whole history up to this point.',
   window: 'These orders start at the highlighted window and assume nothing about earlier ops.',
   core: 'These orders cover only the conflicting ops.',
@@ -75,7 +75,7 @@ function renderCounterexample(
 ): Markup {
   const conflict = annotate(spansOf(backdrop.lines, conflictOf(failure)), { impossible: failure.completion });
   const id = `violation-${name}`;
-  const around = 'Surrounding ops and the longest valid orders';
+  const drawingTitle = 'Surrounding ops and the longest valid orders';
   return markup`<article aria-labelledby="${id}"><h3 id="${id}">${title}</h3><ol class="story">${explanationItems(explanationOf(failure).map(displayText))}</ol>${
     between.length === 0
       ? null
@@ -83,10 +83,10 @@ function renderCounterexample(
   }${conflict.length === 0 ? null : markup`<h4>Conflicting ops</h4>${renderOps(conflict, backdrop)}`}${
     drawn === undefined
       ? null
-      : markup`<h4>${around}</h4>${drawingFrame(name, around)}<p class="hint">${bases[failure.basis] ?? bases.history}${
+      : markup`<h4>${drawingTitle}</h4>${drawingFrame(name, drawingTitle)}<p class="hint">${basisHints[failure.basis] ?? basisHints.history}${
           drawn.leftOut > 0
             ? ` The drawing is limited to ${displayCount(1000)} ops and omits ${displayCount(drawn.leftOut)} more.`
             : ''
         }</p>`
-  }${drawn !== undefined && isDrawnWhole(failure) ? markup`<noscript>${configurations(failure)}</noscript>` : configurations(failure)}</article>`;
+  }${drawn !== undefined && isCoveredByDrawing(failure) ? markup`<noscript>${configurations(failure)}</noscript>` : configurations(failure)}</article>`;
 }

@@ -22,36 +22,36 @@ export const coverageView = (results: Results, timeline: Timeline): Pane => ({
   ],
 });
 
-const spaced = (name: string): string => name.replaceAll('-', ' ');
+const withSpaces = (name: string): string => name.replaceAll('-', ' ');
 
 function exercised(results: Results, { concurrency, nodes }: Timeline): Part {
   const { tested, faults, coveragePoints, warnings = [], checkers, stats, load } = results;
   if (tested === undefined) return null;
   const hasFaults = Object.values(faults).some((count) => count > 0);
-  const done = [
+  const exercisedItems = [
     `${plural(stats.ok, 'successful op')} from ${plural(concurrency, 'client')} on ${plural(nodes.length, 'node')}`,
     ...(hasFaults ? [describeFaults(faults)] : []),
     ...Object.keys(coveragePoints)
       .filter((name) => (coveragePoints[name] ?? 0) > 0 && !tested.coveragePointsNotReached.includes(name))
-      .map(spaced),
+      .map(withSpaces),
   ];
-  const left = [
+  const unexercisedItems = [
     ...warnings,
     ...Object.keys(checkers).flatMap((name) => (checkers[name]?.valid === 'unknown' ? [`${name}: undecided`] : [])),
     ...(hasFaults ? [] : ['faults of any kind']),
-    ...tested.coveragePointsNotReached.map(spaced),
+    ...tested.coveragePointsNotReached.map(withSpaces),
   ];
-  const list = (look: string, items: readonly string[]): Markup =>
-    markup`<ul class="tags ${look}">${items.map((item) => markup`<li>${displayText(item)}</li>`)}</ul>`;
+  const list = (style: string, items: readonly string[]): Markup =>
+    markup`<ul class="tags ${style}">${items.map((item) => markup`<li>${displayText(item)}</li>`)}</ul>`;
   const cost = describeCost(results);
   return section(
     'exercised',
     'Coverage',
     markup`<p>${asSentence(describeCoverage(results))}${cost === '' ? null : ` Cost: ${cost}.`}${load === undefined ? null : ` Load: ${describeLoad(load)}.`}</p><h3>Not exercised, so not covered by the verdict</h3>${
-      left.length === 0
+      unexercisedItems.length === 0
         ? markup`<p>Nothing: the run reached all of the target's coverage points.</p>`
-        : list('missed', left)
-    }<h3>Exercised in this run</h3>${list('reached', done)}`,
+        : list('missed', unexercisedItems)
+    }<h3>Exercised in this run</h3>${list('reached', exercisedItems)}`,
   );
 }
 
@@ -87,7 +87,7 @@ function messageTypes({ messages }: Results): Part {
 }
 
 function coveragePoints({ coveragePoints }: Results): Part {
-  const rows = Object.entries(coveragePoints).map(([name, count]) => [spaced(name), displayCount(count)]);
+  const rows = Object.entries(coveragePoints).map(([name, count]) => [withSpaces(name), displayCount(count)]);
   return rows.length === 0
     ? null
     : section('marks', 'Coverage points', table('Coverage points', ['Coverage point', 'Count'], rows, 1));

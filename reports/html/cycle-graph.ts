@@ -16,8 +16,8 @@ export const drawnTransactionsMax = 60;
 const microOpsMax = 4;
 const microOpsMaxOfMany = 2;
 const manyTransactions = 12;
-const longestLine = 34;
-const longestLabel = 22;
+const lineLengthMax = 34;
+const labelLengthMax = 22;
 
 const letterWidth = 7.3;
 const lineHeight = 17;
@@ -57,13 +57,15 @@ export function renderCycle(
   spans: ReadonlyMap<number, Span>,
   lines: Lines,
 ): Markup {
-  const nodes = steps.map((step, place) => nodeOf(place, step, steps.at(place - 1)!, spans, lines, steps.length));
+  const nodes = steps.map((step, position) =>
+    nodeOf(position, step, steps.at(position - 1)!, spans, lines, steps.length),
+  );
   const graph = draw(id, anomaly, steps, nodes);
   return markup`${scrollable(`${anomaly} cycle`, graph)}${legend(steps)}`;
 }
 
 function nodeOf(
-  place: number,
+  position: number,
   next: StepEvidence,
   last: StepEvidence,
   spans: ReadonlyMap<number, Span>,
@@ -71,34 +73,34 @@ function nodeOf(
   transactions: number,
 ): Node {
   const span = spans.get(next.from);
-  const title = `T${place + 1}`;
-  if (span === undefined) return sized([title]);
+  const title = `T${position + 1}`;
+  if (span === undefined) return nodeWithSize([title]);
   const keys = new Set([next, last].flatMap(({ key }) => (key === undefined ? [] : [keyText(key)])));
   const all = microOpsOf(span);
-  const most = transactions > manyTransactions ? microOpsMaxOfMany : microOpsMax;
+  const shownMax = transactions > manyTransactions ? microOpsMaxOfMany : microOpsMax;
   const isRelevant = all.map(({ key }) => key !== undefined && keys.has(key));
   const relevant = all.filter((_, i) => isRelevant[i]).length;
-  let others = Math.max(0, most - relevant);
-  let slotsLeft = most;
+  let others = Math.max(0, shownMax - relevant);
+  let slotsLeft = shownMax;
   const shown = all.filter((_, i) => (isRelevant[i] ? slotsLeft-- > 0 : others-- > 0));
   const left = all.length - shown.length;
-  return sized([
+  return nodeWithSize([
     `${title}  process ${span.process}, line ${lineText(span.index, lines)}`,
-    ...shown.map(({ text }) => truncate(text, longestLine)),
+    ...shown.map(({ text }) => truncate(text, lineLengthMax)),
     ...(left > 0 ? [`… and ${left} more`] : []),
   ]);
 }
 
-const sized = (lines: readonly string[]): Node => ({
+const nodeWithSize = (lines: readonly string[]): Node => ({
   lines,
   width: Math.max(...lines.map((line) => line.length)) * letterWidth + 2 * padding,
   height: lines.length * lineHeight + padding,
 });
 
 function labelOf({ kind, key, restsOn }: StepEvidence): string {
-  const about = key === undefined ? '' : ` ${truncate(displayJson(key), longestLabel)}`;
-  const by = restsOn === undefined ? '' : ` (${orderNames[restsOn]})`;
-  return `${kinds[kind].name}${about}${by}`;
+  const keyLabel = key === undefined ? '' : ` ${truncate(displayJson(key), labelLengthMax)}`;
+  const orderLabel = restsOn === undefined ? '' : ` (${orderNames[restsOn]})`;
+  return `${kinds[kind].name}${keyLabel}${orderLabel}`;
 }
 
 const labelWidthOf = (step: StepEvidence): number => labelOf(step).length * letterWidth + 10;
@@ -123,8 +125,8 @@ function drawNode({ lines }: Node, { x: left, y: top, width, height }: Box): Mar
 }
 
 function drawEdge(step: StepEvidence, { x, fromY, toY }: Arrow): Markup {
-  const at = (back: number, aside: number): string =>
-    `${round(x + aside)} ${round(toY - Math.sign(toY - fromY) * back)}`;
+  const at = (distanceBack: number, sideOffset: number): string =>
+    `${round(x + sideOffset)} ${round(toY - Math.sign(toY - fromY) * distanceBack)}`;
   // End the line inside the arrowhead so that it does not blunt the tip.
   const path = `M${round(x)} ${round(fromY)}L${at(arrowLength - 2, 0)}`;
   const label = { x, y: (fromY + toY) / 2 };
@@ -136,11 +138,11 @@ function drawEdge(step: StepEvidence, { x, fromY, toY }: Arrow): Markup {
 
 function legend(steps: readonly StepEvidence[]): Markup {
   const shown = (Object.keys(kinds) as StepKind[]).filter((kind) => steps.some((step) => step.kind === kind));
-  const rests = (['process', 'realtime'] as const).filter((order) => steps.some(({ restsOn }) => restsOn === order));
+  const orders = (['process', 'realtime'] as const).filter((order) => steps.some(({ restsOn }) => restsOn === order));
   return markup`<ul class="edges">${shown.map(
     (kind) =>
       markup`<li><svg class="graph" width="34" height="10" viewBox="0 0 34 10" aria-hidden="true"><g class="edge ${kind}"><path d="M0 5H27"/><polygon points="34 5 25 1 25 9"/></g></svg><b>${kinds[kind].name}</b> ${kinds[kind].meaning}</li>`,
-  )}${rests.map(
+  )}${orders.map(
     (order) =>
       markup`<li><b>(${orderNames[order]})</b> this edge holds only if ${order === 'process' ? 'process' : 'real-time'} order is required</li>`,
   )}</ul>`;

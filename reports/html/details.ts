@@ -28,7 +28,7 @@ import { type Backdrop, renderOps } from './evidence-picture.ts';
 import { renderWindows } from './latency-charts.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { classOf, explanationItems, omissionHint, table, truncationHint, wordOf } from './page.ts';
-import { counted, facts as factList, panes } from './shell.ts';
+import { facts as factList, panes, withCount } from './shell.ts';
 
 /** Limits on the size of the output. */
 const factsMax = 40;
@@ -39,8 +39,8 @@ const columnsMax = 10;
 const kindsMax = 12;
 const findingsMax = 10;
 const keysMax = 6;
-const longestElement = 40;
-const longestText = 300;
+const elementLengthMax = 40;
+const textLengthMax = 300;
 
 /** Fields that have their own rendering. */
 const specialFields: ReadonlySet<string> = new Set([
@@ -92,22 +92,22 @@ function factsOf(verdict: Verdict, lines: Lines): [string, Part][] {
     if (specialFields.has(name) || field === undefined) continue;
     if (isScalar(field)) {
       const base = name.replace(/Count$/, '');
-      const listed = verdict[base];
+      const listField = verdict[base];
       const text = scalarText(name, field, lines);
-      const hasList = isListOfScalars(listed) && listed.length > 0;
+      const hasList = isListOfScalars(listField) && listField.length > 0;
       facts.push([
         labelOf(hasList ? base : name),
-        hasList ? [text, ': ', listText(base, listed, lines, Number(field))] : text,
+        hasList ? [text, ': ', listText(base, listField, lines, Number(field))] : text,
       ]);
     } else if (isListOfScalars(field) && field.length > 0 && !isScalar(verdict[`${name}Count`])) {
       facts.push([labelOf(name), listText(name, field, lines)]);
-    } else if (isShort(field)) facts.push([labelOf(name), cellText(name, field, lines)]);
+    } else if (isShortRecord(field)) facts.push([labelOf(name), cellText(name, field, lines)]);
   }
   return facts;
 }
 
 /** Whether a field is a record of scalars that fits on one line. */
-const isShort = (field: unknown): field is Fields =>
+const isShortRecord = (field: unknown): field is Fields =>
   isRecord(field) &&
   !isQuantiles(field) &&
   Object.keys(field).length > 0 &&
@@ -117,7 +117,7 @@ const isShort = (field: unknown): field is Fields =>
 function renderFacts(facts: readonly [string, Part][]): Part {
   if (facts.length === 0) return null;
   const shown = facts.slice(0, factsMax);
-  const labeled = shown.map(([name, text]) => [truncate(displayText(name), 2 * longestElement), text] as const);
+  const labeled = shown.map(([name, text]) => [truncate(displayText(name), 2 * elementLengthMax), text] as const);
   return [factList(labeled), omissionHint(facts.length - shown.length, 'field')];
 }
 
@@ -127,8 +127,8 @@ function listText(name: string, list: readonly Scalar[], lines: Lines, total = l
   const shown = list
     .slice(0, elementsMax)
     .map((element) => (isLines ? scalarText('lines', element, lines) : plainText(element)));
-  const left = total - shown.length;
-  return markup`<code>${shown.join(', ')}</code>${left > 0 ? ` and ${displayCount(left)} more` : null}`;
+  const omitted = total - shown.length;
+  return markup`<code>${shown.join(', ')}</code>${omitted > 0 ? ` and ${displayCount(omitted)} more` : null}`;
 }
 
 /** Renders all quantile fields in one table. */
@@ -149,13 +149,13 @@ const isQuantiles = (field: unknown): field is Quantiles =>
 
 /** Renders a list of records, or a large or nested record, as a table. Returns null for other fields. */
 function renderField(name: string, field: unknown, lines: Lines): Part {
-  if (field === null || typeof field !== 'object' || isQuantiles(field) || isShort(field)) return null;
+  if (field === null || typeof field !== 'object' || isQuantiles(field) || isShortRecord(field)) return null;
   if (Array.isArray(field) && (field.length === 0 || isListOfScalars(field))) return null;
   const rows: [string | null, unknown][] = Array.isArray(field)
     ? field.map((row) => [null, row])
     : Object.entries(field).map(([key, row]) => [key, row]);
   if (rows.length === 0) return null;
-  const title = truncate(displayText(capitalize(labelOf(name))), longestElement);
+  const title = truncate(displayText(capitalize(labelOf(name))), elementLengthMax);
   const shown = rows.slice(0, rowsMax);
   const isNamed = !Array.isArray(field);
   const fields = new Set(shown.flatMap(([, row]) => (isRecord(row) ? Object.keys(row) : [''])));
@@ -168,13 +168,13 @@ function renderField(name: string, field: unknown, lines: Lines): Part {
   const head = [
     isNamed ? 'Name' : '#',
     ...columns.map((column) =>
-      column === '' ? 'Value' : truncate(displayText(capitalize(labelOf(column))), longestElement),
+      column === '' ? 'Value' : truncate(displayText(capitalize(labelOf(column))), elementLengthMax),
     ),
   ];
   return markup`<h3>${title}</h3>${table(
     title,
     head,
-    shown.map(([key, row], i) => [key === null ? i + 1 : truncate(displayText(key), longestElement), ...cells(row)]),
+    shown.map(([key, row], i) => [key === null ? i + 1 : truncate(displayText(key), elementLengthMax), ...cells(row)]),
   )}${truncationHint(shown.length, rows.length)}${omissionHint(fields.size - columns.length, 'column')}`;
 }
 
@@ -185,35 +185,35 @@ function cellText(name: string, field: unknown, lines: Lines): Part {
   }
   if (isListOfScalars(field)) return listText(name, field, lines);
   if (!isRecord(field)) return markup`<code>${plainText(field)}</code>`;
-  const told = Object.entries(field)
+  const validFindings = Object.entries(field)
     .slice(0, columnsMax)
     .map(([part, value]) => `${labelOf(part)} ${isScalar(value) ? scalarText(part, value, lines) : plainText(value)}`);
-  return truncate(displayText(told.join(', ')), longestText);
+  return truncate(displayText(validFindings.join(', ')), textLengthMax);
 }
 
 /** Renders a pane for each kind of finding. The kinds that the verdict's reason counts as violations come first. */
 function renderFindings(id: string, verdict: Verdict, backdrop: Backdrop): Part {
-  const told = (Array.isArray(verdict.findings) ? verdict.findings : []).filter(
+  const validFindings = (Array.isArray(verdict.findings) ? verdict.findings : []).filter(
     (finding): finding is Fields => isRecord(finding) && typeof finding.sentence === 'string',
   );
-  if (told.length === 0) return null;
+  if (validFindings.length === 0) return null;
   const reason = verdict.valid === false && typeof verdict.reason === 'string' ? verdict.reason : '';
   const counts = /^(?:[\w-]+ \(\d+\)(?:, )?)+/.exec(reason)?.[0].matchAll(/([\w-]+) \((\d+)\)/g) ?? [];
-  const wrong = new Map([...counts].map(([, kind, count]) => [kind!, Number(count)]));
-  const groups = groupBy(told, ({ kind }) => (typeof kind === 'string' ? kind : ''));
-  const kinds = [...new Set([...wrong.keys(), ...groups.keys()])].filter((kind) => groups.has(kind));
+  const violationCounts = new Map([...counts].map(([, kind, count]) => [kind!, Number(count)]));
+  const groups = groupBy(validFindings, ({ kind }) => (typeof kind === 'string' ? kind : ''));
+  const kinds = [...new Set([...violationCounts.keys(), ...groups.keys()])].filter((kind) => groups.has(kind));
   const shown = kinds.slice(0, kindsMax).map((kind, i) => {
     const findings = groups.get(kind)!;
-    const name = displayText(truncate(kind, longestElement));
-    const isWrong = wrong.has(kind) || (wrong.size === 0 && verdict.valid === false);
-    const total = wrong.get(kind) ?? findings.length;
+    const name = displayText(truncate(kind, elementLengthMax));
+    const isViolation = violationCounts.has(kind) || (violationCounts.size === 0 && verdict.valid === false);
+    const total = violationCounts.get(kind) ?? findings.length;
     return {
       id: `${id}-kind-${i + 1}`,
-      label: counted(name, isWrong ? displayCount(total) : 'note'),
+      label: withCount(name, isViolation ? displayCount(total) : 'note'),
       content: [
-        markup`<h3>${name}${isWrong ? null : ' (not a violation by itself)'}</h3>`,
-        isWrong ? renderFirst(findings[0]!, verdict, backdrop) : null,
-        isWrong && total === 1 ? null : findingList(findings, total, backdrop.lines),
+        markup`<h3>${name}${isViolation ? null : ' (not a violation by itself)'}</h3>`,
+        isViolation ? renderFirst(findings[0]!, verdict, backdrop) : null,
+        isViolation && total === 1 ? null : findingList(findings, total, backdrop.lines),
         renderTrace(findings.find(hasTrace), backdrop.lines),
       ],
     };
@@ -221,7 +221,7 @@ function renderFindings(id: string, verdict: Verdict, backdrop: Backdrop): Part 
   return [panes(`Kinds of ${id}`, 'row', shown), omissionHint(kinds.length - kindsMax, 'kind')];
 }
 
-const sentenceOf = ({ sentence }: Fields): string => truncate(displayText(String(sentence)), 2 * longestText);
+const sentenceOf = ({ sentence }: Fields): string => truncate(displayText(String(sentence)), 2 * textLengthMax);
 
 function renderFirst(finding: Fields, verdict: Verdict, backdrop: Backdrop): Markup {
   const { kind, lines, focus } = finding as Partial<Finding>;
@@ -244,7 +244,7 @@ function findingList(findings: readonly Fields[], total: number, lines: Lines): 
 function renderTrace(finding: Fields | undefined, lines: Lines): Part {
   if (finding === undefined) return null;
   const sentences = traceOfFinding(finding as unknown as Finding, lines);
-  return markup`<h3>Trace: ${displayText(truncate(String(finding.kind), longestElement))}</h3><ol class="story">${explanationItems(sentences.map((sentence) => truncate(displayText(sentence), 2 * longestText)))}</ol>`;
+  return markup`<h3>Trace: ${displayText(truncate(String(finding.kind), elementLengthMax))}</h3><ol class="story">${explanationItems(sentences.map((sentence) => truncate(displayText(sentence), 2 * textLengthMax)))}</ol>`;
 }
 
 function renderKeys(id: string, results: readonly unknown[], backdrop: Backdrop): Markup {
@@ -253,10 +253,10 @@ function renderKeys(id: string, results: readonly unknown[], backdrop: Backdrop)
       isRecord(result) && isRecord(result.verdict),
   );
   const shown = keyed.slice(0, keysMax).map(({ key, verdict }, i) => {
-    const known = typeof verdict.valid === 'boolean' ? (`${verdict.valid}` as const) : 'unknown';
+    const validity = typeof verdict.valid === 'boolean' ? (`${verdict.valid}` as const) : 'unknown';
     const reason = typeof verdict.reason === 'string' ? verdict.reason : '';
-    return markup`<details${i === 0 ? markup` open` : null}><summary>Key ${displayJson(key)}: <span class="verdict ${classOf[known]}">${wordOf[known].toLowerCase()}</span></summary>${
-      reason === '' ? null : markup`<p>${truncate(displayText(reason), longestText)}</p>`
+    return markup`<details${i === 0 ? markup` open` : null}><summary>Key ${displayJson(key)}: <span class="verdict ${classOf[validity]}">${wordOf[validity].toLowerCase()}</span></summary>${
+      reason === '' ? null : markup`<p>${truncate(displayText(reason), textLengthMax)}</p>`
     }${renderDetails(`${id}-${i + 1}`, { ...verdict, results: undefined }, backdrop)}</details>`;
   });
   return markup`${shown}${omissionHint(keyed.length - shown.length, 'key')}`;
@@ -266,7 +266,7 @@ const isListOfScalars = (field: unknown): field is readonly Scalar[] => Array.is
 
 function plainText(field: unknown): string {
   try {
-    return displayJson(fromJson(field) as Json, 2 * longestElement);
+    return displayJson(fromJson(field) as Json, 2 * elementLengthMax);
   } catch {
     return '…';
   }

@@ -35,7 +35,7 @@ export interface DrawnOp {
   /** The tooltip, which may have several lines. */
   readonly details: string;
   /** Whether the explanation mentions this op. */
-  readonly told: boolean;
+  readonly isConflicting: boolean;
   readonly impossible: boolean;
 }
 

@@ -40,7 +40,7 @@ interface Order {
 }
 
 /** The specification of one drawing. */
-export interface Subject {
+export interface DrawingSpec {
   readonly id: string;
   readonly key: Value;
   /** Whether to include ops on all keys. */
@@ -50,12 +50,12 @@ export interface Subject {
   readonly to: number;
   readonly window: { readonly from: number; readonly to: number } | null;
   /** The invocation indexes of ops to include even outside the range, most important first. */
-  readonly wanted: readonly number[];
+  readonly requiredOps: readonly number[];
   readonly conflictingOps: ReadonlySet<number>;
   readonly orders: readonly Order[];
   /** The history index of the impossible completion, or -1. */
   readonly impossible: number;
-  readonly why: string;
+  readonly contradiction: string;
 }
 
 /** A drawing and the number of ops that did not fit in it. */
@@ -65,7 +65,7 @@ export interface Drawn {
 }
 
 /** Specifies the drawing of a counterexample. Evidence stored by earlier versions has no `window` or `paths`. */
-export function subjectOf(id: string, lines: Lines, failure: KeyFailure): Subject {
+export function subjectOf(id: string, lines: Lines, failure: KeyFailure): DrawingSpec {
   const conflictingOps = new Set(failure.conflict ?? failure.minimal);
   const everyKey = failure.key === null && [...conflictingOps].some((line) => lines.op(line).key !== undefined);
   const paths = failure.paths ?? [];
@@ -79,10 +79,10 @@ export function subjectOf(id: string, lines: Lines, failure: KeyFailure): Subjec
     id,
     key: failure.key,
     everyKey,
-    from: contextBefore(lines, ofKey(failure.key, everyKey), window.from),
+    from: contextBefore(lines, keyMatcher(failure.key, everyKey), window.from),
     to: window.to,
     window,
-    wanted: [
+    requiredOps: [
       ...conflictingOps,
       ...(paths[0] === undefined ? [] : [paths[0].dies.op]),
       ...orders.flatMap(opsOf),
@@ -91,14 +91,14 @@ export function subjectOf(id: string, lines: Lines, failure: KeyFailure): Subjec
     conflictingOps,
     orders,
     impossible: failure.completion,
-    why: explanationOf(failure).at(-1) ?? '',
+    contradiction: explanationOf(failure).at(-1) ?? '',
   };
 }
 
 const opsOf = ({ steps }: Order): number[] => steps.map(({ op }) => op).reverse();
 
 /** Specifies the drawing of a linearization, truncated to its first `drawnMax` ops. */
-export function subjectOfOrder(id: string, { key, order, states }: Linearization): Subject {
+export function subjectOfOrder(id: string, { key, order, states }: Linearization): DrawingSpec {
   const steps = order.slice(0, drawnMax).map((op, index) => ({ op, state: states[index] ?? '' }));
   return {
     id,
@@ -107,11 +107,11 @@ export function subjectOfOrder(id: string, { key, order, states }: Linearization
     from: 0,
     to: -1,
     window: null,
-    wanted: steps.map(({ op }) => op),
+    requiredOps: steps.map(({ op }) => op),
     conflictingOps: new Set(),
     orders: [{ skipped: 0, start: '', steps, end: null }],
     impossible: -1,
-    why: '',
+    contradiction: '',
   };
 }
 
@@ -127,46 +127,46 @@ function contextBefore(lines: Lines, isOfKey: (op: Op) => boolean, line: number)
   return from;
 }
 
-function ofKey(key: Value, everyKey: boolean): (op: Op) => boolean {
+function keyMatcher(key: Value, everyKey: boolean): (op: Op) => boolean {
   const text = valueKey(key);
   return (op) => everyKey || (op.key === undefined ? key === null : op.key === key || valueKey(op.key) === text);
 }
 
 /** Lays out all drawings of a history in one pass over it. `faults` covers the whole history. */
-function drawAll(lines: Lines, subjects: readonly Subject[], faults: readonly FaultWindow[]): Drawn[] {
-  const matchers = subjects.map(({ key, everyKey, from, to, wanted }) => {
-    const isOfKey = ofKey(key, everyKey);
-    const set = new Set(wanted.slice(0, drawnMax));
+function drawAll(lines: Lines, specs: readonly DrawingSpec[], faults: readonly FaultWindow[]): Drawn[] {
+  const matchers = specs.map(({ key, everyKey, from, to, requiredOps }) => {
+    const isOfKey = keyMatcher(key, everyKey);
+    const set = new Set(requiredOps.slice(0, drawnMax));
     return (op: Op): boolean => set.has(op.index) || (from <= op.index && op.index <= to && isOfKey(op));
   });
-  const spans = subjects.length === 0 ? [] : readSpans(lines, (op) => matchers.some((matches) => matches(op)));
+  const spans = specs.length === 0 ? [] : readSpans(lines, (op) => matchers.some((matches) => matches(op)));
   const asOp = (span: Span): Op => ({ ...span, time: span.startNs, type: 'invoke', value: span.input });
-  return subjects.map((subject, i) => {
+  return specs.map((spec, i) => {
     const all = spans.filter((span) => matchers[i]!(asOp(span)));
-    return draw(lines, subject, all, faults);
+    return draw(lines, spec, all, faults);
   });
 }
 
-function draw(lines: Lines, subject: Subject, all: readonly Span[], faults: readonly FaultWindow[]): Drawn {
-  const ranks = new Map(subject.wanted.slice(0, drawnMax).map((line, rank) => [line, rank]));
-  const rankOf = ({ index }: Span): number => ranks.get(index) ?? ranks.size + (subject.to - index);
+function draw(lines: Lines, spec: DrawingSpec, all: readonly Span[], faults: readonly FaultWindow[]): Drawn {
+  const ranks = new Map(spec.requiredOps.slice(0, drawnMax).map((line, rank) => [line, rank]));
+  const rankOf = ({ index }: Span): number => ranks.get(index) ?? ranks.size + (spec.to - index);
   const spans = [...all]
     .sort((a, b) => rankOf(a) - rankOf(b))
     .slice(0, drawnMax)
     .sort((a, b) => a.index - b.index);
-  const placeOf = new Map(spans.map(({ index }, place) => [index, place]));
+  const opIndexOf = new Map(spans.map(({ index }, place) => [index, place]));
   const eventLines = linesOfSpans(spans);
-  const slots = subject.orders.map(({ steps }) => slotsOf(steps, eventLines, placeOf));
-  const placed = placeBars(spans, spaceNeeded(slots, eventLines));
-  const from = spans.find(({ index }) => index >= subject.from)?.index;
+  const slots = spec.orders.map(({ steps }) => slotsOf(steps, eventLines, opIndexOf));
+  const layout = placeBars(spans, spaceNeeded(slots, eventLines));
+  const from = spans.find(({ index }) => index >= spec.from)?.index;
   const [first, last] = [eventLines[0] ?? 0, eventLines.at(-1) ?? 0];
   return {
     leftOut: all.length - spans.length,
     drawing: {
-      id: subject.id,
-      width: round(placed.width),
-      lanes: placed.lanes,
-      ops: placed.bars.map(
+      id: spec.id,
+      width: round(layout.width),
+      lanes: layout.lanes,
+      ops: layout.bars.map(
         ({ span, lane, x, width, next, label }): DrawnOp => ({
           line: span.index,
           lane,
@@ -175,31 +175,31 @@ function draw(lines: Lines, subject: Subject, all: readonly Span[], faults: read
           next: round(next),
           type: span.type,
           label,
-          details: detailsOf(span, lines, subject),
-          told: subject.conflictingOps.has(span.index),
-          impossible: span.completion === subject.impossible,
+          details: detailsOf(span, lines, spec),
+          isConflicting: spec.conflictingOps.has(span.index),
+          impossible: span.completion === spec.impossible,
         }),
       ),
-      times: timesOf(placed),
+      times: timesOf(layout),
       faults: faults
         .filter((fault) => fault.from <= last && fault.to >= first)
         .map(({ f, label, ...fault }) => ({
           color: faultColor(f),
           label,
-          from: fault.from < first ? 0 : round(placed.xOf(fault.from)),
-          to: round(placed.xOf(fault.to)),
+          from: fault.from < first ? 0 : round(layout.xOf(fault.from)),
+          to: round(layout.xOf(fault.to)),
         })),
       window:
-        subject.window === null
+        spec.window === null
           ? null
-          : { from: round(placed.xOf(subject.window.from)), to: round(placed.xOf(subject.window.to)) },
-      gaps: from !== undefined && from > first ? [round(placed.xOf(from))] : [],
-      orders: subject.orders.map(({ skipped, start, steps, end }, index): DrawnOrder => {
-        const firstDrawn = steps.findIndex(({ op }) => placeOf.has(op));
+          : { from: round(layout.xOf(spec.window.from)), to: round(layout.xOf(spec.window.to)) },
+      gaps: from !== undefined && from > first ? [round(layout.xOf(from))] : [],
+      orders: spec.orders.map(({ skipped, start, steps, end }, index): DrawnOrder => {
+        const firstDrawn = steps.findIndex(({ op }) => opIndexOf.has(op));
         return {
           skipped: skipped + steps.length - slots[index]!.length,
           start: firstDrawn <= 0 ? start : steps[firstDrawn - 1]!.state,
-          steps: pointsOf(slots[index]!, eventLines, placed),
+          steps: pointsOf(slots[index]!, eventLines, layout),
           end,
         };
       }),
@@ -215,10 +215,10 @@ interface Slot {
 }
 
 /** Places each step as early as possible: after the previous step and after its own invocation. Skips undrawn ops. */
-function slotsOf(steps: Order['steps'], lines: readonly number[], placeOf: ReadonlyMap<number, number>): Slot[] {
+function slotsOf(steps: Order['steps'], lines: readonly number[], opIndexOf: ReadonlyMap<number, number>): Slot[] {
   let line = lines[0] ?? 0;
   return steps.flatMap(({ op, state }) => {
-    const place = placeOf.get(op);
+    const place = opIndexOf.get(op);
     if (place === undefined) return [];
     line = Math.max(line, op);
     return [{ place, line, state }];
@@ -243,28 +243,28 @@ function spaceNeeded(orders: readonly (readonly Slot[])[], lines: readonly numbe
   return space;
 }
 
-function pointsOf(slots: readonly Slot[], lines: readonly number[], placed: Bars): DrawnOrder['steps'] {
+function pointsOf(slots: readonly Slot[], lines: readonly number[], layout: Bars): DrawnOrder['steps'] {
   const counts = countByLine(slots);
   const nextLine = new Map(lines.map((line, i) => [line, lines[i + 1]]));
-  const taken = new Map<number, number>();
+  const usedSlots = new Map<number, number>();
   return slots.map(({ place, line, state }) => {
-    const nth = (taken.get(line) ?? 0) + 1;
-    taken.set(line, nth);
-    const from = placed.xOf(line);
+    const nth = (usedSlots.get(line) ?? 0) + 1;
+    usedSlots.set(line, nth);
+    const from = layout.xOf(line);
     const next = nextLine.get(line);
-    const width = (next === undefined ? placed.width : placed.xOf(next)) - from;
+    const width = (next === undefined ? layout.width : layout.xOf(next)) - from;
     // Spread the points evenly, but keep them close together in a wide gap.
     const step = Math.min(width / (counts.get(line)! + 1), pointWidth * 2);
     return [place, round(from + step * nth), state] as const;
   });
 }
 
-function detailsOf(span: Span, lines: Lines, { impossible, why }: Subject): string {
+function detailsOf(span: Span, lines: Lines, { impossible, contradiction }: DrawingSpec): string {
   return [
     describeSpan(span),
     `process ${span.process}${span.node === undefined ? '' : ` on ${span.node}`}`,
     `${describeWhen(span, lines)}, ${describeOutcome(span)}`,
-    ...(span.completion === impossible ? [`No valid order explains this op. ${why}`] : []),
+    ...(span.completion === impossible ? [`No valid order explains this op. ${contradiction}`] : []),
   ].join('\n');
 }
 
@@ -273,14 +273,14 @@ function timesOf({ bars }: Bars): Drawing['times'] {
     { x, ns: span.startNs },
     ...(span.endNs === undefined ? [] : [{ x: x + width, ns: span.endNs }]),
   ]);
-  let free = 0;
+  let nextLabelX = 0;
   let last = '';
   return ends
     .sort((a, b) => a.x - b.x)
     .flatMap(({ x, ns }) => {
       const text = displayTime(ns);
-      if (x < free || text === last || !Number.isFinite(ns)) return [];
-      free = x + 84;
+      if (x < nextLabelX || text === last || !Number.isFinite(ns)) return [];
+      nextLabelX = x + 84;
       last = text;
       return [{ x: round(x), text }];
     });
@@ -295,8 +295,8 @@ export class DrawingBudget {
   #bytesLeft = bytesMax;
 
   /** Adds the subjects' drawings, and returns them. One that does not fit is undefined. */
-  draw({ lines, faults }: Backdrop, subjects: readonly Subject[]): (Drawn | undefined)[] {
-    return drawAll(lines, subjects, faults).map((drawn) => {
+  draw({ lines, faults }: Backdrop, specs: readonly DrawingSpec[]): (Drawn | undefined)[] {
+    return drawAll(lines, specs, faults).map((drawn) => {
       const bytes = Buffer.byteLength(JSON.stringify(drawn.drawing));
       if (bytes > this.#bytesLeft) return undefined;
       this.#bytesLeft -= bytes;

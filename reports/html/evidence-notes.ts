@@ -11,7 +11,7 @@ import type { Span } from '../explain/spans.ts';
 import { isRead } from '../explain/transaction-text.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 
-export interface Annotated {
+export interface AnnotatedOp {
   readonly span: Span;
   /** The request and its result. */
   readonly text: Part;
@@ -50,7 +50,7 @@ const neighbors = 2;
 const valueMax = 60;
 
 /** Annotates ops, which must be in order of invocation. If no single op is known to be wrong, all are marked. */
-export function annotate(spans: readonly Span[], reported: Reported): Annotated[] {
+export function annotate(spans: readonly Span[], reported: Reported): AnnotatedOp[] {
   const loss = lossKinds.test(reported.code ?? '') ? lossIn(spans) : undefined;
   const marks = marksOf(spans, reported, loss);
   const notes = spans.map((span) => noteOn(span, spans, reported, loss));
@@ -75,8 +75,8 @@ function marksOf(spans: readonly Span[], { code = '', focus }: Reported, loss: L
   }
   const seen = spans.flatMap(({ type, output }) => (type === 'ok' ? (elementsOf(output) ?? [output]) : []));
   const texts = seen.map((value) => displayValue(value));
-  const once = new Set<string>();
-  return { values: seen.filter((_, i) => once.has(texts[i]!) || !once.add(texts[i]!)).slice(0, elementsMax) };
+  const seenTexts = new Set<string>();
+  return { values: seen.filter((_, i) => seenTexts.has(texts[i]!) || !seenTexts.add(texts[i]!)).slice(0, elementsMax) };
 }
 
 function noteOn(span: Span, spans: readonly Span[], reported: Reported, loss: Loss | undefined): string | undefined {
@@ -100,7 +100,7 @@ interface Loss {
 function lossIn(spans: readonly Span[]): Loss | undefined {
   for (const { index, completion = index, type, f, input } of spans) {
     // A read that overlaps an acknowledged write need not see it.
-    const knownFrom = type === 'ok' ? completion : index;
+    const visibleFrom = type === 'ok' ? completion : index;
     const appends = microOpsIn(input).filter(([name]) => nameOf(name) === 'append');
     const isAddition = /^(add|enqueue|broadcast)$/.test(f);
     const writes = isAddition ? [{ value: input }] : appends.map(([, key, value]) => ({ key: keyOf(key), value }));
@@ -108,7 +108,7 @@ function lossIn(spans: readonly Span[]): Loss | undefined {
       const lacks = (read: Value): boolean =>
         read === null || elementsOf(read)?.every((element) => !valuesEqual(element, value)) === true;
       const readers = spans.filter(
-        (span) => span.index > knownFrom && span.type === 'ok' && readsOf(span, key).some(lacks),
+        (span) => span.index > visibleFrom && span.type === 'ok' && readsOf(span, key).some(lacks),
       );
       if (readers.length > 0) return { key, value, readers };
     }
@@ -199,18 +199,18 @@ const cell = (name: string, text: string, isMark: boolean): Markup =>
 const isMarked = (value: Value, { values }: Marks): boolean => values.some((one) => valuesEqual(one, value));
 
 function valueText(value: Value, marks: Marks): Part {
-  const plain = (one: Value): Part =>
+  const formatOne = (one: Value): Part =>
     isMarked(one, marks) ? markup`<mark>${displayValue(one, valueMax)}</mark>` : displayValue(one, valueMax);
-  if (isMarked(value, marks)) return plain(value);
+  if (isMarked(value, marks)) return formatOne(value);
   const elements = elementsOf(value);
   if (elements !== undefined) {
     const flags = elements.map((element) => isMarked(element, marks));
     if (!flags.includes(true)) flags[nearest(elements, marks.values[0])] = true;
     const count = elements.length > elementsMax ? ` (${plural(elements.length, 'element')})` : '';
-    return markup`[${spaced(excerpt(elements, flags, plain))}]${count}`;
+    return markup`[${spaced(excerpt(elements, flags, formatOne))}]${count}`;
   }
   const entries = entriesOf(value) ?? [];
-  if (entries.length === 0) return plain(value);
+  if (entries.length === 0) return formatOne(value);
   const flags = entries.map(([field, one]) => decisiveFields.has(keyOf(field)) || isMarked(one, marks));
   return spaced(
     excerpt(entries, flags, ([field, one], i) =>
@@ -230,13 +230,13 @@ function nearest(elements: readonly Value[], missing: Value | undefined): number
 function excerpt<Item>(
   items: readonly Item[],
   flags: readonly boolean[],
-  format: (item: Item, place: number) => Part,
+  format: (item: Item, position: number) => Part,
   around = neighbors,
 ): Part[] {
   if (items.length <= (elementsMax * around) / neighbors) return items.map(format);
   const flagged = flags.flatMap((flag, i) => (flag ? [i] : [])).slice(0, 3);
   const centers = flagged.length === 0 ? [around] : flagged;
-  const isShown = (place: number): boolean => centers.some((center) => Math.abs(center - place) <= around);
+  const isShown = (position: number): boolean => centers.some((center) => Math.abs(center - position) <= around);
   return items.flatMap((item, i) => (isShown(i) ? [format(item, i)] : i === 0 || isShown(i - 1) ? ['…'] : []));
 }
 

@@ -10,7 +10,7 @@ import { headlineOf } from '../explain/headline.ts';
 import { spansOf } from '../explain/spans.ts';
 import { bareBackdrop } from '../testing/sample.ts';
 import { annotate } from './evidence-notes.ts';
-import { renderMoment, renderOps } from './evidence-picture.ts';
+import { renderOps, renderRoles } from './evidence-picture.ts';
 import { markup } from './markup.ts';
 import { renderEvidence } from './summary.ts';
 
@@ -150,6 +150,6 @@ test('bars share a column only if they overlap in the history', () => {
 
 test('a violation without ops shows the roles up to its time', () => {
   const nodeChanges = ['n1', 'n2', 'n3'].map((node, i) => ({ time: i, node, role: node, term: 4, primary: true }));
-  const { text } = renderMoment(1, ['n2'], 'safety', { ...bareBackdrop(historyOf([])), nodeChanges });
+  const { text } = renderRoles(1, ['n2'], 'safety', { ...bareBackdrop(historyOf([])), nodeChanges });
   expect(columnsOf(text)).toEqual({ 'n1, term 4': [1, 4], 'n2, term 4': [2, 4], '✗ safety': [3, 3] });
 });

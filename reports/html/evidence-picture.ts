@@ -3,7 +3,7 @@ import type { NodeChange } from '../../harness/ports.ts';
 import { displayMs, displayText, displayTime, displayValue, plural } from '../../history/display.ts';
 import type { FaultWindow } from '../explain/fault-windows.ts';
 import { describeOutcome, describeWhen, type Lines, lastLineAt, type Span } from '../explain/spans.ts';
-import type { Annotated } from './evidence-notes.ts';
+import type { AnnotatedOp } from './evidence-notes.ts';
 import { faultColor } from './fault-color.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 
@@ -23,7 +23,7 @@ export interface Backdrop {
 interface Bar {
   readonly from: number;
   readonly to: number;
-  readonly look: string;
+  readonly style: string;
   readonly content: Part;
 }
 
@@ -49,7 +49,7 @@ const never = Number.POSITIVE_INFINITY;
  *
  * @param fromNs Where the picture starts, if that is before the first op.
  */
-export function renderOps(all: readonly Annotated[], backdrop: Backdrop, fromNs = never): Markup | null {
+export function renderOps(all: readonly AnnotatedOp[], backdrop: Backdrop, fromNs = never): Markup | null {
   if (all.length === 0) return null;
   const ops = all.length <= opsMax ? all : [...all.slice(0, opsMax / 2), ...all.slice(-opsMax / 2)];
   const spans = ops.map(({ span }) => span);
@@ -66,7 +66,7 @@ export function renderOps(all: readonly Annotated[], backdrop: Backdrop, fromNs 
 }
 
 /** Draws the last role changes before a violation that was found inside `nodes`, without a client's op. */
-export function renderMoment(timeNs: number, nodes: readonly string[], label: string, backdrop: Backdrop): Markup {
+export function renderRoles(timeNs: number, nodes: readonly string[], label: string, backdrop: Backdrop): Markup {
   const past = backdrop.nodeChanges.filter(({ time }) => time <= timeNs);
   const before = { ...backdrop, nodeChanges: past };
   const positions = positionsOf(before);
@@ -78,28 +78,28 @@ export function renderMoment(timeNs: number, nodes: readonly string[], label: st
   const lanes = [
     ...faultLanes(backdrop, from, at),
     ...roleLanes(before, from, at, ({ node }) => changed.has(node)),
-    { name: 'violation', bars: [{ from: at, to: at + 0.05, look: 'call wrong', content }] },
+    { name: 'violation', bars: [{ from: at, to: at + 0.05, style: 'call wrong', content }] },
   ];
   return draw(lanes, [], { from, to: at + 0.05 }, '');
 }
 
-function opLanes(ops: readonly Annotated[], { lines, hasTimeline }: Backdrop): Lane[] {
-  return [...groupBy(ops, ({ span }) => span.process)].map(([process, own]) => ({
+function opLanes(ops: readonly AnnotatedOp[], { lines, hasTimeline }: Backdrop): Lane[] {
+  return [...groupBy(ops, ({ span }) => span.process)].map(([process, processOps]) => ({
     name: `process ${process}`,
-    bars: own.flatMap(({ span, text, note, isWrong, lasting }, i): Bar[] => {
+    bars: processOps.flatMap(({ span, text, note, isWrong, lasting }, i): Bar[] => {
       const { index, completion = never, node, key, type } = span;
       const where = [key === undefined ? '' : `key ${displayValue(key, 40)}`, node === undefined ? '' : `on ${node}`];
       const details = [[describeOutcome(span), ...where].filter(Boolean).join(' · '), describeWhen(span, lines)];
-      const inside = markup`<code>${text}</code>${note === undefined ? null : markup`<b>✗ ${note}</b>`}<small>${details.map((part) => markup`<span>${displayText(part)}</span> `)}</small>`;
-      const content = hasTimeline ? markup`<a href="#op-timeline?op=${index}">${inside}</a>` : inside;
-      const next = own[i + 1]?.span.index ?? never;
+      const barContent = markup`<code>${text}</code>${note === undefined ? null : markup`<b>✗ ${note}</b>`}<small>${details.map((part) => markup`<span>${displayText(part)}</span> `)}</small>`;
+      const content = hasTimeline ? markup`<a href="#op-timeline?op=${index}">${barContent}</a>` : barContent;
+      const next = processOps[i + 1]?.span.index ?? never;
       const bar = {
         from: index,
         to: Math.min(completion, next),
-        look: `call ${type}${isWrong ? ' wrong' : ''}`,
+        style: `call ${type}${isWrong ? ' wrong' : ''}`,
         content,
       };
-      return lasting === undefined ? [bar] : [bar, { from: bar.to, to: next, look: 'lasting', content: lasting }];
+      return lasting === undefined ? [bar] : [bar, { from: bar.to, to: next, style: 'lasting', content: lasting }];
     }),
   }));
 }
@@ -116,9 +116,9 @@ function faultLanes({ faults }: Backdrop, from: number, to: number): Lane[] {
       : `${group.length} × ${f}`;
     const times = `${displayTime(startNs)} ${isOne ? 'to' : 'and'} ${healed ? displayTime(endNs) : 'the end'}`;
     const when = Number.isFinite(startNs) ? markup` <small>${isOne ? 'from' : 'between'} ${times}</small>` : null;
-    const look = `fault fault-${faultColor(f)}${isOne ? '' : ' several'}`;
+    const style = `fault fault-${faultColor(f)}${isOne ? '' : ' several'}`;
     const content = markup`${displayText(name)}${when}`;
-    return { name: i === 0 ? 'faults' : '', bars: [{ from: start, to: healed ? end + 0.01 : never, look, content }] };
+    return { name: i === 0 ? 'faults' : '', bars: [{ from: start, to: healed ? end + 0.01 : never, style, content }] };
   });
 }
 
@@ -137,7 +137,7 @@ function roleLanes(backdrop: Backdrop, from: number, to: number, isWanted: (chan
       if (at > to || end <= from || !isWanted(change)) return [];
       const isStopped = role === 'down' || role === 'paused';
       const content = displayText(isStopped || term === 0 ? role : `${role}, term ${term}`);
-      return [{ from: at, to: end, look: `role ${isStopped ? 'stopped' : primary ? 'primary' : 'other'}`, content }];
+      return [{ from: at, to: end, style: `role ${isStopped ? 'stopped' : primary ? 'primary' : 'other'}`, content }];
     });
     return bars.length === 0 ? [] : [{ name: displayText(node), bars }];
   });
@@ -150,7 +150,7 @@ function gapsBetween(spans: readonly Span[]): Bar[] {
   for (const span of spans.slice(1)) {
     const { completion = never, endNs = Number.NaN } = last;
     if (completion < span.index && Number.isFinite(span.startNs - endNs)) {
-      gaps.push({ from: completion, to: span.index, look: 'gap', content: displayMs((span.startNs - endNs) / 1e6) });
+      gaps.push({ from: completion, to: span.index, style: 'gap', content: displayMs((span.startNs - endNs) / 1e6) });
     }
     if ((span.completion ?? never) > completion) last = span;
   }
@@ -166,12 +166,12 @@ function draw(lanes: readonly Lane[], gaps: readonly Bar[], range: Pick<Bar, 'fr
   const space = (count: number): Part => (count > 0 ? markup`<td colspan="${count}"></td>` : null);
   const row = ({ name, bars }: Lane): Markup => {
     let column = 0;
-    const cells = bars.map(({ from, to, look, content }) => {
+    const cells = bars.map(({ from, to, style, content }) => {
       const [first, last] = [edges.indexOf(clamp(from)), edges.indexOf(clamp(to))];
       if (last <= first) return null;
       const before = space(first - column);
       column = last;
-      return markup`${before}<td colspan="${last - first}"><div class="${look}">${content}</div></td>`;
+      return markup`${before}<td colspan="${last - first}"><div class="${style}">${content}</div></td>`;
     });
     return markup`<tr>${name === '' ? markup`<td></td>` : markup`<th scope="row">${name}</th>`}${cells}${space(columns - column)}</tr>`;
   };

@@ -21,10 +21,10 @@ import {
 import { renderCounterexamples, titleOf } from './counterexample.ts';
 import { hasDetails, renderDetails } from './details.ts';
 import type { Drawn } from './drawing.ts';
-import { renderMoment } from './evidence-picture.ts';
+import { renderRoles } from './evidence-picture.ts';
 import { type Markup, markup, type Part } from './markup.ts';
 import { section, table } from './page.ts';
-import { counted, type Pane, panes, signed, verdictLabel } from './shell.ts';
+import { type Pane, panes, signed, verdictLabel, withCount } from './shell.ts';
 import { actions, figures, outcomeMeanings, renderEvidence, renderHeadline } from './summary.ts';
 import { hasMessages, type Timeline, timelineLink } from './timeline-view.ts';
 import { ByteBudget, renderTransactional } from './transactional.ts';
@@ -52,7 +52,7 @@ export function findingsView(
   const failed = Object.values(results.checkers).filter(({ valid }) => valid === false).length;
   return {
     id: 'findings',
-    label: failed === 0 ? 'Findings' : counted('Findings', displayCount(failed)),
+    label: failed === 0 ? 'Findings' : withCount('Findings', displayCount(failed)),
     content: panes('Findings', 'side', [
       { id: 'summary', label: 'Summary', content: summary(results, spec, timeline, details) },
       ...[...details].sort(([a], [b]) => rankOf(a, results) - rankOf(b, results)).map(([, pane]) => pane),
@@ -71,22 +71,22 @@ const worstCheckersFirst = (results: Results): [string, Verdict][] =>
 
 function summary(results: Results, spec: TestSpec, timeline: Timeline, details: ReadonlyMap<string, Pane>): Markup {
   const { valid, warnings = [] } = results;
-  const held = valid === true ? describeValidRun(results, timeline.lines) : undefined;
+  const validRun = valid === true ? describeValidRun(results, timeline.lines) : undefined;
   const expected = describeExpected(results);
   const [worst] = worstCheckersFirst(results);
-  const isLocated = timeline.problems.length > 0;
-  const untested = held?.untested ?? [];
+  const hasProblems = timeline.problems.length > 0;
+  const untested = validRun?.untested ?? [];
   const caveats = warnings
     .filter((warning) => !untested.includes(warning))
     .map((warning) => markup`<p class="warning">Warning: ${warning}</p>`);
-  return markup`${renderHeadline('headline', held?.line ?? describeVerdict(results), results)}${valid === false ? null : caveats}${
+  return markup`${renderHeadline('headline', validRun?.line ?? describeVerdict(results), results)}${valid === false ? null : caveats}${
     untested.length === 0
       ? null
       : markup`<div class="untested"><h3>Limits of this verdict</h3><ul>${untested.map((gap) => markup`<li>${displayText(gap)}</li>`)}</ul></div>`
   }${valid === false ? renderEvidence('summary', results, timeline) : null}${actions([
     [valid !== true && details.get(worst?.[0] ?? '')?.id, 'Full explanation'],
-    ['op-timeline', isLocated ? 'Show in the timeline' : 'Open the timeline'],
-    [isLocated && hasMessages(timeline) && 'message-diagram', 'Show the messages'],
+    ['op-timeline', hasProblems ? 'Show in the timeline' : 'Open the timeline'],
+    [hasProblems && hasMessages(timeline) && 'message-diagram', 'Show the messages'],
     [valid === true && 'coverage', 'See the coverage'],
   ])}${valid === false ? caveats : null}${expected === undefined ? null : markup`<p class="expected">${expected}</p>`}<div class="reproduce"><span id="reproduce-label">Reproduce</span><code id="reproduce" tabindex="0" role="textbox" aria-readonly="true" aria-labelledby="reproduce-label">${asTyped(results.reproduce)}</code><button type="button" id="copy">Copy</button></div>${playground(results, spec)}${section(
     'outcomes',
@@ -188,6 +188,6 @@ function invariants({ brokenInvariants }: Results, timeline: Timeline): Part {
     'invariants',
     'Invariant violations',
     table('Invariant violations', ['Invariant', 'First violated', 'Node', 'Reason'], rows),
-    renderMoment(first.time, [first.node], first.name, timeline),
+    renderRoles(first.time, [first.node], first.name, timeline),
   );
 }

@@ -52,7 +52,7 @@ describe('historyReport', () => {
 
   test('draws the surrounding ops and the dead end of each order', async () => {
     const [drawing] = drawingsOf(historyReport([checked(historyOf(staleRead))], assets));
-    expect(drawing?.ops.map(({ label, told, impossible }) => [label, told, impossible])).toEqual([
+    expect(drawing?.ops.map(({ label, isConflicting: told, impossible }) => [label, told, impossible])).toEqual([
       ['write 4', true, false],
       ['write 5', true, false],
       ['read → 4', true, true],
@@ -120,7 +120,7 @@ describe('historyReport', () => {
     );
     expect(textOf(html)).toContain('Not sequential');
     expect(textOf(html)).toContain('Then that.');
-    expect(drawingsOf(html)[0]?.ops.filter(({ told }) => told)).toHaveLength(3);
+    expect(drawingsOf(html)[0]?.ops.filter(({ isConflicting: told }) => told)).toHaveLength(3);
   });
 
   test('lists undecided keys', async () => {

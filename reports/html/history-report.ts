@@ -30,7 +30,7 @@ import {
   truncationHint,
   wordOf,
 } from './page.ts';
-import type { Explained } from './problems.ts';
+import type { ExplainedResults } from './problems.ts';
 import { facts, type Pane, panes, renderShell, signed, verdictLabel } from './shell.ts';
 import { actions, figures, renderEvidence, renderHeadline } from './summary.ts';
 import { embeddedOps, encodeTimeline, timelineView } from './timeline-view.ts';
@@ -64,7 +64,7 @@ const nameMax = 120;
 const reasonMax = 200;
 
 /** A file and the parts of its verdict that fit on the page. */
-interface Shown {
+interface FileSections {
   readonly file: CheckedFile;
   readonly backdrop: Backdrop;
   readonly failures: readonly KeyFailure[];
@@ -77,15 +77,15 @@ interface Shown {
 
 /** Renders the report, by default with the built assets. Linear in the total length of the histories. */
 export function historyReport(files: readonly CheckedFile[], assets: PageAssets = builtAssets()): string {
-  const only = files.length === 1 ? files[0] : undefined;
-  const timeline = only && importedTimelineOf(only.history, explained(only));
+  const onlyFile = files.length === 1 ? files[0] : undefined;
+  const timeline = onlyFile && importedTimelineOf(onlyFile.history, explained(onlyFile));
   let examplesLeft = counterexamplesMax;
   let ordersLeft = ordersMax;
   let undecidedLeft = undecidedFilesMax;
   let findingsLeft = findingsFilesMax;
   const budget = new ByteBudget();
   const drawings = new DrawingBudget();
-  const shown = files.map((file, i): Shown => {
+  const shown = files.map((file, i): FileSections => {
     const number = i + 1;
     const backdrop = timeline ?? backdropOf(file);
     const failures = failuresOf(file.verdict);
@@ -112,20 +112,20 @@ export function historyReport(files: readonly CheckedFile[], assets: PageAssets 
   for (const [number, one] of shown.entries()) {
     const { file, backdrop } = one;
     const id = `history-${number + 1}`;
-    const content = renderFile(one, number + 1, only !== undefined);
+    const content = renderFile(one, number + 1, onlyFile !== undefined);
     if (content === null) continue;
-    const isExplained = only === undefined && file.headline !== undefined;
-    const top = isExplained ? budget.fit(renderTop(id, file, backdrop)) : null;
-    const label = signed(file.verdict.valid, only === undefined ? nameOf(file) : 'Details');
+    const isExplained = onlyFile === undefined && file.headline !== undefined;
+    const top = isExplained ? budget.fit(renderFileHeadline(id, file, backdrop)) : null;
+    const label = signed(file.verdict.valid, onlyFile === undefined ? nameOf(file) : 'Details');
     details.set(file, { id, label, content: [top, content] });
   }
   const summary =
-    only === undefined
+    onlyFile === undefined
       ? [renderHeadline('headline', countVerdicts(files), {}), totals(files), fileList(files, details, undrawn)]
       : [
-          renderTop('summary', only, shown[0]!.backdrop),
+          renderFileHeadline('summary', onlyFile, shown[0]!.backdrop),
           actions([
-            [details.get(only)?.id, valid === true ? 'Details' : 'Full explanation'],
+            [details.get(onlyFile)?.id, valid === true ? 'Details' : 'Full explanation'],
             [timeline && 'op-timeline', valid === false ? 'Show in the timeline' : 'Open the timeline'],
           ]),
           totals(files),
@@ -134,7 +134,7 @@ export function historyReport(files: readonly CheckedFile[], assets: PageAssets 
     { id: 'summary', label: 'Summary', content: summary },
     ...details.values(),
   ]);
-  const name = only === undefined ? `${displayCount(files.length)} histories` : nameOf(only);
+  const name = onlyFile === undefined ? `${displayCount(files.length)} histories` : nameOf(onlyFile);
   const [workloads, models] = [distinct(files, 'workload'), distinct(files, 'model')];
   const setup = facts([
     ['history', name],
@@ -158,8 +158,8 @@ const distinct = (files: readonly CheckedFile[], field: 'workload' | 'model'): s
   [...new Set(files.map((file) => file[field]))].join(', ');
 
 /** Returns a file's verdicts under the names that its headline uses. */
-const explained = ({ verdict, workload, headline }: CheckedFile): Explained => ({
-  checkers: (verdict.checkers ?? { [workload]: verdict }) as Explained['checkers'],
+const explained = ({ verdict, workload, headline }: CheckedFile): ExplainedResults => ({
+  checkers: (verdict.checkers ?? { [workload]: verdict }) as ExplainedResults['checkers'],
   headline,
 });
 
@@ -171,10 +171,11 @@ const backdropOf = ({ history, verdict }: CheckedFile): Backdrop => ({
 });
 
 /** Renders a file's headline and the picture of its evidence. */
-function renderTop(id: string, file: CheckedFile, backdrop: Backdrop): Markup {
+function renderFileHeadline(id: string, file: CheckedFile, backdrop: Backdrop): Markup {
   const { headline, verdict } = file;
-  const why = summarizeVerdict(verdict);
-  const line = headline?.line ?? (verdict.valid === true ? `No violation found${why && `: ${why}`}` : why);
+  const summaryText = summarizeVerdict(verdict);
+  const line =
+    headline?.line ?? (verdict.valid === true ? `No violation found${summaryText && `: ${summaryText}`}` : summaryText);
   const picture = headline === undefined ? null : renderEvidence(id, explained(file), backdrop);
   return markup`${renderHeadline(`${id}-headline`, line, file)}${picture}`;
 }
@@ -184,8 +185,8 @@ function renderTop(id: string, file: CheckedFile, backdrop: Backdrop): Markup {
  * defaults.
  */
 function failuresOf(verdict: Verdict): KeyFailure[] {
-  const given = Array.isArray(verdict.failures) ? verdict.failures : [verdict.failure];
-  return given
+  const candidates = Array.isArray(verdict.failures) ? verdict.failures : [verdict.failure];
+  return candidates
     .filter((failure): failure is Partial<KeyFailure> => Array.isArray(failure?.explanation ?? failure?.story))
     .map((failure) => {
       const minimal = failure.minimal ?? [];
@@ -258,16 +259,16 @@ function fileList(files: readonly CheckedFile[], details: ReadonlyMap<CheckedFil
 
 /** Renders the findings for one file, or returns null if it has none. `only` is true if the report has no other files. */
 function renderFile(
-  { file, backdrop, failures, examples, linearizations, orders, undecided, findings }: Shown,
+  { file, backdrop, failures, examples, linearizations, orders, undecided, findings }: FileSections,
   number: number,
-  only: boolean,
+  onlyFile: boolean,
 ): Part {
   const { found, sections } = findings;
   if (examples.length + orders.length + undecided.length === 0 && found === null)
     return sections.length === 0 ? null : sections;
-  const own = section(
+  const fileSection = section(
     `file-${number}`,
-    only ? describeFound(failures.length, orders.length, found !== null) : nameOf(file),
+    onlyFile ? sectionTitle(failures.length, orders.length, found !== null) : nameOf(file),
     renderCounterexamples(examples, backdrop),
     omissionHint(failures.length - examples.length, 'counterexample'),
     ...orders.map(({ name, of, drawn }) => renderOrder(name, of, drawn)),
@@ -277,10 +278,10 @@ function renderFile(
     undecided.length === 0 ? null : renderUndecided(undecided),
     found,
   );
-  return [own, ...sections];
+  return [fileSection, ...sections];
 }
 
-function describeFound(failures: number, orders: number, found: boolean): string {
+function sectionTitle(failures: number, orders: number, found: boolean): string {
   if (found) return 'Results';
   if (failures > 0) return failures === 1 ? 'Counterexample' : plural(failures, 'counterexample');
   return orders === 0 ? 'Inconclusive results' : orders === 1 ? 'Valid order' : 'Valid orders';

@@ -2,7 +2,7 @@
 import type { History } from '../../history/history.ts';
 import { nodesIn } from '../explain/finding-trace.ts';
 import { readSpans, type Span } from '../explain/spans.ts';
-import type { Explained } from './problems.ts';
+import type { ExplainedResults } from './problems.ts';
 import { type Timeline, timelineOf } from './timeline-view.ts';
 
 /** The limits that keep the page small and the timeline legible. */
@@ -10,7 +10,7 @@ const linesMax = 60_000;
 const clientsMax = 200;
 
 /** Returns undefined if the history is too long, or its times or processes do not fit on a timeline. */
-export function importedTimelineOf(history: History, results: Explained): Timeline | undefined {
+export function importedTimelineOf(history: History, results: ExplainedResults): Timeline | undefined {
   if (history.length > linesMax || !hasRelativeTimes(history)) return undefined;
   const spans = readSpans(history);
   const concurrency = clientsOf(spans);

@@ -54,7 +54,7 @@ export function renderHtml(input: ReportInput, assets: PageAssets = builtAssets(
   const views = [
     findingsView(results, spec, timeline, drawn),
     timelineView(timeline, isSampled),
-    nodesView(timeline, { named: results.headline?.nodes ?? [], spans: isSampled ? undefined : spans, logs }),
+    nodesView(timeline, { headlineNodes: results.headline?.nodes ?? [], spans: isSampled ? undefined : spans, logs }),
     coverageView(results, timeline),
     setupView(results, spec, spans.length),
   ];
@@ -67,7 +67,7 @@ export function renderHtml(input: ReportInput, assets: PageAssets = builtAssets(
         ['data', encodeTimeline(timeline, spans)],
         ['drawings', drawings.encode()],
       ]),
-      isPart: isSampled || logs?.isAll === false,
+      isPartial: isSampled || logs?.isAll === false,
     },
     assets,
   );

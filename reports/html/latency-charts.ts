@@ -38,8 +38,8 @@ interface Chart {
 }
 
 /** Ignores malformed windows, and returns null if fewer than two are left. `windowNs` is the length of each window. */
-export function renderWindows(id: string, given: readonly unknown[], windowNs: number): Part {
-  const all = given.filter(isWindow);
+export function renderWindows(id: string, candidates: readonly unknown[], windowNs: number): Part {
+  const all = candidates.filter(isWindow);
   if (all.length < 2) return null;
   const stride = Math.ceil(all.length / pointsMax);
   const windows = all.filter((_, i) => i % stride === 0);
@@ -62,12 +62,12 @@ export function renderWindows(id: string, given: readonly unknown[], windowNs: n
     });
     const latency = (name: string, style: Series['style'], quantile: 'p50' | 'p95' | 'p99'): Series =>
       seriesOf(name, style, ({ latencyNs }) => latencyNs?.[quantile]);
-    const named = truncate(displayText(f), 40);
+    const opName = truncate(displayText(f), 40);
     const span = { startNs, endNs };
     return [
       {
         id: `${id}-latency-${i + 1}`,
-        title: `Latency of ${named}`,
+        title: `Latency of ${opName}`,
         series: [latency('median', 'first', 'p50'), latency('p95', 'second', 'p95'), latency('p99', 'third', 'p99')],
         ...span,
         logarithmic: true,
@@ -75,7 +75,7 @@ export function renderWindows(id: string, given: readonly unknown[], windowNs: n
       },
       {
         id: `${id}-rate-${i + 1}`,
-        title: `Rate of ${named}`,
+        title: `Rate of ${opName}`,
         series: [seriesOf('ok', 'first', ({ okPerSecond }) => okPerSecond)],
         ...span,
         logarithmic: false,
@@ -83,9 +83,9 @@ export function renderWindows(id: string, given: readonly unknown[], windowNs: n
       },
     ];
   });
-  const left = fs.length - fsMax;
+  const omitted = fs.length - fsMax;
   return markup`<div class="charts">${charts.map(renderChart)}</div>${
-    left > 0 ? markup`<p class="hint">${plural(left, 'more kind')} of op omitted.</p>` : null
+    omitted > 0 ? markup`<p class="hint">${plural(omitted, 'more kind')} of op omitted.</p>` : null
   }`;
 }
 
@@ -112,14 +112,14 @@ function renderChart({ id, title, series, startNs, endNs, logarithmic, textOf }:
     return round(top + (1 - share) * plotHeight);
   };
   const x = (timeNs: number): number => round(gutter + ((timeNs - startNs) / Math.max(1, endNs - startNs)) * plotWidth);
-  const ends = highest === lowest ? [values[0]!] : [Math.max(...values), logarithmic ? Math.min(...values) : 0];
+  const endpoints = highest === lowest ? [values[0]!] : [Math.max(...values), logarithmic ? Math.min(...values) : 0];
   const [width, height] = [gutter + plotWidth + labelWidth, top + plotHeight + bottom];
-  const names = placeNames(
+  const names = placeLabels(
     series.filter(({ points }) => points.length > 0).map((one) => ({ one, y: y(one.points.at(-1)![1]) })),
   );
   return markup`<div><h3>${title}</h3><div class="scroll" tabindex="0" role="group" aria-label="${title}"><svg class="figure chart" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" role="img" aria-labelledby="${id}"><title id="${id}">${title}, from ${textOf(
     Math.min(...values),
-  )} to ${textOf(Math.max(...values))}</title>${ends.map(
+  )} to ${textOf(Math.max(...values))}</title>${endpoints.map(
     (value) =>
       markup`<line class="rule" x1="${gutter}" x2="${gutter + plotWidth}" y1="${y(value)}" y2="${y(value)}"/><text class="time" x="${gutter - 8}" y="${y(value) + 4}" text-anchor="end">${textOf(value)}</text>`,
   )}${series.map(
@@ -132,13 +132,13 @@ function renderChart({ id, title, series, startNs, endNs, logarithmic, textOf }:
 }
 
 /** Places each label at the end of its line, moving labels apart if they would overlap. */
-function placeNames(ends: readonly { readonly one: Series; readonly y: number }[]): { one: Series; y: number }[] {
-  let free = 0;
-  return [...ends]
+function placeLabels(endpoints: readonly { readonly one: Series; readonly y: number }[]): { one: Series; y: number }[] {
+  let nextLabelY = 0;
+  return [...endpoints]
     .sort((a, b) => a.y - b.y)
     .map(({ one, y }) => {
-      const at = Math.max(y, free);
-      free = at + 14;
+      const at = Math.max(y, nextLabelY);
+      nextLabelY = at + 14;
       return { one, y: at };
     });
 }

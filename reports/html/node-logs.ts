@@ -13,7 +13,7 @@ export interface LogLine {
 }
 
 /** Log lines in chronological order. */
-export interface Near {
+export interface LogExcerpt {
   readonly lines: readonly LogLine[];
   /** False if some matching lines were omitted. */
   readonly isAll: boolean;
@@ -21,7 +21,7 @@ export interface Near {
 
 export interface NodeLogs {
   /** Returns the lines nearest to `momentNs` that contain all of `words`. */
-  near(momentNs: number, words?: string): Near;
+  near(atNs: number, words?: string): LogExcerpt;
 }
 
 const linesMax = 600;
@@ -34,12 +34,12 @@ const chunkBytes = 64 * 1024;
 export function readNodeLogs(folder: string): NodeLogs {
   const path = join(folder, 'nodes');
   return {
-    near(momentNs, words = '') {
-      const wanted = words.toLowerCase().split(/\s+/).filter(Boolean);
-      const found = logsIn(path).map((file) => nearIn(file, momentNs, wanted));
+    near(atNs, words = '') {
+      const searchWords = words.toLowerCase().split(/\s+/).filter(Boolean);
+      const found = logsIn(path).map((file) => excerptOf(file, atNs, searchWords));
       return nearest(
         found.flatMap(({ lines }) => lines).sort((a, b) => a.timeNs - b.timeNs),
-        momentNs,
+        atNs,
         found.every(({ isAll }) => isAll),
       );
     },
@@ -56,22 +56,22 @@ function logsIn(path: string): string[] {
   }
 }
 
-function nearIn(path: string, momentNs: number, words: readonly string[]): Near {
+function excerptOf(path: string, atNs: number, words: readonly string[]): LogExcerpt {
   const file = openSync(path, 'r');
   try {
     const { size } = fstatSync(file);
-    const middle = words.length > 0 || size <= 2 * windowBytes ? undefined : offsetOf(file, size, momentNs);
+    const middle = words.length > 0 || size <= 2 * windowBytes ? undefined : offsetOf(file, size, atNs);
     const [from, to] = middle === undefined ? [0, size] : [middle - windowBytes, middle + windowBytes];
-    let near: Near = { lines: [], isAll: from <= 0 && to >= size };
-    let fresh: LogLine[] = [];
+    let near: LogExcerpt = { lines: [], isAll: from <= 0 && to >= size };
+    let batch: LogLine[] = [];
     const node = basename(path, '.log');
     for (const line of linesBetween(file, node, Math.max(0, from), Math.min(size, to))) {
       if (!words.every((word) => `${node} ${line.text}`.toLowerCase().includes(word))) continue;
-      if (fresh.push(line) < linesMax) continue;
-      near = nearest([...near.lines, ...fresh], momentNs, near.isAll);
-      fresh = [];
+      if (batch.push(line) < linesMax) continue;
+      near = nearest([...near.lines, ...batch], atNs, near.isAll);
+      batch = [];
     }
-    return nearest([...near.lines, ...fresh], momentNs, near.isAll);
+    return nearest([...near.lines, ...batch], atNs, near.isAll);
   } finally {
     closeSync(file);
   }
@@ -105,10 +105,10 @@ function* linesBetween(file: number, node: string, from: number, to: number): Ge
     const end = at < to ? text.lastIndexOf(0x0a) + 1 : text.length;
     rest = Buffer.from(text.subarray(end));
     for (const line of text.toString('utf8', 0, end).split('\n')) {
-      const [, seconds, said = ''] = /^(\d+\.\d+) (.*)$/.exec(line) ?? [];
+      const [, seconds, message = ''] = /^(\d+\.\d+) (.*)$/.exec(line) ?? [];
       if (seconds !== undefined) {
         if (last !== undefined) yield last;
-        last = { timeNs: Number(seconds) * 1e9, node, text: said };
+        last = { timeNs: Number(seconds) * 1e9, node, text: message };
       } else if (last !== undefined && line !== '' && last.text.length < textMax) {
         last = { ...last, text: `${last.text} ${line.trim()}` };
       }
@@ -118,17 +118,17 @@ function* linesBetween(file: number, node: string, from: number, to: number): Ge
 }
 
 /** Keeps the `linesMax` lines nearest to `momentNs`. `lines` must be sorted by time. */
-function nearest(lines: readonly LogLine[], momentNs: number, isAll: boolean): Near {
+function nearest(lines: readonly LogLine[], atNs: number, isAll: boolean): LogExcerpt {
   let [from, to] = [0, lines.length];
   while (to - from > linesMax) {
-    if (momentNs - lines[from]!.timeNs > lines[to - 1]!.timeNs - momentNs) from++;
+    if (atNs - lines[from]!.timeNs > lines[to - 1]!.timeNs - atNs) from++;
     else to--;
   }
   return { lines: lines.slice(from, to), isAll: isAll && to - from === lines.length };
 }
 
 /** Sanitizes and truncates log lines for display. */
-export const shownLines = ({ lines, isAll }: Near): Near => ({
+export const shownLines = ({ lines, isAll }: LogExcerpt): LogExcerpt => ({
   lines: lines.map(({ timeNs, node, text }) => ({
     timeNs,
     node: displayText(node),
@@ -137,7 +137,7 @@ export const shownLines = ({ lines, isAll }: Near): Near => ({
   isAll,
 });
 
-export function renderNodeLogs(near: Near, nodes: readonly string[] = []): Part {
+export function renderNodeLogs(near: LogExcerpt, nodes: readonly string[] = []): Part {
   const { lines, isAll } = shownLines(near);
   if (lines.length === 0) return null;
   const rows = lines.map(({ timeNs, node, text }) => [timelineLink(displayTime(timeNs), timeNs), node, text]);

@@ -3,26 +3,26 @@ import { groupBy } from '../../checkers/group-by.ts';
 import { displayCount, displayText, displayTime, plural } from '../../history/display.ts';
 import type { Span } from '../explain/spans.ts';
 import { markup, type Part } from './markup.ts';
-import { type Near, renderNodeLogs } from './node-logs.ts';
+import { type LogExcerpt, renderNodeLogs } from './node-logs.ts';
 import { section, table, truncationHint } from './page.ts';
-import { counted, type Pane, panes } from './shell.ts';
+import { type Pane, panes, withCount } from './shell.ts';
 import { type Timeline, timelineLink } from './timeline-view.ts';
 
 const changesMax = 500;
 
 interface Nodes {
   /** The nodes that the headline mentions. */
-  readonly named: readonly string[];
+  readonly headlineNodes: readonly string[];
   /** All ops of the run, or undefined if there are too many to embed. */
   readonly spans: readonly Span[] | undefined;
-  readonly logs: Near | undefined;
+  readonly logs: LogExcerpt | undefined;
 }
 
 export function nodesView(timeline: Timeline, nodes: Nodes): Pane {
   const { nodeChanges } = timeline;
   const logs = nodes.logs === undefined ? null : renderNodeLogs(nodes.logs, timeline.nodes);
   const noLogs = section('node-logs', 'Node logs', markup`<p>The nodes wrote no logs.</p>`);
-  const label = counted('Role changes', displayCount(nodeChanges.length));
+  const label = withCount('Role changes', displayCount(nodeChanges.length));
   return {
     id: 'nodes',
     label: 'Nodes and logs',
@@ -34,24 +34,26 @@ export function nodesView(timeline: Timeline, nodes: Nodes): Pane {
   };
 }
 
-function nodeTable({ nodes, nodeChanges, faults }: Timeline, { named, spans, logs }: Nodes): Part {
-  const served = groupBy(spans ?? [], ({ node }) => node);
+function nodeTable({ nodes, nodeChanges, faults }: Timeline, { headlineNodes, spans, logs }: Nodes): Part {
+  const opsByNode = groupBy(spans ?? [], ({ node }) => node);
   const outcomes = spans === undefined ? [] : (['ok', 'refused', 'fail', 'info'] as const);
   const hasRoles = nodeChanges.length > 0;
   const rows = nodes.map((id) => {
     const changes = nodeChanges.filter(({ node }) => node === id);
-    const led = new Set(changes.filter(({ primary }) => primary).map(({ term }) => term));
+    const primaryTerms = new Set(changes.filter(({ primary }) => primary).map(({ term }) => term));
     const hits = groupBy(
       faults.filter((fault) => fault.nodes.includes(id)),
       ({ f }) => f,
     );
     const hasLog = logs?.lines.some(({ node }) => node === id) === true;
     return [
-      markup`${displayText(id)}${named.includes(id) ? markup` <span class="count wrong">in the headline</span>` : null}`,
-      ...(hasRoles ? [displayText(changes.at(-1)?.role ?? ''), led.size === 0 ? '' : plural(led.size, 'term')] : []),
+      markup`${displayText(id)}${headlineNodes.includes(id) ? markup` <span class="count wrong">in the headline</span>` : null}`,
+      ...(hasRoles
+        ? [displayText(changes.at(-1)?.role ?? ''), primaryTerms.size === 0 ? '' : plural(primaryTerms.size, 'term')]
+        : []),
       [...hits].map(([f, { length }]) => `${length} × ${displayText(f)}`).join(', '),
       hasLog ? markup`<a href="#node-logs?node=${encodeURIComponent(id)}">log</a>` : '',
-      ...outcomes.map((outcome) => displayCount(served.get(id)?.filter(({ type }) => type === outcome).length ?? 0)),
+      ...outcomes.map((outcome) => displayCount(opsByNode.get(id)?.filter(({ type }) => type === outcome).length ?? 0)),
     ];
   });
   const head = ['Node', ...(hasRoles ? ['Last role', 'Primary in'] : []), 'Faults on the node', 'Log'];

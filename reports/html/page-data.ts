@@ -48,9 +48,9 @@ export interface PageProblem extends TimeRangeMs {
   /** The invocation indexes of the ops involved. */
   readonly ops: readonly number[];
   /** The invocation index of the impossible op, or -1 if unknown. */
-  readonly contradiction: number;
+  readonly impossibleOp: number;
   /** The invocation index of the write that the impossible op missed, or -1. */
-  readonly replacedBy: number;
+  readonly missedWrite: number;
 }
 
 /** The part of a header that describes its columns. */

@@ -16,9 +16,9 @@ export interface PageAssets {
 }
 
 function readAsset(name: string): string {
-  const beside = new URL(`../${name}`, import.meta.url);
+  const installedUrl = new URL(`../${name}`, import.meta.url);
   const built = new URL(`../../dist/reports/${name}`, import.meta.url);
-  const url = [beside, built].find((candidate) => existsSync(candidate));
+  const url = [installedUrl, built].find((candidate) => existsSync(candidate));
   if (url === undefined) throw new Error(`the report asset ${name} has not been built; run npm run build`);
   return readFileSync(url, 'utf8');
 }
@@ -38,29 +38,29 @@ export interface Page {
   /** Data to compress and embed for the script, by element ID. */
   readonly data: ReadonlyMap<string, Uint8Array>;
   /** Whether the page omits some of the run's data. */
-  readonly isPart?: boolean;
+  readonly isPartial?: boolean;
 }
 
 const [part, served] = [' data-held="part"', ' data-held="part-served"'];
-const closed = "default-src 'none';";
+const denyAll = "default-src 'none';";
 
 /** Adapts a page for `ftest serve`, allowing a partial page to fetch the rest of its data. */
 export function asServed(html: string): string {
   const head = html.slice(0, html.indexOf('<title>'));
   if (!head.includes(part)) return html;
-  return head.replace(part, served).replace(closed, `${closed} connect-src 'self';`) + html.slice(head.length);
+  return head.replace(part, served).replace(denyAll, `${denyAll} connect-src 'self';`) + html.slice(head.length);
 }
 
 const sha256 = (text: string): string => `'sha256-${createHash('sha256').update(text, 'utf8').digest('base64')}'`;
 
-export function renderPage({ title, banner = null, body, data, isPart = false }: Page, assets: PageAssets): string {
+export function renderPage({ title, banner = null, body, data, isPartial = false }: Page, assets: PageAssets): string {
   // An inline script ends at the first `</script`, even inside a string literal.
   const script = assets.script.replaceAll('</script', '<\\/script').replaceAll('<!--', '<\\!--');
   const { style } = assets;
-  const policy = `${closed} script-src ${sha256(script)}; style-src ${sha256(style)}; img-src data:; base-uri 'none'; form-action 'none'`;
+  const policy = `${denyAll} script-src ${sha256(script)}; style-src ${sha256(style)}; img-src data:; base-uri 'none'; form-action 'none'`;
   return [
     '<!doctype html>',
-    `<html lang="en"${isPart ? part : ''}><head><meta charset="utf-8">`,
+    `<html lang="en"${isPartial ? part : ''}><head><meta charset="utf-8">`,
     `<meta http-equiv="Content-Security-Policy" content="${policy}">`,
     '<meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark">',
     `${markup`<title>${title}</title>`}<style>${style}</style></head>`,
@@ -74,7 +74,7 @@ export function renderPage({ title, banner = null, body, data, isPart = false }:
 }
 
 /** Polls the server and updates the page in place, which preserves the scroll position. Follows redirects. */
-const refreshing = `setInterval(async () => {
+const refreshScript = `setInterval(async () => {
   const answer = await fetch(location.href).catch(() => undefined);
   if (answer === undefined) return;
   if (answer.redirected) location.replace(answer.url);
@@ -97,8 +97,8 @@ export function renderServedPage(
   style: string,
 ): { readonly html: string; readonly policy: string } {
   const head = markup`<meta charset="utf-8"><meta name="viewport" content="width=device-width, initial-scale=1"><meta name="color-scheme" content="light dark"><link rel="icon" href="data:,"><title>${title}</title>`;
-  const script = isLive ? `<script>${refreshing}</script>` : '';
-  const scripts = isLive ? `script-src ${sha256(refreshing)}; connect-src 'self'; ` : '';
+  const script = isLive ? `<script>${refreshScript}</script>` : '';
+  const scripts = isLive ? `script-src ${sha256(refreshScript)}; connect-src 'self'; ` : '';
   return {
     html: `<!doctype html>\n<html lang="en"><head>${head}<style>${style}</style></head>\n<body>${markup`<main>${body}</main>`}${script}</body></html>\n`,
     policy: `default-src 'none'; ${scripts}style-src ${sha256(style)}; img-src data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'`,

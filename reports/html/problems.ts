@@ -9,7 +9,7 @@ import { type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { casesOf, isTransactional, violationsOf } from '../explain/verdict.ts';
 import type { PageProblem } from './page-data.ts';
 
-export type Explained = CheckedResults & { readonly headline?: Headline | undefined };
+export type ExplainedResults = CheckedResults & { readonly headline?: Headline | undefined };
 
 /** The maximum number of transactional anomalies. */
 const anomaliesMax = 8;
@@ -17,7 +17,7 @@ const anomaliesMax = 8;
 const aroundNodeMs = 50;
 
 /** Returns the counterexample that the headline describes, if it is one of linearizability. */
-export function headlineFailure({ checkers, headline }: Explained): KeyFailure | undefined {
+export function headlineFailure({ checkers, headline }: ExplainedResults): KeyFailure | undefined {
   const [first] = violationsOf({ checkers });
   return headline === undefined || headline.checker === first?.checker ? first?.failure : undefined;
 }
@@ -29,7 +29,7 @@ export const conflictOf = ({ conflict, minimal, completion }: KeyFailure): numbe
 ];
 
 /** Returns the ops of the headline's evidence. Results without a headline may still have a counterexample. */
-export function evidenceOps(results: Explained, lines: Lines): Span[] {
+export function evidenceOps(results: ExplainedResults, lines: Lines): Span[] {
   const failure = headlineFailure(results);
   return spansOf(lines, results.headline?.ops ?? (failure === undefined ? [] : conflictOf(failure)));
 }
@@ -45,35 +45,35 @@ function ofOps(label: string, spans: readonly Span[], failure?: KeyFailure): Pag
       endMs,
       atMs: impossible?.endNs === undefined ? endMs : impossible.endNs / 1e6,
       ops: spans.map(({ index }) => index),
-      contradiction: impossible?.index ?? -1,
+      impossibleOp: impossible?.index ?? -1,
       // If the newer value was observed by a read, that op does not identify the writer.
-      replacedBy: spans.find(({ index, input }) => index === failure?.clash?.by && input !== null)?.index ?? -1,
+      missedWrite: spans.find(({ index, input }) => index === failure?.clash?.by && input !== null)?.index ?? -1,
     },
   ];
 }
 
-const ofMoment = (label: string, timeNs: number, fromNs = timeNs): PageProblem => ({
+const problemAtTime = (label: string, timeNs: number, fromNs = timeNs): PageProblem => ({
   label: truncate(displayText(label), 60),
   startMs: Math.max(0, fromNs / 1e6 - aroundNodeMs),
   endMs: timeNs / 1e6 + aroundNodeMs,
   atMs: timeNs / 1e6,
   ops: [],
-  contradiction: -1,
-  replacedBy: -1,
+  impossibleOp: -1,
+  missedWrite: -1,
 });
 
-function ofHeadline(results: Explained, lines: Lines): PageProblem[] {
+function headlineProblem(results: ExplainedResults, lines: Lines): PageProblem[] {
   const { line = 'Counterexample', window } = results.headline ?? {};
   const [found] = ofOps(truncate(line, 60), evidenceOps(results, lines), headlineFailure(results));
   if (window === undefined) return found === undefined ? [] : [found];
-  if (found === undefined) return [ofMoment(line, window.toNs, window.fromNs)];
+  if (found === undefined) return [problemAtTime(line, window.toNs, window.fromNs)];
   // The window of a lost write ends at the first read that lacks it, which may be long before the last op.
   const atMs = window.toNs / 1e6;
-  return [{ ...found, atMs, endMs: found.contradiction < 0 ? atMs : found.endMs }];
+  return [{ ...found, atMs, endMs: found.impossibleOp < 0 ? atMs : found.endMs }];
 }
 
 /** Returns the first example of each of the worst transactional anomalies, except the headline's. */
-function ofAnomalies({ checkers, headline }: Explained, lines: Lines): PageProblem[] {
+function anomalyProblems({ checkers, headline }: ExplainedResults, lines: Lines): PageProblem[] {
   return Object.values(checkers)
     .flatMap((verdict) =>
       verdict.valid === false && isTransactional(verdict)
@@ -86,24 +86,24 @@ function ofAnomalies({ checkers, headline }: Explained, lines: Lines): PageProbl
 }
 
 /** Returns the first invariant violation or node error. Later ones are usually its consequences. */
-function ofNodes({ brokenInvariants = [], checkers, headline }: Explained): PageProblem[] {
+function nodeProblems({ brokenInvariants = [], checkers, headline }: ExplainedResults): PageProblem[] {
   const { misdeeds = [] } = (checkers.nodes ?? {}) as { readonly misdeeds?: readonly ProgramFailure[] };
   if (headline?.checker === 'invariants') return [];
   return [
-    ...brokenInvariants.map(({ name, violationTitle, time }) => ofMoment(violationTitle ?? name, time)),
-    ...misdeeds.map(({ node, time }) => ofMoment(`Error on ${node}`, time)),
+    ...brokenInvariants.map(({ name, violationTitle, time }) => problemAtTime(violationTitle ?? name, time)),
+    ...misdeeds.map(({ node, time }) => problemAtTime(`Error on ${node}`, time)),
   ].slice(0, 1);
 }
 
 /** Returns the problems that the timeline links to. The first is the headline's, if its time is known. */
-export function problemsIn(results: Explained, lines: Lines): PageProblem[] {
-  const shown = headlineFailure(results);
+export function problemsIn(results: ExplainedResults, lines: Lines): PageProblem[] {
+  const inHeadline = headlineFailure(results);
   return [
-    ...ofHeadline(results, lines),
+    ...headlineProblem(results, lines),
     ...violationsOf(results).flatMap(({ failure }, i) =>
-      failure === shown ? [] : ofOps(`Counterexample ${i + 1}`, spansOf(lines, conflictOf(failure)), failure),
+      failure === inHeadline ? [] : ofOps(`Counterexample ${i + 1}`, spansOf(lines, conflictOf(failure)), failure),
     ),
-    ...ofAnomalies(results, lines),
-    ...ofNodes(results),
+    ...anomalyProblems(results, lines),
+    ...nodeProblems(results),
   ];
 }

@@ -10,7 +10,7 @@ import { table } from './page.ts';
 const readsMax = 8;
 const positionsMax = 16;
 const positionsBefore = 5;
-const longestElement = 16;
+const elementLengthMax = 16;
 
 /**
  * Returns null unless there are at least two reads and all are lists. Transactions are named T1, T2, and so on by their
@@ -21,8 +21,8 @@ export function renderReads(reads: readonly ReadEvidence[], ops: readonly number
   if (lists.length < 2 || !lists.every(isList)) return null;
   const longest = Math.max(...lists.map((list) => list.length));
   const differs = (position: number): boolean => {
-    const there = lists.flatMap((list) => (position < list.length ? [keyText(list[position]!)] : []));
-    return new Set(there).size > 1;
+    const elements = lists.flatMap((list) => (position < list.length ? [keyText(list[position]!)] : []));
+    return new Set(elements).size > 1;
   };
   const positions = Array.from({ length: longest }, (_, position) => position);
   const first = positions.find(differs) ?? 0;
@@ -32,13 +32,13 @@ export function renderReads(reads: readonly ReadEvidence[], ops: readonly number
     `T${ops.indexOf(reads[i]!.op) + 1}`,
     ...shown.map((position) => cellOf(list[position], differs(position) && position < list.length)),
   ]);
-  const left = longest - shown.length;
+  const omitted = longest - shown.length;
   return markup`<h4>Conflicting reads, by list position</h4>${table(
     'Conflicting reads, by list position',
     ['Read', ...shown.map((position) => displayCount(position + 1))],
     rows,
   )}<p class="hint">≠ marks the positions that differ.${
-    left > 0 ? ` ${plural(left, 'more position')} omitted.` : ''
+    omitted > 0 ? ` ${plural(omitted, 'more position')} omitted.` : ''
   }${reads.length > lists.length ? ` ${plural(reads.length - lists.length, 'more read')} omitted.` : ''}</p>`;
 }
 
@@ -46,6 +46,6 @@ const isList = (json: Json): json is readonly Json[] => Array.isArray(json);
 
 function cellOf(element: Json | undefined, differs: boolean): Part {
   if (element === undefined) return '';
-  const text: Markup = markup`<code>${displayJson(element, longestElement)}</code>`;
+  const text: Markup = markup`<code>${displayJson(element, elementLengthMax)}</code>`;
   return differs ? markup`<span class="differs">≠ ${text}</span>` : text;
 }

@@ -64,14 +64,14 @@ const strongestOf = ({ strongest, cells }: ScorecardRow): string => {
   return cells.some(({ valid }) => valid === 'unknown') ? 'unknown' : 'none of these';
 };
 
-const explained = ({ runs, seed }: Scorecard): string =>
+const legendOf = ({ runs, seed }: Scorecard): string =>
   `✓ held in ${plural(runs, 'run')} starting at seed ${seed}, ✗ violated, ? inconclusive in some runs`;
 
 /** Renders the scorecard for a terminal, with a trailing newline. */
 export function renderScorecard(card: Scorecard, terminal: Terminal): string {
   const writer = new SummaryWriter(terminal);
   writer.line(writer.styled('bold', `${titleOf(card)}, ${card.workload}`));
-  writer.paragraph(`${explained(card)}.`);
+  writer.paragraph(`${legendOf(card)}.`);
   writer.line();
   const width = Math.max(8, ...card.rows.map(({ nemesis }) => nemesis.length));
   // Stagger the column headings, one per line, so that the table stays narrow.
@@ -112,7 +112,7 @@ export function scorecardPage(card: Scorecard, linkTo: (report: string) => strin
     ...row.cells.map(cell),
     ...(hasOthers ? [displayList(row.otherFailures)] : []),
   ]);
-  const body = markup`<header><p class="identity">${card.workload}<span>${card.runtime}</span></p><h1>${titleOf(card)}</h1><p class="why">${explained(card)}.</p></header>${section(
+  const body = markup`<header><p class="identity">${card.workload}<span>${card.runtime}</span></p><h1>${titleOf(card)}</h1><p class="why">${legendOf(card)}.</p></header>${section(
     'scorecard',
     'Consistency by nemesis',
     markup`<div class="scorecard">${table(

@@ -11,19 +11,19 @@ import { facts, type Pane } from './shell.ts';
 
 type Row = readonly [name: string, value: Part | undefined];
 
-const known = (rows: readonly Row[]): Part =>
+const nonEmptyFacts = (rows: readonly Row[]): Part =>
   facts(
     rows.flatMap(([name, value]) => (value === undefined || value === null || value === '' ? [] : [[name, value]])),
   );
 
 const code = (text: string | null | undefined): Part => (text ? markup`<code>${displayText(text)}</code>` : null);
 
-/** @param embedded The number of ops in the page. */
-export function setupView(results: Results, spec: TestSpec, embedded: number): Pane {
+/** @param embeddedOps The number of ops in the page. */
+export function setupView(results: Results, spec: TestSpec, embeddedOps: number): Pane {
   const { stats, history } = results;
   const isScheduled = spec.schedule?.ops !== undefined;
   const options = Object.entries(spec.options).map(([name, value]) => `--${name} ${shellWord(value)}`);
-  const test = known([
+  const test = nonEmptyFacts([
     ['target', results.target],
     ['server', describeServers(results)],
     ['config', code(spec.config)],
@@ -38,15 +38,15 @@ export function setupView(results: Results, spec: TestSpec, embedded: number): P
     ['seed', results.seed],
     ['other options', code(options.join(' '))],
   ]);
-  const run = known([
+  const run = nonEmptyFacts([
     [capabilitiesOf(results.runtime).virtualTime ? 'simulated time' : 'run time', displayMs(results.simulatedMs)],
     ['wall time', displayMs(results.wallMs)],
     ['folder', code(results.store)],
     ['history', markup`${plural(history.lines, 'line')}, SHA-256 ${code(history.sha256)}`],
     [
       'in this page',
-      embedded < stats.invoke
-        ? `${displayCount(embedded)} of ${plural(stats.invoke, 'op')}: those around violations and faults. Counts, throughput, and latency quantiles cover all ops.`
+      embeddedOps < stats.invoke
+        ? `${displayCount(embeddedOps)} of ${plural(stats.invoke, 'op')}: those around violations and faults. Counts, throughput, and latency quantiles cover all ops.`
         : null,
     ],
   ]);

@@ -35,7 +35,7 @@ export const verdictLabel = (valid: Validity): Markup =>
 export const facts = (rows: readonly (readonly [Part, Part])[]): Markup =>
   markup`<dl class="facts">${rows.map(([name, text]) => markup`<div><dt>${name}</dt><dd>${text}</dd></div>`)}</dl>`;
 
-export const counted = (label: string, count: string): Markup => markup`${label} <span class="count">${count}</span>`;
+export const withCount = (label: string, count: string): Markup => markup`${label} <span class="count">${count}</span>`;
 
 const controls: readonly (readonly [string, string])[] = [
   ['1 to 5', 'Switch between the views'],

@@ -9,12 +9,12 @@ import { type Lines, type Span, spansOf } from '../explain/spans.ts';
 import { casesOf, isTransactional } from '../explain/verdict.ts';
 import { canBeDrawn, renderCycle } from './cycle-graph.ts';
 import { annotate } from './evidence-notes.ts';
-import { type Backdrop, renderMoment, renderOps } from './evidence-picture.ts';
+import { type Backdrop, renderOps, renderRoles } from './evidence-picture.ts';
 import { type Markup, markup, type Part } from './markup.ts';
-import { type Explained, evidenceOps, headlineFailure } from './problems.ts';
+import { type ExplainedResults, evidenceOps, headlineFailure } from './problems.ts';
 
 /** Renders `line` as the headline. The evidence and its context follow. */
-export function renderHeadline(id: string, line: string, { headline }: Pick<Explained, 'headline'>): Markup {
+export function renderHeadline(id: string, line: string, { headline }: Pick<ExplainedResults, 'headline'>): Markup {
   const { evidence = '' } = headline ?? {};
   const rest = headline === undefined ? [] : sentencesOf(headline).filter((sentence) => sentence !== evidence);
   return markup`<h2 class="headline" id="${id}">${displayText(asSentence(line).slice(0, -1))}</h2>${
@@ -23,12 +23,12 @@ export function renderHeadline(id: string, line: string, { headline }: Pick<Expl
 }
 
 /** Draws the headline's evidence, and the cycle of the anomaly that it names. `id` is a prefix for element IDs. */
-export function renderEvidence(id: string, results: Explained, backdrop: Backdrop): Part {
+export function renderEvidence(id: string, results: ExplainedResults, backdrop: Backdrop): Part {
   const { headline, checkers } = results;
   const { code, checker = '', window, nodes = [] } = headline ?? {};
   const spans = evidenceOps(results, backdrop.lines);
   if (spans.length === 0)
-    return window === undefined ? null : renderMoment(window.toNs, nodes, code ?? checker, backdrop);
+    return window === undefined ? null : renderRoles(window.toNs, nodes, code ?? checker, backdrop);
   const verdict = checkers[checker];
   const reported = { code, ...findingIn(verdict, code), impossible: headlineFailure(results)?.completion };
   const shown = code === 'wrong-total' ? withConcurrentWrites(spans, backdrop.lines) : spans;
@@ -48,10 +48,10 @@ function withConcurrentWrites(spans: readonly Span[], lines: Lines): readonly Sp
   const [read] = spans;
   if (spans.length > 1 || read?.completion === undefined) return spans;
   const from = Math.max(0, read.index - linesBack);
-  const near = Array.from({ length: read.completion - from }, (_, i) => from + i).filter(
+  const nearbyInvocations = Array.from({ length: read.completion - from }, (_, i) => from + i).filter(
     (line) => lines.op(line).type === 'invoke',
   );
-  const all = spansOf(lines, near).filter(
+  const all = spansOf(lines, nearbyInvocations).filter(
     ({ index, input, type, completion = Number.POSITIVE_INFINITY }) =>
       index === read.index || (input !== null && (type === 'ok' || type === 'info') && completion > read.index),
   );
@@ -63,8 +63,8 @@ function findingIn(
   verdict: Verdict | undefined,
   kind: string | undefined,
 ): { verdict?: Verdict; focus?: Finding['focus'] } {
-  const ofKeys = Array.isArray(verdict?.results) ? verdict.results.map((result) => result?.verdict) : [];
-  for (const one of [verdict, ...ofKeys] as (Verdict | undefined)[]) {
+  const keyVerdicts = Array.isArray(verdict?.results) ? verdict.results.map((result) => result?.verdict) : [];
+  for (const one of [verdict, ...keyVerdicts] as (Verdict | undefined)[]) {
     const finding = Array.isArray(one?.findings) ? one.findings.find((each) => each?.kind === kind) : undefined;
     if (one?.valid === false && finding !== undefined) return { verdict: one, focus: finding.focus };
   }

@@ -13,8 +13,8 @@ import { type Markup, markup } from './markup.ts';
 import { packOps } from './packed-ops.ts';
 import { section, table, truncationHint } from './page.ts';
 import { columnNames, encodePage, neverUs, opTypes, type PageHead, type PageProblem } from './page-data.ts';
-import { type Explained, problemsIn } from './problems.ts';
-import { counted, type Pane, panes } from './shell.ts';
+import { type ExplainedResults, problemsIn } from './problems.ts';
+import { type Pane, panes, withCount } from './shell.ts';
 
 export interface Timeline extends Backdrop {
   readonly phases: readonly Phase[];
@@ -29,7 +29,7 @@ export interface Timeline extends Backdrop {
 /** Reads the faults, measurements, and problems of a history. */
 export function timelineOf(
   lines: Lines,
-  results: Explained,
+  results: ExplainedResults,
   cluster: Pick<Timeline, 'nodes' | 'concurrency' | 'opsTotal' | 'messages'>,
 ): Timeline {
   const { windows: faults, phases } = readFaults(lines, cluster.nodes);
@@ -51,26 +51,26 @@ const faultsListedMax = 500;
 /** Returns the ops to embed: all of them, or for a long history those near violations and faults. */
 export function embeddedOps({ lines, opsTotal, problems, faults }: Timeline): Span[] {
   if (opsTotal <= opsShownMax) return readSpans(lines);
-  const isWanted = new Uint8Array(lines.length);
-  const wanted = (from: number, to: number): void => void isWanted.fill(1, Math.max(0, from), Math.max(0, to));
+  const isIncluded = new Uint8Array(lines.length);
+  const include = (from: number, to: number): void => void isIncluded.fill(1, Math.max(0, from), Math.max(0, to));
   const lineAt = (ms: number): number => firstWhere(0, lines.length, (line) => lines.op(line).time >= ms * 1e6);
-  problems.forEach(({ ops, startMs, endMs, atMs }, place) => {
+  problems.forEach(({ ops, startMs, endMs, atMs }, rank) => {
     // Cover the margin that the timeline shows around the problem.
     const aroundMs = (endMs - startMs) / 2 + 5;
     const [from, to] = [lineAt(startMs - aroundMs), lineAt(endMs + aroundMs)];
-    if (to - from < (place === 0 ? problemLinesMax : problemLinesMax / 10)) wanted(from, to);
-    else for (const line of [...ops, lineAt(atMs)]) wanted(line - linesAround, line + linesAround);
+    if (to - from < (rank === 0 ? problemLinesMax : problemLinesMax / 10)) include(from, to);
+    else for (const line of [...ops, lineAt(atMs)]) include(line - linesAround, line + linesAround);
   });
-  const moments = faults.flatMap(({ from, to }) => [from, to]);
-  const linesEach = Math.floor(Math.min(faultLinesMax, lines.length / 20) / Math.max(1, moments.length));
-  for (const line of moments) wanted(line - linesEach / 4, line + linesEach);
-  return readSpans(lines, ({ index }: Op) => isWanted[index] === 1);
+  const faultLines = faults.flatMap(({ from, to }) => [from, to]);
+  const linesEach = Math.floor(Math.min(faultLinesMax, lines.length / 20) / Math.max(1, faultLines.length));
+  for (const line of faultLines) include(line - linesEach / 4, line + linesEach);
+  return readSpans(lines, ({ index }: Op) => isIncluded[index] === 1);
 }
 
 export function encodeTimeline(timeline: Timeline, spans: readonly Span[]): Uint8Array {
   const { measured, concurrency, nodes, faults, phases, nodeChanges, problems, messages, opsTotal } = timeline;
   const { texts, columns } = packOps(spans);
-  const between = ({ startNs, endNs }: Phase | FaultWindow) => ({ startMs: startNs / 1e6, endMs: endNs / 1e6 });
+  const rangeMsOf = ({ startNs, endNs }: Phase | FaultWindow) => ({ startMs: startNs / 1e6, endMs: endNs / 1e6 });
   const head: PageHead = {
     durationMs: Math.max(1, measured.durationNs / 1e6),
     concurrency,
@@ -79,9 +79,9 @@ export function encodeTimeline(timeline: Timeline, spans: readonly Span[]): Uint
     throughput: measured.throughput,
     faults: faults.map((fault) => {
       const { f, label, detail, healed } = fault;
-      return { f, color: faultColor(f), label, detail, healed, ...between(fault) };
+      return { f, color: faultColor(f), label, detail, healed, ...rangeMsOf(fault) };
     }),
-    phases: phases.map((phase) => ({ name: phase.name, ...between(phase) })),
+    phases: phases.map((phase) => ({ name: phase.name, ...rangeMsOf(phase) })),
     nodeChanges: nodeChanges.map(({ time, ...change }) => ({ timeMs: time / 1e6, ...change })),
     problems,
     ...(messages === undefined ? {} : { messages }),
@@ -173,7 +173,7 @@ export const timelineView = (timeline: Timeline, isSampled: boolean): Pane => ({
     { id: 'charts-pane', label: 'Latency and throughput', content: charts },
     {
       id: 'faults-pane',
-      label: counted('Faults', displayCount(timeline.faults.length)),
+      label: withCount('Faults', displayCount(timeline.faults.length)),
       content: faultList(timeline.faults),
     },
   ]),

@@ -15,10 +15,10 @@ import { canBeDrawn, drawnTransactionsMax, renderCycle } from './cycle-graph.ts'
 import { type Markup, markup, type Part } from './markup.ts';
 import { explanationItems, omissionHint, table, truncationHint } from './page.ts';
 import { renderReads } from './read-matrix.ts';
-import { counted, facts, panes } from './shell.ts';
+import { facts, panes, withCount } from './shell.ts';
 
 /** Limits on examples per anomaly, sentences and transactions per example, and micro-ops per transaction. */
-const casesMax = 3;
+const examplesMax = 3;
 const sentencesMax = 24;
 const lastSentences = 4;
 const transactionsMax = 40;
@@ -49,7 +49,7 @@ export class ByteBudget {
 }
 
 /** One example of an anomaly and its element ID. */
-interface Case {
+interface Example {
   readonly id: string;
   readonly anomaly: string;
   readonly evidence: Evidence;
@@ -58,40 +58,40 @@ interface Case {
 /**
  * Renders the verdict without a heading, with a pane for each anomaly. `id` is a prefix for element IDs.
  *
- * @param named The anomaly to show first. By default that is the worst one.
+ * @param headlineAnomaly The anomaly to show first. By default that is the worst one.
  */
 export function renderTransactional(
   id: string,
   verdict: TransactionalVerdict,
   lines: Lines,
   budget: ByteBudget,
-  named?: string,
+  headlineAnomaly?: string,
 ): Markup {
   const prohibited = worstFirst(verdict.anomalies)
     .filter((anomaly) => casesOf(verdict, anomaly).length > 0)
-    .sort((a, b) => Number(b === named) - Number(a === named));
+    .sort((a, b) => Number(b === headlineAnomaly) - Number(a === headlineAnomaly));
   const allowed = worstFirst(verdict.otherAnomalies).filter((anomaly) => casesOf(verdict, anomaly).length > 0);
-  const cases = [...prohibited, ...allowed].map((anomaly, number) =>
+  const examples = [...prohibited, ...allowed].map((anomaly, number) =>
     casesOf(verdict, anomaly)
-      .slice(0, casesMax)
-      .map((evidence, place): Case => ({ id: `${id}-${number + 1}-${place + 1}`, anomaly, evidence })),
+      .slice(0, examplesMax)
+      .map((evidence, exampleIndex): Example => ({ id: `${id}-${number + 1}-${exampleIndex + 1}`, anomaly, evidence })),
   );
-  const told = spansOf(
+  const involvedSpans = spansOf(
     lines,
-    cases.flat().flatMap(({ evidence }) => linesShown(evidence)),
+    examples.flat().flatMap(({ evidence }) => linesShown(evidence)),
   );
-  const spans = new Map(told.map((span) => [span.index, span]));
-  const rendered = cases.map((): (Markup | null)[] => []);
+  const spans = new Map(involvedSpans.map((span) => [span.index, span]));
+  const rendered = examples.map((): (Markup | null)[] => []);
   // Spend the budget on the first example of every anomaly before the second of any.
-  for (let place = 0; place < casesMax; place++) {
-    for (const [number, ofOne] of cases.entries()) {
-      const one = ofOne[place];
-      if (one !== undefined) rendered[number]!.push(budget.fit(renderCase(one, spans, lines)));
+  for (let exampleIndex = 0; exampleIndex < examplesMax; exampleIndex++) {
+    for (const [number, anomalyExamples] of examples.entries()) {
+      const one = anomalyExamples[exampleIndex];
+      if (one !== undefined) rendered[number]!.push(budget.fit(renderExample(one, spans, lines)));
     }
   }
   const anomalies = [...prohibited, ...allowed].map((anomaly, number) => ({
     id: `${id}-anomaly-${number + 1}`,
-    label: number < prohibited.length ? displayText(anomaly) : counted(displayText(anomaly), 'allowed'),
+    label: number < prohibited.length ? displayText(anomaly) : withCount(displayText(anomaly), 'allowed'),
     content: renderAnomaly(`${id}-${number + 1}`, verdict, anomaly, rendered[number]!),
   }));
   // A single pane has no link, which would say that its anomaly is allowed.
@@ -131,7 +131,7 @@ function renderAnomaly(
 ): Markup {
   const [first, ...rest] = rendered;
   const more = rest.filter((one) => one !== null);
-  const left = casesOf(verdict, anomaly).length - (first == null ? 0 : 1) - more.length;
+  const omitted = casesOf(verdict, anomaly).length - (first == null ? 0 : 1) - more.length;
   const meaning = describeAnomaly(anomaly);
   return markup`<article class="anomaly" aria-labelledby="${id}"><h3 id="${id}">${displayText(anomaly)}</h3>${
     meaning === undefined ? null : markup`<p class="meaning">${meaning}</p>`
@@ -141,10 +141,10 @@ function renderAnomaly(
       : markup`<details><summary>${plural(more.length, 'more example')}</summary>${more.map(
           (one, i) => markup`<h4>Example ${i + 2}</h4>${one}`,
         )}</details>`
-  }${omissionHint(left, 'example')}</article>`;
+  }${omissionHint(omitted, 'example')}</article>`;
 }
 
-function renderCase({ id, anomaly, evidence }: Case, spans: ReadonlyMap<number, Span>, lines: Lines): Markup {
+function renderExample({ id, anomaly, evidence }: Example, spans: ReadonlyMap<number, Span>, lines: Lines): Markup {
   const graph = canBeDrawn(evidence) ? renderCycle(id, anomaly, evidence.steps!, spans, lines) : null;
   return markup`<div class="case">${renderExplanation(evidence)}${graph ?? describeCycle(evidence)}${
     evidence.reads === undefined ? null : renderReads(evidence.reads, evidence.ops)
@@ -178,12 +178,12 @@ function renderMinimal(
       ? ops.map((line, i) => [line, `T${i + 1}`])
       : steps.map(({ from, because }) => [from, /^T\d+/.exec(because)?.[0] ?? '']),
   );
-  const isWhole = steps === undefined || steps.length === length;
+  const hasAllSteps = steps === undefined || steps.length === length;
   const shown = minimal.slice(0, transactionsMax).flatMap((line) => spans.get(line) ?? []);
   const hasNodes = shown.some(({ node }) => node !== undefined);
   const hasTimes = shown.every(({ startNs }) => Number.isFinite(startNs));
   const rows = shown.map((span) => [
-    names.get(span.index) ?? (isWhole ? 'establishes order' : ''),
+    names.get(span.index) ?? (hasAllSteps ? 'establishes order' : ''),
     `${span.process}`,
     ...(hasNodes ? [displayText(span.node ?? '')] : []),
     markup`<span class="unbroken">${lineText(span, lines)}</span>`,
@@ -206,7 +206,7 @@ function lineText({ index, completion }: Span, lines: Lines): string {
 
 function transactionText(span: Span): string {
   const all = microOpsOf(span);
-  const left = all.length - microOpsMax;
+  const omitted = all.length - microOpsMax;
   const shown = all.slice(0, microOpsMax).map(({ text }) => text);
-  return `${shown.join('; ')}${left > 0 ? `; … and ${left} more` : ''}`;
+  return `${shown.join('; ')}${omitted > 0 ? `; … and ${omitted} more` : ''}`;
 }

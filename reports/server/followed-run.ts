@@ -11,9 +11,9 @@ const chunkBytes = 1024 * 1024;
 export class FollowedRun {
   readonly #path: string;
   readonly #tracker: ProgressTracker;
-  #read = 0;
-  #rest: Buffer = Buffer.alloc(0);
-  #last: Promise<unknown> = Promise.resolve();
+  #offset = 0;
+  #partialLine: Buffer = Buffer.alloc(0);
+  #lastSnapshot: Promise<unknown> = Promise.resolve();
 
   /** @param folder The run's folder. */
   constructor(folder: string, spec: TestSpec) {
@@ -23,30 +23,30 @@ export class FollowedRun {
 
   /** Returns the current progress. Concurrent calls are serialized. */
   snapshot(): Promise<ProgressSnapshot> {
-    const next = this.#last.then(() => this.#advance());
-    this.#last = next.catch(() => {});
+    const next = this.#lastSnapshot.then(() => this.#advance());
+    this.#lastSnapshot = next.catch(() => {});
     return next;
   }
 
   async #advance(): Promise<ProgressSnapshot> {
     const file = await open(this.#path).catch(() => undefined);
     try {
-      if (file !== undefined) await this.#readOn(file);
+      if (file !== undefined) await this.#readNewLines(file);
     } finally {
       await file?.close();
     }
     return this.#tracker.snapshot();
   }
 
-  async #readOn(file: FileHandle): Promise<void> {
+  async #readNewLines(file: FileHandle): Promise<void> {
     const chunk = Buffer.alloc(chunkBytes);
     for (;;) {
-      const { bytesRead } = await file.read(chunk, 0, chunkBytes, this.#read);
+      const { bytesRead } = await file.read(chunk, 0, chunkBytes, this.#offset);
       if (bytesRead === 0) return;
-      this.#read += bytesRead;
-      const bytes = Buffer.concat([this.#rest, chunk.subarray(0, bytesRead)]);
+      this.#offset += bytesRead;
+      const bytes = Buffer.concat([this.#partialLine, chunk.subarray(0, bytesRead)]);
       const end = bytes.lastIndexOf(0x0a) + 1;
-      this.#rest = bytes.subarray(end);
+      this.#partialLine = bytes.subarray(end);
       for (const line of bytes.toString('utf8', 0, end).split('\n')) if (line !== '') this.#onLine(line);
     }
   }

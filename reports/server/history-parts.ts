@@ -28,7 +28,7 @@ export function encodePart(history: History, fromNs: number, toNs: number, concu
 
 /** Returns the position in `invocations` of the first one at or after `ns`. */
 const firstFrom = ({ times }: History, invocations: Int32Array, ns: number): number =>
-  firstWhere(0, invocations.length, (place) => times[invocations[place]!]! >= ns);
+  firstWhere(0, invocations.length, (position) => times[invocations[position]!]! >= ns);
 
 /** Returns the invocations of the ops that are in flight at `fromNs`, at most one per client. */
 function inFlightAt(
@@ -55,14 +55,14 @@ function inFlightAt(
  * Returns the first ops whose description contains all of `words`, such as `write 3`, `key 17 timeout`, or
  * `line 100234`. Yields to the event loop periodically, and stops early once `isWanted` returns false.
  */
-export async function findOps(history: History, words: string, isWanted = (): boolean => true): Promise<FoundOps> {
+export async function findOps(history: History, words: string, isConnected = (): boolean => true): Promise<FoundOps> {
   const patterns = patternsOf(words);
   const ops: FoundOps['ops'][number][] = [];
   if (patterns.length === 0) return { ops, isAll: true };
   for (const [at, line] of history.clientInvocations().entries()) {
     if (at % opsPerYield === opsPerYield - 1) {
       await setImmediate();
-      if (!isWanted()) break;
+      if (!isConnected()) break;
     }
     const span = spanAt(history, line);
     const text = searchTextOf(span);

@@ -7,7 +7,7 @@ import { checkerSummary, describeCounts, describeFaults, describeVerdict, verdic
 import { type Markup, markup, type Part } from '../html/markup.ts';
 import { classOf, section, table } from '../html/page.ts';
 import { facts } from '../html/shell.ts';
-import type { State, StoredRunSummary } from '../store/stored-runs.ts';
+import type { RunState, StoredRunSummary } from '../store/stored-runs.ts';
 import type { ProgressSnapshot } from '../terminal/progress.ts';
 import { renderTrend } from './trend-chart.ts';
 
@@ -23,9 +23,9 @@ export interface Filter {
 }
 
 const runsOnPage = 100;
-const whyMax = 160;
+const reasonLengthMax = 160;
 
-const stateLabels: Readonly<Record<State, string>> = {
+const stateLabels: Readonly<Record<RunState, string>> = {
   true: 'valid',
   false: 'invalid',
   unknown: 'unknown',
@@ -33,12 +33,12 @@ const stateLabels: Readonly<Record<State, string>> = {
   ended: 'no verdict',
 };
 
-const signOf = (state: State): string =>
+const signOf = (state: RunState): string =>
   state === 'running' ? '…' : state === 'ended' ? '–' : verdictSign(state === 'unknown' ? state : state === 'true');
 
-const classOfState = (state: State) => (state === 'true' || state === 'false' ? classOf[state] : 'unknown');
+const classOfState = (state: RunState) => (state === 'true' || state === 'false' ? classOf[state] : 'unknown');
 
-const stateMark = (state: State): Markup =>
+const stateLabel = (state: RunState): Markup =>
   markup`<span class="verdict ${classOfState(state)}"><span aria-hidden="true">${signOf(state)}</span> ${stateLabels[state]}</span>`;
 
 /** Encodes each path segment separately, because names may contain any character. */
@@ -55,8 +55,8 @@ export function matching(runs: readonly StoredRunSummary[], filter: Filter): rea
     if (filter.state !== '' && run.state !== filter.state) return false;
     if (filter.target !== '' && run.target !== filter.target) return false;
     if (filter.workload !== '' && run.workload !== filter.workload) return false;
-    const { target, workload, nemesis, bug, seed, why, runtime } = run;
-    const text = [target, workload, nemesis, bug, `seed ${seed}`, why, runtime, whenOf(run)].join(' ').toLowerCase();
+    const { target, workload, nemesis, bug, seed, reason, runtime } = run;
+    const text = [target, workload, nemesis, bug, `seed ${seed}`, reason, runtime, whenOf(run)].join(' ').toLowerCase();
     return words.every((word) => text.includes(word));
   });
 }
@@ -67,7 +67,7 @@ export function runsPage(runs: readonly StoredRunSummary[], filter: Filter): Mar
   const pages = Math.max(1, Math.ceil(found.length / runsOnPage));
   const page = Math.min(Math.max(1, filter.page), pages);
   const shown = found.slice((page - 1) * runsOnPage, page * runsOnPage);
-  const count = (state: State): number => found.filter((run) => run.state === state).length;
+  const count = (state: RunState): number => found.filter((run) => run.state === state).length;
   return markup`<header><h1>Runs</h1><p class="why">${plural(found.length, 'run')}: ${count('true')} valid, ${count('false')} invalid, ${count('unknown')} unknown${
     count('running') > 0 ? `, ${count('running')} running` : ''
   }</p></header>${searchForm(runs, filter)}${
@@ -81,12 +81,12 @@ function searchForm(runs: readonly StoredRunSummary[], { words, state, target, w
   const choice = (
     name: string,
     title: string,
-    chosen: string,
+    selected: string,
     values: readonly (readonly [string, string])[],
   ): Markup =>
     markup`<label>${title} <select class="field" name="${name}"><option value="">all</option>${values.map(
       ([value, text]) =>
-        markup`<option value="${value}"${value === chosen ? markup` selected` : null}>${displayText(text)}</option>`,
+        markup`<option value="${value}"${value === selected ? markup` selected` : null}>${displayText(text)}</option>`,
     )}</select></label>`;
   const valuesOf = (field: 'target' | 'workload') =>
     [...new Set(runs.map((run) => run[field]))].sort().map((value) => [value, value] as const);
@@ -96,10 +96,10 @@ function searchForm(runs: readonly StoredRunSummary[], { words, state, target, w
 function runTable(runs: readonly StoredRunSummary[]): Markup {
   const rows = runs.map((run) => [
     markup`<a href="${runUrl(run)}">${whenOf(run)}</a>`,
-    stateMark(run.state),
+    stateLabel(run.state),
     markup`<a href="/tests/${pathTo(run.series)}">${displayText(`${run.target}, ${run.workload}`)}</a>`,
     displayText(run.bug === null ? run.nemesis : `${run.nemesis}, bug ${run.bug}`),
-    truncate(displayText(run.why), whyMax),
+    truncate(displayText(run.reason), reasonLengthMax),
     markup`<input type="checkbox" name="run" value="${run.name}" aria-label="compare the run started at ${whenOf(run)}">`,
     markup`<a href="/runs/${pathTo(run.name)}/" aria-label="files of the run with seed ${run.seed}">${run.seed}</a>`,
     displayCount(run.ok),
@@ -114,33 +114,33 @@ function runTable(runs: readonly StoredRunSummary[]): Markup {
 }
 
 function pageLinks({ words, state, target, workload }: Filter, page: number, pages: number): Markup {
-  const to = (number: number, text: string): Markup =>
+  const pageLink = (number: number, text: string): Markup =>
     markup`<a href="/?${new URLSearchParams({ words, state, target, workload, page: `${number}` }).toString()}">${text}</a>`;
-  return markup`<nav aria-label="Pages"><p>${page > 1 ? to(page - 1, 'newer') : null} Page ${page} of ${pages} ${page < pages ? to(page + 1, 'older') : null}</p></nav>`;
+  return markup`<nav aria-label="Pages"><p>${page > 1 ? pageLink(page - 1, 'newer') : null} Page ${page} of ${pages} ${page < pages ? pageLink(page + 1, 'older') : null}</p></nav>`;
 }
 
-const back = markup`<p><a href="/">All runs</a></p>`;
+const backLink = markup`<p><a href="/">All runs</a></p>`;
 
 /** Renders the trend charts and the runs of one test. `runs` must be sorted newest first. */
 export function testPage(series: string, runs: readonly StoredRunSummary[]): Markup {
-  const ended = runs.filter(({ state }) => state !== 'running' && state !== 'ended').toReversed();
+  const finishedRuns = runs.filter(({ state }) => state !== 'running' && state !== 'ended').toReversed();
   const chart = (
     title: string,
-    unit: (value: number) => string,
+    format: (value: number) => string,
     measure: (run: StoredRunSummary) => number | undefined,
   ) =>
     renderTrend(
       title,
-      ended.flatMap((run) => {
+      finishedRuns.flatMap((run) => {
         const value = measure(run);
         if (value === undefined) return [];
-        const name = `${whenOf(run)}, seed ${run.seed}, ${stateLabels[run.state]}: ${unit(value)}`;
+        const name = `${whenOf(run)}, seed ${run.seed}, ${stateLabels[run.state]}: ${format(value)}`;
         return [{ value, name, url: runUrl(run), kind: classOfState(run.state) }];
       }),
-      unit,
+      format,
     );
-  const valid = ended.filter(({ state }) => state === 'true').length;
-  return markup`${back}<header><h1>${displayText(series)}</h1><p class="why">${plural(ended.length, 'run')}, ${valid} valid</p></header>${section(
+  const valid = finishedRuns.filter(({ state }) => state === 'true').length;
+  return markup`${backLink}<header><h1>${displayText(series)}</h1><p class="why">${plural(finishedRuns.length, 'run')}, ${valid} valid</p></header>${section(
     'over-runs',
     'Trends',
     markup`<p class="hint">Each point is a run, with the newest on the right: ✓ valid, ✗ invalid, ? unknown.</p>`,
@@ -167,15 +167,15 @@ export interface ComparedRun {
 /** Renders two runs side by side and marks the rows that differ. */
 export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
   const both = [one, other] as const;
-  const row = (name: string, tell: (run: ComparedRun) => Part): readonly Part[] => {
-    const [left, right] = both.map(tell) as [Part, Part];
+  const row = (name: string, cellOf: (run: ComparedRun) => Part): readonly Part[] => {
+    const [left, right] = both.map(cellOf) as [Part, Part];
     const differs = markup`${left}`.text !== markup`${right}`.text;
     return [name, left, right, differs ? 'differs' : ''];
   };
   const rows = [
-    row('Verdict', ({ summary }) => stateMark(summary.state)),
+    row('Verdict', ({ summary }) => stateLabel(summary.state)),
     row('Reason', ({ results }) =>
-      results.valid === true ? '' : truncate(displayText(describeVerdict(results)), 2 * whyMax),
+      results.valid === true ? '' : truncate(displayText(describeVerdict(results)), 2 * reasonLengthMax),
     ),
     row('Seed', ({ results }) => results.seed),
     row('Nemesis', ({ summary }) => displayText(summary.nemesis)),
@@ -195,7 +195,7 @@ export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
     row(displayText(name), ({ results }) => {
       const verdict = results.checkers[name];
       if (verdict === undefined) return 'not checked';
-      return `${verdictSign(verdict.valid)} ${truncate(displayText(checkerSummary(name, verdict, results)), 2 * whyMax)}`;
+      return `${verdictSign(verdict.valid)} ${truncate(displayText(checkerSummary(name, verdict, results)), 2 * reasonLengthMax)}`;
     }),
   );
   const head = [
@@ -206,7 +206,7 @@ export function comparePage(one: ComparedRun, other: ComparedRun): Markup {
     ),
     'Difference',
   ];
-  return markup`${back}<header><h1>Compare runs</h1></header>${section('facts', 'Summary', table('Summary', head, rows))}${section('checks', 'Checks', table('Checks', head, checks))}`;
+  return markup`${backLink}<header><h1>Compare runs</h1></header>${section('facts', 'Summary', table('Summary', head, rows))}${section('checks', 'Checks', table('Checks', head, checks))}`;
 }
 
 /** Renders the progress of a run that is still going, or that ended without a verdict. */
@@ -227,7 +227,7 @@ export function progressPage(run: StoredRunSummary, spec: TestSpec, snapshot: Pr
     name: `second ${second + 1}: ${value} ok`,
     kind: 'plain' as const,
   }));
-  return markup`${back}<header class="unknown"><p class="identity">${displayText(run.target)}<span>${displayText(run.workload)}</span><span>${displayText(run.nemesis)}</span><span>seed ${run.seed}</span></p><h1>${run.state === 'running' ? 'Running' : 'Ended without a verdict'}</h1>${
+  return markup`${backLink}<header class="unknown"><p class="identity">${displayText(run.target)}<span>${displayText(run.workload)}</span><span>${displayText(run.nemesis)}</span><span>seed ${run.seed}</span></p><h1>${run.state === 'running' ? 'Running' : 'Ended without a verdict'}</h1>${
     run.state === 'running'
       ? markup`<p class="hint">This page updates automatically and switches to the report when the run ends.</p>`
       : null
@@ -236,10 +236,10 @@ export function progressPage(run: StoredRunSummary, spec: TestSpec, snapshot: Pr
 
 /** Renders the list of a run's files. */
 export const filesPage = (run: StoredRunSummary, files: readonly string[]): Markup =>
-  markup`${back}<header><h1>Files</h1><p class="why">${displayText(run.name)}</p></header><ul>${files.map(
+  markup`${backLink}<header><h1>Files</h1><p class="why">${displayText(run.name)}</p></header><ul>${files.map(
     (file) => markup`<li><a href="/runs/${pathTo(run.name)}/${pathTo(file)}">${displayText(file)}</a></li>`,
   )}</ul>`;
 
 /** Renders an error page. */
 export const messagePage = (text: string): Markup =>
-  markup`${back}<h1>Cannot show this page</h1><p>${displayText(text)}</p>`;
+  markup`${backLink}<h1>Cannot show this page</h1><p>${displayText(text)}</p>`;

@@ -17,7 +17,7 @@ import { asServed, builtAssets, renderServedPage } from '../html/page.ts';
 import { readRun } from '../store/recorded-run.ts';
 import { type StoredRunSummary, StoredRuns } from '../store/stored-runs.ts';
 import { FollowedRun } from './followed-run.ts';
-import { notPlayable, renderPlayground } from './playground-page.ts';
+import { renderPlayground, whyNotPlayable } from './playground-page.ts';
 import { RunQueries } from './run-queries.ts';
 import { comparePage, filesPage, messagePage, progressPage, runsPage, runUrl, testPage } from './runs-pages.ts';
 
@@ -25,7 +25,7 @@ const htmlType = 'text/html; charset=utf-8';
 const jsonType = 'application/json; charset=utf-8';
 
 /** Content types by file extension. Files with other extensions are not served. */
-const types: readonly (readonly [ending: string, type: string])[] = [
+const contentTypes: readonly (readonly [ending: string, type: string])[] = [
   ['.html', htmlType],
   ['.json', jsonType],
   ['.jsonl', 'text/plain; charset=utf-8'],
@@ -35,7 +35,7 @@ const types: readonly (readonly [ending: string, type: string])[] = [
   ['.log', 'text/plain; charset=utf-8'],
 ];
 
-const typeOf = (name: string): string | undefined => types.find(([ending]) => name.endsWith(ending))?.[1];
+const typeOf = (name: string): string | undefined => contentTypes.find(([extension]) => name.endsWith(extension))?.[1];
 
 const common = {
   'X-Content-Type-Options': 'nosniff',
@@ -64,7 +64,7 @@ const notFound = (what: string): HttpError => new HttpError(404, `There is no ${
 export function createStoreServer(store: string): Server {
   const pages = new StorePages(store);
   return createServer((request, response) => {
-    pages.answer(request, response).catch((error: unknown) => {
+    pages.handle(request, response).catch((error: unknown) => {
       if (response.headersSent) {
         response.destroy();
         return;
@@ -80,7 +80,7 @@ class StorePages {
   readonly #store: string;
   readonly #runs: StoredRuns;
   readonly #followed = new Map<string, FollowedRun>();
-  readonly #rest = new RunQueries();
+  readonly #queries = new RunQueries();
   readonly #style = builtAssets().style;
 
   constructor(store: string) {
@@ -93,7 +93,7 @@ class StorePages {
     sendHtml(response, html, status, policy);
   }
 
-  async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
+  async handle(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { port } = request.socket.address() as { port: number };
     const host = request.headers.host?.toLowerCase();
     if (host !== `127.0.0.1:${port}` && host !== `localhost:${port}`) {
@@ -101,20 +101,20 @@ class StorePages {
     }
     if (request.method !== 'GET' && request.method !== 'HEAD') throw new HttpError(405, 'This server is read-only.');
     const { pathname, searchParams } = new URL(request.url ?? '/', 'http://store');
-    const [kind = '', ...parts] = decoded(pathname);
+    const [kind = '', ...parts] = decodeSegments(pathname);
     if (pathname === '/favicon.ico') {
       response.writeHead(204, common).end();
       return;
     }
     const name = parts.slice(0, 2).join('/');
     if (kind === '' && parts.length === 0) {
-      const asked = (field: string): string => searchParams.get(field) ?? '';
+      const params = (field: string): string => searchParams.get(field) ?? '';
       const filter = {
-        words: asked('words'),
-        state: asked('state'),
-        target: asked('target'),
-        workload: asked('workload'),
-        page: Number(asked('page')) || 1,
+        words: params('words'),
+        state: params('state'),
+        target: params('target'),
+        workload: params('workload'),
+        page: Number(params('page')) || 1,
       };
       this.send(response, 200, 'Runs', runsPage(await this.#runs.list(), filter));
     } else if (kind === 'tests' && parts.length === 1) {
@@ -158,29 +158,29 @@ class StorePages {
   /** Serves a file of a run. If the run has no index.html, the report is rendered on demand. */
   async #file(
     name: string,
-    inside: readonly string[],
-    asked: URLSearchParams,
+    pathParts: readonly string[],
+    params: URLSearchParams,
     response: ServerResponse,
   ): Promise<void> {
     const { summary, folder } = await this.#find(name);
-    const wanted = inside.filter((part) => part !== '');
-    if (wanted.length === 0) {
+    const segments = pathParts.filter((part) => part !== '');
+    if (segments.length === 0) {
       const files = (await readdir(folder, { recursive: true })).filter((file) => typeOf(file) !== undefined).sort();
       this.send(response, 200, 'Files', filesPage(summary, files));
       return;
     }
-    const file = wanted.join('/');
-    const rest = await this.#rest.answer(folder, file, asked, () => !response.destroyed);
-    if (rest !== undefined) {
-      const type = typeof rest === 'string' ? jsonType : 'application/octet-stream';
-      response.writeHead(200, { ...common, 'Content-Type': type }).end(rest);
+    const file = segments.join('/');
+    const queryResult = await this.#queries.answer(folder, file, params, () => !response.destroyed);
+    if (queryResult !== undefined) {
+      const type = typeof queryResult === 'string' ? jsonType : 'application/octet-stream';
+      response.writeHead(200, { ...common, 'Content-Type': type }).end(queryResult);
       return;
     }
     if (file === 'playground.html') {
       sendHtml(response, playgroundOf(folder));
       return;
     }
-    const path = await this.#within(folder, ...wanted);
+    const path = await this.#resolveWithin(folder, ...segments);
     if (file === 'index.html') {
       sendHtml(response, asServed(path === undefined ? await reportOf(folder) : await readFile(path, 'utf8')));
       return;
@@ -194,14 +194,14 @@ class StorePages {
 
   async #find(name: string): Promise<{ readonly summary: StoredRunSummary; readonly folder: string }> {
     const parts = name.split('/');
-    const folder = parts.length === 2 ? await this.#within(this.#store, ...parts) : undefined;
+    const folder = parts.length === 2 ? await this.#resolveWithin(this.#store, ...parts) : undefined;
     const summary = folder === undefined ? undefined : await this.#runs.get(name);
     if (folder === undefined || summary === undefined) throw notFound('such run');
     return { summary, folder };
   }
 
   /** Resolves a path and its symlinks. Returns undefined if it does not exist or lies outside `folder` or the store. */
-  async #within(folder: string, ...parts: readonly string[]): Promise<string | undefined> {
+  async #resolveWithin(folder: string, ...parts: readonly string[]): Promise<string | undefined> {
     if (parts.some((part) => part === '' || part === '.' || part === '..' || /[/\\\0]/.test(part))) return undefined;
     const path = await realpath(join(folder, ...parts)).catch(() => undefined);
     const [root, store] = [await realpath(folder), await realpath(this.#store)];
@@ -223,14 +223,14 @@ async function reportOf(folder: string): Promise<string> {
 
 function playgroundOf(folder: string): string {
   const { spec, results } = readRun(folder);
-  const ofOwn = 'it uses custom code, so open it with the ftest playground command instead';
-  const reason = spec.config === undefined ? notPlayable(spec) : ofOwn;
+  const customCodeReason = 'it uses custom code, so open it with the ftest playground command instead';
+  const reason = spec.config === undefined ? whyNotPlayable(spec) : customCodeReason;
   if (reason !== undefined) throw new HttpError(400, `This run cannot be opened in the playground: ${reason}.`);
   return renderPlayground({ spec, sha256: results?.history.sha256 });
 }
 
 /** Splits a path before decoding its segments, so that an encoded slash cannot add a segment. */
-function decoded(pathname: string): string[] {
+function decodeSegments(pathname: string): string[] {
   try {
     return pathname.slice(1).split('/').map(decodeURIComponent);
   } catch {

@@ -56,7 +56,7 @@ const writeBytes: WriteBytes = (fd, bytes, offset) => writeSync(fd, bytes, offse
 const errorCode = (error: unknown): string =>
   error instanceof Error && 'code' in error ? String(error.code) : String(error);
 
-function failure(path: string, error: unknown): StoreFailed {
+function storeErrorOf(path: string, error: unknown): StoreFailed {
   const code = errorCode(error);
   if (code === 'ENOSPC' || code === 'EDQUOT') {
     return new DiskFull(
@@ -113,12 +113,12 @@ class LineFile {
       while (offset < bytes.length) offset += this.#write(this.#fd, bytes, offset);
     } catch (error) {
       this.#failed = true;
-      const whole = bytes.subarray(0, bytes.subarray(0, offset).lastIndexOf(0x0a) + 1);
-      this.#hash.update(whole);
-      this.#bytes += whole.length;
-      this.#lines += whole.reduce((sum, byte) => (byte === 0x0a ? sum + 1 : sum), 0);
+      const completeLines = bytes.subarray(0, bytes.subarray(0, offset).lastIndexOf(0x0a) + 1);
+      this.#hash.update(completeLines);
+      this.#bytes += completeLines.length;
+      this.#lines += completeLines.reduce((sum, byte) => (byte === 0x0a ? sum + 1 : sum), 0);
       ftruncateSync(this.#fd, this.#bytes);
-      throw failure(this.path, error);
+      throw storeErrorOf(this.path, error);
     }
     this.#hash.update(bytes);
     this.#bytes += bytes.length;
@@ -149,8 +149,8 @@ function gzipFile(path: string): void {
   try {
     const chunk = Buffer.allocUnsafe(gzipChunkBytes);
     for (let size = readSync(source, chunk); size > 0; size = readSync(source, chunk)) {
-      const packed = gzipSync(chunk.subarray(0, size), { level: 1 });
-      for (let offset = 0; offset < packed.length; ) offset += writeSync(target, packed, offset);
+      const compressed = gzipSync(chunk.subarray(0, size), { level: 1 });
+      for (let offset = 0; offset < compressed.length; ) offset += writeSync(target, compressed, offset);
     }
     renameSync(temporary, `${path}.gz`);
     rmSync(path);
@@ -249,7 +249,7 @@ export class StoredRun implements Journal {
     try {
       return new LineFile(path, this.#write);
     } catch (error) {
-      throw failure(path, error);
+      throw storeErrorOf(path, error);
     }
   }
 }
@@ -268,7 +268,7 @@ function replaceFile(path: string, content: string, write: WriteBytes = writeByt
     renameSync(temporary, path);
   } catch (error) {
     rmSync(temporary, { force: true });
-    throw failure(path, error);
+    throw storeErrorOf(path, error);
   }
 }
 
@@ -288,7 +288,7 @@ function makeRunFolder(parent: string, name: string): string {
 }
 
 /** Replaces the `latest` symlink atomically, so that it stays valid while other processes write to the store. */
-function pointLatest(storeDir: string, target: string): void {
+function updateLatestLink(storeDir: string, target: string): void {
   const temporary = join(storeDir, `.latest-${process.pid}-${fileName(target)}`);
   rmSync(temporary, { force: true });
   try {
@@ -310,7 +310,7 @@ export function createRun(storeDir: string, origin: RunOrigin, write: WriteBytes
     mkdirSync(join(storeDir, series), { recursive: true });
     const folder = makeRunFolder(join(storeDir, series), `${folderTime(origin.startedAt)}-${spec.seed}`);
     const run = new StoredRun(join(storeDir, series, folder), origin, write);
-    pointLatest(storeDir, join(series, folder));
+    updateLatestLink(storeDir, join(series, folder));
     return run;
   } catch (error) {
     throw new StoreNotWritable(

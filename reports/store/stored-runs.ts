@@ -10,7 +10,7 @@ import { describeVerdict } from '../explain/verdict.ts';
 import { findHistory, type RunOrigin } from './recorded-run.ts';
 
 /** A run's verdict. Without one, it is `running` while its history is still growing and `ended` afterward. */
-export type State = `${Validity}` | 'running' | 'ended';
+export type RunState = `${Validity}` | 'running' | 'ended';
 
 export interface StoredRunSummary {
   /** The run's path within the store, such as `raft-register-partition/20261121T040243.123Z-7`. */
@@ -24,9 +24,9 @@ export interface StoredRunSummary {
   readonly runtime: string;
   readonly seed: number;
   readonly bug: string | null;
-  readonly state: State;
+  readonly state: RunState;
   /** A one-line reason for the verdict. Empty if the run is valid or has no verdict. */
-  readonly why: string;
+  readonly reason: string;
   readonly invoke: number;
   readonly ok: number;
   /** Latency quantiles of the slowest kind of op. Absent if no op was ok. */
@@ -36,13 +36,13 @@ export interface StoredRunSummary {
 }
 
 /** If a history has not grown for this long, its harness is presumed dead. */
-const silentMs = 60_000;
-const readAtOnce = 32;
+const staleAfterMs = 60_000;
+const concurrentReads = 32;
 
 /** Lists the runs in a store. Summaries of finished runs are cached. */
 export class StoredRuns {
   readonly #store: string;
-  readonly #known = new Map<string, StoredRunSummary>();
+  readonly #cache = new Map<string, StoredRunSummary>();
 
   constructor(store: string) {
     this.#store = store;
@@ -55,18 +55,18 @@ export class StoredRuns {
     );
     const all = (await Promise.all(names)).flat();
     const runs: StoredRunSummary[] = [];
-    for (let at = 0; at < all.length; at += readAtOnce) {
-      const some = await Promise.all(all.slice(at, at + readAtOnce).map((name) => this.get(name)));
-      runs.push(...some.filter((run) => run !== undefined));
+    for (let at = 0; at < all.length; at += concurrentReads) {
+      const batch = await Promise.all(all.slice(at, at + concurrentReads).map((name) => this.get(name)));
+      runs.push(...batch.filter((run) => run !== undefined));
     }
     return runs.sort((a, b) => (a.startedAt < b.startedAt ? 1 : a.startedAt > b.startedAt ? -1 : 0));
   }
 
   async get(name: string): Promise<StoredRunSummary | undefined> {
-    const known = this.#known.get(name);
-    if (known !== undefined) return known;
+    const cached = this.#cache.get(name);
+    if (cached !== undefined) return cached;
     const run = await summaryOf(this.#store, name);
-    if (run !== undefined && run.state !== 'running' && run.state !== 'ended') this.#known.set(name, run);
+    if (run !== undefined && run.state !== 'running' && run.state !== 'ended') this.#cache.set(name, run);
     return run;
   }
 }
@@ -109,13 +109,13 @@ async function summaryOf(store: string, name: string): Promise<StoredRunSummary 
   };
   if (results?.stats === undefined) {
     const state = (await isGrowing(folder)) ? 'running' : 'ended';
-    return { ...common, state, why: '', invoke: 0, ok: 0, wallMs: 0 };
+    return { ...common, state, reason: '', invoke: 0, ok: 0, wallMs: 0 };
   }
   const { valid, stats, wallMs } = results;
   return {
     ...common,
     state: `${valid}`,
-    why: valid === true ? '' : describeVerdict(results),
+    reason: valid === true ? '' : describeVerdict(results),
     invoke: stats.invoke,
     ok: stats.ok,
     wallMs,
@@ -126,7 +126,7 @@ async function summaryOf(store: string, name: string): Promise<StoredRunSummary 
 async function isGrowing(folder: string): Promise<boolean> {
   const history = findHistory(folder);
   if (history === undefined) return false;
-  return Date.now() - (await stat(history)).mtimeMs < silentMs;
+  return Date.now() - (await stat(history)).mtimeMs < staleAfterMs;
 }
 
 function latencyOf({ checkers }: Results): Pick<StoredRunSummary, 'p50Ns' | 'p99Ns'> {

@@ -18,9 +18,9 @@ const phaseLabels: Readonly<Record<string, string>> = {
 
 /** Renders the last `width` values as bars, scaled so that the largest is full height. */
 export function sparkline(values: readonly number[], width: number): string {
-  const shown = values.slice(-Math.max(0, width));
-  const highest = Math.max(1, ...shown);
-  return shown.map((value) => sparks[Math.min(7, Math.floor((value / highest) * 7.999))]).join('');
+  const visible = values.slice(-Math.max(0, width));
+  const highest = Math.max(1, ...visible);
+  return visible.map((value) => sparks[Math.min(7, Math.floor((value / highest) * 7.999))]).join('');
 }
 
 /** @param done A fraction from 0 to 1. */
@@ -137,17 +137,17 @@ export const startLive = (stream: NodeJS.WriteStream, spec: TestSpec): Display =
 /** Redraws `view` on the stream as snapshots arrive, and erases it when stopped. */
 export function liveDisplay<Snapshot>(
   stream: NodeJS.WriteStream,
-  first: string,
+  initialText: string,
   view: (snapshot: Snapshot, columns: number) => ReactNode,
 ): Display<Snapshot> {
-  let drawnMs = Number.NEGATIVE_INFINITY;
+  let lastDrawMs = Number.NEGATIVE_INFINITY;
   let printed: string[] = [];
-  let shown: ReactNode = <Text dimColor>{first}</Text>;
+  let visible: ReactNode = <Text dimColor>{initialText}</Text>;
   // A line that bypassed ink would be erased by the next redraw.
   const frame = (): ReactNode => (
     <>
       <Static items={printed}>{(line, index) => <Text key={index}>{line}</Text>}</Static>
-      {shown}
+      {visible}
     </>
   );
   const instance = render(frame(), {
@@ -159,9 +159,9 @@ export function liveDisplay<Snapshot>(
   return {
     update(snapshot) {
       const now = performance.now();
-      if (now - drawnMs < redrawEveryMs) return;
-      drawnMs = now;
-      shown = view(snapshot, stream.columns ?? 80);
+      if (now - lastDrawMs < redrawEveryMs) return;
+      lastDrawMs = now;
+      visible = view(snapshot, stream.columns ?? 80);
       instance.rerender(frame());
     },
     print(line) {
@@ -170,7 +170,7 @@ export function liveDisplay<Snapshot>(
     },
     stop() {
       // Unmounting redraws the last frame, so make that frame empty.
-      shown = null;
+      visible = null;
       instance.rerender(frame());
       instance.unmount();
     },

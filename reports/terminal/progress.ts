@@ -56,7 +56,7 @@ export class ProgressTracker {
   readonly #schedule: readonly { readonly atNs: number; readonly words: string }[];
   #violation: string | undefined;
 
-  #hasBegun = false;
+  #hasStarted = false;
   readonly #waits = new Map<string, () => boolean>();
   readonly #waitsByPhase: Readonly<Record<string, string>>;
 
@@ -79,7 +79,7 @@ export class ProgressTracker {
 
   /** Must be called with every history entry, in order. */
   onOp(op: Op): void {
-    this.#hasBegun = true;
+    this.#hasStarted = true;
     if (op.time > this.#timeNs) this.#timeNs = op.time;
     if (op.process === 'nemesis') {
       this.#faults.onOp(op);
@@ -112,14 +112,14 @@ export class ProgressTracker {
     const seconds = Math.floor(this.#timeNs / 1e9);
     const { phase } = this.#faults;
     const pending = [...this.#waits].flatMap(([words, isPending]) => (isPending() ? words : []));
-    const waiting = this.#hasBegun ? this.#waitsByPhase[phase ?? ''] : pending.join('; ') || 'waiting for the nodes';
+    const waiting = this.#hasStarted ? this.#waitsByPhase[phase ?? ''] : pending.join('; ') || 'waiting for the nodes';
     return {
       simulatedMs: this.#timeNs / 1e6,
       counts: { ...this.#counts },
       activeFaults: this.#faults.active,
       throughputPerSecond: Array.from({ length: seconds }, (_, second) => this.#perSecond[second] ?? 0),
       ...(phase === undefined ? {} : { phase }),
-      ...(this.#hasBegun ? {} : { startingMs: elapsedMs }),
+      ...(this.#hasStarted ? {} : { startingMs: elapsedMs }),
       ...(waiting === undefined ? {} : { waiting }),
       cuts: this.#faults.cuts,
       upcoming: this.#schedule.filter(({ atNs }) => atNs > this.#timeNs).map(({ words }) => words),
@@ -160,11 +160,11 @@ export function progressLine(snapshot: ProgressSnapshot, spec: TestSpec): string
   if (snapshot.startingMs !== undefined) return startingLine(snapshot);
   const { phase = 'faults', waiting = phase === 'faults' ? [] : phase } = snapshot;
   const { ok, fail, refused, info } = snapshot.counts;
-  const doing = [waiting, snapshot.activeFaults].flat();
+  const activities = [waiting, snapshot.activeFaults].flat();
   const at = isLoadOver(snapshot, spec)
     ? 'load done'
     : `${Math.floor(snapshot.simulatedMs / 1000)} s of ${Math.round(spec.timeLimitMs / 1000)} s`;
-  return `${at}: ${displayCount(ok)} ok,${refused === 0 ? '' : ` ${displayCount(refused)} refused,`} ${displayCount(fail)} fail, ${displayCount(info)} info${doing.length === 0 ? '' : `; ${doing.join(', ')}`}`;
+  return `${at}: ${displayCount(ok)} ok,${refused === 0 ? '' : ` ${displayCount(refused)} refused,`} ${displayCount(fail)} fail, ${displayCount(info)} info${activities.length === 0 ? '' : `; ${activities.join(', ')}`}`;
 }
 
 /** Prints a line after two seconds, and then at most every five. `nowMs` returns wall-clock time. */
@@ -187,12 +187,12 @@ export function plainProgress(write: (text: string) => void, spec: TestSpec, now
 
 export async function startProgress({ stream, spec, interactive }: ProgressOptions): Promise<Display> {
   if (!interactive) return plainProgress((text) => stream.write(text), spec);
-  const { startLive } = await withoutColour(() => import('./live.tsx'));
+  const { startLive } = await withoutColor(() => import('./live.tsx'));
   return startLive(stream, spec);
 }
 
 /** Makes ink respect NO_COLOR. Its color library reads only FORCE_COLOR, and does so at load time. */
-async function withoutColour<Module>(load: () => Promise<Module>): Promise<Module> {
+async function withoutColor<Module>(load: () => Promise<Module>): Promise<Module> {
   const { NO_COLOR, FORCE_COLOR } = process.env;
   if (!NO_COLOR || FORCE_COLOR !== undefined) return load();
   process.env.FORCE_COLOR = '0';

@@ -14,7 +14,7 @@ export interface SeedsSummary {
   readonly seeds: readonly { readonly first: number; readonly last: number }[];
   readonly runs: number;
   /** The number of runs requested. Absent if there is only a time limit. */
-  readonly asked?: number | undefined;
+  readonly requestedRuns?: number | undefined;
   /** Whether the runs continue after a violation. */
   readonly keepGoing: boolean;
   readonly failed: number;
@@ -41,7 +41,7 @@ const shownMax = 10;
 export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
   const {
     seeds,
-    asked = Number.POSITIVE_INFINITY,
+    requestedRuns = Number.POSITIVE_INFINITY,
     keepGoing,
     runs,
     failed,
@@ -56,10 +56,10 @@ export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
   const words = [`${plural(runs, 'run')}${describeSeeds(seeds)}`, `${valid} valid`, `${failed} invalid`];
   writer.paragraph([...words, `${unknown} unknown`, ...(interrupted ? ['interrupted'] : [])].join(', '));
   if (missingShards.length > 0) writer.paragraph(describeMissing(missingShards));
-  else if (runs < asked && !interrupted) {
+  else if (runs < requestedRuns && !interrupted) {
     if (failed > 0 && !keepGoing) writer.paragraph('Stopped at the first violation. Use --keep-going to continue.');
-    else if (Number.isFinite(asked))
-      writer.paragraph(`Reached the time limit before finishing all ${displayCount(asked)} runs.`);
+    else if (Number.isFinite(requestedRuns))
+      writer.paragraph(`Reached the time limit before finishing all ${displayCount(requestedRuns)} runs.`);
   }
   // Gaps in the coverage qualify a pass, but would only delay the report of a violation.
   if (untested.length > 0 && failed === 0) {
@@ -68,8 +68,8 @@ export function renderSeeds(summary: SeedsSummary, terminal: Terminal): string {
     );
   }
   const others = failedRuns.filter(({ seed }) => seed !== firstFailure?.seed);
-  const told = firstFailure === null ? 0 : 1;
-  writeRuns(writer, others, failed - told, 'invalid', 'red');
+  const detailedCount = firstFailure === null ? 0 : 1;
+  writeRuns(writer, others, failed - detailedCount, 'invalid', 'red');
   writeRuns(writer, unknownRuns, unknown, 'unknown', 'yellow');
   return writer.toString();
 }

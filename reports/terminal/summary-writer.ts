@@ -14,8 +14,8 @@ export function terminalOf(
   stream: { readonly isTTY?: boolean; readonly columns?: number },
   environment: Readonly<Record<string, string | undefined>>,
 ): Terminal {
-  const refused = environment.NO_COLOR !== undefined && environment.NO_COLOR !== '';
-  return { colours: stream.isTTY === true && !refused, columns: stream.columns ?? 100 };
+  const isColorDisabled = environment.NO_COLOR !== undefined && environment.NO_COLOR !== '';
+  return { colours: stream.isTTY === true && !isColorDisabled, columns: stream.columns ?? 100 };
 }
 
 export type Style = Parameters<typeof styleText>[0];

@@ -44,7 +44,7 @@ export interface Summary {
   readonly history: Lines;
 }
 
-function writeOps(writer: SummaryWriter, spans: readonly Span[], contradiction: number, columns: number): void {
+function writeOps(writer: SummaryWriter, spans: readonly Span[], impossibleCompletion: number, columns: number): void {
   const rows = spans.map((span) => [
     `${span.process}`,
     displayText(span.node ?? ''),
@@ -58,7 +58,7 @@ function writeOps(writer: SummaryWriter, spans: readonly Span[], contradiction: 
   writer.line();
   writer.line(writer.styled('dim', `    ${headerLine}`.slice(0, columns)));
   lines.forEach((line, i) => {
-    const isImpossible = spans[i]?.completion === contradiction;
+    const isImpossible = spans[i]?.completion === impossibleCompletion;
     const text = `  ${isImpossible ? '✗' : ' '} ${line}`.slice(0, columns);
     writer.line(isImpossible ? writer.styled('red', text) : text);
   });
@@ -103,8 +103,8 @@ function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): voi
   const [worst] = Object.values(results.checkers).flatMap((verdict) => worstAnomaly(verdict) ?? []);
   if (worst === undefined) return;
   const { code = '' } = results.headline ?? {};
-  const [named] = worst.verdict.anomalies.includes(code) ? casesOf(worst.verdict, code) : [];
-  const first = named === undefined ? worst : { ...worst, anomaly: code, evidence: named };
+  const [headlineExample] = worst.verdict.anomalies.includes(code) ? casesOf(worst.verdict, code) : [];
+  const first = headlineExample === undefined ? worst : { ...worst, anomaly: code, evidence: headlineExample };
   const { verdict, anomaly } = first;
   const meaning = describeAnomaly(anomaly);
   writer.heading(anomaly);
@@ -114,9 +114,9 @@ function writeAnomaly(writer: SummaryWriter, { results, history }: Summary): voi
   [...new Set(ops.slice(0, opsMax))].forEach((line, i) => {
     const [span] = spansOf(history, [line]);
     if (span === undefined) return;
-    const on = span.node === undefined ? '' : ` on ${span.node}`;
-    const who = `process ${span.process}${on}, ${describeWhen(span, history)}: `;
-    writer.hanging(`   T${i + 1}: `, 7, `${who}${truncate(describeSpan(span), opMax)}`);
+    const nodeSuffix = span.node === undefined ? '' : ` on ${span.node}`;
+    const origin = `process ${span.process}${nodeSuffix}, ${describeWhen(span, history)}: `;
+    writer.hanging(`   T${i + 1}: `, 7, `${origin}${truncate(describeSpan(span), opMax)}`);
   });
   writer.numbered(explanation.slice(0, sentencesMax).map((sentence) => truncate(sentence, sentenceMax)));
   if (explanation.length > sentencesMax)

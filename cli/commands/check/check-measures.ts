@@ -24,8 +24,8 @@ function availabilityLines({ share, ok, phases, longestOutage }: AvailabilityVer
   const lines = [`  ${percent(share)} of ops succeeded (${displayCount(ok)}).`];
   if (longestOutage !== undefined) {
     const { from, to, durationNs } = longestOutage;
-    const lasted = durationNs === undefined ? '' : `${duration(durationNs)}, `;
-    lines.push(`  Longest outage: ${lasted}lines ${history.line(from)} to ${history.line(to)}.`);
+    const durationText = durationNs === undefined ? '' : `${duration(durationNs)}, `;
+    lines.push(`  Longest outage: ${durationText}lines ${history.line(from)} to ${history.line(to)}.`);
   }
   const rows = phases.map((phase) => [
     phase.after === null ? 'the start' : truncate(displayText(phase.after), 30),
@@ -47,8 +47,8 @@ function perfLines({ byF }: PerfVerdict): string[] {
 }
 
 /** Formats a table whose first column is left-aligned and whose others are right-aligned. */
-function aligned(head: readonly string[], rows: readonly (readonly string[])[], most: number): string[] {
-  const lines = alignColumns([head, ...rows.slice(0, most)], 1);
-  const left = rows.length - most;
-  return [...lines.map((line) => `  ${line}`), ...(left > 0 ? [`  … and ${left} more; see --json`] : [])];
+function aligned(head: readonly string[], rows: readonly (readonly string[])[], rowsMax: number): string[] {
+  const lines = alignColumns([head, ...rows.slice(0, rowsMax)], 1);
+  const omitted = rows.length - rowsMax;
+  return [...lines.map((line) => `  ${line}`), ...(omitted > 0 ? [`  … and ${omitted} more; see --json`] : [])];
 }

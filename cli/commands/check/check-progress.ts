@@ -9,7 +9,7 @@ export interface TerminalStream {
 }
 
 const showAfterMs = 1000;
-const everyMs = 100;
+const redrawEveryMs = 100;
 
 /** Describes the current work, such as `reading x.edn: 12 MB`. Called each time the line is drawn. */
 export type Activity = () => string;
@@ -20,20 +20,20 @@ export class ProgressLine {
   readonly #now: () => number;
   readonly #timer: NodeJS.Timeout | undefined;
   #activity: Activity | undefined;
-  #beganMs = 0;
-  #drawnMs = Number.NEGATIVE_INFINITY;
-  #shown = false;
+  #startMs = 0;
+  #lastDrawMs = Number.NEGATIVE_INFINITY;
+  #isVisible = false;
 
   constructor(stream: TerminalStream | undefined, now: () => number = () => process.uptime() * 1000) {
     this.#stream = stream?.isTTY === true ? stream : undefined;
     this.#now = now;
     // A busy checker blocks this timer, so it calls `update` itself. The timer covers waits for worker threads.
-    if (this.#stream !== undefined) this.#timer = setInterval(() => this.update(), everyMs).unref();
+    if (this.#stream !== undefined) this.#timer = setInterval(() => this.update(), redrawEveryMs).unref();
   }
 
   /** Starts timing a new check. */
   begin(activity: Activity): void {
-    this.#beganMs = this.#now();
+    this.#startMs = this.#now();
     this.#activity = activity;
   }
 
@@ -46,19 +46,19 @@ export class ProgressLine {
   update(): void {
     if (this.#stream === undefined || this.#activity === undefined) return;
     const nowMs = this.#now();
-    if (nowMs - this.#beganMs < showAfterMs || nowMs - this.#drawnMs < everyMs) return;
-    this.#drawnMs = nowMs;
-    this.#shown = true;
+    if (nowMs - this.#startMs < showAfterMs || nowMs - this.#lastDrawMs < redrawEveryMs) return;
+    this.#lastDrawMs = nowMs;
+    this.#isVisible = true;
     const width = (this.#stream.columns || 80) - 1;
-    const text = `${this.#activity()}, ${Math.floor((nowMs - this.#beganMs) / 1000)} s`;
+    const text = `${this.#activity()}, ${Math.floor((nowMs - this.#startMs) / 1000)} s`;
     this.#stream.write(`\r${truncate(text, width)}\x1b[K`);
   }
 
   /** Erases the line. */
   end(): void {
     this.#activity = undefined;
-    if (this.#shown) this.#stream?.write('\r\x1b[K');
-    this.#shown = false;
+    if (this.#isVisible) this.#stream?.write('\r\x1b[K');
+    this.#isVisible = false;
   }
 
   /** Erases the line and stops the timer. */

@@ -12,22 +12,22 @@ import { checkCommand as checkHere } from './check.ts';
 export const checkCommand: typeof checkHere = async (files, options) => {
   const { follow, html, config, workload } = options;
   const isCustom = config !== undefined || (workload !== undefined && !checkableWorkloads.has(workload));
-  const sources = follow || html !== undefined || isCustom ? undefined : listed(files);
+  const sources = follow || html !== undefined || isCustom ? undefined : sourcesOrNone(files);
   if (sources === undefined || sources.some(({ run }) => run !== undefined)) {
     return (await import('./check.ts')).checkCommand(files, options);
   }
-  const areShort = sources.length > 1 && sources.every(isShort);
-  return withOptimizer(areShort ? lessEager : {}, () => checkHere(files, options));
+  const areAllSmall = sources.length > 1 && sources.every(isSmallFile);
+  return withOptimizer(areAllSmall ? lessOptimizationFlags : {}, () => checkHere(files, options));
 };
 
-const lessEager = { 'interrupt-budget': 600_000, 'max-inlined-bytecode-size-cumulative': 150 };
+const lessOptimizationFlags = { 'interrupt-budget': 600_000, 'max-inlined-bytecode-size-cumulative': 150 };
 
-const shortBytes = 1 << 18;
+const smallFileBytes = 1 << 18;
 
-const isShort = ({ input }: Source): boolean =>
-  typeof input !== 'string' || (statSync(input, { throwIfNoEntry: false })?.size ?? 0) < shortBytes;
+const isSmallFile = ({ input }: Source): boolean =>
+  typeof input !== 'string' || (statSync(input, { throwIfNoEntry: false })?.size ?? 0) < smallFileBytes;
 
-function listed(paths: readonly string[]): readonly Source[] {
+function sourcesOrNone(paths: readonly string[]): readonly Source[] {
   try {
     return paths.flatMap(sourcesOf);
   } catch {

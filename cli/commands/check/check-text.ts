@@ -15,7 +15,7 @@ import { verdictWord } from '../../../reports/explain/verdict.ts';
 import { measuresOf } from './check-measures.ts';
 
 /** The words that name a property and its violation. */
-type PropertyWords = Pick<HistoryChecker, 'property' | 'breach' | 'model'>;
+type PropertyWording = Pick<HistoryChecker, 'property' | 'breach' | 'model'>;
 
 /** Limits on the printed linearizations. */
 const ordersMax = 3;
@@ -34,59 +34,59 @@ const nameOf = (key: Value): string => (key === null ? 'the object' : `key ${dis
 export function describeChecked(
   checked: CheckedHistory,
   history: History,
-  words: PropertyWords,
+  wording: PropertyWording,
   quiet: boolean,
 ): string {
   const { file, valid, reason, headline, ops, workload, recorded, evidence, openPairs } = checked;
-  const isFound = checked.workloadFrom === 'ops';
+  const isDetected = checked.workloadFrom === 'ops';
   // If a workload has no model, its name is already the name of the checked property.
-  const isObject = workload !== null && (isFound || words.model !== null);
-  const of = isObject ? ` on ${withArticle(workload)}${isFound ? ' (detected)' : ''}` : '';
-  const check = workload === null ? '' : `, checked for ${words.property} in ${checked.checkMs} ms`;
-  const times = `read in ${checked.parseMs} ms${check}`;
-  const lines = [`${file}: ${verdictWord(valid)}, ${plural(ops, 'op')}${of}, ${times}`];
-  const said = headline === undefined ? [] : [`  ${headline.line}.`];
+  const isObject = workload !== null && (isDetected || wording.model !== null);
+  const objectPhrase = isObject ? ` on ${withArticle(workload)}${isDetected ? ' (detected)' : ''}` : '';
+  const checkPhrase = workload === null ? '' : `, checked for ${wording.property} in ${checked.checkMs} ms`;
+  const times = `read in ${checked.parseMs} ms${checkPhrase}`;
+  const lines = [`${file}: ${verdictWord(valid)}, ${plural(ops, 'op')}${objectPhrase}, ${times}`];
+  const headlineLines = headline === undefined ? [] : [`  ${headline.line}.`];
   if (quiet) return displayText(valid === true && reason !== undefined ? `${lines[0]}: ${reason}` : lines[0]!);
   if (recorded !== undefined && recorded !== valid) {
     lines.push(
       `  Only the history was checked again. The verdict of the whole run was ${verdictWord(recorded)} (see results.json).`,
     );
   }
-  lines.push(...said);
+  lines.push(...headlineLines);
   // The explanation below is that of the violated model, which does not mention the replicas.
   if (headline?.checker === 'convergence') lines.push(`  ${headline.evidence}`);
   const explanation = [
-    ...failureLinesOf(checked, history, words.breach),
-    ...anomaliesOf(checked, history, words.breach),
+    ...failureLinesOf(checked, history, wording.breach),
+    ...anomaliesOf(checked, history, wording.breach),
   ];
   lines.push(...(explanation.length > 0 ? explanation : reason === undefined ? [] : [`  ${reason}`]));
   lines.push(...(checked.notes ?? []).map((note) => `  Note: ${note}.`));
   if (valid === true && openPairs !== undefined && checked.proof === 'none')
     lines.push(`  ${describeOpenPairs(openPairs)}`);
   if (valid === true) lines.push(...ordersOf(evidence, history));
-  const excused = valid === true ? describeToleratedLosses(evidence) : '';
-  if (excused !== '') lines.push(`  ${excused}.`);
+  const toleratedLosses = valid === true ? describeToleratedLosses(evidence) : '';
+  if (toleratedLosses !== '') lines.push(`  ${toleratedLosses}.`);
   lines.push(...measuresOf(evidence, history));
   return lines.map(displayText).join('\n');
 }
 
 /** Explains a violation, or returns nothing if the checker gave no explanation. */
 function failureLinesOf({ evidence }: CheckedHistory, history: History, violation: string): string[] {
-  const told = (failure: Explained): string[] => explanationOf(failure).map((sentence) => `  - ${sentence}`);
+  const bulletsOf = (failure: Explained): string[] => explanationOf(failure).map((sentence) => `  - ${sentence}`);
   const [first, ...more] = (evidence.failures ?? []) as readonly KeyFailure[];
   if (first !== undefined) {
     const count = (evidence.failureCount as number | undefined) ?? 1 + more.length;
     const others = count === 1 ? '' : ` (and ${count - 1} more)`;
-    const lines = [...linesOf(first, history), ...firstValueOf(first)];
-    return [`  ${nameOf(first.key)}${others} ${violation}:`, ...told(first), ...lines];
+    const lines = [...conflictLinesOf(first, history), ...initialValueHint(first)];
+    return [`  ${nameOf(first.key)}${others} ${violation}:`, ...bulletsOf(first), ...lines];
   }
   const failure = evidence.failure as (Explained & Pick<KeyFailure, 'firstValue'>) | undefined;
   if (failure === undefined) return [];
-  return [`  the history ${violation}:`, ...told(failure), ...firstValueOf(failure)];
+  return [`  the history ${violation}:`, ...bulletsOf(failure), ...initialValueHint(failure)];
 }
 
 /** Suggests `--initial` if a value that was never written could have been the initial value. */
-function firstValueOf({ firstValue, key = null }: Partial<Pick<KeyFailure, 'firstValue' | 'key'>>): string[] {
+function initialValueHint({ firstValue, key = null }: Partial<Pick<KeyFailure, 'firstValue' | 'key'>>): string[] {
   if (firstValue === undefined) return [];
   const value = displayValue(key === null ? firstValue : mapOf([[key, firstValue]]));
   const option = /^[\w.-]+$/.test(value) ? value : `'${value.replaceAll("'", "'\\''")}'`;
@@ -96,7 +96,7 @@ function firstValueOf({ firstValue, key = null }: Partial<Pick<KeyFailure, 'firs
 }
 
 /** Names the lines of the conflicting ops in the file. */
-function linesOf({ conflict = [] }: KeyFailure, history: History): string[] {
+function conflictLinesOf({ conflict = [] }: KeyFailure, history: History): string[] {
   const lines = conflict.map((line) => {
     const completion = history.completionOf(line);
     const isOneLine = completion < 0 || history.line(completion) === history.line(line);
@@ -121,14 +121,15 @@ function anomaliesOf({ anomalies, not, evidence }: CheckedHistory, history: Hist
       ...explanationOf(first!).map((sentence) => `  - ${sentence}`),
     ];
   });
-  const left = shown.length - anomaliesMax;
-  const rest = left > 0 ? [`  … and ${left === 1 ? 'another anomaly' : `${left} other anomalies`}; see --json`] : [];
+  const omitted = shown.length - anomaliesMax;
+  const rest =
+    omitted > 0 ? [`  … and ${omitted === 1 ? 'another anomaly' : `${omitted} other anomalies`}; see --json`] : [];
   const undecided = evidence.undecided as TransactionalVerdict['undecided'];
-  const open =
+  const undecidedLines =
     undecided.length > 0 ? [`  The search budget ran out before it could rule out ${undecided.join(', ')}.`] : [];
   const others = not.filter((model) => !violation.endsWith(` not ${model}`));
   const more = others.length === 0 ? '' : `, nor ${others.join(', nor ')}`;
-  return [`  the history ${violation}${more}:`, ...lines, ...rest, ...open];
+  return [`  the history ${violation}${more}:`, ...lines, ...rest, ...undecidedLines];
 }
 
 /** Formats the orders that `--linearization` requested: one per key, or one for all ops. */
@@ -139,13 +140,13 @@ function ordersOf({ linearizations, order }: CheckedHistory['evidence'], history
   const lines = orders.slice(0, ordersMax).flatMap(({ name, order: steps, states }) => [
     `  a valid order for ${name}:`,
     ...steps.slice(0, stepsMax).map((line, step) => {
-      const held = states === undefined ? '' : ` → ${states[step]}`;
-      return `    ${describeOp(history, line)}${held}`;
+      const stateText = states === undefined ? '' : ` → ${states[step]}`;
+      return `    ${describeOp(history, line)}${stateText}`;
     }),
     ...(steps.length > stepsMax ? [`    … and ${plural(steps.length - stepsMax, 'op')} more; see --json`] : []),
   ]);
-  const left = orders.length - ordersMax;
-  return left > 0 ? [...lines, `  … and ${plural(left, 'key')} more; see --json`] : lines;
+  const omitted = orders.length - ordersMax;
+  return omitted > 0 ? [...lines, `  … and ${plural(omitted, 'key')} more; see --json`] : lines;
 }
 
 /** Formats an op as `line 12, process 3: cas [1 2]`, using its result if it has one. */
@@ -157,9 +158,9 @@ function describeOp(history: History, line: number, length = 60): string {
 }
 
 /** Formats the totals for several histories. */
-export function describeAll(valids: readonly Validity[], refused: number): string {
+export function describeTotals(valids: readonly Validity[], refused: number): string {
   const count = (valid: Validity): number => valids.filter((each) => each === valid).length;
-  const unread = refused === 0 ? '' : `, ${refused} refused`;
+  const refusedText = refused === 0 ? '' : `, ${refused} refused`;
   const all = valids.length + refused;
-  return `${all} ${all === 1 ? 'history' : 'histories'}: ${count(true)} valid, ${count(false)} invalid, ${count('unknown')} unknown${unread}`;
+  return `${all} ${all === 1 ? 'history' : 'histories'}: ${count(true)} valid, ${count(false)} invalid, ${count('unknown')} unknown${refusedText}`;
 }

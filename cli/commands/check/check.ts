@@ -10,10 +10,10 @@ import { isOnGithub } from '../../terminal/annotations.ts';
 import { reportToGithub } from '../../terminal/github.ts';
 import { print } from '../../terminal/output.ts';
 import { ProgressLine } from './check-progress.ts';
-import { describeAll, describeChecked } from './check-text.ts';
+import { describeChecked, describeTotals } from './check-text.ts';
 
 /** The output for one history, kept for the summary of a GitHub job. */
-interface Printed {
+interface PrintedVerdict {
   readonly valid: Validity;
   readonly text: string;
   readonly headline?: string | undefined;
@@ -26,7 +26,7 @@ export async function checkCommand(files: readonly string[], options: GivenOptio
   const line = new ProgressLine(
     quiet || process.env.CI || !fstatSync(2).isCharacterDevice() ? undefined : process.stderr,
   );
-  const printed: Printed[] = [];
+  const printed: PrintedVerdict[] = [];
 
   function onProgress(event: ProgressEvent): void {
     if (event.type === 'reading' || event.type === 'checking') showProgress(line, event);
@@ -38,7 +38,7 @@ export async function checkCommand(files: readonly string[], options: GivenOptio
       printed.push({ valid: 'unknown', text });
     }
     if (event.type !== 'checked' || (json && !isOnGithub())) return;
-    const { checked, history, judge: checker = ownCheckers } = event;
+    const { checked, history, judge: checker = workloadWording } = event;
     const text = describeChecked(checked, history, checker, quiet);
     if (!json) print(`${text}\n`);
     printed.push({ valid: checked.valid, text, headline: checked.headline?.line });
@@ -52,7 +52,7 @@ export async function checkCommand(files: readonly string[], options: GivenOptio
   const verdicts = all.filter((one) => !('error' in one)).map(({ valid }) => valid);
   const refused = all.length - verdicts.length;
   if (json) printExact(results);
-  else if ('files' in results) print(`${describeAll(verdicts, refused)}\n`);
+  else if ('files' in results) print(`${describeTotals(verdicts, refused)}\n`);
   const code = refused > 0 ? exitCodes.badInput : exitCodeOf(results.valid);
   await reportToGithub(code, () => {
     const sorted = [false, 'unknown', true].flatMap((each) => printed.filter(({ valid }) => valid === each));
@@ -80,7 +80,7 @@ function showProgress(line: ProgressLine, event: Extract<ProgressEvent, { readon
 }
 
 /** The wording for a stored run that is checked by its workload's checkers instead of a model. */
-const ownCheckers = { property: 'the properties of its workload', breach: 'is invalid', model: null } as const;
+const workloadWording = { property: 'the properties of its workload', breach: 'is invalid', model: null } as const;
 
 /**
  * Prints JSON that any parser can read. Bigints become strings, because many parsers round integers above 2^53. Lone
@@ -89,6 +89,6 @@ const ownCheckers = { property: 'the properties of its workload', breach: 'is in
 function printExact(value: unknown): void {
   const text = JSON.stringify(value, (_, field: unknown) => (typeof field === 'bigint' ? String(field) : field));
   print(
-    `${text.replace(/\\(?:(u[dD][89a-fA-F][0-9a-fA-F]{2})|.)/g, (all, half) => (half === undefined ? all : '\ufffd'))}\n`,
+    `${text.replace(/\\(?:(u[dD][89a-fA-F][0-9a-fA-F]{2})|.)/g, (all, surrogate) => (surrogate === undefined ? all : '\ufffd'))}\n`,
   );
 }

@@ -22,9 +22,9 @@ const unsupportedOptions = [
 export async function followCommand(paths: readonly string[], options: GivenOptions<'check'>): Promise<ExitCode> {
   const [path, ...others] = paths;
   if (path === undefined || others.length > 0) throw BadInput.conflict('--follow takes exactly one history');
-  const refused = unsupportedOptions.find((name) => options[name] !== undefined);
-  if (refused !== undefined) {
-    const { name } = optionsOf('check').find(({ field }) => field === refused)!;
+  const unsupportedOption = unsupportedOptions.find((name) => options[name] !== undefined);
+  if (unsupportedOption !== undefined) {
+    const { name } = optionsOf('check').find(({ field }) => field === unsupportedOption)!;
     throw BadInput.conflict(
       `--follow only checks registers for linearizability and does not support --${name}: check the finished history without --follow`,
     );
@@ -51,12 +51,12 @@ const sizeOf = ({ ops, keys }: Pick<FollowedHistory, 'ops' | 'keys'>): string =>
   `${plural(ops, 'op')} on ${plural(keys, 'register')}`;
 
 function describeFailure({ verdict, held }: IncrementalFailure, lines: number): string {
-  const told = explanationOf(verdict.failures[0] ?? {})
+  const bullets = explanationOf(verdict.failures[0] ?? {})
     .map((sentence) => `  - ${sentence}\n`)
     .join('');
-  const before =
+  const initialValueNote =
     held === undefined
       ? ''
       : `  The initial value above is ${formatValue(held)}, which the register held before these ops.\n`;
-  return `${told}${before}  Detected at line ${lines}.\n`;
+  return `${bullets}${initialValueNote}  Detected at line ${lines}.\n`;
 }

@@ -25,9 +25,9 @@ export type FileName = (typeof fileNames)[number];
 export const targetNames: Readonly<Record<Kind, string>> = { service: 'my-service', 'state-machine': 'my-protocol' };
 
 /** Fills in a template. `isLocked` says whether the project has an npm lock file, which `npm ci` requires. */
-export function contentOf(name: FileName, system: UserSystem, isLocked: boolean): string {
+export function contentOf(name: FileName, system: UserSystem, hasLockFile: boolean): string {
   const text = readFileSync(new URL(`../../templates/${system.kind}/${name}`, import.meta.url), 'utf8');
-  if (name === '.github/workflows/ftest.yml') return isLocked ? text : text.replace('npm ci', 'npm install');
+  if (name === '.github/workflows/ftest.yml') return hasLockFile ? text : text.replace('npm ci', 'npm install');
   if (name !== 'ftest.config.ts' || system.kind !== 'service') return text;
   return withConstant(withConstant(text, 'port', String(system.port)), 'command', quoted(system.command));
 }

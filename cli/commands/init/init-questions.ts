@@ -6,7 +6,7 @@ import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { type Kind, kinds, type UserSystem } from './init-files.ts';
 
 /** The answers that were given as flags. */
-export type Given = Pick<Options<'init'>, 'command' | 'port'> & { readonly kind?: Kind | undefined };
+export type Flags = Pick<Options<'init'>, 'command' | 'port'> & { readonly kind?: Kind | undefined };
 
 export interface Streams {
   readonly input: NodeJS.ReadableStream;
@@ -14,37 +14,37 @@ export interface Streams {
 }
 
 /** Parses an answer. If it throws a BadInput, the question is repeated. */
-type Reader<Answer> = (text: string) => Answer;
+type AnswerParser<Answer> = (text: string) => Answer;
 
 const numberOf = (kind: Kind): string => String(kinds.indexOf(kind) + 1);
 
-const kindOf: Reader<Kind> = (text) => {
+const kindOf: AnswerParser<Kind> = (text) => {
   const kind = kinds.find((each) => text === each || text === numberOf(each));
   if (kind === undefined) throw BadInput.invalidValue(`expected 1 or 2, got ${JSON.stringify(text)}`);
   return kind;
 };
 
-const portOf: Reader<number> = (text) => commandOptions.port.type.parse(text, '--port');
+const portOf: AnswerParser<number> = (text) => commandOptions.port.type.parse(text, '--port');
 
 /** Asks one question. An empty answer selects `usually`. */
-export type Ask = <Answer>(question: string, usually: string, read: Reader<Answer>) => Promise<Answer>;
+export type Ask = <Answer>(question: string, defaultAnswer: string, parse: AnswerParser<Answer>) => Promise<Answer>;
 
-const whatYouHave = `What do you want to test?
+const kindQuestion = `What do you want to test?
   1  service: a program with an HTTP or TCP API
   2  state-machine: a protocol for the simulator
 1 or 2?`;
 
 /** Prompts for the missing answers. Throws like `interview`. */
 export function askFor(
-  given: Given,
-  usual: { readonly kind: Kind; readonly command: string; readonly port: number },
+  flags: Flags,
+  defaults: { readonly kind: Kind; readonly command: string; readonly port: number },
   streams: Streams,
 ): Promise<UserSystem> {
   return interview(streams, async (ask) => {
-    const kind = given.kind ?? (await ask(whatYouHave, numberOf(usual.kind), kindOf));
+    const kind = flags.kind ?? (await ask(kindQuestion, numberOf(defaults.kind), kindOf));
     if (kind === 'state-machine') return { kind };
-    const command = given.command ?? (await ask('Which command starts a node?', usual.command, (text) => text));
-    const port = given.port ?? (await ask('Which port do clients connect to?', String(usual.port), portOf));
+    const command = flags.command ?? (await ask('Which command starts a node?', defaults.command, (text) => text));
+    const port = flags.port ?? (await ask('Which port do clients connect to?', String(defaults.port), portOf));
     return { kind, command, port };
   });
 }
@@ -58,11 +58,11 @@ export async function interview<Answers>(
   const closing = new AbortController();
   lines.once('close', () => closing.abort());
 
-  async function ask<Answer>(question: string, usually: string, read: Reader<Answer>): Promise<Answer> {
+  async function ask<Answer>(question: string, defaultAnswer: string, parse: AnswerParser<Answer>): Promise<Answer> {
     for (;;) {
-      const text = (await lines.question(`${question} [${usually}] `, { signal: closing.signal })).trim();
+      const text = (await lines.question(`${question} [${defaultAnswer}] `, { signal: closing.signal })).trim();
       try {
-        return read(text || usually);
+        return parse(text || defaultAnswer);
       } catch (error) {
         if (!(error instanceof BadInput)) throw error;
         output.write(`${error.message}\n`);

@@ -8,7 +8,7 @@ import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 import { shellWord } from '../../../harness/diagnostics/shell-word.ts';
 import { indented, lineWidth, table } from '../../terminal/layout.ts';
 import { type Ask, interview, type Streams } from './init-questions.ts';
-import { hasLockFile, ignoreInGit, packagesHere, refuseToReplace, write } from './project-folder.ts';
+import { hasLockFile, ignoreInGit, projectDependencies, refuseToReplace, write } from './project-folder.ts';
 
 type Language = NonNullable<Options<'init'>['language']>;
 
@@ -18,19 +18,19 @@ const compiledClient = 'ftest-client';
 
 /** Returns the value for `--compose` that selects the files which Compose itself would use in this folder. */
 export function findComposeFiles(): string | undefined {
-  const named = (suffix: string): string | undefined =>
+  const findWithSuffix = (suffix: string): string | undefined =>
     ['compose', 'docker-compose']
       .flatMap((stem) => [`${stem}${suffix}.yaml`, `${stem}${suffix}.yml`])
       .find((name) => existsSync(name));
-  const file = named('');
-  return file !== undefined && named('.override') !== undefined ? '.' : file;
+  const file = findWithSuffix('');
+  return file !== undefined && findWithSuffix('.override') !== undefined ? '.' : file;
 }
 
 /** A project's package.json may exist only to install ftest, so it is the weakest evidence. */
 function projectLanguage(): Language {
   if (existsSync('go.mod')) return 'go';
   if (['pyproject.toml', 'requirements.txt'].some((name) => existsSync(name))) return 'python';
-  return packagesHere().some((name) => name !== 'ftest') ? 'javascript' : 'python';
+  return projectDependencies().some((name) => name !== 'ftest') ? 'javascript' : 'python';
 }
 
 /**
@@ -39,8 +39,8 @@ function projectLanguage(): Language {
  *
  * @param streams undefined to use defaults instead of prompting
  */
-export async function initStack(given: Options<'init'>, streams: Streams | undefined): Promise<string> {
-  const compose = given.compose?.join(',') ?? findComposeFiles();
+export async function initStack(options: Options<'init'>, streams: Streams | undefined): Promise<string> {
+  const compose = options.compose?.join(',') ?? findComposeFiles();
   if (compose === undefined) {
     throw BadInput.missingValue('this folder has no compose.yaml or docker-compose.yml: name the file with --compose');
   }
@@ -53,23 +53,23 @@ export async function initStack(given: Options<'init'>, streams: Streams | undef
   const defaults: string[] = [];
   const questions = async (ask: (flag: string) => Ask) => ({
     service:
-      given.service === undefined
+      options.service === undefined
         ? await ask('service')(
             `${compose === '.' ? 'The stack' : compose} has the services ${stack.names.join(', ')}.\nWhich one do clients call, as name or name:port?`,
             stack.names[0] ?? '',
             readService,
           )
-        : readService(given.service.join(',')),
+        : readService(options.service.join(',')),
     language:
-      given.language ??
+      options.language ??
       (await ask('language')('Which language for the client: python, go, or javascript?', projectLanguage(), (text) =>
         commandOptions.language.type.parse(text.toLowerCase(), '--language'),
       )),
   });
   const { service, language } = await (streams === undefined
-    ? questions((flag) => async (_question, usually, read) => {
-        defaults.push(`  --${flag} ${usually}`);
-        return read(usually);
+    ? questions((flag) => async (_question, defaultAnswer, parse) => {
+        defaults.push(`  --${flag} ${defaultAnswer}`);
+        return parse(defaultAnswer);
       })
     : interview(streams, (ask) => questions(() => ask)));
 
@@ -85,7 +85,7 @@ export async function initStack(given: Options<'init'>, streams: Streams | undef
   ]
     .map(shellWord)
     .join(' ');
-  const isInstalled = packagesHere().includes('ftest');
+  const isInstalled = projectDependencies().includes('ftest');
   write(jobFile, jobOf({ args, build, store, isInstalled }));
   write(client, readFileSync(new URL(`../../templates/stack/${template}`, import.meta.url), 'utf8'));
   const ignored = ignoreInGit([`/${store}/`, ...(build ? [`/${compiledClient}`] : [])]);

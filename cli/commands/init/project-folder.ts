@@ -6,16 +6,16 @@ import { BadInput } from '../../../harness/diagnostics/bad-input.ts';
 
 /** Throws a BadInput if any of the files exists. */
 export function refuseToReplace(names: readonly string[]): void {
-  const there = [...new Set(names)].filter((name) => existsSync(name));
-  if (there.length === 0) return;
+  const existingFiles = [...new Set(names)].filter((name) => existsSync(name));
+  if (existingFiles.length === 0) return;
   throw BadInput.conflict(
-    `${there.join(', ')} already ${there.length === 1 ? 'exists' : 'exist'}, and init never overwrites files: move them, or run init in another folder`,
+    `${existingFiles.join(', ')} already ${existingFiles.length === 1 ? 'exists' : 'exist'}, and init never overwrites files: move them, or run init in another folder`,
   );
 }
 
 /** Creates a file, which is executable if it starts with `#!`. */
 export function write(name: string, content: string): void {
-  writing(name, () => {
+  withWriteErrors(name, () => {
     makeFolder(dirname(name));
     // The flag guards against a file that was created since the check, and against symlinks.
     writeFileSync(name, content, { flag: 'wx', mode: content.startsWith('#!') ? 0o777 : 0o666 });
@@ -25,18 +25,18 @@ export function write(name: string, content: string): void {
 /** Appends the patterns that .gitignore lacks, and returns them. */
 export function ignoreInGit(patterns: readonly string[]): readonly string[] {
   const name = '.gitignore';
-  return writing(name, () => {
+  return withWriteErrors(name, () => {
     const text = existsSync(name) ? readFileSync(name, 'utf8') : '';
-    const bare = (pattern: string): string => pattern.trim().replace(/^\/|\/$/g, '');
-    const added = patterns.filter((pattern) => !text.split('\n').map(bare).includes(bare(pattern)));
+    const normalize = (pattern: string): string => pattern.trim().replace(/^\/|\/$/g, '');
+    const added = patterns.filter((pattern) => !text.split('\n').map(normalize).includes(normalize(pattern)));
     if (added.length > 0) appendFileSync(name, `${/[^\n]$/.test(text) ? '\n' : ''}${added.join('\n')}\n`);
     return added;
   });
 }
 
-function writing<Result>(name: string, act: () => Result): Result {
+function withWriteErrors<Result>(name: string, action: () => Result): Result {
   try {
-    return act();
+    return action();
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
     throw BadInput.fileAccess(`cannot write ${name} (${code}): run init in a writable folder`);
@@ -47,7 +47,7 @@ function writing<Result>(name: string, act: () => Result): Result {
 export const hasLockFile = (): boolean => ['package-lock.json', 'npm-shrinkwrap.json'].some((name) => existsSync(name));
 
 /** Returns the dependencies in package.json, or none if it is missing or invalid. */
-export function packagesHere(): readonly string[] {
+export function projectDependencies(): readonly string[] {
   try {
     const { dependencies, devDependencies } = JSON.parse(readFileSync('package.json', 'utf8'));
     return Object.keys({ ...dependencies, ...devDependencies });
